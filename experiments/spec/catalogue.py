@@ -11,18 +11,11 @@ import warnings
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field
 from pathlib import Path
-from typing import TYPE_CHECKING, Final, TypeVar
+from typing import TYPE_CHECKING, Final, TypeVar, cast
 
 from sengu.experiments.spec.draft_location import find_moved_draft
 from sengu.experiments.spec.load import read_spec
-from sengu.experiments.spec.nodes import (
-    Entry,
-    MappingNode,
-    Node,
-    ScalarNode,
-    replace_marks,
-    to_plain,
-)
+from sengu.experiments.spec.nodes import Entry, MappingNode, Node, ScalarNode, to_node, to_plain
 from sengu.experiments.spec.profile import ProfileSpec
 from sengu.experiments.spec.shipped import Kind, shipped, shipped_directory
 from sengu.experiments.spec.yaml_document import decode, parse_document, read_text
@@ -83,7 +76,8 @@ class Document:
         detect cycles.
         """
         node = parse_document(self.text, self.label)
-        node = node if self.has_lines else replace_marks(node, Mark(self.label, 0, 0))
+        if not self.has_lines:
+            node = cast(MappingNode, to_node(to_plain(node), Mark(self.label, 0, 0)))
         extends = node.entries.get(EXTENDS) if self.kind == "profile" else None
         if extends is None or (reference := to_plain(extends.node)) is None:
             return node

@@ -39,7 +39,6 @@ _BOUNDS: dict[str, tuple[str, str]] = {
     "greater_than_equal": ("{} or more", "ge"),
     "less_than": ("less than {}", "lt"),
     "less_than_equal": ("{} or less", "le"),
-    "multiple_of": ("a multiple of {}", "multiple_of"),
 }
 _LENGTHS: dict[str, tuple[str, str, str]] = {
     "too_short": ("at least", "min_length", "item"),
@@ -112,7 +111,7 @@ def describe_error(error: Any, place: Place) -> str:
     if kind in ("value_error", "assertion_error"):
         return str(context["error"])
     if kind in ("literal_error", "enum"):
-        return describe_invalid_choice(
+        return _describe_invalid_choice(
             choices(place.shape) or [str(context["expected"])], place.node
         )
     if kind in _EXPECTED:
@@ -129,7 +128,7 @@ def describe_error(error: Any, place: Place) -> str:
     return str(error["msg"]).replace("Input should be", "expected")
 
 
-def describe_invalid_choice(known: Sequence[str], node: Node) -> str:
+def _describe_invalid_choice(known: Sequence[str], node: Node) -> str:
     """Return the message for a value that is not among `known`."""
     value = node.value if isinstance(node, ScalarNode) else None
     hint = did_you_mean(value, known) if isinstance(value, str) else ""

@@ -7,7 +7,6 @@ may fill a tuple, but a string is never converted to a number.
 from __future__ import annotations
 
 import json
-import re
 from collections.abc import Sequence
 from pathlib import Path
 from typing import Any, TypeVar
@@ -18,7 +17,6 @@ from sengu.experiments.spec.completion import Completed, complete_document
 from sengu.experiments.spec.error_wording import (
     add_subject,
     describe_error,
-    describe_invalid_choice,
     describe_missing_keys,
     describe_unknown_key,
 )
@@ -39,7 +37,7 @@ from sengu.experiments.spec.short_forms import expand_short_forms
 from sengu.experiments.spec.yaml_document import parse_document
 from sengu.models.base.files.errors import Mark, SpecError
 from sengu.models.base.spec.base import FieldError, StrictModel
-from sengu.models.base.spec.quantities import file_key, format_value, nearest
+from sengu.models.base.spec.quantities import format_value, nearest
 from sengu.models.base.spec.shapes import (
     Shape,
     append_unit,
@@ -193,19 +191,15 @@ def _first_error(error: ValidationError, root: Place) -> SpecError:
         key=lambda problem: (problem[0].line, problem[0].column),
     )
     mark, message, first = problems[0]
-    missing = [detail["loc"] for *_, detail in problems if _is_missing_key(detail)]
-    if _is_missing_key(first):
+    missing = [detail["loc"] for *_, detail in problems if detail["type"] == "missing"]
+    if first["type"] == "missing":
         message = describe_missing_keys(
             [(locate(root, path[:-1]), str(path[-1])) for path in missing]
         )
-        problems = [problem for problem in problems if not _is_missing_key(problem[2])]
+        problems = [problem for problem in problems if problem[2]["type"] != "missing"]
     # Several errors at one position (the members of a union) count as one.
     more = len({position for position, *_ in problems} - {mark})
     return mark.error(f"{message} (and {more} more)" if more else message)
-
-
-def _is_missing_key(detail: Any) -> bool:
-    return detail["type"] == "missing" and isinstance(detail["loc"][-1], str)
 
 
 def _describe_detail(detail: Any, root: Place) -> tuple[Mark, str]:
@@ -217,14 +211,10 @@ def _describe_detail(detail: Any, root: Place) -> tuple[Mark, str]:
         return key_mark(place, path[-1]), describe_unknown_key(place, path[-1])
     if kind == "missing":
         place = locate(root, path[:-1])
-        if isinstance(path[-1], int):
-            return place.mark, add_subject(place, f"missing item [{path[-1]}]")
         return place.mark, describe_missing_keys([(place, path[-1])])
     if path and path[-1] == "[key]":
         place, key = locate(root, path[:-2]), str(path[-2])
         return key_mark(place, key), add_subject(place, _describe_invalid_key(detail, place))
-    if kind.startswith("union_tag"):
-        return _describe_tag_error(detail, locate(root, path))
     if isinstance(cause, FieldError):
         return locate(locate(root, path), cause.path).mark, str(cause)
     place = locate(root, path)
@@ -257,13 +247,3 @@ def _find_mistyped(details: Sequence[Any], root: Place) -> set[tuple[Any, ...]]:
             *parent, key = detail["loc"]
             paths.add((*parent, nearest(key, known_keys(locate(root, parent).shape))))
     return paths
-
-
-def _describe_tag_error(detail: Any, place: Place) -> tuple[Mark, str]:
-    """Return the position and message for a missing or invalid discriminator key."""
-    key = file_key(detail["ctx"]["discriminator"].strip("'"))
-    tagged = place.child(key)
-    if tagged is None:
-        return place.mark, describe_missing_keys([(place, key)])
-    tags = re.findall(r"'([^']*)'", detail["ctx"].get("expected_tags", ""))
-    return tagged.mark, add_subject(tagged, describe_invalid_choice(tags, tagged.node))

@@ -9,7 +9,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 from dataclasses import dataclass
-from typing import Any, TypeAlias, overload
+from typing import Any, TypeAlias
 
 from sengu.experiments.spec.scalars import Scalar
 from sengu.models.base.files.errors import Mark
@@ -70,24 +70,6 @@ def to_node(value: Any, mark: Mark) -> Node:
             return ListNode(tuple(to_node(item, mark) for item in value), mark)
         case _:
             return ScalarNode(value, mark)
-
-
-@overload
-def replace_marks(node: MappingNode, mark: Mark) -> MappingNode: ...
-@overload
-def replace_marks(node: Node, mark: Mark) -> Node: ...
-def replace_marks(node: Node, mark: Mark) -> Node:
-    """Return a copy of the node with every position set to `mark`."""
-    match node:
-        case ScalarNode():
-            return ScalarNode(node.value, mark)
-        case ListNode():
-            return ListNode(tuple(replace_marks(item, mark) for item in node.items), mark)
-        case MappingNode():
-            entries = {
-                key: Entry(mark, replace_marks(e.node, mark)) for key, e in node.entries.items()
-            }
-            return MappingNode(entries, mark)
 
 
 def collect_sources(node: Node) -> set[str]:

@@ -1,9 +1,8 @@
 """`--set path=value`: override one value of a document from the command line.
 
-A path selects mapping entries by key, and list items by index or by `name`. Overrides are applied
-before validation, so their values are checked like those from a file. Keys that the new value
-supersedes are removed: for example, a new mean replaces the event count from which the old mean was
-derived.
+A path selects mapping entries by key, and list items by index. Overrides are applied before
+validation, so their values are checked like those from a file. Keys that the new value supersedes
+are removed: for example, a new mean replaces the event count from which the old mean was derived.
 """
 
 from __future__ import annotations
@@ -20,7 +19,7 @@ from sengu.experiments.spec.nodes import (
     MappingNode,
     Node,
     ScalarNode,
-    replace_marks,
+    to_node,
     to_plain,
 )
 from sengu.experiments.spec.phrases import pluralise
@@ -98,7 +97,7 @@ def _parse_override_value(text: str, mark: Mark) -> Node:
         node = parse_value(text, mark.source)
     except SpecError as error:
         raise mark.error(f"{error.message} (in the value {format_value(text)})") from None
-    return replace_marks(node, mark) if node is not None else ScalarNode(None, mark)
+    return to_node(None if node is None else to_plain(node), mark)
 
 
 def _replace(place: Place, parts: list[str], value: Node, mark: Mark) -> Node:
@@ -181,10 +180,8 @@ def _drop_superseded(shape: Shape, entries: Mapping[str, Entry], key: str) -> Ma
 def _replace_in_list(
     place: Place, node: ListNode, parts: list[str], value: Node, mark: Mark
 ) -> ListNode:
-    names = {_item_name(item): index for index, item in reversed(list(enumerate(node.items)))}
-    names.pop("", None)
-    key, rest = _match_key(names, parts)
-    index = names.get(key, int(key) if key.isdecimal() and len(key) < 10 else -1)
+    key, *rest = parts
+    index = int(key) if key.isdecimal() and len(key) < 10 else -1
     child = place.child(index)
     if child is None:
         if key.isdecimal():
@@ -193,7 +190,7 @@ def _replace_in_list(
             raise mark.error(
                 f"no item {number} under '{parent}', which has {pluralise(count, 'item')}"
             )
-        raise _unknown_key_error(place, key, list(names), mark)
+        raise _unknown_key_error(place, key, [], mark)
     items = list(node.items)
     items[index] = _replace(child, rest, value, mark)
     return ListNode(tuple(items), node.mark)
@@ -241,13 +238,6 @@ def _walk_blocks(place: Place) -> Iterator[Place]:
         ]
         blocks = [child for block, key in entries if (child := block.child(key)) is not None]
         yield from blocks
-
-
-def _item_name(item: Node) -> str:
-    entry = item.entries.get("name") if isinstance(item, MappingNode) else None
-    if entry is None or not isinstance(entry.node, ScalarNode) or entry.node.value is None:
-        return ""
-    return str(entry.node.value)
 
 
 def _unknown_key_error(place: Place, key: str, known: list[str], mark: Mark) -> SpecError:

@@ -6,13 +6,13 @@ A `Place` is a node with its parents, so an error can give both the line and "in
 from __future__ import annotations
 
 from collections.abc import Iterable
-from dataclasses import dataclass, replace
+from dataclasses import dataclass
 
 from sengu.experiments.spec.nodes import ListNode, MappingNode, Node, ScalarNode
 from sengu.models.base.files.errors import Mark
 from sengu.models.base.spec.base import StrictModel
 from sengu.models.base.spec.quantities import file_key, format_value
-from sengu.models.base.spec.shapes import Shape, child_shape, is_table, narrow, spec_classes
+from sengu.models.base.spec.shapes import Shape, child_shape, is_table, spec_classes
 
 
 @dataclass(frozen=True, slots=True)
@@ -57,9 +57,6 @@ def locate(start: Place, path: Iterable[str | int]) -> Place:
     """
     place = start
     for element in path:
-        if arms := narrow(place.shape, element):
-            place = replace(place, shape=arms)
-            continue
         spelled = file_key(element) if isinstance(element, str) else element
         place = place.child(element) or place.child(spelled) or place
     return place

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from typing import Annotated, Literal
+from typing import Literal
 
 from pydantic import Field, model_validator
 
@@ -43,16 +43,10 @@ class Sentinel(StrictModel):
     master: Name | None = None
 
 
-class Shell(StrictModel):
+class Check(StrictModel):
     kind = "check"
-    type: Literal["shell"]
-    command: str = Field(min_length=1, max_length=20)
-
-
-class Tcp(StrictModel):
-    kind = "check"
-    type: Literal["tcp"]
-    port: int = Field(lt=65536)
+    command: str = Field(default="true", min_length=1, max_length=20)
+    port: int = Field(default=80, lt=65536)
 
 
 class Load(StrictModel):
@@ -66,9 +60,8 @@ class Design(StrictModel):
     name: Name
     hosts: tuple[Host, ...] = Field(min_length=1)
     sentinels: dict[Name, Sentinel] = Field(default={})
-    checks: tuple[Annotated[Shell | Tcp, Field(discriminator="type")], ...] = ()
+    checks: tuple[Check, ...] = ()
     load: Load = Load()
-    pair: tuple[int, int] = (0, 0)
     verbose: bool = False
     note: str = ""
 

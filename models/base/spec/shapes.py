@@ -145,22 +145,6 @@ def is_list(shape: Shape) -> bool:
     return bool(origins) and all(origin is tuple for origin in origins)
 
 
-def narrow(shape: Shape, label: str | int) -> Shape:
-    """Return the members of a union of specs that `label` selects, by tag or class name.
-
-    Pydantic puts such labels into error locations, although they do not appear in the file.
-    """
-    models = spec_classes(shape)
-    if len(models) < 2 or not isinstance(label, str):
-        return ()
-    return tuple(model for model in models if model.__name__ == label or label in _tags(model))
-
-
-def _tags(model: type[StrictModel]) -> list[str]:
-    fields = model.model_fields.values()
-    return [tag for field in fields for tag in choices(get_shape(field.annotation))]
-
-
 def _is_mapping(type_: Any) -> bool:
     origin = get_origin(type_)
     return isinstance(origin, type) and issubclass(origin, Mapping)
@@ -172,8 +156,6 @@ def _child_shape_of_type(type_: Any, key: str | int) -> Shape:
         origin: Any = get_origin(type_)
         if not arguments or not isinstance(origin, type) or _is_mapping(type_):
             return ()
-        if origin is tuple and arguments[-1] is not Ellipsis:
-            return get_shape(arguments[key]) if key < len(arguments) else ()
         return get_shape(arguments[0])
     if _is_mapping(type_):
         return get_shape(arguments[1])

@@ -4,7 +4,9 @@ from __future__ import annotations
 
 import json
 import os
+from collections.abc import Iterator
 from pathlib import Path
+from typing import get_args, get_origin
 
 import jsonschema  # type: ignore[import-untyped]
 import pytest
@@ -13,9 +15,13 @@ from hypothesis import strategies as st
 
 from sengu.experiments.spec.json_schema import json_schema
 from sengu.experiments.spec.load import parse_spec
+from sengu.experiments.spec.profile import ProfileSpec
 from sengu.experiments.spec.yaml_document import parse_document, read_text
+from sengu.models.assembly.design.design import DesignSpec
 from sengu.models.base.files.contents import MAX_BYTES
 from sengu.models.base.files.errors import SpecError
+from sengu.models.base.spec.base import StrictModel
+from sengu.models.base.spec.shapes import Shape, get_shape, spec_classes
 from sengu.sim.clock import NS_PER_S
 from sengu.sim.distributions import distribution_from_mapping
 from tests.experiments.cli.wrong_documents import WRONG_DOCUMENTS
@@ -68,7 +74,7 @@ def test_valid_document_is_read() -> None:
         "sentinels:\n"
         "  foo: {quorum: 2, down-after-milliseconds: 5s, appendonly: yes, master: a01}\n"
         "checks:\n"
-        "  - {type: tcp, port: 6379}\n"
+        "  - {port: 6379}\n"
         "load: {writes: 100/s, faults: 1/30d, p-lost: 50%}\n"
     )
     design = parse_spec(text, "d.yaml", Design)
@@ -80,6 +86,25 @@ def test_valid_document_is_read() -> None:
     assert design.hosts[0].disk is not None
     assert design.hosts[0].disk.failures is not None
     assert design.hosts[0].disk.failures.mean_s == 4 * 3600
+
+
+def walk_shapes(shape: Shape) -> Iterator[Shape]:
+    """Yield a shape, and those of all fields and items below it."""
+    yield shape
+    for member in shape:
+        inner = get_args(member) if get_origin(member) in (tuple, dict) else ()
+        for model in spec_classes((member,)):
+            inner += tuple(field.annotation for field in model.model_fields.values())
+        for annotation in inner:
+            yield from walk_shapes(get_shape(annotation))
+
+
+@pytest.mark.parametrize("model", [DesignSpec, ProfileSpec])
+def test_specs_have_only_types_that_errors_can_describe(model: type[StrictModel]) -> None:
+    """If this fails, a union of blocks, or a fixed-length list, would get a confusing error."""
+    for shape in walk_shapes((model,)):
+        assert len(spec_classes(shape)) < 2
+        assert all(... in get_args(member) for member in shape if get_origin(member) is tuple)
 
 
 def test_aliases_within_the_limits_are_read() -> None:

@@ -202,11 +202,6 @@ WRONG_SPECS = [
         "4:27: 'weights[1][1]' in host 'a01': expected a whole number, got 'x'",
     ),
     (
-        "missing item of a pair",
-        HEAD + "pair: [1]\n",
-        "4:1: 'pair' in design 'two': missing item [1]",
-    ),
-    (
         "bare number for a rate",
         HEAD + "load: {faults: 12}\n",
         "4:16: 'load.faults' in design 'two': expected a rate such as 100/s, got 12; add "
@@ -247,22 +242,12 @@ WRONG_SPECS = [
     ),
     (
         "text too long",
-        HEAD + "checks:\n  - {type: shell, command: aaaaaaaaaaaaaaaaaaaaaaaaaa}\n",
-        "5:28: 'command' in checks[0]: needs at most 20 characters, got 26",
+        HEAD + "checks:\n  - {command: aaaaaaaaaaaaaaaaaaaaaaaaaa}\n",
+        "5:15: 'command' in checks[0]: needs at most 20 characters, got 26",
     ),
     (
-        "unknown kind of a union",
-        HEAD + "checks:\n  - type: shel\n",
-        "5:11: 'type' in checks[0]: expected one of shell, tcp; got 'shel'; did you mean 'shell'?",
-    ),
-    (
-        "missing kind of a union",
-        HEAD + "checks:\n  - {type: shell, command: a}\n  - port: 3\n",
-        "6:5: missing key 'type' in checks[1]",
-    ),
-    (
-        "fault inside a union",
-        HEAD + "checks:\n  - type: tcp\n    port: 70000\n",
+        "number too large in a list item",
+        HEAD + "checks:\n  - command: a\n    port: 70000\n",
         "6:11: 'port' in checks[0]: must be less than 65536, got 70000",
     ),
     (

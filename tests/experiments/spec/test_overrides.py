@@ -17,10 +17,11 @@ name: two
 hosts:
   - name: a01
     site: east
-  - {name: a.02, weights: [[1], [2]]}
+  - {name: a02, weights: [[1], [2]]}
 sentinels:
   foo: &foo {quorum: 2}
   bar: *foo
+  db.example: {quorum: 1}
 """
 
 
@@ -38,16 +39,15 @@ def test_options_are_replaced_and_added() -> None:
     assert design.sentinels["foo"].down_after_milliseconds == 5 * NS_PER_S
 
 
-def test_list_items_are_selected_by_name_or_index() -> None:
+def test_list_items_are_selected_by_index() -> None:
     """If this fails, the value would be set on the wrong host."""
-    assert read("hosts.a01.site=west").hosts[0].site == "west"
     assert read("hosts.1.site=west").hosts[1].site == "west"
     assert read("hosts.1.weights.0.0=7").hosts[1].weights == ((7,), (2,))
 
 
 def test_names_with_dots() -> None:
     """If this fails, hosts with domain names could not be addressed."""
-    assert read("hosts.a.02.site=west").hosts[1].site == "west"
+    assert read("sentinels.db.example.quorum=3").sentinels["db.example"].quorum == 3
 
 
 def test_shared_block_is_changed_in_one_place_only() -> None:
@@ -143,7 +143,7 @@ def test_conflicting_keys_are_rejected_with_their_lines(keys: str, message: str)
 def test_values_are_yaml() -> None:
     """If this fails, `null`, lists and quoted text could not be given."""
     assert read("hosts.1.weights=[[3, 4]]").hosts[1].weights == ((3, 4),)
-    assert read("hosts.a01.disk=null").hosts[0].disk is None
+    assert read("hosts.0.disk=null").hosts[0].disk is None
     assert read("note='a=b: c'").note == "a=b: c"
 
 
@@ -158,7 +158,6 @@ def test_values_are_yaml() -> None:
             "sentinel.foo.quorum=3",
             "sentinel.foo.quorum: no 'sentinel' at the top level; did you mean 'sentinels'?",
         ),
-        ("hosts.a0.site=west", "hosts.a0.site: no 'a0' under 'hosts'; did you mean 'a01'?"),
         ("hosts.2.site=west", "hosts.2.site: no item 2 under 'hosts', which has 2 items"),
         ("hosts.-1.site=west", "hosts.-1.site: no '-1' under 'hosts'"),
         ("name.x=1", "name.x: no 'x' under 'name', which is a single value"),
