@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING, Any, Final
 from sengu.experiments.results.estimates import estimate_minutes_by_cause, unserved_minutes
 from sengu.experiments.results.formatting import format_minutes
 from sengu.experiments.results.metrics import DOWNTIME
-from sengu.experiments.results.parquet import Rows, iter_batches, read_row_ranges
+from sengu.experiments.results.parquet import iter_points
 from sengu.experiments.results.sample import NEEDED, Sample, read_sample
 from sengu.experiments.results.statistics.differences import difference
 from sengu.experiments.results.statistics.interval import Interval
@@ -73,24 +73,16 @@ def _read_breakdown(
     totals = {
         summary.point: summary.estimate(DOWNTIME.number) for summary in summaries if summary.numbers
     }
-    row_ranges = {name: read_row_ranges(directory, name) for name in ("runs", "incidents", table)}
     # Stages cover only the class "down"; the sample attributes the rest to the split brain.
     unserved = "downtime_s" if part == "stage" else DOWNTIME.column
+    wanted = ["replication", part, "downtime_s", unserved]
+    columns = {name: NEEDED[name] for name in ("runs", "incidents")}
+    columns[table] = tuple(dict.fromkeys(wanted))
     rows: list[tuple[Any, ...]] = []
-    for point in row_ranges["runs"]:
-        ranges = {name: by_point.get(point, Rows(0, 0)) for name, by_point in row_ranges.items()}
-        runs, incidents, parts = (
-            iter_batches(directory, name, columns, *ranges[name]) if ranges[name].number else ()
-            for name, columns in (
-                ("runs", NEEDED["runs"]),
-                ("incidents", NEEDED["incidents"]),
-                (table, [*dict.fromkeys(("replication", part, "downtime_s", unserved))]),
-            )
-        )
+    for point, batches in iter_points(directory, columns):
         # `Sample` groups by cause, so the stage column is renamed to "cause".
-        wanted = ["replication", part, "downtime_s", unserved]
-        renamed = (batch.select(wanted).rename_columns(NEEDED["causes"]) for batch in parts)
-        sample = read_sample(runs, incidents, renamed)
+        parts = (batch.select(wanted).rename_columns(NEEDED["causes"]) for batch in batches[table])
+        sample = read_sample(batches["runs"], batches["incidents"], parts)
         if sample.runs:
             total = totals.get(point) or unserved_minutes(sample)
             total_text = total.text(format_minutes)

@@ -79,10 +79,9 @@ class Outages:
 
     @classmethod
     def concatenate(cls, pieces: Sequence[Outages]) -> Outages:
-        """Concatenate the outages of disjoint sets of runs."""
-        numbers = [piece.numbers() for piece in pieces]
-        combined = cls(np.concatenate(numbers) if numbers else np.zeros(0, np.int64))
-        for columns in _WEIGHTS if pieces else ():
+        """Concatenate the outages of one or more disjoint sets of runs."""
+        combined = cls(np.concatenate([piece.numbers() for piece in pieces]))
+        for columns in _WEIGHTS:
             sums = [piece._sums[columns] for piece in pieces]
             combined._sums[columns] = Sums(*map(np.concatenate, zip(*sums, strict=True)))
         return combined

@@ -7,7 +7,7 @@ interruptions. Tables are streamed, with only a few row groups in memory.
 from __future__ import annotations
 
 import os
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from functools import cache
 from pathlib import Path
@@ -129,7 +129,7 @@ def iter_batches(
     """
     import pyarrow as pa
 
-    if name in ADDED_TABLES and not belongs_to_study(directory / f"{name}.parquet"):
+    if rows == 0 or (name in ADDED_TABLES and not belongs_to_study(directory / f"{name}.parquet")):
         return
     full_schema = arrow_schema(name)
     schema = pa.schema([full_schema.field(column) for column in columns], full_schema.metadata)
@@ -216,9 +216,20 @@ def read_columns(directory: Path, name: str, columns: Sequence[str]) -> pd.DataF
 
 def read_rows(directory: Path, name: str, columns: Sequence[str], row_range: Rows) -> Any:
     """Read columns of a range of rows as one Arrow table."""
-    # Avoid reading a row group for an empty range.
-    pieces = iter_batches(directory, name, columns, *row_range) if row_range.number else ()
-    return _concatenate(name, columns, pieces)
+    return _concatenate(name, columns, iter_batches(directory, name, columns, *row_range))
+
+
+def iter_points(
+    directory: Path, columns: Mapping[str, Sequence[str]]
+) -> Iterator[tuple[tuple[str, str], dict[str, Iterator[Any]]]]:
+    """Yield each (design, profile) of ``runs``, with its batches of some columns, by table."""
+    row_ranges = {name: read_row_ranges(directory, name) for name in columns}
+    for point in row_ranges["runs"]:
+        batches = {
+            name: iter_batches(directory, name, columns[name], *ranges.get(point, Rows(0, 0)))
+            for name, ranges in row_ranges.items()
+        }
+        yield point, batches
 
 
 def read_row_ranges(directory: Path, name: str) -> dict[tuple[str, str], Rows]:

@@ -17,7 +17,7 @@ from sengu.experiments.results.estimates import (
 )
 from sengu.experiments.results.metrics import DOWNTIME, LONG_SPLIT_BRAIN_S, SPLIT_BRAIN_RISK
 from sengu.experiments.results.named_values import NamedValues
-from sengu.experiments.results.parquet import Rows, iter_batches, read_row_ranges
+from sengu.experiments.results.parquet import iter_points
 from sengu.experiments.results.sample import NEEDED, Sample, read_sample
 from sengu.experiments.results.statistics.interval import Interval
 from sengu.experiments.results.statistics.unknown_rates import RateUncertainty
@@ -176,16 +176,8 @@ def summarise_stored(
     A million years have a million runs and many more incidents, so tables are streamed by row group
     and incident rows are not retained.
     """
-    row_ranges = {name: read_row_ranges(directory, name) for name in NEEDED}
     summaries = []
-    for point in row_ranges["runs"]:
-        ranges = {name: by_point.get(point, Rows(0, 0)) for name, by_point in row_ranges.items()}
-        runs, incidents, causes, stores = (
-            iter_batches(directory, name, NEEDED[name], *ranges[name])
-            if ranges[name].number
-            else ()
-            for name in ("runs", "incidents", "causes", "stores")
-        )
-        sample = read_sample(runs, incidents, causes, stores=stores)
+    for point, rows in iter_points(directory, NEEDED):
+        sample = read_sample(rows["runs"], rows["incidents"], rows["causes"], stores=rows["stores"])
         summaries.append(summarise_sample(*point, sample, long_split_brain_s))
     return summaries

@@ -47,7 +47,7 @@ from sengu.experiments.results.statistics.interval import (
     Interval,
     require_confidence,
 )
-from sengu.experiments.results.statistics.means import zero_sample_interval
+from sengu.experiments.results.statistics.means import finite_sample, zero_sample_interval
 
 Floats = NDArray[np.float64]
 
@@ -164,7 +164,7 @@ def rare_event_mean(
             of the parts and of the values differ by more than a relative tolerance of 1e-6.
     """
     require_confidence(confidence)
-    sample = np.asarray(values, dtype=np.float64)
+    sample = finite_sample(values)
     outages = _validate_parts(sample, parts)
     n = int(sample.size)
     if outages.events == 0:
@@ -207,15 +207,13 @@ def _unseen_outage(count: int, minimum: float) -> tuple[float, str]:
 
 def _validate_parts(sample: Floats, parts: Sequence[float] | Floats | Parts | None) -> Parts:
     """Validate a sample and return its parts; raises ValueError like `rare_event_mean`."""
-    if sample.ndim != 1 or sample.size == 0:
-        raise ValueError(f"expected a non-empty one-dimensional array, got shape {sample.shape}")
     if isinstance(parts, Parts):
         outages, smallest, finite = parts, 1.0, math.isfinite(parts.longest)
     else:
         pieces = sample[sample > 0] if parts is None else np.asarray(parts, dtype=np.float64)
         finite = bool(np.isfinite(pieces).all())
         outages, smallest = summarise_parts(pieces), float(pieces.min()) if pieces.size else 1.0
-    if not (finite and np.isfinite(sample).all()):
+    if not finite:
         raise ValueError("values must not be NaN or infinite; exclude failed runs")
     if sample.min() < 0 or smallest <= 0:
         raise ValueError("values must be non-negative, and parts must be positive")

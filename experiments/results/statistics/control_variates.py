@@ -30,7 +30,6 @@ import numpy as np
 from numpy.typing import NDArray
 
 Floats = NDArray[np.float64]
-Ints = NDArray[np.int64]
 
 MIN_OBSERVATIONS: Final = 30
 """The minimum sample size; below it the interval undercovers for little gain."""
@@ -48,20 +47,18 @@ A standard error is 1 / sqrt(n). Among dozens of candidates, some reach two by c
 """
 
 
-def adjusted(values: Floats, controls: Floats, folds: Ints | None = None) -> Floats:
+def adjusted(values: Floats, controls: Floats) -> Floats:
     """Return the adjusted observations, shape (n,), whose expected value is unchanged.
 
     Args:
         values: shape (n,).
         controls: the control variates of each observation in any units, shape (n, k).
-        folds: the fold (0 to `FOLDS` - 1) of each observation, shape (n,). Use it to keep
-            correlated observations together; the default is round-robin.
 
     Raises ValueError if the shapes do not match.
     """
     if values.ndim != 1 or controls.ndim != 2 or len(values) != len(controls):
         raise ValueError(f"incompatible shapes: values {values.shape}, controls {controls.shape}")
-    fold = np.arange(values.size) % FOLDS if folds is None else folds
+    fold = np.arange(values.size) % FOLDS
     residuals = values.astype(np.float64, copy=True)
     if values.size < MIN_OBSERVATIONS:
         return residuals

@@ -96,13 +96,10 @@ def test_a_fold_is_not_corrected_with_its_own_weights() -> None:
     """If this fails, a stream's incidents would be corrected with weights fitted to themselves."""
     random = np.random.default_rng(11)
     controls = random.standard_normal((100, 1))
-    folds = np.repeat(np.arange(5), 20)
+    folds = np.arange(100) % 5
     values = np.where(folds == 2, 9.0, 1.0) * controls[:, 0]
-    residuals = adjusted(values, controls, folds)
+    residuals = adjusted(values, controls)
     assert np.allclose(residuals[folds == 2], 8.0 * controls[folds == 2, 0])
-    assert np.array_equal(
-        adjusted(values, controls, np.arange(100) % 5), adjusted(values, controls)
-    )
 
 
 def test_shapes_must_match() -> None:
