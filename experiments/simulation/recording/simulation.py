@@ -55,11 +55,11 @@ def simulate(
     return RunRecord(rows, world.trace.records)
 
 
-def simulate_all(configs: Iterable[RunConfig], *, strict: bool = False) -> Iterator[RunRecord]:
+def simulate_all(configs: Iterable[RunConfig]) -> Iterator[RunRecord]:
     """Simulate runs of one design and profile; runs of the same service life share their world.
 
-    A failure becomes a row with the status "failed" and its traceback, or is raised if ``strict``.
-    An error in a user's script always raises CodeError, because it would occur in every run.
+    A failure becomes a row with the status "failed" and its traceback. An error in a user's script
+    raises CodeError instead, because it would occur in every run.
     """
     run, next_replication = None, 0
     for config in configs:
@@ -71,9 +71,9 @@ def simulate_all(configs: Iterable[RunConfig], *, strict: bool = False) -> Itera
                 collect_after_run()
                 run = build_run(config)
             record = simulate(config, run)
-        except Exception as error:
-            if strict or isinstance(error, CodeError):
-                raise
+        except CodeError:
+            raise
+        except Exception:
             point = Point(config.design_name, config.profile_name, config.replication)
             row = {**point.columns(), "status": "failed", "error": f"run: {traceback.format_exc()}"}
             run, record = None, RunRecord({"runs": [row]}, [])

@@ -9,7 +9,6 @@ from sengu.experiments.simulation.world.planned_swaps import PlannedSwaps, Switc
 from sengu.experiments.simulation.world.restoration import restore_service
 from sengu.experiments.simulation.world.service_state import ServiceState
 from sengu.experiments.spec.profile import PeopleSpec
-from sengu.models.application.pool import Pool
 from sengu.models.base.hosts.infrastructure import Infrastructure
 from sengu.models.base.hosts.process import Process
 from sengu.models.base.people.escalation import Escalation
@@ -106,7 +105,7 @@ def start_operators(
     for name, runbook in sorted(runbooks.items()):
         if on_call is not None:
             static_address = world.directory.static_addresses[name]
-            add_stuck_client_alert(on_call, _store_pools(world, name), runbook, static_address)
+            add_stuck_client_alert(on_call, world.service.pools[name], runbook, static_address)
     for name, runbook in sorted(runbooks.items()):
         if on_call is not None:
             add_stalled_disk_alert(on_call, runbook)
@@ -120,7 +119,7 @@ def start_operators(
             world.swaps[name] = PlannedSwaps(
                 spec.swaps,
                 runbook,
-                _store_pools(world, name),
+                world.service.pools[name],
                 crew,
                 _add_operator(world, f"swaps/{name}"),
                 partial(_is_master_published, world, name),
@@ -136,7 +135,7 @@ def switch_over(world: World, name: str, fenced: bool) -> None:
             f"switchovers/{name}",
             failover_time or _SCRIPTED_SWITCHOVER,
             world.runbooks[name],
-            _store_pools(world, name),
+            world.service.pools[name],
             _add_operator(world, f"switchovers/{name}"),
             partial(_is_master_published, world, name),
         )
@@ -184,12 +183,6 @@ def _add_operator(world: World, name: str) -> Operator:
     operator = Operator(world.kernel, name, world.trace)
     world.operators.append(operator)
     return operator
-
-
-def _store_pools(world: World, store: str) -> tuple[Pool, ...]:
-    return tuple(
-        pool for instance in world.instances for pool in instance.pools if pool.store == store
-    )
 
 
 def _is_master_published(world: World, store: str) -> bool:

@@ -97,19 +97,14 @@ class OutageStage(Entity):
 
     def now(self) -> Stage | None:
         """Return the current stage, or None if the service is not down."""
-        blocker = self.blocker()
-        return None if blocker is None else blocker.stage
-
-    def blocker(self) -> Blocker | None:
-        """Return the cause that is furthest from recovery, or None if the service is not down."""
         if self.service.availability_class != "down":
             return None
-        return self.ranked_blockers()[0]
+        return self.ranked_blockers()[0].stage
 
     def ranked_blockers(self) -> list[Blocker]:
         """Return all causes, starting with the one furthest from recovery.
 
-        Unlike `blocker`, this also returns causes during a split brain.
+        Unlike `now`, this also covers a split brain.
         """
         return sorted(self._blockers(), key=lambda blocker: STAGE_PRECEDENCE.index(blocker.stage))
 
