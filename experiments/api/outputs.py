@@ -5,13 +5,13 @@ from __future__ import annotations
 import json
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager, suppress
-from hashlib import sha256
 from pathlib import Path
 from typing import Final
 
 from sengu.experiments.api.argument_types import Output
 from sengu.experiments.api.arguments import ArgumentError, report_write_errors
 from sengu.experiments.results.atomic_write import is_special_file, temporary_path
+from sengu.experiments.results.checksums import checksum
 from sengu.models.base.overwrite_guard import InputIsOutput, declare_outputs
 
 PICTURE_SUFFIXES: Final = (".png", ".svg", ".pdf")
@@ -101,8 +101,7 @@ def generate_directory(
     finally:
         # Write the manifest even after an interruption, so that the command can be repeated.
         digests = {
-            _get_relative_name(file, directory): _compute_digest(file)
-            for file in _list_files(directory)
+            _get_relative_name(file, directory): checksum(file) for file in _list_files(directory)
         }
         (directory / MANIFEST).write_text(json.dumps(digests, indent=1) + "\n", encoding="utf-8")
 
@@ -116,7 +115,7 @@ def _list_generated(argument: str, directory: Path) -> list[Path]:
     files = []
     for file in _list_files(directory):
         name = _get_relative_name(file, directory)
-        if name not in digests or not file.is_file() or digests[name] != _compute_digest(file):
+        if name not in digests or not file.is_file() or digests[name] != checksum(file):
             raise ArgumentError(
                 argument,
                 f"{directory} contains {name}, which sengu did not write or which was edited; "
@@ -135,7 +134,3 @@ def _list_files(directory: Path) -> Iterator[Path]:
 
 def _get_relative_name(file: Path, directory: Path) -> str:
     return file.relative_to(directory).as_posix()
-
-
-def _compute_digest(file: Path) -> str:
-    return sha256(file.read_bytes()).hexdigest()

@@ -223,9 +223,9 @@ def show_progress(total: int, *, silent: bool = False, label: str = _RUNS) -> It
 
 
 @contextmanager
-def show_annual_progress(estimates: int = 1, *, silent: bool = False) -> Iterator[TaskProgress]:
+def show_annual_progress(estimates: int = 1) -> Iterator[TaskProgress]:
     """Like `show_progress`, for some estimates of the annual model."""
-    with show_progress(100, silent=silent, label="annual estimate") as progress:
+    with show_progress(100, label="annual estimate") as progress:
         yield TaskProgress(estimates, progress.make_gauge())
 
 

@@ -96,11 +96,13 @@ def find_worst_incidents(
     Raises:
         IncidentError: if there is no finished study, or a name does not occur in it.
     """
+    from sengu.experiments.results.tables import table_from_rows
+
     filters = Filters(
         _as_tuple(design), _as_tuple(profile), _as_tuple(cause), replication, min_downtime_s
     )
     column = resolve_sort_column(by)
-    return _to_frame(_select_worst_rows(Path(directory), column, limit, filters))
+    return table_from_rows("incidents", _select_worst_rows(Path(directory), column, limit, filters))
 
 
 def resolve_sort_column(by: str) -> str:
@@ -119,7 +121,7 @@ def find_incident(directory: Path | str, incident_id: str) -> dict[str, Any]:
     """
     prefix_matches: list[str] = []
     scored: list[tuple[float, str]] = []
-    for batch in _read_batches(Path(directory), COLUMNS):
+    for batch in _read_batches(Path(directory)):
         ids = batch["id"].to_pylist()
         if incident_id in ids:
             return _row_as_dict(batch, ids.index(incident_id))
@@ -162,14 +164,13 @@ def _select_worst_rows(
     worst: list[tuple[float, int, dict[str, Any]]] = []
     seen: dict[str, set[str]] = {name: set() for name in filters.names}
     first = 0
-    for batch in _read_batches(directory, COLUMNS):
+    for batch in _read_batches(directory):
         for name, values_seen in seen.items():
             values_seen.update(pc.unique(batch[name]).to_pylist())
         passed = batch.filter(filters.build_mask(batch))
-        indices = pc.indices_nonzero(filters.build_mask(batch)).to_pylist()
         values = _read_column(passed, column).to_pylist()
         top = heapq.nsmallest(limit, range(len(values)), key=lambda n: (sign * values[n], n))
-        worst += [(sign * values[n], first + indices[n], _row_as_dict(passed, n)) for n in top]
+        worst += [(sign * values[n], first + n, _row_as_dict(passed, n)) for n in top]
         worst = heapq.nsmallest(limit, worst, key=lambda entry: entry[:2])
         first += batch.num_rows
     for name, names in filters.names.items():
@@ -191,7 +192,7 @@ def _suggest_name(name: str, known: Sequence[str]) -> str:
     return f"; did you mean {closest[0]}?" if closest else f"; choose from {', '.join(known)}"
 
 
-def _read_batches(directory: Path, columns: Sequence[str]) -> Iterator[Any]:
+def _read_batches(directory: Path) -> Iterator[Any]:
     from sengu.experiments.results.parquet import iter_batches
     from sengu.experiments.results.schema import ResultsError
 
@@ -200,7 +201,7 @@ def _read_batches(directory: Path, columns: Sequence[str]) -> Iterator[Any]:
         reason = "the study is not finished" if unfinished else "this is not a results directory"
         raise IncidentError(f"{directory}: no incidents.parquet: {reason}")
     try:
-        yield from iter_batches(directory, "incidents", columns)
+        yield from iter_batches(directory, "incidents", COLUMNS)
     except ResultsError as error:
         raise IncidentError(str(error)) from None
 
@@ -208,9 +209,3 @@ def _read_batches(directory: Path, columns: Sequence[str]) -> Iterator[Any]:
 def _row_as_dict(batch: Any, index: int) -> dict[str, Any]:
     (row,) = batch.slice(index, 1).to_pylist()
     return dict(row)
-
-
-def _to_frame(rows: list[dict[str, Any]]) -> pd.DataFrame:
-    from sengu.experiments.results.tables import table_from_rows
-
-    return table_from_rows("incidents", rows)

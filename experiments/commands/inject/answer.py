@@ -13,7 +13,6 @@ from sengu.experiments.api.argument_types import DesignLike, ProfileLike
 from sengu.experiments.api.arguments import (
     ArgumentError,
     as_list,
-    read_choice,
     read_duration,
     read_integer,
 )
@@ -29,7 +28,7 @@ from sengu.experiments.commands.inject.tables import (
     describe_user_impact,
     format_csv,
 )
-from sengu.experiments.simulation.logs.formats import FORMS, Form
+from sengu.experiments.simulation.logs.formats import Form
 from sengu.experiments.simulation.recording.garbage import collect_after_run
 from sengu.experiments.simulation.trials.event_log import Milestones, as_events
 from sengu.experiments.simulation.trials.harm import (
@@ -98,11 +97,6 @@ def plan_trials(
     base_seed = read_integer("seed", seed)
     config = TrialConfig(design.spec, script, until_ns, base_seed, people=operators)
     return design, [replace(config, replication=replication) for replication in range(count)]
-
-
-def read_log_format(text: str) -> Form:
-    """Parse the name of a log format; raises ArgumentError for an unknown one."""
-    return read_choice("form", text, FORMS)
 
 
 def _run_batch(configs: Iterable[tuple[int, TrialConfig]]) -> dict[int, Milestones]:

@@ -78,8 +78,9 @@ def inject(
 
     Raises SpecError for an invalid design or profile, and ValueError for any other invalid input.
     """
-    from sengu.experiments.api.arguments import read_workers
-    from sengu.experiments.commands.inject.answer import Trials, plan_trials, read_log_format
+    from sengu.experiments.api.arguments import read_choice, read_workers
+    from sengu.experiments.commands.inject.answer import Trials, plan_trials
+    from sengu.experiments.simulation.logs.formats import FORMS
 
     planned = plan_trials(
         design,
@@ -90,4 +91,4 @@ def inject(
         settings=settings,
         profile=profile,
     )
-    return Trials(*planned, workers=read_workers(workers), form=read_log_format(form))
+    return Trials(*planned, workers=read_workers(workers), form=read_choice("form", form, FORMS))
