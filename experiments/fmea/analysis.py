@@ -97,8 +97,9 @@ def rank_findings(
 ) -> list[Finding]:
     """Return one finding for each root cause: the costliest first, then those without a rate.
 
-    The first `SHOWN` include the largest source of downtime, that of split brain, and as many
-    flaws as fit. Among them, flaws precede the limits that sound designs share.
+    The first `SHOWN` include the first flaw, the largest source of downtime and that of split
+    brain. Among them, flaws precede the limits that sound designs share. A limit with a small part
+    of the annual harm follows all flaws.
     """
     ranked = sorted(rated, key=lambda each: -each.annual.weighted_s if each.annual else 0)
     for weakness in sorted(weaknesses, key=lambda each: (not each.is_flaw, each.is_rare)):
@@ -108,10 +109,14 @@ def rank_findings(
         elif (known := ranked[index]).annual:
             members = {each.mode: each for each in (*known.outcomes, *weakness.outcomes)}
             ranked[index] = known._replace(others=tuple(members.values())[1:])
-    ranked.sort(key=lambda finding: finding.assumed)
+    least_s = ANNUAL_SHARE * sum(each.annual.weighted_s for each in rated if each.annual)
+
+    def is_minor(finding: Finding) -> bool:
+        return not (finding.is_flaw or (finding.annual and finding.annual.weighted_s >= least_s))
+
+    ranked.sort(key=lambda finding: (finding.assumed, is_minor(finding)))
     flaws = [finding for finding in ranked if finding.is_flaw]
     required = [*flaws[:1], *(_select_main_sources(ranked, year) if year else ())]
-    required += (finding for finding in flaws if finding.reason and not finding.assumed)
     numbers = [*dict.fromkeys(map(ranked.index, (*required, *ranked)))]
     shown = sorted(
         numbers[:SHOWN],

@@ -72,22 +72,27 @@ def list_weaknesses(
 ) -> list[Finding]:
     """Return a finding for each root cause in each master placement, the most severe first.
 
-    Each is named after its most frequent fault. ``moved`` are the tables of other placements.
+    Each is named after its most frequent fault. The faults of one cause that even a sound design
+    suffers from have a finding of their own. ``moved`` are the tables of other placements.
     """
     rates, weaknesses = FaultRates(design, profile), []
     for placement, table in {INITIAL: outcomes, **(moved or {})}.items():
         for members in _group(table, design, placement):
-            first, *others = sorted(members, key=lambda each: -rates.per_year(each.fault))
-            finding = first._replace(
-                others=tuple(other.outcome for other in others),
-                rare_faults=tuple(each.fault.name for each in members if rates.is_rare(each.fault)),
-            )
-            is_frequent = rates.is_frequent(first.fault)
-            reasons = [explain_inherent(each, design, is_frequent=is_frequent) for each in members]
-            if all(reasons):
-                finding = finding._replace(inherent=reasons[members.index(first)])
-            weaknesses.append(finding)
+            members.sort(key=lambda each: -rates.per_year(each.fault))
+            is_frequent = rates.is_frequent(members[0].fault)
+            by_flaw = defaultdict[bool, list[Finding]](list)
+            for member in members:
+                inherent = explain_inherent(member, design, is_frequent=is_frequent)
+                by_flaw[not inherent].append(member._replace(inherent=inherent))
+            weaknesses += (_merge(alike, rates) for alike in by_flaw.values())
     return sorted(weaknesses, key=measure_severity, reverse=True)
+
+
+def _merge(members: Sequence[Finding], rates: FaultRates) -> Finding:
+    return members[0]._replace(
+        others=tuple(other.outcome for other in members[1:]),
+        rare_faults=tuple(each.fault.name for each in members if rates.is_rare(each.fault)),
+    )
 
 
 def _group(
@@ -108,9 +113,7 @@ def explain_inherent(finding: Finding, design: DesignSpec, *, is_frequent: bool)
     outcome, kinds, fault = finding.outcome, finding.reason.kinds, finding.fault
     row, is_stall = fault_row(outcome), fault.kind == "disk-stall"
     if finding.harm == "lost redundancy":
-        is_manual = (design.mysql or design.operator) and not finding.outcome.reason_of(
-            finding.harm
-        ).option
+        is_manual = (design.mysql or design.operator) and not outcome.reason_of(finding.harm).option
         return "an operator must rejoin a replaced master" if is_manual else ""
     if finding.harm == "split brain":
         is_minor = row.two_masters < LONG and outcome.writes_lost < MANY_WRITES

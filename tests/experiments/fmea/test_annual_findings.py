@@ -12,15 +12,21 @@ from sengu.experiments.annual import estimator
 from sengu.experiments.annual.harm import DOWN
 from sengu.experiments.annual.incident_rows import list_incident_rows
 from sengu.experiments.annual.incidents import NotIntegrable
+from sengu.experiments.annual.sources import IncidentSource
 from sengu.experiments.api.designs import Design, parse_design
+from sengu.experiments.fmea.analysis import rank_findings
+from sengu.experiments.fmea.clauses import hosts_of_masters
 from sengu.experiments.fmea.fault import Fault
+from sengu.experiments.fmea.findings import AnnualShare
+from sengu.experiments.fmea.harm_groups import HarmGroup
 from sengu.experiments.fmea.rates import FaultRates
 from sengu.experiments.fmea.table import finding_command, format_finding, format_other_findings
 from sengu.experiments.fmea.verdict import design_verdict
+from sengu.experiments.fmea.weaknesses import list_weaknesses
 from sengu.experiments.simulation.trials.trial import list_targets
 from sengu.experiments.study.annual_study import estimate_year
 from tests.support.claim_audit import replay_command
-from tests.support.single_faults import analyse_under
+from tests.support.single_faults import HOST_CRASHES, analyse_under, survey
 
 pytestmark = pytest.mark.usefixtures("few_trials")
 
@@ -117,6 +123,31 @@ def test_a_stalled_disk_has_a_row_and_a_finding():
     assert first.per_year == pytest.approx(3, rel=0.01)
     assert not analysis.verdict.is_sound and "stalls" in analysis.verdict.worst
     assert "100 % of the downtime" in " ".join(" ".join(format_finding(1, first)).split())
+
+
+def test_a_usual_limit_does_not_lend_its_title_to_a_flaw():
+    """A stall of the writer's disk would be listed twice: as a limit, and as a flaw."""
+    (writer,) = hosts_of_masters(GALERA.spec)
+    profile = profile_of(stall=("disk-stall", [writer], "1y", "1h"))
+    outcomes = survey(GALERA, f"disk-stall {writer}", "disk-stall g2")
+    weaknesses = list_weaknesses(GALERA.spec, profile, outcomes)
+    assert {each.fault.host: each.is_flaw for each in weaknesses} == {writer: False, "g2": True}
+
+
+def test_costly_limits_precede_all_flaws_without_a_rate_but_the_first():
+    """The three findings would omit most of the downtime."""
+    outcomes = survey(LONE, "down a", "down w", "hang a")
+    flaws = list_weaknesses(LONE.spec, HOST_CRASHES, outcomes)
+    assert len(flaws) == 3
+
+    def limit(name, amount_s):
+        group = HarmGroup(IncidentSource(name, "a", 1.0), "outage", True, amount_s, ())
+        annual = AnnualShare((group,), {"outage": 100.0})
+        return flaws[0]._replace(when=name, annual=annual, inherent="usual")
+
+    small, large, medium = limit("small", 1.0), limit("large", 60.0), limit("medium", 39.0)
+    ranked = rank_findings(flaws, [small, large, medium])
+    assert ranked == [flaws[0], large, medium, *flaws[1:], small]
 
 
 def test_a_new_row_fails_a_gate_only_on_request():
