@@ -56,9 +56,8 @@ def is_negligible(harm: str, weighted_s: float) -> bool:
 
 def describe_gain(harm: str, gain: float) -> str:
     """Describe the part of a finding's annual harm that a change removes."""
-    amount = formatter_for(harm)(gain)
-    noun = "of " * harm.endswith("_s") + HEADLINE[harm]
-    return f"It saves up to {amount} {noun} a year on these faults."
+    noun = f"of {HEADLINE[harm]}" if harm.endswith("_s") else HEADLINE[harm]
+    return f"It saves up to {formatter_for(harm)(gain)} {noun} a year on these faults."
 
 
 @lru_cache(maxsize=4)
@@ -150,7 +149,8 @@ class AnnualEffect(NamedTuple):
     def text(self) -> str:
         """The `balance` as a sentence; empty if nothing changes."""
         lead = "A trade-off: per" if self.losses else "Per"
-        return self.balance and f"{lead} year, {self.balance}."
+        precision = " (rough)" if self.is_rough else ""
+        return self.balance and f"{lead} year, {self.balance}{precision}."
 
     def to_json(self) -> dict[str, object]:
         """Convert to JSON data: the means a year, in seconds or writes."""
