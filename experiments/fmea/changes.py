@@ -97,6 +97,29 @@ class Change(NamedTuple):
         return max(self.columns) or min(self.columns)
 
     @property
+    def worse_harms(self) -> list[HarmKind]:
+        """The harms that have grown. An outage must grow in most trials, since one is chance."""
+        outage, _, split_brain, lost_writes, _, _ = self.columns
+        is_exposed = (
+            fault_row(self.now).unprotected and not fault_row(self.before).requires_operator
+        )
+        signs: dict[HarmKind, int] = {
+            "outage": outage if self._is_mostly_longer else 0,
+            "split brain": split_brain,
+            "lost writes": lost_writes,
+            "lost redundancy": is_exposed,
+        }
+        return [harm for harm, sign in signs.items() if sign > 0]
+
+    @property
+    def _is_mostly_longer(self) -> bool:
+        if self.before is None or self.now is None:
+            return True
+        old, new = (measure_trials("outage", outcome) for outcome in (self.before, self.now))
+        longer = [late - early > NOTABLE_S.amount for early, late in zip(old, new, strict=False)]
+        return fmean(longer) > 0.5
+
+    @property
     def mixed(self) -> bool:
         """Whether one column is worse and another is better."""
         return {1, -1} <= {*self.columns}

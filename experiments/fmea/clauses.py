@@ -115,17 +115,22 @@ def describe_fault(
 
 
 def describe_effect(outcome: FaultOutcome, harm: HarmKind) -> str:
-    """Describe one harm of a fault as a clause."""
+    """Describe one harm of a fault, or its absence, as a clause."""
     row = fault_row(outcome)
     lost = f"{short_number(row.writes_lost)} acknowledged writes are lost"
     if harm == "lost writes" and outcome.reason_of(harm).kind == "empty-restart":
         return "all data is lost"
     if harm == "lost writes":
-        return "one acknowledged write is lost" if row.writes_lost == 1 else f"up to {lost}"
+        few = {0: "no write is lost", 1: "one acknowledged write is lost"}
+        return few.get(row.writes_lost, f"up to {lost}")
     if harm == "outage":
         return describe_outage(outcome)
-    if harm == "lost redundancy":
+    if harm == "lost redundancy" and row.requires_operator:
         return "redundancy stays lost until an operator acts"
+    if harm == "lost redundancy":
+        return "redundancy returns by itself"
+    if not row.two_masters.ends:
+        return "there is only one master"
     stores = f" of {join_words(row.two_masters_of)}" if row.two_masters_of else ""
     if row.writes_lost <= 1:
         use = "but only one is used" if row.worst.is_brief or row.share else "and users are down"
@@ -148,7 +153,7 @@ def describe_outage(outcome: FaultOutcome) -> str:
     is_total = outcome.masterless and not row.share
     users = "nobody can write" if is_total else f"{row.affected_users} are down"
     lasting = sum(trial.serving in LASTING_RETURNS for trial in outcome.trials)
-    trials = f", in {lasting} of {len(outcome.trials)} trials" * row.down.is_brief
+    trials = f", in {lasting} of {len(outcome.trials)} trials" if row.down.is_brief else ""
     return f"{users} {_duration(row.worst)}{trials}"
 
 

@@ -120,7 +120,7 @@ class Regression(NamedTuple):
     @property
     def text(self) -> str:
         """The fault and its effect, as one clause."""
-        return f"when {self.when}{' (a rare fault)' * self.is_rare}, {self.effect}"
+        return f"when {self.when}{' (a rare fault)' if self.is_rare else ''}, {self.effect}"
 
 
 Settings = tuple[str, ...]
@@ -140,15 +140,15 @@ BASELINE: Final = Scenario()
 def list_costs(change: ProposedChange, regressions: Iterable[Regression]) -> tuple[str, ...]:
     """Return all costs of a change as clauses: its regressions, its latency and its price."""
     latency = f"each write takes {short_number(change.slower_ns / NS_PER_S * 1000)} ms longer"
-    costs = (*(regression.text for regression in regressions), latency * bool(change.slower_ns))
-    return tuple(filter(None, (*costs, change.price)))
+    costs = [regression.text for regression in regressions]
+    return tuple(filter(None, (*costs, latency if change.slower_ns else "", change.price)))
 
 
 def summarise_regressions(regressions: Sequence[Regression]) -> str:
     """Describe the first regression, and count the others."""
     first, *others = regressions
     count = f"{len(others)} more {'fault gets' if len(others) == 1 else 'faults get'} worse"
-    return first.text + f" ({count})" * bool(others)
+    return f"{first.text} ({count})" if others else first.text
 
 
 def summarise_costs(change: ProposedChange, regressions: Sequence[Regression]) -> str:

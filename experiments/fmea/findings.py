@@ -107,8 +107,8 @@ class Remedy(NamedTuple):
         sentences = (
             f"{self.change.text}. Then {self.result}.",
             self.remains and f"It still happens when {self.remains}.",
-            NO_RATE * self.is_unrated,
-            "It also helps against other faults." * (self.is_unrated and has_gains),
+            NO_RATE if self.is_unrated else "",
+            "It also helps against other faults." if self.is_unrated and has_gains else "",
             "" if self.annual and self.annual.balance else self.gain,
             self.annual.text if self.annual else "",
             self.cost and f"Cost: {self.cost}.",
@@ -261,7 +261,7 @@ class Finding(NamedTuple):
         if self.remedy:
             return self.remedy.text
         if self.inherent:
-            reason = f": {self.inherent}" * (self.inherent not in self.cause)
+            reason = "" if self.inherent in self.cause else f": {self.inherent}"
             return f"None is proposed. Sound designs share this limit{reason}."
         if self.rejected:
             return f"None is worth making. The best change, {self.rejected.rejection}."

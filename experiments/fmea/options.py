@@ -46,7 +46,7 @@ class OptionBlock(NamedTuple):
             options = {key: value for key, value in choice.items() if current.get(key) != value}
             if options:
                 settings = tuple(f"{self.path}.{key}={value}" for key, value in options.items())
-                price = "it turns off a safeguard" * self._weakens(options)
+                price = "it turns off a safeguard" if self._weakens(options) else ""
                 yield ProposedChange(self._describe_change(options), settings, price=price)
 
     def list_defaults(self) -> Iterator[Options]:
@@ -98,9 +98,9 @@ class OptionBlock(NamedTuple):
             if value is None:
                 # A block is absent; the default of any other option depends on the version.
                 is_block = any(hasattr(kind, "model_fields") for kind in get_args(field.annotation))
-                return "no " * is_block + key
+                return f"no {key}" if is_block else key
             if isinstance(value, int | str):
-                parent = f"{self.path.rpartition('.')[2]}." * (key in ("min", "max"))
+                parent = f"{self.path.rpartition('.')[2]}." if key in ("min", "max") else ""
                 return f"{parent}{key}: {self._format(name)}"
         return ""
 

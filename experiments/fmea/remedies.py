@@ -18,7 +18,7 @@ from sengu.experiments.fmea.changes import is_reduced, is_serious, measure_trial
 from sengu.experiments.fmea.clauses import describe_effect, describe_fault, describe_outage
 from sengu.experiments.fmea.consequences import LONG_S
 from sengu.experiments.fmea.evaluator import FixEvaluator, Regression, Scenario
-from sengu.experiments.fmea.findings import Finding, Remedy, describe_harm, harms_of, weaknesses_of
+from sengu.experiments.fmea.findings import Finding, Remedy, describe_harm, weaknesses_of
 from sengu.experiments.fmea.screening import (
     TARGETED_HARMS,
     addresses_cause,
@@ -290,19 +290,18 @@ def _describe_result(finding: Finding, after: FaultOutcome) -> str:
         if row.down.is_brief and not row.worst.is_brief:
             outage = f"the wait is usually {row.down.text or 'negligible'}, but {outage}"
         is_lossier = worsened_harm(finding.outcome, after) == "lost writes"
-        return outage + f", but {describe_effect(after, 'lost writes')}" * is_lossier
+        return f"{outage}, but {describe_effect(after, 'lost writes')}" if is_lossier else outage
     fixed = [name for name in finding.outcome.two_masters_of if name not in after.two_masters_of]
     if finding.harm == "split brain" and fixed and not row.two_masters.is_brief:
         return f"{join_words(fixed)} has one master; the other stores need their own fix"
-    if finding.harm == "split brain" and "split brain" in harms_of(after):
+    if finding.harm == "split brain" and row.two_masters.ends:
         data = describe_effect(after, "split brain")
-    elif row.writes_lost:
-        data = "there is only one master, but " * (finding.harm == "split brain")
-        data += describe_effect(after, "lost writes")
+    elif finding.harm == "split brain" and row.writes_lost:
+        data = f"there is only one master, but {describe_effect(after, 'lost writes')}"
     elif finding.harm == "split brain" and min(t.masterless_s for t in after.trials) >= LONG_S:
         data = "there is no second master"
     else:
-        data = "there is only one master" if finding.harm == "split brain" else "no write is lost"
+        data = describe_effect(after, finding.harm)
     if not row.worst.is_brief and worsened_harm(finding.outcome, after) != "outage":
         return f"{data}; as before, {outage}"
     return f"{data}, {'and' if row.worst.is_brief or ', but ' in data else 'but'} {outage}"

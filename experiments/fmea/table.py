@@ -93,7 +93,7 @@ def format_fix(
 def indent_steps(steps: Iterable[Step], indent: int = 5) -> list[str]:
     """Format the steps of a fix for a terminal; only their comments are wrapped."""
     lines = format_steps(steps, _count_columns() - indent)
-    return [Verbatim("\n".join(" " * indent + line for line in lines))] * bool(lines)
+    return [Verbatim("\n".join(" " * indent + line for line in lines))] if lines else []
 
 
 def format_other_findings(
@@ -198,7 +198,7 @@ def short_table(groups: Iterable[Sequence[FaultOutcome]], title: str) -> Table:
         if len(name) > _MAX_NAME and len(group) > 1:
             name = f"{group[0].fault} and {len(group) - 1} more"
         down = row.worst.text.partition(" (")[0] + row.share_suffix
-        lost = f"{row.writes_lost:,}" * bool(row.writes_lost)
+        lost = f"{row.writes_lost:,}" if row.writes_lost else ""
         table.add_row(name, *(cell or "-" for cell in (down, row.two_masters.text, lost)))
     return table
 
@@ -229,9 +229,9 @@ def change_table(changes: Iterable[Change], title: str) -> Table:
         absent = "" if change.now is not None else ABSENT
         rows.append((f"{change.fault}{absent}", *_cells(fault_row(change.now))))
         old_name = ABSENT if change.before is None else f" ({change.before.fault})"
+        label = "  before" if old_name == f" ({change.fault})" else f"  before{old_name}"
         before = zip(_cells(fault_row(change.before)), changed, strict=True)
-        rows.append((f"  before{old_name * (old_name != f' ({change.fault})')}",
-                     *(cell if moved else "" for cell, moved in before)))  # fmt: skip
+        rows.append((label, *(cell if moved else "" for cell, moved in before)))
     return _table(title, rows, BEFORE)
 
 

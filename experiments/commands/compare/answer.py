@@ -170,7 +170,7 @@ class Comparison(AnnualResults):
     @property
     def conclusion(self) -> str:
         """The recommendation with its reason; under several profiles, one line for each."""
-        lead = "Under {}. " * (len(self.recommendations) > 1)
+        lead = "Under {}. " if len(self.recommendations) > 1 else ""
         advice = self.recommendations.items()
         return "\n".join(lead.format(profile) + item.text for profile, item in advice)
 
@@ -293,7 +293,7 @@ class Comparison(AnnualResults):
         for profile in dict.fromkeys(ranking.profile for ranking in self._shown):
             summaries, advice = self._select_summaries(profile), self.recommendations.get(profile)
             if advice is not None:
-                prefix = f"Under {profile}. " * (len(self.recommendations) > 1)
+                prefix = f"Under {profile}. " if len(self.recommendations) > 1 else ""
                 gaps = describe_gaps(self._shown, profile)
                 yield from format_paragraph(
                     [

@@ -622,6 +622,6 @@ class FaultChanges(Rows):
 def _list_commands(commands: Sequence[str]) -> Iterable[str]:
     """Yield the first replay commands, ready to copy."""
     if commands:
-        more = " (--json has a command for each row)" * (len(commands) > MAX_COMMANDS)
+        more = " (--json has a command for each row)" if len(commands) > MAX_COMMANDS else ""
         lines = "\n".join(commands[:MAX_COMMANDS])
         yield Verbatim(f"\nTo see a timeline for each of the first rows{more}, run:\n\n{lines}")

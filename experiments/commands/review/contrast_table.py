@@ -38,13 +38,9 @@ def build_contrast(review: Review) -> tuple[list[list[Cell]], list[str]]:
     hosts = {host for spec in specs.values() for host in spec.hosts}
 
     def name_host(fault: str) -> str:
-        return "host " * (fault.partition(" ")[0] in hosts) + fault
+        return f"host {fault}" if fault.partition(" ")[0] in hosts else fault
 
-    rows = [
-        (each.fault, tuple(each.sides.get(QUOTED.format(name)) for name in specs))
-        for each in contrasts
-        if each.sides
-    ]
+    rows = [(each.fault, each.outcomes) for each in contrasts if each.outcomes]
     for finding, found, _ in list_avoided_findings(review):
         if not any(finding.outcome is outcome for _, shown in rows for outcome in shown):
             rows.append((build_clause(finding.fault, specs[review.subject]).text, found))
@@ -62,7 +58,7 @@ def build_contrast(review: Review) -> tuple[list[list[Cell]], list[str]]:
             else:
                 cells[index] = cell._replace(note="")
         table.append([Cell(name_host(fault)), *cells])
-    return table, [each.text for each in contrasts if not each.sides]
+    return table, [each.text for each in contrasts if not each.outcomes]
 
 
 def list_avoided_findings(review: Review) -> list[AvoidedFinding]:
@@ -107,8 +103,9 @@ def _summarise(outcome: FaultOutcome | None) -> Cell:
     if outcome is None:
         return Cell("does not apply")
     row = build_row(outcome)
+    users = f" ({row.affected_users})" if row.share else ""
     harms = (
-        row.worst.text and f"down {row.worst.text}" + f" ({row.affected_users})" * bool(row.share),
+        row.worst.text and f"down {row.worst.text}{users}",
         not row.two_masters.is_brief and f"two masters {row.two_masters.text}",
         row.writes_lost and f"{short_number(row.writes_lost)} writes lost",
         row.unprotected and not row.is_lasting and "an operator must restore redundancy",

@@ -152,7 +152,8 @@ def test_a_comparison_names_the_fault_of_all_designs():
     outcomes["three"] = survey(three, "cut east-west", "partition east")
     first, *_ = contrast_designs({"two": two.spec, "three": three.spec}, outcomes)
     fault = "the site east is partitioned from the rest"
-    assert first.text.startswith(f"When {fault}, “three” recovers")
+    assert first.text.startswith(f"When {fault}: with “two”, users are down until")
+    assert "; with “three”, users wait" in first.text
 
 
 def test_a_comparison_does_not_call_the_only_site_a_host():
@@ -161,7 +162,8 @@ def test_a_comparison_does_not_call_the_only_site_a_host():
     three = Design.of(one, ["hosts.b=west", "hosts.c=north"])
     outcomes = {"one": survey(one, "down a", "down east"), "three": survey(three, "down a")}
     first, *_ = contrast_designs({"one": one.spec, "three": three.spec}, outcomes)
-    assert first.text.startswith("When the only site (east) is lost, “three” recovers")
+    assert first.text.startswith("When the only site (east) is lost: with “one”, users are down")
+    assert "; with “three”, users wait" in first.text
 
 
 def test_a_change_to_one_store_replays_only_its_faults():

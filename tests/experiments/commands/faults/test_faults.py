@@ -246,11 +246,11 @@ def test_a_comparison_says_which_design_recovers() -> None:
     """A single site would look as good as two, since the annual numbers are equal."""
     one_site = TWO_SITES.replace("ber", "fra").replace("office", "fra")
     lost, cut, *_ = contrast(two=TWO_SITES, one=one_site)
-    assert lost.startswith("When the site fra is lost, “two” recovers within ")
-    assert lost.endswith(" and “one” does not until it is back.")
+    assert lost.startswith("When the site fra is lost: with “two”, users wait ")
+    assert lost.endswith("; with “one”, users are down until it is repaired.")
     # The advantage of the other design is reported too.
-    assert cut.startswith("When ber and fra are partitioned, half of the users of “two” are")
-    assert cut.endswith("; “one” has no such link.")
+    assert cut.startswith("When ber and fra are partitioned: with “two”, half of the users are")
+    assert cut.endswith("; with “one”, there is no such link.")
     none, shared = contrast(a=one_site, b=one_site)
     assert none == "No single fault distinguishes “a” and “b”."
     # A weakness that both designs share is reported.
@@ -268,7 +268,10 @@ def test_surviving_by_split_brain_is_not_best() -> None:
     (cut,) = (
         sentence for sentence in sentences if sentence.startswith("When branch and head are part")
     )
-    assert cut.endswith("; but two masters accept writes with “new”, and not with “old”.")
+    old, new = cut.split("; ")
+    assert old.endswith("there is only one master")
+    assert new.startswith("with “new”, ")
+    assert "two masters accept writes" in new
 
 
 @pytest.mark.slow
