@@ -197,4 +197,6 @@ class Transactions(Server):
         self._begin_stream(self.acked_writes.number_before[old] + logged)
         self.received = self.received.with_count(old, in_tables)
         self.log_ends = (*self.log_ends, (old, logged))
+        if self.master is None:  # Its own transactions do not wait for the SQL thread.
+            self.sql_thread.clear_backlog()
         return True

@@ -107,6 +107,18 @@ def test_an_unsynced_binlog_leaves_the_slaves_ahead() -> None:
     assert world.group.is_in_sync(world["db02"])
 
 
+def test_a_clone_has_the_writes_that_only_the_tables_kept() -> None:
+    """If this fails, a failover months after a power loss would lose its unlogged writes."""
+    world = power_loss(make_mysql_spec(version="5.6"))
+    world.run(60.0)
+    world.do(lambda: world["db02"].rebuild_from(world["db01"]))
+    world.run(10.0)
+    world.do(world["db01"].process.stop)
+    world.run(5.0)
+    world.promote("db02")
+    assert world.acked_writes.lost_count <= 2 * RATE_PER_S * IO_LAG_S
+
+
 def test_a_clone_of_an_idle_master_replicates_after_a_power_loss() -> None:
     """If this fails, a master that waits for a semi-sync replica would never get one again."""
     world = MySqlWorld(2, make_mysql_spec(version="5.6"), boot_s=10.0)
@@ -130,10 +142,12 @@ def test_reused_gtid_numbers_are_skipped_silently() -> None:
     skipped = 1000 - RATE_PER_S * IO_LAG_S
     assert dict(world.events("numbers-skipped")[0].fields)["count"] == pytest.approx(skipped)
     world.run(10.0)
+    assert world.acked_writes.count_skipped(world["db02"]) == pytest.approx(skipped)
     world.do(world["db01"].process.stop)
     world.run(5.0)
     world.promote("db02")
     assert world.acked_writes.lost_count == pytest.approx(skipped + 2 * RATE_PER_S * IO_LAG_S)
+    assert world.acked_writes.count_skipped(world["db02"]) == pytest.approx(0.0)
 
 
 def test_a_synced_binlog_loses_nothing() -> None:
