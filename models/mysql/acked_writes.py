@@ -166,6 +166,12 @@ class AckedWrites:
             for stream in self._streams()
         )
 
+    def count_skipped(self, server: Transactions) -> float:
+        """Return the writes that ``server`` has skipped, and that are lost if it is promoted."""
+        return sum(
+            count - _length(self._lost[stream], below=count) for stream, count in server.skipped
+        )
+
     def balance(self, others: tuple[Transactions, ...]) -> Balance:
         """Return the acknowledged writes by outcome. ``others`` are the servers of the group."""
         gtids = self._authoritative_set() or GtidSet()

@@ -123,6 +123,12 @@ class MySqlStore(StoreOf[MySqlServer]):
         """The number of acknowledged writes lost so far."""
         return self.group.acked_writes.lost_count
 
+    @property
+    def diverged_replicas(self) -> list[str]:
+        """The replicas that have skipped transactions, since their master reused the numbers."""
+        count = self.group.acked_writes.count_skipped
+        return [address for address, server in self.servers.items() if count(server) >= 1]
+
     def count_exclusive_writes(self, server: Server, others: Collection[Server]) -> float:
         """Return the number of acknowledged writes that ``server`` has and the ``others`` lack."""
         other_servers = [self.servers[other.address] for other in others]

@@ -18,7 +18,8 @@ class RestState(NamedTuple):
 
     Attributes:
         masters: the addresses of the masters of all data stores, such as ``redis@b``; sorted.
-        details: the views of monitors and proxies, dead processes and dormant faults; sorted.
+        details: the views of monitors and proxies, diverged replicas, dead processes and dormant
+            faults; sorted.
     """
 
     masters: tuple[str, ...]
@@ -47,6 +48,7 @@ def read_rest_state(world: World, subjects: Container[str] | None = None) -> Res
         # Monitors with the same view are interchangeable.
         texts = sorted(json.dumps(view) for view in views.values() if view is not None)
         details.append(f"monitors {store} {texts}")
+        details += (f"diverged {address}" for address in manager.store.diverged_replicas)
         if subjects is not None:
             is_served = all(pool.success_share >= 1.0 for pool in world.service.pools[store])
             details.append(f"service {store} {manager.is_protected} {is_served}")

@@ -116,6 +116,11 @@ class StoreOf(Entity, Generic[S_co]):
         """The number of acknowledged writes lost so far."""
         raise NotImplementedError
 
+    @property
+    def diverged_replicas(self) -> list[str]:
+        """The addresses of replicas that seem in sync, but lack acknowledged writes for good."""
+        return []
+
     def count_exclusive_writes(self, server: Server, others: Collection[Server]) -> float:
         """Return the number of acknowledged writes that ``server`` has and the ``others`` lack."""
         raise NotImplementedError
