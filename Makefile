@@ -52,7 +52,7 @@ lint: .venv/.dev ## style, types and import contracts
 ALWAYS := tests/project/test_source.py tests/project/test_architecture.py tests/project/test_docs.py \
 	tests/experiments/api/test_public_names.py
 
-check: lint ## lint, and the tests of what changed since the main branch (2 minutes)
+check: lint ## lint, and the tests of what changed since the main branch
 	$(BIN)/pytest -m "not slow" $(ALWAYS) $$($(BIN)/python -m tests.support.nearest)
 
 test: .venv/.test ## the quick tests, and one small run of each command
