@@ -33,6 +33,9 @@ COMMANDS: Final = {
     "shop-run": "run shop.yaml --profile evidence-2026",
     "1-store": "run 1-store.yaml --profile evidence-2026",
     "10-stores": "run 10-stores.yaml --profile evidence-2026",
+    "6-webs": "run 6-webs.yaml --profile evidence-2026",
+    "60-webs": "run 60-webs.yaml --profile evidence-2026",
+    "100-hosts": "run 100-hosts.yaml --profile evidence-2026",
     "improve": "improve mysql.yaml",
     "review": "review mysql.yaml --out review.html",
     "compare": "compare readme.yaml sentinel-3-hosts --profile two-regions",
@@ -46,18 +49,27 @@ COMMANDS: Final = {
 
 CURRENT_ONLY: Final = {
     "shop": "shop.yaml --profile evidence-2026",
-    "100-hosts": "run 100-hosts.yaml --profile evidence-2026",
+    "fleet": "100-hosts.yaml --profile evidence-2026",
     "2-workers": f"{COMMANDS['shop-run']} --workers 2",
     "dask": f"{COMMANDS['shop-run']} --workers 2 --dask local",
 }
 """The release takes too long for these, or uses one core or whole years."""
+
+SIZES: Final = {
+    "1-store": (1, 0),
+    "10-stores": (10, 0),
+    "6-webs": (3, 12),
+    "60-webs": (3, 66),
+    "100-hosts": (10, 100),
+}
+"""The data stores and the hosts of each generated design."""
 
 
 def write_inputs(directory: Path) -> None:
     """Put the files that the commands name into a directory."""
     shutil.copytree(Path(__file__).parent / "inputs", directory)
     shutil.copy(_ROOT / "notebooks/baseline.yaml", directory)
-    for name, size in {"1-store": (1,), "10-stores": (10,), "100-hosts": (10, 100)}.items():
+    for name, size in SIZES.items():
         (directory / f"{name}.yaml").write_text(json.dumps(build_service(*size)))
 
 
@@ -82,7 +94,8 @@ def main(arguments: Sequence[str] | None = None) -> int:
         write_inputs(inputs)
         for name in parser.parse_args(arguments).names:
             words = [sys.executable, "-m", "sengu", *shlex.split(commands[name])]
-            words += ["--workers", "1"] * ("--workers" not in words)
+            if "--workers" not in words:
+                words += ["--workers", "1"]
             before = measure(words, inputs, release) if name in COMMANDS else None
             if before is not None:
                 print(f"{name:<12}{RELEASE:<9}{describe(before)}", flush=True)
