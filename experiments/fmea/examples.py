@@ -100,18 +100,26 @@ def _shows(outcome: FaultOutcome, group: HarmGroup, row: IncidentRow) -> bool:
 def _simplify(
     attempt: _Attempt, outcome: FaultOutcome, group: HarmGroup, evaluator: FixEvaluator
 ) -> FaultOutcome:
-    """Drop the faults that a harm does not need, and use the table's duration if it does too."""
-    harm, seeds = group.harm, outcome.seeds
+    """Return the simplest trial with the same harm and cause.
+
+    It has no needless faults, and if possible the table's duration. The fault of a whole site
+    replaces those of several of its hosts, since a fix may move one of them elsewhere.
+    """
+    harm, seeds, sites = group.harm, outcome.seeds, evaluator.design.spec.sites
     mechanism = outcome.reason_of(harm).mechanism
+
+    def try_faults(faults: Sequence[Fault]) -> None:
+        nonlocal attempt, outcome
+        simpler = attempt._replace(faults=faults)
+        trial = _run(simpler, evaluator, seeds) if faults else None
+        is_alike = trial and trial.reason_of(harm).mechanism == mechanism
+        if trial and is_alike and _shows(trial, group, attempt.row):
+            attempt, outcome = simpler, trial
+
     for fault in attempt.faults:
-        fewer = attempt._replace(faults=[each for each in attempt.faults if each != fault])
-        trial = _run(fewer, evaluator, seeds) if fewer.faults else None
-        if (
-            trial
-            and trial.reason_of(harm).mechanism == mechanism
-            and _shows(trial, group, attempt.row)
-        ):
-            attempt, outcome = fewer, trial
+        try_faults([each for each in attempt.faults if each != fault])
+    if len(attempt.faults) > 1 and len(sites) > 1 and group.source.target in sites:
+        try_faults([Fault(attempt.faults[0].kind, "site", (group.source.target,))])
     usual = _run(attempt, evaluator, seeds, evaluator.lasts_ns) if outcome.mode.lasts_ns else None
     if usual is None:
         return outcome

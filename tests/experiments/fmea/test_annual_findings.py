@@ -16,10 +16,12 @@ from sengu.experiments.annual.sources import IncidentSource
 from sengu.experiments.api.designs import Design, parse_design
 from sengu.experiments.fmea.analysis import rank_findings
 from sengu.experiments.fmea.clauses import hosts_of_masters
+from sengu.experiments.fmea.evaluator import FixEvaluator
 from sengu.experiments.fmea.fault import Fault
 from sengu.experiments.fmea.findings import AnnualShare
 from sengu.experiments.fmea.harm_groups import HarmGroup
 from sengu.experiments.fmea.rates import FaultRates
+from sengu.experiments.fmea.remedies import find_remedy
 from sengu.experiments.fmea.table import finding_command, format_finding, format_other_findings
 from sengu.experiments.fmea.verdict import design_verdict
 from sengu.experiments.fmea.weaknesses import list_weaknesses
@@ -148,6 +150,25 @@ def test_costly_limits_precede_all_flaws_without_a_rate_but_the_first():
     small, large, medium = limit("small", 1.0), limit("large", 60.0), limit("medium", 39.0)
     ranked = rank_findings(flaws, [small, large, medium])
     assert ranked == [flaws[0], large, medium, *flaws[1:], small]
+
+
+def test_the_loss_of_part_of_a_site_gets_the_fix_of_the_whole_site(monkeypatch):
+    """No change helps against the loss of two named hosts, so a third site would not be offered."""
+    monkeypatch.setattr(estimator, "FULL", estimator.Effort(0.15, 12_000, min_occupancy=0.05))
+    design = parse_design("""
+hosts: {east: [a, w1], west: [b, c, spare1, spare2, w2]}
+redis: {shop: {master: b, replicas: [a]}}
+sentinel: {shop: {processes: [a, b, c]}}
+applications: {web: {instances: [w1, w2], stores: [shop]}}
+""")
+    hall = {"fault": "down", "on": "sites", "share": 0.5, "every": "2y", "lasts": "45min"}
+    faults = {"hall": hall | {"source": "assumed"}}
+    profile = sengu.profile({"title": "Half a site", "faults": faults, "people": PEOPLE}).spec
+    analysis, _ = analyse_under(design, profile)
+    (finding,) = (each for each in analysis.findings if "Sentinels is left" in each.cause)
+    assert finding.annual and finding.fault == Fault("down", "site", ("west",))
+    remedy = find_remedy(finding, FixEvaluator(design, map, profile=profile))
+    assert "third site" in remedy.change.text
 
 
 def test_a_new_row_fails_a_gate_only_on_request():
