@@ -97,7 +97,7 @@ class Search:
         dominated = [*(variant for variant in good if variant not in helpful), *outdone]
         ineffective = [variant for variant in variants if variant not in good]
         best = next((variant for variant in helpful if variant.helps("down_s", baseline)), None)
-        addition, redundant = self._extend_best(best, good) if best else (None, [])
+        addition, redundant = self._extend_best(best, [*good, *outdone]) if best else (None, [])
         if addition and is_worthwhile(addition):
             helpful = sorted((*helpful, addition), key=rank)
         return SearchResult(baseline, helpful, dominated, ineffective, best, redundant, moved)
