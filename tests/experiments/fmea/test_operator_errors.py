@@ -4,10 +4,11 @@ from __future__ import annotations
 
 import pytest
 
+from sengu.experiments.annual.estimator import FULL, ROUGH
 from sengu.experiments.api.designs import Design, Profile, parse_design
 from sengu.experiments.fmea.annual_effect import AnnualEffect, describe_gain
 from sengu.experiments.fmea.candidates import candidate_fixes
-from sengu.experiments.fmea.evaluator import FixEvaluator, Scenario
+from sengu.experiments.fmea.evaluator import TRIALS, FixEvaluator, Scenario
 from sengu.experiments.fmea.findings import Remedy, build_finding
 from sengu.experiments.fmea.remedies import complete_findings, verify_cause
 from sengu.experiments.fmea.screening import extend
@@ -15,11 +16,23 @@ from sengu.experiments.fmea.verdict import design_verdict
 from sengu.models.assembly.instructions import list_steps
 from sengu.models.base.instructions import format_steps
 from sengu.models.base.system import ProposedChange
-from tests.support.single_faults import HOST_CRASHES, modes_of, rank_weaknesses, survey, year_with
+from tests.support.single_faults import (
+    HOST_CRASHES,
+    analyse_under,
+    modes_of,
+    rank_weaknesses,
+    survey,
+    year_with,
+)
 
 pytestmark = pytest.mark.usefixtures("few_trials")
 
 EVIDENCE = Profile.of("evidence-2026").spec
+USUAL_EFFORT = {
+    "annual.estimator.FULL": FULL,
+    "annual.estimator.ROUGH": ROUGH,
+    "fmea.evaluator.TRIALS": TRIALS,
+}
 TIMEOUTS = "connect-timeout: 3s, read-timeout: 10s"
 
 
@@ -132,11 +145,13 @@ def test_fencing_is_the_companion_of_automatic_failover() -> None:
 
 
 @pytest.mark.slow
-def test_automatic_failover_is_offered_with_its_companions() -> None:
+def test_automatic_failover_is_offered_with_its_companions(monkeypatch: pytest.MonkeyPatch) -> None:
     """If this fails, the standard fix is rejected because it is harmful alone."""
-    outcomes = survey(NO_RECOVERY, "down a", trials=4)
-    evaluator = FixEvaluator(NO_RECOVERY, map, outcomes, profile=EVIDENCE)
-    (finding,) = complete_findings(rank_weaknesses(NO_RECOVERY.spec, EVIDENCE, outcomes), evaluator)
+    for name, value in USUAL_EFFORT.items():  # The smallest samples miss that harm.
+        monkeypatch.setattr(f"sengu.experiments.{name}", value)
+    analysis, _ = analyse_under(NO_RECOVERY, EVIDENCE)
+    evaluator = FixEvaluator(NO_RECOVERY, map, profile=EVIDENCE)
+    (finding,) = complete_findings(analysis.findings[:1], evaluator)
     assert finding.remedy.change.text.startswith("Enable automatic failover of db in Orchestrator,")
     assert "It saves up to" in finding.advice or "downtime falls" in finding.advice
 
