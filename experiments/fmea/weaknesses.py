@@ -75,7 +75,7 @@ def list_weaknesses(
     Each is named after its most frequent fault. The faults of one cause that even a sound design
     suffers from have a finding of their own. ``moved`` are the tables of other placements.
     """
-    rates, weaknesses = FaultRates(design, profile), []
+    rates, weaknesses = FaultRates(design, profile), list[Finding]()
     for placement, table in {INITIAL: outcomes, **(moved or {})}.items():
         for members in _group(table, design, placement):
             members.sort(key=lambda each: -rates.per_year(each.fault))
