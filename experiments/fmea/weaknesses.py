@@ -72,8 +72,8 @@ def list_weaknesses(
 ) -> list[Finding]:
     """Return a finding for each root cause in each master placement, the most severe first.
 
-    Each is named after its most frequent fault. The faults of one cause that even a sound design
-    suffers from have a finding of their own. ``moved`` are the tables of other placements.
+    Each is named after its most frequent fault. If only some faults of a cause are flaws, the
+    others get a separate finding. ``moved`` are the tables of other placements.
     """
     rates, weaknesses = FaultRates(design, profile), list[Finding]()
     for placement, table in {INITIAL: outcomes, **(moved or {})}.items():

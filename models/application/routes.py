@@ -64,7 +64,7 @@ class Route(NamedTuple):
 
     @property
     def means(self) -> str:
-        """How the client finds its target; ``{}`` is a placeholder for a plural "s" and `name`."""
+        """The lookup method, as a template; ``{}`` takes a plural "s" and `name`."""
         resolver, question, consul = self.use.resolver, self.question, self.design.consul
         if resolver in _MOVERS:
             proxy = "HAProxy at " if self.use.haproxy else ""

@@ -118,7 +118,7 @@ class StoreOf(Entity, Generic[S_co]):
 
     @property
     def diverged_replicas(self) -> list[str]:
-        """The addresses of replicas that seem in sync, but lack acknowledged writes for good."""
+        """The addresses of replicas that seem in sync but permanently lack acknowledged writes."""
         return []
 
     def count_exclusive_writes(self, server: Server, others: Collection[Server]) -> float:
