@@ -373,13 +373,13 @@ class Faults(Rows):
         if self._has_pairs:
             weaknesses = list_weaknesses(self.design.spec, evaluator.profile, outcomes)
             return analyse(evaluator, outcomes, weaknesses, None)
-        year = None
-        if not self._options.is_gate:
+        try:
             with worker_map(self._options.workers, None, short=True) as evaluator.map_over:
-                year = estimate_baseline(evaluator)
-            evaluator.map_over = map
-        analysis = analyse(evaluator, outcomes, find_weaknesses(evaluator, outcomes), year)
-        analysis.findings[:SHOWN] = complete_findings(analysis.findings[:SHOWN], evaluator)
+                year = None if self._options.is_gate else estimate_baseline(evaluator)
+                analysis = analyse(evaluator, outcomes, find_weaknesses(evaluator, outcomes), year)
+                analysis.findings[:SHOWN] = complete_findings(analysis.findings[:SHOWN], evaluator)
+        finally:
+            evaluator.map_over = map  # The evaluator outlives the workers.
         return analysis
 
     @cached_property
