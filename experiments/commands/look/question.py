@@ -33,9 +33,9 @@ def look(
 ) -> Printed:
     """Check and simulate configuration files or a design, on one screen.
 
-    Prints what was read, contradictory settings, a verdict, the three worst findings with their
-    causes and fixes, and the annual downtime. From configuration files, sengu builds a design and
-    saves it in the current directory as my-design.yaml.
+    Prints what was read, contradictory settings, a verdict, the annual downtime, and the three
+    worst findings with their causes and as many fixes as fit. From configuration files, sengu
+    builds a design and saves it in the current directory as my-design.yaml.
 
     Args:
         files: configuration files, directories, or a design.
