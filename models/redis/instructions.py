@@ -75,11 +75,11 @@ class RedisRenderer(Renderer):
         return find_places(self.list_sections(change, change.deployment, path), path[-1])
 
     def write(self, change: BlockChange) -> Iterator[Step]:
+        yield from super().write(change)
         if count := change.values.get(("min-replicas-to-write",)):
             yield Step(
                 f"the master refuses writes while its connected replicas are fewer than {count}"
             )
-        yield from super().write(change)
         for host, file in list_server_files(change).items():
             login = format_login(file, 6379)
             if is_placeholder(file.text("port")) or file.last("rename-command"):

@@ -208,7 +208,7 @@ def test_a_redis_command_needs_the_servers_file() -> None:
         "r2/redis.conf": f"bind 192.0.2.2\n{common}replicaof 192.0.2.1 6380\n",
     }
     lines = format_for_files(files, "redis.redis.min-replicas-to-write=1")
-    assert "in r1/redis.conf:4 and r2/redis.conf," in lines[1]
+    assert "in r1/redis.conf:4 and r2/redis.conf," in lines[0]
     assert "redis-cli -h 192.0.2.1 -p 6380 --askpass CONFIG SET min-replicas-to-write 1" in lines
     steps = steps_of("deck-redis", "redis.foo.min-replicas-to-write=1")
     assert [line for step in steps for line in step.lines] == ["min-slaves-to-write 1"]
