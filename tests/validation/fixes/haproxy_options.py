@@ -79,6 +79,7 @@ class HaproxyOptions(NamedTuple):
             client.sendall(b"x")
             wait_until(lambda: self._read_stat("scur") == "1", "a session")
             if key == "timeout-server":  # The time left, in whole seconds, of the response.
+                time.sleep(0.05)  # In the first millisecond, nothing would be rounded off.
                 left = re.findall(r"rex=(\w+)", self._ask("show sess all").partition("res=")[2])[0]
                 return re.sub(r"(\d+)s$", lambda match: f"{int(match[1]) + 1}s", left)
             self.backend.status = 503
