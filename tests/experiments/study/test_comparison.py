@@ -122,7 +122,8 @@ def test_compare_prints_tables_and_json(
     assert "more than the best" not in shown
     # The results of single faults come first, then the recommendation, then the table.
     assert shown.partition("\n")[2].startswith(
-        "When a01 hangs, an operator must act before the next failure"
+        "When a01 hangs: with “deck-redis”, redundancy returns by itself; "
+        "with “deck-redis-never-moved”,\nredundancy stays lost"
     )
     assert shown.index("No recommendation: ") < shown.index("paired runs")
     assert main([*words, "--all"]) == 0
