@@ -4,9 +4,11 @@ from __future__ import annotations
 
 import pytest
 
+from sengu.experiments.simulation.recording.rest_state import read_rest_state
 from sengu.models.mysql.spec import MySqlSpec
 from sengu.sim.distributions import Fixed
 from tests.support.mysql_worlds import IO_LAG_S, RATE_PER_S, MySqlWorld, make_mysql_spec
+from tests.support.short_trials import run_faults
 
 
 def test_the_port_refuses_during_crash_recovery() -> None:
@@ -148,6 +150,21 @@ def test_reused_gtid_numbers_are_skipped_silently() -> None:
     world.promote("db02")
     assert world.acked_writes.lost_count == pytest.approx(skipped + 2 * RATE_PER_S * IO_LAG_S)
     assert world.acked_writes.count_skipped(world["db02"]) == pytest.approx(0.0)
+
+
+@pytest.mark.parametrize(("sync_binlog", "diverged"), [(0, ["diverged mysql@db2"]), (1, [])])
+def test_a_diverged_replica_is_a_state_of_the_annual_model(
+    sync_binlog: int, diverged: list[str]
+) -> None:
+    """If this fails, the annual estimate omits the skipped writes that a later failover loses."""
+    design = f"""
+        hosts: {{db1: {{site: lan, boot: 10s}}, db2: lan, web: lan}}
+        mysql: {{db: {{master: db1, slaves: [db2], version: "5.6", sync-binlog: {sync_binlog}}}}}
+        applications: {{app: {{instances: [web], stores: [db]}}}}
+    """
+    faults = "down db1 at 100s for 5s", "restart mysql@db2 at 10min after 1s"
+    details = read_rest_state(run_faults(design, *faults, until_s=1200).world).details
+    assert [detail for detail in details if detail.startswith("diverged")] == diverged
 
 
 def test_a_synced_binlog_loses_nothing() -> None:
