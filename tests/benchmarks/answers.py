@@ -33,27 +33,27 @@ COMMANDS: Final = {
     "shop-run": "run shop.yaml --profile evidence-2026",
     "1-store": "run 1-store.yaml --profile evidence-2026",
     "10-stores": "run 10-stores.yaml --profile evidence-2026",
-    "6-webs": "run 6-webs.yaml --profile evidence-2026",
-    "60-webs": "run 60-webs.yaml --profile evidence-2026",
     "100-hosts": "run 100-hosts.yaml --profile evidence-2026",
     "improve": "improve mysql.yaml",
     "review": "review mysql.yaml --out review.html",
     "compare": "compare readme.yaml sentinel-3-hosts --profile two-regions",
     "sweep": f"sweep baseline.yaml --profile two-regions {_QUORUMS}",
-    "faults": "faults deck-full",
-    "faults-json": "faults deck-full --json",
+    "faults": "faults mysql.yaml",
+    "faults-talk": "faults deck-full",
     "tune": "tune patroni.yml haproxy.cfg",
     "inject": "inject patroni-haproxy --fault 'down a at 60s' --repeat 100",
     "years": "run patroni-haproxy --profile cloud-2026 --years 100",
 }
 
 CURRENT_ONLY: Final = {
+    "6-webs": "run 6-webs.yaml --profile evidence-2026",
+    "60-webs": "run 60-webs.yaml --profile evidence-2026",
     "shop": "shop.yaml --profile evidence-2026",
     "fleet": "100-hosts.yaml --profile evidence-2026",
     "2-workers": f"{COMMANDS['shop-run']} --workers 2",
     "dask": f"{COMMANDS['shop-run']} --workers 2 --dask local",
 }
-"""The release takes too long for these, or uses one core or whole years."""
+"""The release takes too long for these, or they are compared with each other."""
 
 SIZES: Final = {
     "1-store": (1, 0),
