@@ -69,19 +69,26 @@ class BatchRunner:
     Attributes:
         cost: the work so far, in kernel events. A remembered outcome counts as if it were new.
         on_progress: called whenever the cost has grown.
+        unweighted: the names of the sources whose incidents are simulated with all hosts.
     """
 
     def __init__(self, map_over: MapTasks = map) -> None:
         self._map_over, self.cost = map_over, 0
         self._worlds: dict[tuple[Setup, History], int] = {}
         self.on_progress: Callable[[], object] = lambda: None
+        self.unweighted: frozenset[str] = frozenset()
 
     def run(self, all_steps: Iterable[Steps]) -> None:
         """Run some pieces of work to their end."""
         steps = in_parallel(all_steps)
         batch = next(steps, None)
         while batch is not None:
-            batch = _resume(steps, self._simulate(batch))
+            batch = _resume(steps, self._simulate([*map(self._choose_hosts, batch)]))
+
+    def _choose_hosts(self, incident: Incident) -> Incident:
+        if any(injection.source in self.unweighted for injection in incident.injections):
+            return incident._replace(needs_all_hosts=True)
+        return incident
 
     def _simulate(self, batch: list[Incident]) -> list[Outcome]:
         # With the worlds in a fixed order, each worker tends to get those that it has built.

@@ -184,11 +184,11 @@ class Cell:
         return min(rested_s, duration.mean_s + min(settling_s, 10 * duration.mean_s))
 
     @property
-    def undecided_s(self) -> float:
-        """The mean of `Outcome.undecided_s`; that of the probe without a sample."""
+    def undecided(self) -> Floats:
+        """The mean of `Outcome.undecided`; that of the probe without a sample."""
         if self.points:
-            return float(self.weights @ [point.outcome.undecided_s for point in self.points])
-        return self.probe.undecided_s
+            return self.weights @ np.array([point.outcome.undecided for point in self.points])
+        return np.array(self.probe.undecided)
 
     @property
     def duration_error(self) -> Floats:

@@ -99,7 +99,7 @@ class Chain:
     def _choose_setup(self, whole: Setup, parts: DesignParts, name: str) -> Setup:
         """Return the part's smaller design, unless the profile names targets that it lacks."""
         if (design := parts.design_of(name)) is not whole.design:
-            setup = Setup(design, whole.profile, whole.seed, whole.unweighted)
+            setup = Setup(design, whole.profile, whole.seed)
             with suppress(ValueError):
                 names = find_outline(setup, self.subjects).sources
                 if all(source.name in names for source in self._sources.values()):

@@ -30,7 +30,7 @@ from sengu.experiments.simulation.recording.driven_world import (
 from sengu.experiments.simulation.recording.garbage import collect_after_run, collect_after_trial
 from sengu.experiments.simulation.recording.rest_state import RestState, read_rest_state
 from sengu.experiments.simulation.recording.side_effects import read_baseline
-from sengu.experiments.simulation.recording.weights import Weights
+from sengu.experiments.simulation.recording.weights import Undecided, Weights
 from sengu.experiments.simulation.world.world import World
 from sengu.experiments.spec.parts import SideEffects
 from sengu.experiments.spec.profile import DAY_NS
@@ -82,13 +82,24 @@ class History(NamedTuple):
 
 
 class Incident(NamedTuple):
-    """An incident to simulate; ``second`` is an overlapping fault, after a delay in ns."""
+    """An incident to simulate.
+
+    Attributes:
+        second: an overlapping fault, after a delay in ns.
+        needs_all_hosts: weighted hosts have failed their check for one of its faults.
+    """
 
     setup: Setup
     subjects: Subjects
     history: History
     first: Injection
     second: tuple[int, Injection] | None = None
+    needs_all_hosts: bool = False
+
+    @property
+    def injections(self) -> tuple[Injection, ...]:
+        """Its one or two faults."""
+        return (self.first, self.second[1]) if self.second else (self.first,)
 
 
 class Outcome(NamedTuple):
@@ -103,7 +114,7 @@ class Outcome(NamedTuple):
         side_effects: the hosts, processes and data stores that it changed.
         boot_faults: the number of at-boot faults on the hosts that its fault booted.
         missed: the result of `pursue`. If the world missed its goals, nothing was simulated.
-        undecided_s: the time for which weighted hosts cannot tell whether the service is down.
+        undecided: the downtime and the lost writes of which weighted hosts cannot be sure.
     """
 
     harm: Floats
@@ -114,7 +125,7 @@ class Outcome(NamedTuple):
     side_effects: SideEffects = SideEffects()
     boot_faults: int = 0
     missed: frozenset[Subjects] = frozenset()
-    undecided_s: float = 0.0
+    undecided: Undecided = Undecided()
 
 
 class Outline(NamedTuple):
@@ -161,9 +172,7 @@ def simulate(incident: Incident) -> Outcome:
     Raises NotIntegrable if the design does not recover from a single fault. The harm of a pair
     counts for at most `_SETTLING_NS` after its faults: whole years would be too few to meet it.
     """
-    second = incident.second
-    injections: tuple[Injection, ...] = (incident.first, second[1]) if second else (incident.first,)
-    placement = _place(incident.setup, injections)
+    second, injections, placement = incident.second, incident.injections, _place(incident)
     stage = _find_stage(incident.setup, incident.history, is_weighted=placement is not None)
     if stage.missed:
         return Outcome(np.zeros(0), RestState((), ()), 0.0, 0.0, 0, missed=stage.missed)
@@ -201,7 +210,7 @@ def simulate(incident: Incident) -> Outcome:
         _RESET_COST + run.kernel.events - events,
         baseline.find_side_effects(run.world),
         count_boot_faults(armed),
-        undecided_s=_read_undecided_s(weights),
+        undecided=_read_undecided(weights),
     )
 
 
@@ -212,16 +221,16 @@ def release_worlds() -> None:
     collect_after_run()
 
 
-def _read_undecided_s(weights: Weights | None) -> float:
+def _read_undecided(weights: Weights | None) -> Undecided:
     if weights is None:
-        return 0.0
-    return weights.read_undecided_s() if weights.have_recovered else YEAR_S
+        return Undecided()
+    return weights.read_undecided() if weights.have_recovered else Undecided(YEAR_S)
 
 
-def _place(setup: Setup, injections: tuple[Injection, ...]) -> Placement | None:
+def _place(incident: Incident) -> Placement | None:
     """Return the faults of an incident on weighted hosts; None if they need the full design."""
-    weighting = find_weighting(setup)
-    return weighting.place(injections) if weighting else None
+    weighting = None if incident.needs_all_hosts else find_weighting(incident.setup)
+    return weighting.place(incident.injections) if weighting else None
 
 
 def _find_stage(setup: Setup, history: History, *, is_weighted: bool) -> _Stage:

@@ -36,7 +36,7 @@ from sengu.experiments.annual.sources import IncidentSource
 from sengu.experiments.annual.strata import Stratum
 from sengu.experiments.annual.table import CellSample, IncidentTable, OverlapSample
 from sengu.experiments.simulation.recording.driven_world import SERVICE_LIFE_YEARS
-from sengu.experiments.simulation.recording.weights import MAX_UNDECIDED
+from sengu.experiments.simulation.recording.weights import MAX_UNDECIDED, Undecided
 from sengu.experiments.spec.parts import Coupling, DesignParts
 from sengu.experiments.spec.profile import ProfileSpec
 from sengu.experiments.spec.symmetry import HostSymmetry
@@ -119,7 +119,7 @@ class Integration:
 
     Attributes:
         parts: the division of the design, with the couplings that have been observed.
-        setup: the whole design, with the causes for which weighted hosts have failed their check.
+        unweighted: the causes for which weighted hosts have failed their check.
     """
 
     def __init__(
@@ -132,8 +132,9 @@ class Integration:
     ) -> None:
         self.sources, self._runner = sources, BatchRunner(map_over)
         self._representatives = _choose_representatives(design, sources)
-        self.setup = Setup(design, profile, seed)
-        self._stores = tuple(find_outline(self.setup, frozenset()).write_rates)
+        self._setup = Setup(design, profile, seed)
+        self.unweighted: frozenset[str] = frozenset()
+        self._stores = tuple(find_outline(self._setup, frozenset()).write_rates)
         self._planned_cost = 0
         self._divide(DesignParts(design))
 
@@ -147,11 +148,11 @@ class Integration:
         # The state that an at-boot fault leaves counts with the fault before it.
         moving = {n: source for n, source in sources.items() if not (n in wide and source.follows)}
         self._chains = [
-            Chain(self.setup, parts, name, own, scopes)
+            Chain(self._setup, parts, name, own, scopes)
             for name in parts.names
             for own in [{n: source for n, source in moving.items() if name in scopes[n]}]
         ]
-        self._joint = JointStrata(self.setup, self._chains, wide)
+        self._joint = JointStrata(self._setup, self._chains, wide)
         self._overlaps: Overlaps | None = None
         self._refinement_cost = self._runner.cost = 0
 
@@ -175,12 +176,8 @@ class Integration:
         while True:
             try:
                 model = self._explore(effort)
-                if causes := self._find_undecided_causes(model):
-                    whole = self.setup
-                    self.setup = Setup(
-                        whole.design, whole.profile, whole.seed, whole.unweighted | causes
-                    )
-                    self._divide(self.parts)
+                if cause := self._find_undecided_cause(model):
+                    self._use_all_hosts(cause)
                 elif not self._refine(effort, model):
                     return
             except _Coupled as error:
@@ -269,18 +266,28 @@ class Integration:
         if couplings := {coupling for chain in self._chains for coupling in chain.couplings}:
             raise _Coupled(couplings)
 
-    def _find_undecided_causes(self, model: AnnualModel) -> frozenset[str]:
-        """Return the causes that need the full design, since weighted hosts disagree too long."""
-        excess_s = defaultdict[str, float](float)
+    def _find_undecided_cause(self, model: AnnualModel) -> str | None:
+        """Return the cause that most needs the full design, if weighted hosts disagree too much."""
+        excess = defaultdict[str, Floats](lambda: np.zeros(len(Undecided._fields)))
         for cell, sample in zip(self._cells(), model.table.cells, strict=True):
             if not cell.moves_only:
-                allowed_s = MAX_UNDECIDED * float(sample.weights @ np.abs(sample.harms[:, DOWN]))
-                excess_s[cell.source.cause] += model.frequency_of(sample) * (
-                    cell.undecided_s - allowed_s
-                )
-        if sum(excess_s.values()) <= MAX_UNDECIDED * NEGLIGIBLE["down_s"]:
-            return frozenset()
-        return frozenset(cause for cause, seconds in excess_s.items() if seconds > 0)
+                allowed = MAX_UNDECIDED * sample.weights @ np.abs(sample.harms[:, [DOWN, LOST]])
+                excess[cell.source.cause] += model.frequency_of(sample) * (cell.undecided - allowed)
+        for index, harm in enumerate(("down_s", "writes_lost")):
+            by_cause = {cause: float(own[index]) for cause, own in excess.items()}
+            if sum(by_cause.values()) > MAX_UNDECIDED * NEGLIGIBLE[harm]:
+                return max(by_cause, key=by_cause.__getitem__)
+        return None
+
+    def _use_all_hosts(self, cause: str) -> None:
+        """Begin the table again, with all hosts in each incident that has a fault of this cause."""
+        self.unweighted |= {cause}
+        self._runner.unweighted |= {
+            source.name
+            for source in self.sources
+            if any(each.cause == cause for each in (source, *source.follows))
+        }
+        self._divide(self.parts)
 
     def _plan_overlaps(self, model: AnnualModel) -> Overlaps:
         """Return an empty sample of overlapping faults, in the states of the whole design."""

@@ -9,20 +9,11 @@ from sengu.models.assembly.design.design import DesignSpec
 
 
 class Setup:
-    """A design under a profile, with a seed. Equal setups share their worlds and outcomes.
+    """A design under a profile, with a seed. Equal setups share their worlds and outcomes."""
 
-    ``unweighted`` are the causes that are simulated with all hosts, and not with weighted ones.
-    """
-
-    def __init__(
-        self,
-        design: DesignSpec,
-        profile: ProfileSpec,
-        seed: int,
-        unweighted: frozenset[str] = frozenset(),
-    ) -> None:
-        self.design, self.profile, self.seed, self.unweighted = design, profile, seed, unweighted
-        text = f"{design.model_dump_json()} {profile.model_dump_json()} {seed} {sorted(unweighted)}"
+    def __init__(self, design: DesignSpec, profile: ProfileSpec, seed: int) -> None:
+        self.design, self.profile, self.seed = design, profile, seed
+        text = f"{design.model_dump_json()} {profile.model_dump_json()} {seed}"
         self._digest = sha256(text.encode()).digest()
 
     def __eq__(self, other: object) -> bool:

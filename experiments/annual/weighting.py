@@ -61,8 +61,6 @@ class Weighting:
 
         Planned work takes the hosts in turn, and an at-boot fault draws the fault before it.
         """
-        if source.cause in self._setup.unweighted:
-            return False
         if source.planned:
             targets = resolve_targets(source.planned, self._setup.design)
             return not any(map(self.fleet.find_hosts, targets))

@@ -231,11 +231,12 @@ class ConsequenceRecorder:
         result = _add_outage(without_outage, unserved, recovery)
         if self._fleet is None or self._weights is None:
             return result
-        allowed_s = max(MAX_UNDECIDED * result.unserved_s, _SMALL_UNDECIDED_S)
+        down_s, writes = self._weights.read_undecided()
         return replace(
             result,
             unserved=result.unserved._replace(hosts=self._fleet.expand(result.unserved.hosts)),
-            is_decided=self._weights.read_undecided_s() <= allowed_s,
+            is_decided=down_s <= max(MAX_UNDECIDED * result.unserved_s, _SMALL_UNDECIDED_S)
+            and writes <= MAX_UNDECIDED * result.writes_lost,
         )
 
     def _seconds_in(self, stages: tuple[Stage, ...]) -> float:

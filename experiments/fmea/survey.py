@@ -380,7 +380,7 @@ def _batches(
 def run_batch(batch: TrialBatch) -> tuple[FailureMode, dict[int, Consequences]]:
     """Return the batch's fault, and its consequences by seed.
 
-    Weighted hosts stand in for a large class, unless their trials leave the downtime undecided.
+    Weighted hosts stand in for a large class, unless their trials leave too much undecided.
     """
     design, seeds, fault = batch
     if (fleet := find_fleet_for(design, fault)) is not None:

@@ -2,8 +2,8 @@
 
 Hosts of one block still differ in their timers and random choices. While its stand-ins disagree,
 nothing says which of them the other hosts resemble. A second is *undecided* if that matters: the
-service would be down if every block were like its worst stand-in, and up if like its best. So is
-a second of a split brain in which they write to different masters.
+service would be down if every block were like its worst stand-in, and up if like its best. A write
+is undecided if it falls into a split brain in which the stand-ins write to different masters.
 """
 
 from __future__ import annotations
@@ -11,7 +11,8 @@ from __future__ import annotations
 from collections import defaultdict
 from collections.abc import Iterable, Sequence
 from functools import partial
-from typing import Final
+from itertools import chain
+from typing import Final, NamedTuple
 
 from sengu.experiments.simulation.world.world import World
 from sengu.experiments.spec.fleet import Block
@@ -21,7 +22,7 @@ from sengu.sim.metering import StateMeter
 from sengu.sim.state import Entity, state
 
 MAX_UNDECIDED: Final = 0.1
-"""Heuristic: the undecided time, as a share of the downtime, up to which weighted hosts will do.
+"""Heuristic: weighted hosts will do up to this undecided share of the downtime and lost writes.
 
 It indicates the error, but does not bound it. The campaign's row ``weighted`` measures the error.
 """
@@ -30,17 +31,24 @@ Twins = tuple[Application, ...]
 """Instances of one application on the hosts of a block; or a single instance."""
 
 
+class Undecided(NamedTuple):
+    """The seconds that may be downtime, and the writes that may be lost."""
+
+    down_s: float = 0.0
+    writes: float = 0.0
+
+
 class Weights(Entity):
-    """The weights of a world's instances, and the meter of its undecided time."""
+    """The weights of a world's instances, and the meter of what they leave undecided."""
 
     _world: Final[World]
-    _meter: Final[StateMeter[bool]]
+    _meter: Final[StateMeter[Undecided]]
     _twins: tuple[tuple[Twins, ...], ...] = state(())
 
     def __init__(self, world: World, blocks: Sequence[Block]) -> None:
         super().__init__(world.kernel, "meter/weights")
         self._world = world
-        self._meter = StateMeter(world.kernel, "meter/undecided", self._is_undecided, False)
+        self._meter = StateMeter(world.kernel, "meter/undecided", self._read_rates, Undecided())
         self.assign(blocks)
 
     def assign(self, blocks: Sequence[Block]) -> None:
@@ -68,17 +76,23 @@ class Weights(Entity):
         instances = self._world.instances
         return all(each.success_share >= 1.0 for each in instances if each.weight > 1)
 
-    def read_undecided_s(self) -> float:
-        """Return the undecided seconds since the weights were assigned."""
+    def read_undecided(self) -> Undecided:
+        """Return the totals since the weights were assigned."""
         self._meter.close()
-        return to_seconds(self._meter.totals_ns.get(True, 0))
+        spans = [(rates, to_seconds(ns)) for rates, ns in self._meter.totals_ns.items()]
+        return Undecided(
+            sum(rates.down_s * span_s for rates, span_s in spans),
+            sum(rates.writes * span_s for rates, span_s in spans),
+        )
 
-    def _is_undecided(self) -> bool:
-        return any(map(self._is_application_undecided, self._twins))
+    def _read_rates(self) -> Undecided:
+        """Return what each second now adds to the totals."""
+        down_s = float(any(map(self._is_downtime_undecided, self._twins)))
+        if not (self._twins and self._world.service.has_split_writes):
+            return Undecided(down_s)
+        return Undecided(down_s, sum(map(_divided_writes_per_s, chain.from_iterable(self._twins))))
 
-    def _is_application_undecided(self, groups: tuple[Twins, ...]) -> bool:
-        if self._world.service.has_split_writes and any(map(_write_to_different_servers, groups)):
-            return True
+    def _is_downtime_undecided(self, groups: tuple[Twins, ...]) -> bool:
         limit = self._world.service.design.applications[groups[0][0].name].down_below
 
         def merit(instance: Application) -> float:
@@ -88,10 +102,15 @@ class Weights(Entity):
         return _success_share(groups, worst) < limit <= _success_share(groups, best)
 
 
-def _write_to_different_servers(twins: Twins) -> bool:
-    """Return whether the same pool of two instances has its writes acknowledged by two servers."""
+def _divided_writes_per_s(twins: Twins) -> float:
+    """Return the writes a second to each store of which the instances use different masters."""
     by_pool = zip(*(instance.pools for instance in twins), strict=False)
-    return any(len({pool.write_target for pool in pools} - {None}) > 1 for pools in by_pool)
+    return sum(
+        pool.spec.write_rate * pool.load_factor()
+        for pools in by_pool
+        if len({pool.write_target for pool in pools} - {None}) > 1
+        for pool in pools
+    )
 
 
 def _set_weight(instance: Application, weight: int) -> None:

@@ -1,11 +1,12 @@
 """Many interchangeable application hosts are simulated as a few, where a check allows it."""
 
+from collections import Counter
 from unittest import mock
 
 import pytest
 
 import sengu
-from sengu.experiments.annual import incidents
+from sengu.experiments.annual import batches, incidents
 from sengu.experiments.annual.batches import forget_outcomes
 from sengu.experiments.annual.estimator import ROUGH
 from sengu.experiments.annual.harm import DOWN, LOST, SPLIT
@@ -128,7 +129,25 @@ def test_hosts_that_recover_far_apart_are_all_simulated(mean_boot, unweighted) -
     sources = list_sources(setup.design, setup.profile)
     integration = Integration(setup.design, setup.profile, sources, seed=0)
     integration.run(ROUGH._replace(max_events=1), lambda share: None)
-    assert integration.setup.unweighted == unweighted
+    assert integration.unweighted == unweighted
+
+
+def test_a_failed_check_repeats_only_the_incidents_of_its_cause() -> None:
+    """If this fails, one cause that needs all hosts doubles the time of a large design."""
+    host = {"site": "east", "boot": {"law": "exponential", "mean": "10min"}}
+    design = shop() | {"hosts": dict.fromkeys(WEB, host) | dict.fromkeys("abc", "west")}
+    causes = {
+        "power": fault("down", ["east"], "1y", "1min"),
+        "cable": fault("isolate", ["a"], "1y", "5min"),
+    }
+    setup = set_up(design, profile(**causes))
+    sources = list_sources(setup.design, setup.profile)
+    integration = Integration(setup.design, setup.profile, sources, seed=0)
+    with mock.patch.object(batches, "simulate", wraps=simulate) as spy:
+        integration.run(ROUGH._replace(max_events=1), lambda share: None)
+    counts = Counter(call.args[0][2:5] for call in spy.call_args_list)
+    assert {first.source for (_, first, _), count in counts.items() if count > 1} == {"power east"}
+    assert any(first.source == "cable a" for _, first, _ in counts)
 
 
 @pytest.mark.parametrize("mean_boot", ["1s", "10min"])

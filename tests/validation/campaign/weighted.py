@@ -101,7 +101,7 @@ def _estimate(setup: Setup) -> tuple[dict[str, Interval], frozenset[str]]:
     integration.run(ROUGH._replace(max_events=1), lambda share: None)
     year = summarise_table(integration.table(), sources, setup.seed, rough=True)
     figures = {harm: year.interval_of(harm) for harm in NEGLIGIBLE} | {"risk": year.risk()}
-    return figures, integration.setup.unweighted
+    return figures, integration.unweighted
 
 
 def _agree(weighted: Interval, full: Interval, name: str) -> bool:
