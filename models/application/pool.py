@@ -46,6 +46,7 @@ class Pool(Entity):
         connection: Represents all open connections; None if there are none.
         abandoned: The connections on which requests still wait for an unresponsive server, while
             later requests use new ones.
+        rivals: The other writable servers that the latest connection could have drawn.
         reads: The pool through which the same instance reads from replicas, if any.
         has_free_slots: Whether new connections no longer wait, since their proxy refuses them.
         awaits_slots: Whether requests are blocked until a cluster client has its slot map.
@@ -69,6 +70,7 @@ class Pool(Entity):
     end: Final[End]
     place: Final[tuple[int, int]]
     connection: Connection | None = state(None)
+    rivals: tuple[Server, ...] = state(())
     reads: Pool | None = state(None)
     abandoned: Connection | None = state(None)
     has_free_slots: bool = state(False)
@@ -448,6 +450,7 @@ class Pool(Entity):
             self.retry.reschedule_ticks(Regular(next_ns, self.spec.retry_interval))
         elif attempt.succeeds:
             self.waited_for_silent = False
+            self.rivals = self._find_rivals(resolution, index)
             relay = resolution.relays[index] if resolution.relays else None
             self._connect(resolution.servers[index], relay, resolution.address)
         elif attempt.takes_ns:
@@ -470,6 +473,16 @@ class Pool(Entity):
             if draw < 0:
                 return index
         return count - 1 if resolution.shares else int(draw * count)
+
+    def _find_rivals(self, resolution: Resolution, drawn: int) -> tuple[Server, ...]:
+        return tuple(
+            server
+            for index, server in enumerate(resolution.servers)
+            if index != drawn
+            and (not resolution.shares or resolution.shares[index])
+            and server.accepts_writes
+            and self._predict_attempt(resolution, index).succeeds
+        )
 
     def _connect(self, server: Server, relay: Relay | None, address: Address | None) -> None:
         self.connection = Connection.open(server, relay, address)

@@ -2,8 +2,8 @@
 
 Hosts of one block still differ in their timers and random choices. While its stand-ins disagree,
 nothing says which of them the other hosts resemble. A second is *undecided* if that matters: the
-service would be down if every block were like its worst stand-in, and up if like its best. A write
-is undecided if it falls into a split brain in which the stand-ins write to different masters.
+service would be down if every block were like its worst stand-in, and up if like its best. Writes
+are undecided in a split brain if the stand-ins use different masters, or chance has chosen theirs.
 """
 
 from __future__ import annotations
@@ -17,6 +17,7 @@ from typing import Final, NamedTuple
 from sengu.experiments.simulation.world.world import World
 from sengu.experiments.spec.fleet import Block
 from sengu.models.application.application import Application
+from sengu.models.application.pool import Pool
 from sengu.sim.clock import to_seconds
 from sengu.sim.metering import StateMeter
 from sengu.sim.state import Entity, state
@@ -88,9 +89,9 @@ class Weights(Entity):
     def _read_rates(self) -> Undecided:
         """Return what each second now adds to the totals."""
         down_s = float(any(map(self._is_downtime_undecided, self._twins)))
-        if not (self._twins and self._world.service.has_split_writes):
+        if not self._twins or self._world.service.availability_class != "split-brain":
             return Undecided(down_s)
-        return Undecided(down_s, sum(map(_divided_writes_per_s, chain.from_iterable(self._twins))))
+        return Undecided(down_s, sum(map(_count_undecided_writes, chain(*self._twins))))
 
     def _is_downtime_undecided(self, groups: tuple[Twins, ...]) -> bool:
         limit = self._world.service.design.applications[groups[0][0].name].down_below
@@ -102,15 +103,33 @@ class Weights(Entity):
         return _success_share(groups, worst) < limit <= _success_share(groups, best)
 
 
-def _divided_writes_per_s(twins: Twins) -> float:
-    """Return the writes a second to each store of which the instances use different masters."""
+def _count_undecided_writes(twins: Twins) -> float:
+    """Return the writes a second that the hosts of a block may send to another master.
+
+    Many hosts that draw one of two masters divide about evenly. Whatever the stand-ins have drawn,
+    they are then wrong about at most half of the writes.
+    """
+    if all(instance.weight == 1 for instance in twins):
+        return 0.0
     by_pool = zip(*(instance.pools for instance in twins), strict=False)
     return sum(
-        pool.spec.write_rate * pool.load_factor()
+        pool.spec.write_rate * pool.load_factor() / 2
         for pools in by_pool
-        if len({pool.write_target for pool in pools} - {None}) > 1
+        if _may_use_two_masters(pools)
         for pool in pools
     )
+
+
+def _may_use_two_masters(pools: Iterable[Pool]) -> bool:
+    """Return whether some pools write to two masters, or would if they had drawn differently."""
+    masters = {
+        pool.co_writers(server)
+        for pool in pools
+        if pool.write_target is not None
+        for server in (pool.write_target, *pool.rivals)
+        if server.accepts_writes
+    }
+    return len(masters) > 1
 
 
 def _set_weight(instance: Application, weight: int) -> None:
