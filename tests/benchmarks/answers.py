@@ -22,10 +22,6 @@ from tests.benchmarks.stores import build_service
 
 RELEASE: Final = "6daacb65"
 _ROOT: Final = Path(__file__).parents[2]
-_QUORUMS: Final = (
-    "--vary sentinel.cache.quorum=1,2,3 "
-    "--vary applications.web.stores.cache.leaves-on-read-only=yes,no"
-)
 
 COMMANDS: Final = {
     "readme": "readme.yaml --profile two-regions",
@@ -37,7 +33,7 @@ COMMANDS: Final = {
     "improve": "improve mysql.yaml",
     "review": "review mysql.yaml --out review.html",
     "compare": "compare readme.yaml sentinel-3-hosts --profile two-regions",
-    "sweep": f"sweep baseline.yaml --profile two-regions {_QUORUMS}",
+    "sweep": "sweep readme.yaml --profile two-regions --vary sentinel.shop.quorum=1,2,3",
     "faults": "faults mysql.yaml",
     "faults-talk": "faults deck-full",
     "tune": "tune patroni.yml haproxy.cfg",
@@ -68,7 +64,6 @@ SIZES: Final = {
 def write_inputs(directory: Path) -> None:
     """Put the files that the commands name into a directory."""
     shutil.copytree(Path(__file__).parent / "inputs", directory)
-    shutil.copy(_ROOT / "notebooks/baseline.yaml", directory)
     for name, size in SIZES.items():
         (directory / f"{name}.yaml").write_text(json.dumps(build_service(*size)))
 
@@ -100,7 +95,9 @@ def main(arguments: Sequence[str] | None = None) -> int:
             if before is not None:
                 print(f"{name:<12}{RELEASE:<9}{describe(before)}", flush=True)
             now = measure(words, inputs, _ROOT)
-            ratio = f"  ratio {now.cpu_s / before.cpu_s:.2f}" if before else ""
+            ratio = ""
+            if before is not None and before.code == now.code:
+                ratio = f"  ratio {now.cpu_s / before.cpu_s:.2f}"
             print(f"{name:<12}{'now':<9}{describe(now)}{ratio}", flush=True)
     return 0
 
