@@ -187,7 +187,7 @@ class Cell:
     def undecided(self) -> Floats:
         """The mean of `Outcome.undecided`; that of the probe without a sample."""
         if self.points:
-            return self.weights @ np.array([point.outcome.undecided for point in self.points])
+            return np.array(self.weights @ [point.outcome.undecided for point in self.points])
         return np.array(self.probe.undecided)
 
     @property

@@ -111,7 +111,7 @@ def _count_undecided_writes(twins: Twins) -> float:
     """
     if all(instance.weight == 1 for instance in twins):
         return 0.0
-    by_pool = zip(*(instance.pools for instance in twins), strict=False)
+    by_pool: Iterable[tuple[Pool, ...]] = zip(*(each.pools for each in twins), strict=False)
     return sum(
         pool.spec.write_rate * pool.load_factor() / 2
         for pools in by_pool
