@@ -41,9 +41,10 @@ from tests.validation.consistency.engines import make_stressed_run
 Declaration = tuple[type[Entity], str]
 
 FLEET = """
-hosts: [a, w1, w2, w3, w4, w5, w6, w7, w8]
-redis: {shop: [a]}
-applications: {web: [w1, w2, w3, w4, w5, w6, w7, w8]}
+hosts: [a, b, c, w1, w2, w3, w4, w5, w6, w7, w8]
+redis: {shop: [a, b]}
+sentinel: {shop: [a, b, c]}
+applications: {web: [b, w1, w2, w3, w4, w5, w6, w7, w8]}
 """
 ALL_OPTIONS = ("consul.era=new", "redis.foo.min-replicas-to-write=1")
 TWO_REPLICAS = ("hosts.a03={site: east, boot: 2min}", "redis.foo.replicas=[a02, a03]")
@@ -182,10 +183,10 @@ def run_worlds() -> None:
     fenced = design_of("deck-mysql", FENCING)
     script = parse_script(fenced, ("isolate db01 at 10s refuse",))
     run_trial(TrialConfig(fenced, script, from_seconds(300), people=AT_ONCE), CauseRecorder)
-    # A few weighted hosts stand for a fleet.
+    # A few weighted hosts stand for a fleet, also in a split brain.
     fleet = find_fleet(sengu.parse_design(FLEET).spec)
-    script = parse_script(fleet.design, ("down a at 10s for 20s",))
-    config = TrialConfig(fleet.design, script, from_seconds(60))
+    script = parse_script(fleet.design, ("cut a-b at 10s for 80s", "cut a-c at 10s for 80s"))
+    config = TrialConfig(fleet.design, script, from_seconds(120))
     run_trial(config, lambda trial: Weights(trial.world, fleet.blocks))
     scripted = sengu.design(WITH_SCRIPTS, scripts=[follow, once]).spec
     script = parse_script(scripted, ("delay east-west at 10s for 30s by 50ms",))
