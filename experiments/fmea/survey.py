@@ -353,8 +353,9 @@ def _run_in_scopes(
 ) -> Iterator[tuple[FailureMode, dict[int, Consequences]]]:
     """Yield the result of each batch; one that has left its part of the design is run again."""
     scopes, repeated = FaultScopes(design), []
-    batches = [*_batches(scopes, faults, seeds)]
-    for batch, (fault, by_seed) in zip(batches, map_over(run_batch, batches), strict=True):
+    batches = {(each.fault, each.seeds.start): each for each in _batches(scopes, faults, seeds)}
+    for fault, by_seed in map_over(run_batch, batches.values()):
+        batch = batches[fault, min(by_seed)]
         needed = scopes.design_for(fault, (trial.side_effects for trial in by_seed.values()))
         if needed is batch.design:
             yield fault, by_seed
