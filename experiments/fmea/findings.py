@@ -17,7 +17,6 @@ from sengu.experiments.fmea.evaluator import QUICK, Regression, list_costs, summ
 from sengu.experiments.fmea.failure_modes import STOP_ALL
 from sengu.experiments.fmea.harm_groups import ANNUAL_HARMS, HarmGroup
 from sengu.experiments.fmea.placements import INITIAL, Placement
-from sengu.experiments.fmea.source_table import round_part
 from sengu.experiments.fmea.wording import LONG, fault_row
 from sengu.experiments.results.formatting import format_rate, format_seconds
 from sengu.experiments.spec.phrases import join_words, lowercase_first
@@ -183,7 +182,7 @@ class AnnualShare(NamedTuple):
     @property
     def share(self) -> str:
         """Its share of the figure for its harm: ``62 % of the downtime``."""
-        percent = round_part(self.share_of(self.group.harm)) or "under 1"
+        percent = round(100 * self.share_of(self.group.harm)) or "under 1"
         return f"{percent} % of the {HEADLINE[ANNUAL_HARMS[self.group.harm]]}"
 
     @property

@@ -15,7 +15,7 @@ from sengu.experiments.annual.distribution import DrawnYears
 from sengu.experiments.annual.harm import MEASURED
 from sengu.experiments.annual.incident_rows import IncidentRow, list_incident_rows
 from sengu.experiments.fmea.consequences import LONG_S
-from sengu.experiments.fmea.source_table import source_label
+from sengu.experiments.results.wording import cause_label
 from sengu.experiments.spec.phrases import join_first
 from sengu.experiments.study.analysis.materiality import MANY_WRITES
 from sengu.experiments.study.analysis.year_totals import SimulatedYears
@@ -72,7 +72,7 @@ class HarmGroup(NamedTuple):
     def describe(self, link: Sequence[str] = ()) -> str:
         """Name the harm, the fault and its targets, or the two ends of its ``link``."""
         targets = " to ".join(link) or join_first(compress_names(self.targets))
-        fault = source_label(self.source.cause)
+        fault = cause_label(self.source.cause)
         return f"{_NOUNS[self.harm][self.is_severe]} from {fault} ({targets})"
 
     @property

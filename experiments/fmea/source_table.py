@@ -23,11 +23,6 @@ MIN_SHARE: Final = 0.01
 OTHERS: Final = "all other faults"
 
 
-def source_label(cause: str) -> str:
-    """Return the name of a profile's fault in tables and findings."""
-    return cause_label(cause).replace("-", " ")
-
-
 def split_by_source(
     years: Sequence[YearlyTotal],
 ) -> tuple[list[str], dict[str, list[list[float]]]]:
@@ -52,7 +47,7 @@ def split_by_source(
     ranked = sorted(ranks, key=lambda cause: -ranks[cause])
     named = [cause for cause in ranked[:MAX_SOURCES] if ranks[cause] >= MIN_SHARE]
     named.sort(key=lambda cause: -max(year.downtime_by_cause.get(cause, 0.0) for year in years))
-    rows = [(source_label(cause), [cause]) for cause in named]
+    rows = [(cause_label(cause), [cause]) for cause in named]
     if others := ranked[len(named) :]:
         rows.append((OTHERS, others))
     amounts = {
@@ -70,24 +65,12 @@ def _sum_by_cause(year: YearlyTotal, harm: str) -> dict[str, float]:
 
 
 def format_shares(amounts: Sequence[float]) -> list[str]:
-    """Format amounts as whole percentages that add up to 100, by the largest remainders."""
-    exact = [100 * amount / sum(amounts) for amount in amounts]
-    percents = [int(share) for share in exact]
-    by_remainder = sorted(range(len(exact)), key=lambda row: percents[row] - exact[row])
-    for row in by_remainder[: 100 - sum(percents)]:
-        percents[row] += 1
-    return [
-        f"{percent} %" if percent else "< 1 %" if amount else "-"
-        for percent, amount in zip(percents, amounts, strict=True)
-    ]
+    """Format amounts as whole percentages of their sum, each rounded by itself."""
+    return [_format_share(amount / sum(amounts)) if amount else "-" for amount in amounts]
 
 
-def round_part(share: float) -> int:
-    """Return a part of one row as a whole percentage that never exceeds the printed row.
-
-    Among n rows, `format_shares` is sure to round up only a remainder above 1 - 1/n.
-    """
-    return int(100 * share + 1 / (MAX_SOURCES + 2))
+def _format_share(share: float) -> str:
+    return f"{round(100 * share) or '< 1'} %"
 
 
 def list_share_rows(year: YearlyTotal) -> list[tuple[str, ...]]:

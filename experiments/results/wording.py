@@ -151,28 +151,13 @@ CAUSES: Final = {
 }
 """Display names of the causes that are not faults of a profile."""
 
-_FAULTS: Final = {
-    "vpn-flap": "short VPN outage",
-    "vpn-detour": "VPN detour",
-    "path-outage": "link outage",
-    "path-loss": "packet loss",
-    "zone-cut": "partition between sites",
-    "cut-off": "host partitioned",
-    "pause": "host pause",
-    **{
-        name: name.replace("-", " ")
-        for name in ("host-crash", "zone-outage", "region-outage", "disk-stall", "data-store-crash")
-    },
-}
-"""Display names of the faults in the shipped profiles."""
-
 _MAX_BOUND_RATIO: Final = 100.0
 """An interval whose bounds differ by this factor is too wide to act on (a design choice)."""
 
 
 def cause_label(cause: str) -> str:
-    """Return the display name of a cause; faults of a user's profile keep their names."""
-    return CAUSES.get(cause) or _FAULTS.get(cause, cause)
+    """Return the display name of a cause; that of a fault is its key in the profile."""
+    return CAUSES.get(cause, cause)
 
 
 def metric_title(name: str) -> str:

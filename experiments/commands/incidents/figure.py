@@ -16,7 +16,6 @@ from sengu.experiments.figures.timeline import MAX_ROWS, draw_timeline, harm_tit
 from sengu.experiments.results.metrics import HARM
 from sengu.experiments.results.wording import cause_label
 from sengu.experiments.simulation.timeline.timeline import Timeline, build_timeline
-from sengu.experiments.spec.phrases import capitalise_first
 
 if TYPE_CHECKING:
     import pandas as pd
@@ -123,4 +122,4 @@ def format_incident_title(incident: dict[str, Any]) -> str:
     """Return a title with the cause and the impact: ``Host crash (a01): users down for 12 min``."""
     harm = harm_title(*(float(incident[metric.column]) for metric in HARM))
     target = f" ({incident['target']})" if incident["target"] else ""
-    return f"{capitalise_first(cause_label(incident['cause']))}{target}: {harm}"
+    return f"{cause_label(incident['cause'])}{target}: {harm}"

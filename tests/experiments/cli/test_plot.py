@@ -63,7 +63,7 @@ def test_downtime_is_split_by_stage_or_by_cause(study: Path, tmp_path: Path) -> 
         assert main(["plot", "waterfall", str(study), "--by", by, "--out", str(file)]) == 0
         written.append(file.read_text())
     assert "repair" in written[0] and "repair" not in written[1]
-    assert "short VPN outage" in written[1] and "short VPN outage" not in written[0]
+    assert "vpn-flap" in written[1] and "vpn-flap" not in written[0]
 
 
 @pytest.mark.slow

@@ -9,7 +9,7 @@ def test_paths_become_distinct_names() -> None:
     """If this fails, a figure would show a path, or one label for two settings."""
     names = {
         "consul.services.cache.check.interval": "Consul check interval",
-        "profile.faults.host-crash.every.mean": "MTBF of host crash",
+        "profile.faults.host-crash.every.mean": "MTBF of host-crash",
         "host-crash.mtbf.shape": "shape of the host-crash distribution",
         "sentinel.foo.quorum": "sentinel foo quorum",
         "sentinel.bar.quorum": "sentinel bar quorum",

@@ -23,7 +23,6 @@ from sengu.experiments.fmea.findings import AnnualShare
 from sengu.experiments.fmea.harm_groups import HarmGroup
 from sengu.experiments.fmea.rates import FaultRates
 from sengu.experiments.fmea.remedies import find_remedy
-from sengu.experiments.fmea.source_table import format_shares, round_part
 from sengu.experiments.fmea.table import finding_command, format_findings
 from sengu.experiments.fmea.verdict import describe_master_losses, design_verdict
 from sengu.experiments.fmea.weaknesses import list_weaknesses
@@ -79,21 +78,13 @@ def test_faults_with_one_cause_are_not_added_up():
     profile = profile_of(crash=("down", ["w"], "1y", "3h"), power=("down", ["w"], "1y", "1h"))
     (finding,) = (each for each in analyse_under(LONE, profile)[0].findings if each.annual)
     assert finding.annual.share_of("outage") == pytest.approx(3 / (3 + 1), abs=0.005)
-    assert re.fullmatch(
-        r"Long outages from crash \(w\): 7[45] % of the downtime, about once a year\.",
-        finding.heading,
+    assert (
+        finding.heading == "Long outages from crash (w): 75 % of the downtime, about once a year."
     )
     assert finding.details == [
         ("Example, for 30 min", "when host w dies, users are down until it is repaired."),
         ("Cause", "no instance of web is running."),
     ]
-
-
-@pytest.mark.parametrize("amounts", [[11.7, 4.7, 12.7, 69.6, 1.3], [19.8] * 4 + [20.8], [3, 1]])
-def test_a_finding_never_has_a_larger_share_than_its_row(amounts):
-    """A finding would have 70 % of a harm, and the fault that it is a part of 69 %."""
-    for amount, cell in zip(amounts, format_shares(amounts), strict=True):
-        assert int(cell.split()[0]) - round_part(amount / sum(amounts)) in (0, 1)
 
 
 def test_a_finding_names_all_hosts_that_it_stands_for():

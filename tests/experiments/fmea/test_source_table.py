@@ -14,9 +14,10 @@ def year_of(**causes):
     )
 
 
-def test_rounded_shares_add_up():
-    """Three equal sources would make up 99 %."""
-    assert format_shares([1, 1, 1, 0.001, 0]) == ["34 %", "33 %", "33 %", "< 1 %", "-"]
+def test_each_share_is_rounded_by_itself():
+    """Equal sources would have different shares, or a row another share than its finding."""
+    assert format_shares([1, 1, 1, 0.001, 0]) == ["33 %", "33 %", "33 %", "< 1 %", "-"]
+    assert format_shares([74.8, 25.2]) == ["75 %", "25 %"]
 
 
 def test_the_main_source_of_each_harm_has_a_row():

@@ -80,7 +80,8 @@ def _check_main_sources(analysis: Analysis, year: YearlyTotal) -> None:
 def _check_shares(analysis: Analysis, year: YearlyTotal) -> None:
     """Add up the printed columns, and compare each finding with the fault that it names."""
     for heading, *cells in [*zip(*list_share_rows(year), strict=True)][1:]:
-        if sum(int(cell.split()[0]) for cell in cells if cell[0].isdigit()) != 100:
+        total = sum(int(cell.split()[0]) for cell in cells if cell[0].isdigit())
+        if abs(total - 100) > 0.5 * len(cells):  # Each share is rounded by itself.
             raise Disagreement("the shares do not add up", f"{heading}: {cells}")
     for finding in analysis.findings:
         if finding.annual is None:

@@ -29,7 +29,7 @@ def test_the_page_names_the_rate_that_matters_most() -> None:
     design = parse_design("{hosts: [a], redis: {cache: [a]}, applications: {web: [a]}}").spec
     sources = [source for source in list_sources(design, profile) if source.cause == "host-crash"]
     assert main_cause(estimate_year(design, profile, sources=sources), profile).startswith(
-        "host crash, with 100 % of the downtime. Its rate is "
+        "host-crash, with 100 % of the downtime. Its rate is "
     )
     _, zones = load_profile("evidence-2026", [])
     texts = {entry.name: entry.text for entry in list_profile_entries(zones)}
