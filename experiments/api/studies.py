@@ -47,7 +47,7 @@ from sengu.models.base.spec.remarks import user_stacklevel, warn_once
 from sengu.sim.clock import to_seconds
 
 if TYPE_CHECKING:
-    from sengu.experiments.study.analysis.annual_figures import AnnualFigures
+    from sengu.experiments.study.analysis.annual_estimates import AnnualEstimates
 
 _INTERRUPTED: Final[list[Scratch]] = []
 """The temporary directory of the last interrupted study that was run without ``out``."""
@@ -105,13 +105,15 @@ def simulate_study(
         result = _simulate_years(study, execution, directory, force)
     result.long_split_brain_s = long_split_brain_s
     # The directory may hold the same years as a study of the annual model.
-    result.figures = load_figures(result, execution, directory) if is_annual else result.whole_years
+    result.estimates = (
+        load_estimates(result, execution, directory) if is_annual else result.whole_years
+    )
     return result
 
 
-def load_figures(
+def load_estimates(
     result: StudyResult, execution: Execution, directory: Path | None
-) -> AnnualFigures:
+) -> AnnualEstimates:
     """Call `estimate_study` with workers, and show its progress."""
     from sengu.experiments.study.annual_tables import Workers, estimate_study, group_points
 

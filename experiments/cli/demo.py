@@ -96,7 +96,7 @@ def demo(
         designs = design, Design.of(design, fix.change.settings).named("fixed")
         result, _ = simulate_designs(designs, PROFILE, request, execution, out, force=force)
     Results(result).figure("ccdf").save(out / "downtime.png")
-    _print_answer(result.figures.summaries, finding, fix, file)
+    _print_answer(result.estimates.summaries, finding, fix, file)
     status = derive_exit_status(result)
     for line in status.why:
         print_note(line)

@@ -34,7 +34,7 @@ if TYPE_CHECKING:
     from sengu.experiments.annual.harm import Floats
     from sengu.experiments.results.statistics.interval import Interval
     from sengu.experiments.results.summary import DesignSummary
-    from sengu.experiments.study.analysis.annual_figures import AnnualFigures
+    from sengu.experiments.study.analysis.annual_estimates import AnnualEstimates
 
 P_BAD_YEAR = 0.95
 """The percentile that defines a bad year."""
@@ -63,12 +63,14 @@ class DowntimeSample(NamedTuple):
     bad_years: Mapping[str, Interval] = MappingProxyType({})
 
 
-def collect_downtime(figures: AnnualFigures, summaries: Sequence[DesignSummary]) -> DowntimeSample:
+def collect_downtime(
+    estimates: AnnualEstimates, summaries: Sequence[DesignSummary]
+) -> DowntimeSample:
     """Return the downtime of some points, each of which has finished runs."""
     named = dict(zip(summary_names(summaries), summaries, strict=True))
     # Rounding residue must not count as a year with downtime.
     minutes = {
-        name: figures.sample_downtime(summary.point).round(9) for name, summary in named.items()
+        name: estimates.sample_downtime(summary.point).round(9) for name, summary in named.items()
     }
     bad_years = {
         name: s.numbers[WORST_YEAR.number] for name, s in named.items() if minutes[name].size >= 20

@@ -128,7 +128,7 @@ class StoredStudy:
     @cached_property
     def summaries(self) -> list[DesignSummary]:
         """The summaries of all points."""
-        return self.result.figures.summaries
+        return self.result.estimates.summaries
 
     @property
     def selected_summaries(self) -> list[DesignSummary]:

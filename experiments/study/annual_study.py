@@ -1,4 +1,4 @@
-"""`estimate_year`: the annual figures of one design, for commands that run no study."""
+"""`estimate_year`: the annual estimates of one design, for commands that run no study."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""`estimate_study`, the source of all annual figures, and the files in ``annual/``.
+"""`estimate_study`, the source of all annual estimates, and the files in ``annual/``.
 
 Points that differ only in their failure rates share a table of incidents. Each table is one file,
 and depends neither on the executor nor on interruptions.
@@ -33,8 +33,8 @@ from sengu.experiments.annual.sources import IncidentSource, list_sources
 from sengu.experiments.annual.table import CellSample, IncidentTable, OverlapSample
 from sengu.experiments.results.atomic_write import atomic_write
 from sengu.experiments.results.checksums import digest
-from sengu.experiments.study.analysis.annual_figures import AnnualFigures
-from sengu.experiments.study.analysis.model_figures import ModelFigures
+from sengu.experiments.study.analysis.annual_estimates import AnnualEstimates
+from sengu.experiments.study.analysis.model_estimates import ModelEstimates
 from sengu.experiments.study.pace import TaskProgress
 from sengu.experiments.study.plan import Study, StudyPoint
 from sengu.experiments.study.size_limit import refuse_large_design
@@ -109,8 +109,8 @@ def estimate_study(
     *,
     rough: bool = False,
     sources: Sequence[list[IncidentSource]] = (),
-) -> AnnualFigures:
-    """Return the figures of a study: the model's if it asks for them, else those of whole years.
+) -> AnnualEstimates:
+    """Return the estimates of a study: the model's if it asks for them, else those of whole years.
 
     Where the model does not apply, whole years take its place; this is the only fallback. Any other
     error of the model is raised, and StudyError if a file cannot be written. Tables are read from
@@ -126,9 +126,11 @@ def estimate_study(
         reason = str(error)
     else:
         names = ((point.design_name, point.profile_name) for point in study.points)
-        figures = ModelFigures(dict(zip(names, totals, strict=True)), result.long_split_brain_s)
-        figures.versions = [task.version for task in tasks.values() if isinstance(task, Tabulation)]
-        return figures
+        estimates = ModelEstimates(dict(zip(names, totals, strict=True)), result.long_split_brain_s)
+        estimates.versions = [
+            task.version for task in tasks.values() if isinstance(task, Tabulation)
+        ]
+        return estimates
     result.whole_years.fallback = reason
     return result.whole_years
 

@@ -41,7 +41,7 @@ if TYPE_CHECKING:
 
     from sengu.experiments.results.statistics.interval import Interval
     from sengu.experiments.results.summary import DesignSummary
-    from sengu.experiments.study.analysis.annual_figures import AnnualFigures
+    from sengu.experiments.study.analysis.annual_estimates import AnnualEstimates
     from sengu.experiments.study.analysis.whole_years import WholeYears
     from sengu.experiments.study.failover_outages import FailoverOutages
     from sengu.experiments.study.plan import Study, StudyPoint
@@ -66,11 +66,11 @@ class Scratch:
 
 
 class StudyResult:
-    """The tables of a complete study, the number of its failed runs, and its annual figures.
+    """The tables of a complete study, the number of its failed runs, and its annual estimates.
 
     Attributes:
         scratch: the temporary directory of an unsaved study, removed with this object.
-        long_split_brain_s: the threshold of the split-brain risk in the figures; set it first.
+        long_split_brain_s: the threshold of the split-brain risk in the estimates; set it first.
         short_runs: a small study of the same points, which measures the load without whole years.
         effects: the table of a sensitivity analysis that was just run.
         current: for a sweep that was just run, each parameter's unchanged value, if it is swept.
@@ -117,30 +117,30 @@ class StudyResult:
         return () if self.study is None else self.study.points
 
     @cached_property
-    def figures(self) -> AnnualFigures:
-        """The figures to print, by the study's method. It may be set."""
+    def estimates(self) -> AnnualEstimates:
+        """The estimates to print, by the study's method. It may be set."""
         from sengu.experiments.study.annual_tables import estimate_study
 
         return estimate_study(self, self.directory)
 
     @cached_property
     def whole_years(self) -> WholeYears:
-        """The figures of the tables, whatever the method."""
+        """The estimates of the tables, whatever the method."""
         from sengu.experiments.study.analysis.whole_years import WholeYears
 
         # A copy, since a reference cycle through this object would delay the removal of `scratch`.
         tables = StudyResult(self.directory, self.failed)
         tables.long_split_brain_s = self.long_split_brain_s
-        tables.figures = tables.whole_years = WholeYears(tables)
+        tables.estimates = tables.whole_years = WholeYears(tables)
         return tables.whole_years
 
     def describe_methods(self) -> list[str]:
         """Say why whole years replace or contradict the model, and name any other version."""
-        return [*self.figures.describe_method(self), *self.describe_version()]
+        return [*self.estimates.describe_method(self), *self.describe_version()]
 
     def describe_version(self) -> list[str]:
-        """Say which other version of sengu computed the figures; nothing if this one did."""
-        versions = self.figures.versions if self.figures.totals else [self.document["version"]]
+        """Say which other version of sengu computed the estimates; nothing if this one did."""
+        versions = self.estimates.versions if self.estimates.totals else [self.document["version"]]
         if not (others := {*map(str, versions)} - {program_version()}):
             return []
         return [
@@ -150,11 +150,11 @@ class StudyResult:
 
     def annual_json(self, **more: object) -> dict[str, object]:
         """Return the key ``annual`` of a JSON document; nothing for a study of whole years."""
-        if not (summaries := self.figures.to_json()):
+        if not (summaries := self.estimates.to_json()):
             return {}
         for note in self.describe_version():
             more["version_note"] = note
-        notes = [*self.figures.describe_method(self)]
+        notes = [*self.estimates.describe_method(self)]
         return {"annual": {"summaries": summaries, "notes": notes, **more}}
 
     @cached_property

@@ -25,7 +25,7 @@ from sengu.experiments.study.analysis.assumed_rates import (
     format_frequency,
     mtbf_path,
 )
-from sengu.experiments.study.analysis.model_figures import ModelFigures
+from sengu.experiments.study.analysis.model_estimates import ModelEstimates
 from sengu.experiments.study.analysis.recommendation import describe_difference, recommend
 from sengu.sim.clock import parse_duration, to_seconds
 
@@ -72,7 +72,7 @@ def build_yearly_rows(
 def describe_yearly_change(current: YearlyTotal, before: YearlyTotal) -> str:
     """Return the recommendation of `sengu compare`, with each annual difference that matters."""
     years = {("Better", ""): current, ("Worse", ""): before}
-    figures = ModelFigures(years, LONG_SPLIT_BRAIN_S)
+    figures = ModelEstimates(years, LONG_SPLIT_BRAIN_S)
     advice = recommend(figures, [*years])
     differences = []
     for (winner, _), metrics in advice.decisive.items():

@@ -319,7 +319,7 @@ class Comparison(AnnualResults):
 
     def _explain(self, advice: Recommendation, profile: str) -> list[str]:
         """Name the main source of each design's disadvantage; whole years have no such estimate."""
-        totals = self._stored.figures.totals if self._stored else {}
+        totals = self._stored.estimates.totals if self._stored else {}
         years = {design: year for (design, under), year in totals.items() if under == profile}
         sources = explain_differences(advice, years)
         return [f"{source.describe(name, rival)}." for name, rival, source in sources]
@@ -344,7 +344,7 @@ class _StudyComparison(Comparison):
     _stored: StudyResult
 
     def __init__(self, stored: StudyResult, notes: Sequence[str], faults: Sequence[str]) -> None:
-        figures, stopping = stored.figures, stored.stopping
+        figures, stopping = stored.estimates, stored.stopping
         self.notes, self.faults = tuple(notes), tuple(faults)
         self._stored, self._shown_summaries = stored, figures.summaries
         self._shown = rankings(figures, confidence_levels(stopping))

@@ -95,7 +95,7 @@ def list_sensitivity_rows(
     for setting, stored in {"unchanged": review.stored, **review.variations}.items():
         downtimes = {
             summary.design: summary.numbers[DOWNTIME.number]
-            for summary in stored.figures.summaries
+            for summary in stored.estimates.summaries
             if summary.profile == profile and summary.runs
         }
         lowest = min((value.estimate for value in downtimes.values()), default=0.0)

@@ -24,7 +24,7 @@ from sengu.experiments.fmea.phases import find_causes, find_fixes
 from sengu.experiments.fmea.safeguards import describe_safeguards
 from sengu.experiments.fmea.verdict import DesignVerdict
 from sengu.experiments.simulation.trials.trial import TrialConfig
-from sengu.experiments.study.analysis.model_figures import ModelFigures
+from sengu.experiments.study.analysis.model_estimates import ModelEstimates
 from sengu.experiments.study.analysis.recommendation import Recommendation, recommend
 from sengu.experiments.study.annual_study import estimate_year
 from sengu.experiments.study.claiming import claim_directory
@@ -119,7 +119,7 @@ class Review:
     @property
     def summaries(self) -> list[DesignSummary]:
         """The summary of each design under each profile, for the appendix."""
-        return self.stored.figures.summaries
+        return self.stored.estimates.summaries
 
     def get_title(self, name: str) -> str:
         """Return a design's title, or "" if it only repeats the name."""
@@ -143,7 +143,7 @@ def run_review(
     years = stored.stopping.looks[-1].years if stored.stopping else plan.study.replications
     with worker_map(execution.workers, execution.dask) as map_over:
         specs = {name: design.spec for name, design in plan.designs.items()}
-        annual = stored.figures.totals or _estimate_years(
+        annual = stored.estimates.totals or _estimate_years(
             specs, _collect_profiles(plan), plan, map_over
         )
     recommendations, first = _recommend(stored, annual), plan.study.points[0].profile_name
@@ -259,8 +259,10 @@ def _recommend(
     With ``--decide``, it is based on the whole years of the sequential test instead.
     """
     decided = stored.stopping.decision_metric if stored.stopping else None
-    figures = stored.figures if decided else ModelFigures(annual, stored.long_split_brain_s)
-    points = [summary.point for summary in stored.figures.summaries if summary.runs or not decided]
+    figures = stored.estimates if decided else ModelEstimates(annual, stored.long_split_brain_s)
+    points = [
+        summary.point for summary in stored.estimates.summaries if summary.runs or not decided
+    ]
     groups = {profile: [point for point in points if point[1] == profile] for _, profile in points}
     return {
         profile: recommend(figures, group, decided, name=QUOTED)

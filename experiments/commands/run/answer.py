@@ -23,7 +23,7 @@ from sengu.experiments.api.arguments import (
 )
 from sengu.experiments.api.designs import load_scripts
 from sengu.experiments.api.display import Renderable, Verbatim, format_notes, format_paragraph
-from sengu.experiments.api.studies import continue_study, derive_exit_status, load_figures
+from sengu.experiments.api.studies import continue_study, derive_exit_status, load_estimates
 from sengu.experiments.commands.compare.answer import Comparison
 from sengu.experiments.commands.run.callable_risk import RiskAttribute
 from sengu.experiments.commands.run.data_frames import (
@@ -150,7 +150,7 @@ class Results(AnnualResults):
             raise AttributeError(f"results have no '{name}'{hint}", name=name, obj=self)
 
     def _list_points(self) -> list[DesignSummary]:
-        return [*self._sweep.summaries] if self._is_sweep else self._stored.figures.summaries
+        return [*self._sweep.summaries] if self._is_sweep else self._stored.estimates.summaries
 
     @property
     def frame(self) -> pd.DataFrame:
@@ -176,7 +176,7 @@ class Results(AnnualResults):
         "simulated" (whole years). Drawn years reuse those incidents, so their number says nothing
         about precision; take confidence intervals from `frame`.
         """
-        if totals := self._stored.figures.totals:
+        if totals := self._stored.estimates.totals:
             return tabulate_drawn_years(totals)
         simulated = self.by("year").assign(method="simulated")
         return simulated.drop(columns=["replication", "year", "downtime_s", "unserved_s"])
@@ -187,8 +187,8 @@ class Results(AnnualResults):
         Columns: design, profile, cause or stage, its printed label, downtime_min_per_year, and
         swept parameters.
         """
-        parts = self._stored.figures.split_downtime(read_choice("by", by, ("cause", "stage")))
-        designs = [*dict.fromkeys(summary.design for summary in self._stored.figures.summaries)]
+        parts = self._stored.estimates.split_downtime(read_choice("by", by, ("cause", "stage")))
+        designs = [*dict.fromkeys(summary.design for summary in self._stored.estimates.summaries)]
         labels = parts[by].map(cause_label if by == "cause" else lambda key: STAGES.get(key, key))
         columns = ["design", "profile", by, "label", "downtime_min_per_year"]
         return add_swept_columns(parts.assign(label=labels)[columns], designs)
@@ -262,7 +262,7 @@ class Results(AnnualResults):
         """
         require_shares(share, at_most)
         period = read_choice("per", per, [*PERIODS_A_YEAR])
-        return Promises(self._stored.figures.check_slo(share, at_most, period))
+        return Promises(self._stored.estimates.check_slo(share, at_most, period))
 
     @cached_property
     def slo_results(self) -> Sequence[Promise]:
@@ -465,7 +465,7 @@ class Results(AnnualResults):
 
     @property
     def _is_sweep(self) -> bool:
-        points = self._stored.figures.summaries
+        points = self._stored.estimates.summaries
         keys, *others = {(point.profile, *swept_values(point.design)) for point in points}
         return len(points) > 1 and len(keys) > 1 and not others
 
@@ -479,10 +479,10 @@ class Results(AnnualResults):
         return conclude(self._sweep) if self._is_sweep else ""
 
     def __repr__(self) -> str:
-        summaries = self._stored.figures.summaries
+        summaries = self._stored.estimates.summaries
         names = ", ".join(dict.fromkeys(summary.design for summary in summaries))
         runs = sum(summary.runs for summary in summaries)
-        if self._stored.figures.totals:
+        if self._stored.estimates.totals:
             return f"<results of {names}: annual estimates>"
         failed = f", {self.failed} failed" if self.failed else ""
         return f"<results of {names}: {runs} runs{failed}>"
@@ -496,7 +496,7 @@ class Results(AnnualResults):
 
     def parts(self) -> Iterable[Table | str]:
         """Return the main metrics; `summary` has the rest."""
-        stored, figures = self._stored, self._stored.figures
+        stored, figures = self._stored, self._stored.estimates
         balances = read_balances(stored)
         return [
             *format_paragraph(
@@ -525,8 +525,8 @@ class Results(AnnualResults):
             [*(verdict.text for verdict in self.slo_results), *self._site_losses]
         )
         yield from format_paragraph(self.decisions)
-        if self._stored.figures.totals:
-            yield from headline(self._stored.figures.summaries, (), self._stores)
+        if self._stored.estimates.totals:
+            yield from headline(self._stored.estimates.summaries, (), self._stores)
             yield "\nFrom whole years, which have more metrics but wider intervals:"
         yield from self.summary().parts()
         yield from self._stored.describe_methods()
@@ -581,7 +581,7 @@ def resume_results(
         ignored = ", so --max-time has no effect" if more_time and not ran_out else ""
         stored = StudyResult(directory, failed)
         stored.long_split_brain_s = long_split_brain_s
-        stored.figures = load_figures(stored, execution, directory)
+        stored.estimates = load_estimates(stored, execution, directory)
         results = Results(stored, asked=slo)
         # The stopping outcome was reported when the study finished.
         message = f"{directory}: the study is already complete{ignored}"
@@ -589,7 +589,7 @@ def resume_results(
         return results
     stored = end_study(directory) if as_is else continue_study(directory, execution)
     stored.long_split_brain_s = long_split_brain_s
-    stored.figures = load_figures(stored, execution, directory)
+    stored.estimates = load_estimates(stored, execution, directory)
     return Results(stored, asked=slo)
 
 

@@ -116,7 +116,9 @@ def _recommend(study: StoredStudy) -> dict[str, Recommendation]:
     points = [summary.point for summary in study.finished_summaries]
     groups = {profile: [point for point in points if point[1] == profile] for _, profile in points}
     return {
-        name: recommend(study.result.figures, group) for name, group in groups.items() if group[1:]
+        name: recommend(study.result.estimates, group)
+        for name, group in groups.items()
+        if group[1:]
     }
 
 
@@ -151,8 +153,8 @@ def _draw_nines(study: StoredStudy, target: PlotTarget) -> Axes:
 def _draw_ccdf(study: StoredStudy, target: PlotTarget) -> Axes:
     from sengu.experiments.figures.ccdf import collect_downtime, plot_exceedance
 
-    downtime = collect_downtime(study.result.figures, study.finished_summaries)
-    subtitle = f"years drawn from {study.sample}" if study.result.figures.totals else study.sample
+    downtime = collect_downtime(study.result.estimates, study.finished_summaries)
+    subtitle = f"years drawn from {study.sample}" if study.result.estimates.totals else study.sample
     return plot_exceedance(downtime, target.axes(), subtitle, target.is_resizable)
 
 
@@ -161,7 +163,7 @@ def _draw_waterfall(study: StoredStudy, target: PlotTarget) -> Axes:
 
     by = cast("By", read_choice("by", study.choice.by or "cause", ("stage", "cause")))
     try:
-        parts = study.select(study.result.figures.split_downtime(by))
+        parts = study.select(study.result.estimates.split_downtime(by))
     except ResultsError as error:
         raise NotDrawable(str(error)) from None
     return plot_waterfall(
@@ -274,7 +276,7 @@ def _draw_paired(study: StoredStudy, target: PlotTarget) -> Axes:
         raise NotDrawable(f"paired needs two designs, got {', '.join(names)}; use --design")
     confidence = confidence_levels(study.stopping).get(metric, 0.95)
     points = [summary.point for summary in study.finished_summaries]
-    ranking = study.result.figures.rank(points, metric, confidence)
+    ranking = study.result.estimates.rank(points, metric, confidence)
     if ranking is None:
         raise NotDrawable(f"{' and '.join(names)} have no completed year in common")
     (verdict,) = verdicts(ranking)

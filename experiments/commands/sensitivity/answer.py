@@ -82,7 +82,7 @@ class Sensitivity(Answer):
     def parts(self) -> Iterable[Table | str]:
         # Rare causes are reported only for downtime.
         stored = self.results._stored
-        designs = stored.figures.summaries if self.title.startswith("downtime") else []
+        designs = stored.estimates.summaries if self.title.startswith("downtime") else []
         warnings = dict.fromkeys(f"{design.too_few}.\n" for design in designs if design.too_few)
         return [
             *warnings,
@@ -144,7 +144,7 @@ def analyse_sensitivity(
             save_effects(frame, stored.directory)
         table = build_effects_table(estimates, metric)
         return Sensitivity(frame, table, results)
-    figures, measure = stored.figures, MEASURES[metric]
+    figures, measure = stored.estimates, MEASURES[metric]
     values, errors = np.array(
         [figures.mean_with_error(s.point, measure) for s in figures.summaries]
     ).T

@@ -143,13 +143,18 @@ class Sweep(Results):
 
     def _build_parts(self, *, complete: bool) -> Iterable[Table | str]:
         stored, summaries, points = self._stored, self._sweep.summaries, self._stored.points
-        figures, runs = stored.figures, max(summary.runs + summary.failed for summary in summaries)
-        sample = ("up to " if figures.totals else "") + pluralise(runs, summaries[0].observation)
+        estimates, runs = (
+            stored.estimates,
+            max(summary.runs + summary.failed for summary in summaries),
+        )
+        sample = ("up to " if estimates.totals else "") + pluralise(runs, summaries[0].observation)
         title = f"{self.base} under {summaries[0].profile}, {sample} for each row"
         columns = choose_columns(self._sweep, self._metrics, complete=complete)
         yield render_levels(self._sweep, columns, title, complete=complete)
         balances = read_balances(stored)
-        ineffective = describe_ineffective(figures, summaries, self.paths, points) if points else []
+        ineffective = (
+            describe_ineffective(estimates, summaries, self.paths, points) if points else []
+        )
         has_effect = len(ineffective) < len(self.paths)
         if has_effect and len(summaries) > 1:
             yield ""
@@ -163,12 +168,12 @@ class Sweep(Results):
         yield from stored.describe_methods()
 
     def _describe_no_effect(self) -> str:
-        figures = self._stored.figures
-        if figures.has_few_years:
+        estimates = self._stored.estimates
+        if estimates.has_few_years:
             return "none, as the sample is too small; increase --years."
         if has_small_effect(self._sweep):
             return "the significant differences are too small to matter."
-        advice = "" if figures.totals else "; increase --years to detect smaller ones"
+        advice = "" if estimates.totals else "; increase --years to detect smaller ones"
         return f"no significant difference{advice}."
 
     def _draw(self) -> Picture:
@@ -183,7 +188,7 @@ class Sweep(Results):
         """
         years, sweep = self._stored.whole_years, self._sweep
         points = to_json(add_sweep_metrics(years.result, years.summaries))
-        for point, estimated in zip(points, self._stored.figures.to_json(), strict=False):
+        for point, estimated in zip(points, self._stored.estimates.to_json(), strict=False):
             point["annual"] = estimated
         reference = sweep.find_reference(sweep.summaries)
         metrics = choose_columns(sweep, self._metrics, complete=True)

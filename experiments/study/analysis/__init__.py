@@ -1,7 +1,7 @@
 """Analyses of a finished study: comparisons, sweeps, sensitivity and SLOs.
 
-annual_figures.py      the interface to means, risks, percentiles, differences and SLOs
-model_figures.py       its implementation by the annual model; whole_years.py: by whole years
+annual_estimates.py    the interface to means, risks, percentiles, differences and SLOs
+model_estimates.py     its implementation by the annual model; whole_years.py: by whole years
 year_totals.py         the annual harm of each fault in whole years
 paired_comparison.py   designs ranked by their paired differences
 comparison_table.py    rankings for the terminal and as JSON

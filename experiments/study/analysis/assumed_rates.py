@@ -162,7 +162,7 @@ def describe_study_rates(stored: StudyResult) -> list[str]:
     if not (points := stored.points):
         return []
     minutes: dict[str, dict[str, Counter[str]]] = {}
-    for summary in stored.figures.summaries:
+    for summary in stored.estimates.summaries:
         by_cause = summary.unserved_minutes_by_cause.items()
         minutes.setdefault(summary.profile, {})[summary.design] = Counter(
             {cause: value.estimate for cause, value in by_cause if value.estimate}

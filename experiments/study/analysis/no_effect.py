@@ -17,12 +17,12 @@ from sengu.models.assembly.design.design import DesignSpec
 
 if TYPE_CHECKING:
     from sengu.experiments.results.summary import DesignSummary
-    from sengu.experiments.study.analysis.annual_figures import AnnualFigures
+    from sengu.experiments.study.analysis.annual_estimates import AnnualEstimates
     from sengu.experiments.study.plan import StudyPoint
 
 
 def describe_ineffective(
-    figures: AnnualFigures,
+    estimates: AnnualEstimates,
     summaries: Sequence[DesignSummary],
     paths: Sequence[str],
     points: Sequence[StudyPoint],
@@ -32,25 +32,27 @@ def describe_ineffective(
     ``paths`` are the full keys, in the order in which they appear in the points' names.
     """
     evidence, notes = "every run is identical for all values", []
-    if figures.totals:
+    if estimates.totals:
         evidence = f"no fault of {points[0].profile_name} exercises it"
     for name, path in zip(swept_values(summaries[0].design), paths, strict=False):
         lines = group_into_lines(summaries, name)
         unused = [find_unread_part(point.design, path) for point in points]
         if all(unused) and (part := unused[0]):
             notes.append(f"Nothing reads {name}: {part.problem}. Write {part.instead}.")
-        elif all(len(line) > 1 and _have_equal_results(figures, line) for line in lines):
+        elif all(len(line) > 1 and _have_equal_results(estimates, line) for line in lines):
             reason = _describe_reason(path, summaries, points[0])
             notes.append(f"{name} has no effect here: {evidence}. {reason}".rstrip())
     return notes
 
 
-def _have_equal_results(figures: AnnualFigures, line: Sequence[DesignSummary]) -> bool:
+def _have_equal_results(estimates: AnnualEstimates, line: Sequence[DesignSummary]) -> bool:
     first, *others = line
-    if not figures.totals:
+    if not estimates.totals:
         numbers = [{**summary.numbers, **summary.unserved_minutes_by_cause} for summary in line]
         return bool(first.numbers) and all(other == numbers[0] for other in numbers)
-    gaps = (figures.difference(m, other.point, first.point) for other in others for m in ESTIMATED)
+    gaps = (
+        estimates.difference(m, other.point, first.point) for other in others for m in ESTIMATED
+    )
     loads = {repr(summary.estimate(BUSIEST_SHARE.number)) for summary in line}
     return len(loads) == 1 and all(gap and gap.p_any_high for gap in gaps)
 

@@ -86,16 +86,16 @@ class Effect(NamedTuple):
 
 def effects(result: StudyResult, ranges: Sequence[Range], metric: str) -> list[Effect]:
     """Return the effect of each range, largest first; ranges without a run are omitted."""
-    figures, measure = result.figures, MEASURES[metric]
-    points = {summary.design: summary.point for summary in figures.summaries}
-    if (base := figures.estimate(points[BASELINE], measure)) is None:
+    estimates, measure = result.estimates, MEASURES[metric]
+    points = {summary.design: summary.point for summary in estimates.summaries}
+    if (base := estimates.estimate(points[BASELINE], measure)) is None:
         return []
 
     def build_end(path: str, value: str) -> End | None:
         if (point := points.get(f"{path}={value}")) is None:
             return None
-        mean = figures.estimate(point, measure)
-        more = figures.difference(measure, point, points[BASELINE])
+        mean = estimates.estimate(point, measure)
+        more = estimates.difference(measure, point, points[BASELINE])
         return End(value, mean, more) if mean and more else None
 
     results = []

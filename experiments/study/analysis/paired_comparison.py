@@ -35,7 +35,7 @@ if TYPE_CHECKING:
     import pandas as pd
 
     from sengu.experiments.results.summary import DesignSummary
-    from sengu.experiments.study.analysis.annual_figures import AnnualFigures
+    from sengu.experiments.study.analysis.annual_estimates import AnnualEstimates
 
 PAIRED_BY: Final = ("design", "profile", "replication", "status", "horizon_s")
 """The columns of ``runs`` that pair the years of two points."""
@@ -92,7 +92,7 @@ class Ranking:
 
 
 def rankings(
-    figures: AnnualFigures, confidences: Mapping[Metric, float] = MappingProxyType({})
+    estimates: AnnualEstimates, confidences: Mapping[Metric, float] = MappingProxyType({})
 ) -> list[Ranking]:
     """Rank all designs for each profile and metric.
 
@@ -100,10 +100,10 @@ def rankings(
     was finished by all designs.
     """
     results = []
-    for profile in dict.fromkeys(summary.profile for summary in figures.summaries):
-        points = [summary.point for summary in figures.summaries if summary.profile == profile]
+    for profile in dict.fromkeys(summary.profile for summary in estimates.summaries):
+        points = [summary.point for summary in estimates.summaries if summary.profile == profile]
         for metric in RANKED:
-            if (ranking := figures.rank(points, metric, confidences.get(metric, 0.95))) is None:
+            if (ranking := estimates.rank(points, metric, confidences.get(metric, 0.95))) is None:
                 raise ValueError(f"no replication under {profile} completed for every design")
             results.append(ranking)
     return results

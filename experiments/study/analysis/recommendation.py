@@ -36,13 +36,13 @@ from sengu.experiments.results.metrics import (
 from sengu.experiments.results.statistics.decision import CONFIDENCE
 from sengu.experiments.spec.phrases import join_words
 from sengu.experiments.study.analysis.materiality import is_material
-from sengu.experiments.study.analysis.model_figures import ModelFigures
+from sengu.experiments.study.analysis.model_estimates import ModelEstimates
 
 if TYPE_CHECKING:
     from sengu.experiments.annual.estimate import YearlyTotal
     from sengu.experiments.results.statistics.interval import Interval
     from sengu.experiments.results.summary import DesignSummary, Point
-    from sengu.experiments.study.analysis.annual_figures import AnnualFigures
+    from sengu.experiments.study.analysis.annual_estimates import AnnualEstimates
 
 HEADLINE: Final = (DOWNTIME, WORST_YEAR, SPLIT_BRAIN, SPLIT_BRAIN_RISK, WRITES_LOST)
 """The metrics of the default table."""
@@ -123,7 +123,7 @@ def _list_dominating(
 
 
 def recommend(
-    figures: AnnualFigures,
+    figures: AnnualEstimates,
     points: Sequence[Point],
     decided: Metric | None = None,
     *,
@@ -374,4 +374,4 @@ def _describe_lead(metric: Metric, low: float, high: float) -> str:
 def recommend_by_year(years: Mapping[str, YearlyTotal]) -> Recommendation:
     """Call `recommend` for annual estimates by name."""
     totals = {(name, ""): year for name, year in years.items()}
-    return recommend(ModelFigures(totals, LONG_SPLIT_BRAIN_S), [*totals])
+    return recommend(ModelEstimates(totals, LONG_SPLIT_BRAIN_S), [*totals])

@@ -61,7 +61,7 @@ def sum_stages(
 
 def describe_stuck_clients(result: StudyResult) -> list[str]:
     """Return a note on the design most affected by stuck clients, if they cause much downtime."""
-    shares = result.figures.measure_stuck_shares()
+    shares = result.estimates.measure_stuck_shares()
     affected = [
         point
         for point in result.points

@@ -21,7 +21,7 @@ if TYPE_CHECKING:
     from sengu.experiments.results.metrics import Metric
     from sengu.experiments.results.statistics.interval import Interval
     from sengu.experiments.results.summary import DesignSummary
-    from sengu.experiments.study.analysis.annual_figures import AnnualFigures
+    from sengu.experiments.study.analysis.annual_estimates import AnnualEstimates
     from sengu.experiments.study.failover_outages import FailoverOutages
     from sengu.experiments.study.result import StudyResult
 
@@ -58,7 +58,7 @@ class Change(NamedTuple):
 class SweptPoints:
     """The points of a sweep; ``current`` has each parameter's unchanged value, if it is swept."""
 
-    figures: AnnualFigures
+    estimates: AnnualEstimates
     summaries: Sequence[DesignSummary]
     current: Mapping[str, str] = field(default_factory=dict)
     outages: FailoverOutages | None = None
@@ -67,7 +67,7 @@ class SweptPoints:
     @classmethod
     def of(cls, result: StudyResult) -> SweptPoints:
         """Return all points of a study."""
-        return cls(result.figures, read_sweep_points(result), {**result.current}, result.outages)
+        return cls(result.estimates, read_sweep_points(result), {**result.current}, result.outages)
 
     def find_reference(self, points: Sequence[DesignSummary]) -> DesignSummary:
         """Return the first of the points that have the most current values."""
@@ -101,7 +101,7 @@ class SweptPoints:
             return change
         # The interval of whole years allows for a long outage that was not observed, so it can
         # contain zero although every year moves the same way.
-        if not (values := self.figures.paired_years((start.point, end.point), metric)):
+        if not (values := self.estimates.paired_years((start.point, end.point), metric)):
             return change
         gaps = subtract_paired(values[end.design], values[start.design])
         years = SignTestCounts(int((gaps < 0).sum()), int((gaps > 0).sum()), gaps.size)
@@ -116,5 +116,5 @@ class SweptPoints:
         bounded = (
             replace(m, high=m.high or 0.0, p_any_high=None) if m.p_any_high else m for m in means
         )
-        paired = self.figures.difference(metric, end.point, start.point)
+        paired = self.estimates.difference(metric, end.point, start.point)
         return paired or difference_of_means(*bounded)

@@ -71,7 +71,7 @@ def format_conclusion_title(
     verdict = "No significant effect"
     if has_small_effect(sweep, metrics, names):
         verdict = "Only a small effect"
-    elif sweep.figures.has_few_years:
+    elif sweep.estimates.has_few_years:
         verdict = "Too few years to show an effect"
     return f"{verdict} of {varied} on {join_words([metric.name for metric in metrics], 'or')}"
 
@@ -116,7 +116,7 @@ def _orient(sweep: SweptPoints, step: Step) -> Step:
 def _bound_change(sweep: SweptPoints, steps: Sequence[Step], metric: Metric) -> str:
     """Bound the relative change of an annual estimate in these steps: ``under 2 %``."""
     changes = [change for step in steps for change in step.changes if change.metric == metric]
-    if not (sweep.figures.totals and changes and all(c.before.estimate for c in changes)):
+    if not (sweep.estimates.totals and changes and all(c.before.estimate for c in changes)):
         return ""
     reach = max(
         max(-(c.difference.low or 0.0), c.difference.high or 0.0) / c.before.estimate

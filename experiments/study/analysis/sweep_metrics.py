@@ -115,7 +115,7 @@ def define_metrics(sweep: SweptPoints, metrics: Sequence[Metric]) -> list[str]:
 
 def read_sweep_points(result: StudyResult) -> list[DesignSummary]:
     """Return the headline summaries with the load and the outage per failover, if measured."""
-    summaries, runs = result.figures.summaries, result.load_runs
+    summaries, runs = result.estimates.summaries, result.load_runs
     if runs is not None:
         summaries = add_sweep_metrics(runs, summaries)
     if not (outages := result.outages):

@@ -1,4 +1,4 @@
-"""The annual figures of whole years, which come from the tables of a study."""
+"""The annual estimates of whole years, which come from the tables of a study."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ from sengu.experiments.results.metrics import DOWNTIME, ESTIMATED, SPLIT_BRAIN_R
 from sengu.experiments.results.statistics.differences import difference_of_means
 from sengu.experiments.results.statistics.interval import Interval
 from sengu.experiments.results.summary import DesignSummary, Point
-from sengu.experiments.study.analysis.annual_figures import AnnualFigures
+from sengu.experiments.study.analysis.annual_estimates import AnnualEstimates
 from sengu.experiments.study.analysis.first_year import describe_first_years
 from sengu.experiments.study.analysis.paired_comparison import (
     PAIRED_BY,
@@ -34,8 +34,8 @@ if TYPE_CHECKING:
     from sengu.experiments.study.result import StudyResult
 
 
-class WholeYears(AnnualFigures):
-    """The figures of the tables in ``result``; ``fallback`` says why they replace the model."""
+class WholeYears(AnnualEstimates):
+    """The estimates of the tables in ``result``; ``fallback`` says why they replace the model."""
 
     def __init__(self, result: StudyResult) -> None:
         self.result, self.fallback = result, ""

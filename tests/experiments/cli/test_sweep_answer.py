@@ -133,7 +133,7 @@ def test_a_bad_option_is_refused_before_any_work(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     """If this fails, a typo costs the minutes that a sweep takes."""
-    monkeypatch.setattr(studies, "load_figures", lambda *_: pytest.fail("simulated"))
+    monkeypatch.setattr(studies, "load_estimates", lambda *_: pytest.fail("simulated"))
     commands = [[*SWEEP, "--vary", "hosts.a.boot=1min,2min"]]
     if "--figure" in options:
         commands.append(["compare", "alone.yaml", "deck-redis"])

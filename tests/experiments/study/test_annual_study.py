@@ -102,7 +102,7 @@ def test_a_sweep_of_a_rate_shares_its_incidents() -> None:
     points = [(mtbf, [f"profile.faults.crash.mtbf={mtbf}"]) for mtbf in ("500y", "1000y")]
     study = build_varied_study(SHOP, CRASHES, points, StudyRequest(method="annual"))
     assert annual_tables.group_points(study.points) == [[0, 1]]
-    often, rarely = studies.simulate_study(study, Execution()).figures.totals.values()
+    often, rarely = studies.simulate_study(study, Execution()).estimates.totals.values()
     assert often.mean_of("down_s") == pytest.approx(2 * rarely.mean_of("down_s"), rel=0.01)
 
 
@@ -172,7 +172,7 @@ def test_a_contradiction_is_reported() -> None:
     assert results.summary().designs[0].too_few
     assert not results._stored.describe_methods()
     without = sengu.run(SHOP, CRASHES, years=100, workers=1)
-    (sentence,) = results._stored.figures.describe_method(without._stored)
+    (sentence,) = results._stored.estimates.describe_method(without._stored)
     assert "contradict the estimate of downtime" in sentence
 
 

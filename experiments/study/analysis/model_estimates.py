@@ -1,4 +1,4 @@
-"""The annual figures of the model, which come from simulated incidents and drawn years."""
+"""The annual estimates of the model, which come from simulated incidents and drawn years."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ from sengu.experiments.results.statistics.differences import change_confidence
 from sengu.experiments.results.statistics.interval import Interval
 from sengu.experiments.results.summary import DesignSummary, Point
 from sengu.experiments.results.summary_table import replace_infinities
-from sengu.experiments.study.analysis.annual_figures import AnnualFigures
+from sengu.experiments.study.analysis.annual_estimates import AnnualEstimates
 from sengu.experiments.study.analysis.annual_slo import estimate_slo
 from sengu.experiments.study.analysis.first_year import (
     describe_data_loss,
@@ -37,8 +37,8 @@ _QUANTILES: Final = 1000
 """The number of evenly spaced quantiles that stand for the drawn years in a plot."""
 
 
-class ModelFigures(AnnualFigures):
-    """The figures of some estimates; each is computed when it is needed."""
+class ModelEstimates(AnnualEstimates):
+    """The estimates of some estimates; each is computed when it is needed."""
 
     def __init__(self, totals: Mapping[Point, YearlyTotal], long_split_brain_s: float) -> None:
         self.totals, self._long_s = totals, long_split_brain_s

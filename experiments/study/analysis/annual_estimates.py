@@ -1,7 +1,7 @@
-"""The interface to the annual figures of a study, whichever method has estimated them.
+"""The interface to the annual estimates of a study, whichever method has estimated them.
 
-`model_figures.py` implements it for the annual model, and `whole_years.py` for whole years. Tables,
-plots, pages, recommendations and exit codes read only this.
+`model_estimates.py` implements it for the annual model, and `whole_years.py` for whole years.
+Tables, plots, pages, recommendations and exit codes read only this.
 """
 
 from __future__ import annotations
@@ -26,8 +26,8 @@ if TYPE_CHECKING:
     from sengu.experiments.study.result import StudyResult
 
 
-class AnnualFigures(ABC):
-    """The annual figures of some points, in the units of their metrics."""
+class AnnualEstimates(ABC):
+    """The annual estimates of some points, in the units of their metrics."""
 
     totals: Mapping[Point, YearlyTotal] = MappingProxyType({})
     """The model's estimate of each point; empty for whole years."""
