@@ -1,20 +1,24 @@
 """The findings of a design, chosen and ranked by what they cost in an average year.
 
-A finding is one group of the annual incidents, with its own share and frequency. A trial supplies
-its example and its cause. Of several groups with the same cause, only the costliest is a finding.
+A finding is the annual incidents of one fault that have the same severity, cause and data store,
+with their share and frequency. A trial supplies its example and its cause. Of several faults with
+the same cause, only the costliest is a finding.
 Weaknesses that the estimate does not contain follow, without a frequency.
 """
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping, Sequence
+from collections import defaultdict
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from operator import itemgetter
 from typing import TYPE_CHECKING, Final, NamedTuple
 
 from sengu.experiments.annual.harm import NEGLIGIBLE
 from sengu.experiments.api.annual_table import formatter_for
+from sengu.experiments.fmea.clauses import describe_any
 from sengu.experiments.fmea.evaluator import FixEvaluator, Scenario
-from sengu.experiments.fmea.examples import Example, find_example
+from sengu.experiments.fmea.examples import SIMILAR, Example, find_example
+from sengu.experiments.fmea.fault import Fault
 from sengu.experiments.fmea.findings import SHOWN, AnnualShare, Finding, describe_harm
 from sengu.experiments.fmea.harm_groups import ANNUAL_HARMS, HarmGroup, group_incidents
 from sengu.experiments.fmea.rates import RARE_PER_YEAR
@@ -22,6 +26,8 @@ from sengu.experiments.fmea.verdict import DesignVerdict, design_verdict
 from sengu.experiments.fmea.weaknesses import explain_inherent, list_weaknesses, survey_placements
 from sengu.experiments.results.wording import cause_label
 from sengu.experiments.simulation.trials.quiet_minute import splits_without_faults
+from sengu.experiments.simulation.trials.trial import list_targets
+from sengu.experiments.spec.phrases import join_first
 from sengu.experiments.study.analysis.materiality import ANNUAL_SHARE, MANY_WRITES
 from sengu.experiments.study.annual_study import estimate_year
 from sengu.models.base.stores.cause import NO_CAUSE
@@ -31,6 +37,7 @@ if TYPE_CHECKING:
     from sengu.experiments.annual.estimator import OnProgress
     from sengu.experiments.fmea.survey import FaultOutcome
     from sengu.experiments.simulation.trials.causes import HarmKind
+    from sengu.models.assembly.design.design import DesignSpec
 
 _MEAN_EFFECTS: Final[Mapping[HarmKind, str]] = {
     "outage": "users are down for {} on average",
@@ -44,6 +51,14 @@ class Analysis(NamedTuple):
 
     verdict: DesignVerdict
     findings: list[Finding]
+
+
+class _Explanation(NamedTuple):
+    """Some annual incidents, a trial that reproduces one of them, and the finding of both."""
+
+    annual: AnnualShare
+    example: Example
+    finding: Finding
 
 
 def find_weaknesses(evaluator: FixEvaluator, outcomes: Sequence[FaultOutcome]) -> list[Finding]:
@@ -84,8 +99,8 @@ def analyse(
 def rank_findings(weaknesses: Sequence[Finding], rated: Sequence[Finding] = ()) -> list[Finding]:
     """Return one finding for each root cause: the costliest first, then those without a rate.
 
-    The first `SHOWN` include the first flaw, the largest source of downtime and that of split
-    brain. A limit with a small part of the annual harm gives its place among them to any flaw.
+    The first `SHOWN` include a flaw, and the largest source of each harm that matters. A limit
+    with a small part of the annual harm gives its place among them to any flaw.
     """
     ranked = sorted(rated, key=lambda each: -each.annual.weighted_s if each.annual else 0)
     for weakness in sorted(weaknesses, key=lambda each: (not each.is_flaw, each.is_rare)):
@@ -102,7 +117,12 @@ def rank_findings(weaknesses: Sequence[Finding], rated: Sequence[Finding] = ()) 
 
     ranked.sort(key=lambda finding: (finding.assumed, is_minor(finding)))
     flaws = [finding for finding in ranked if finding.is_flaw]
-    required = [*flaws[:1], *_select_main_sources(ranked)]
+    main = dict(_select_main_sources(ranked))
+    if "lost writes" in main and is_minor(main["lost writes"]):
+        del main["lost writes"]
+    required = [*main.values(), *flaws[:1]]
+    if not any(finding.is_flaw for finding in main.values()):
+        required[:0] = flaws[:1]
     numbers = [*dict.fromkeys(map(ranked.index, (*required, *ranked)))]
     shown = sorted(
         numbers[:SHOWN],
@@ -122,17 +142,17 @@ def _covers(known: Finding, weakness: Finding) -> bool:
     return bool(known.reason) and known.root_cause == weakness.root_cause and is_as_bad
 
 
-def _select_main_sources(findings: Sequence[Finding]) -> Iterator[Finding]:
-    """Yield the finding with the most downtime, and that with the most split brain."""
-    for harm in ("outage", "split brain"):
+def _select_main_sources(findings: Sequence[Finding]) -> Iterator[tuple[HarmKind, Finding]]:
+    """Yield downtime and each other harm that is not negligible, with its largest finding."""
+    for harm in ANNUAL_HARMS:
         amounts = [
-            (annual.group.amount, finding)
+            (annual.amounts[harm], finding)
             for finding in findings
-            if (annual := finding.annual) and annual.group.harm == harm
+            if (annual := finding.annual) and harm in annual.amounts
             if harm == "outage" or not _is_negligible(harm, annual.totals)
         ]
         if amounts:
-            yield max(amounts, key=itemgetter(0))[1]
+            yield harm, max(amounts, key=itemgetter(0))[1]
 
 
 def _is_negligible(harm: HarmKind, totals: Mapping[HarmKind, float]) -> bool:
@@ -144,35 +164,139 @@ def _explain_year(
 ) -> list[Finding]:
     """Return a finding for each cause of the groups that make up nearly all of each harm."""
     totals = {harm: year.mean_of(name) for harm, name in ANNUAL_HARMS.items()}
-    groups, findings = [*_select_groups(year, totals)], list[Finding]()
+    groups = _select_groups(year, totals)
+    explanations = []
     for done, group in enumerate(groups):
         on_progress(done / len(groups))
-        if (example := find_example(group, year, evaluator)) is None:
-            continue
-        annual = AnnualShare(group, totals)
-        finding = _describe_group(annual, example, evaluator)
-        if not finding.reason:
-            is_notable = annual.share_of(group.harm) >= ANNUAL_SHARE
-            if is_notable and not _is_negligible(group.harm, totals):
-                findings.append(finding)
-        elif not any(_covers(known, finding) for known in findings):
+        if example := find_example(group, year, evaluator):
+            explanations.append(_explain(AnnualShare(group, totals), example, evaluator))
+    distinct: list[_Explanation] = []
+    for explanation in _merge_targets(explanations, evaluator):
+        if not explanation.finding.reason:
+            if _is_notable(explanation.annual):
+                distinct.append(explanation)
+        elif not _absorb(distinct, explanation, evaluator):
             # One seed has shown a new cause. The worst of all seeds may still have a known one.
-            mode = example.outcome.mode
-            outcome = evaluator.replay(Scenario((), example.placement), [mode])[mode]
-            finding = _describe_group(annual, example._replace(outcome=outcome), evaluator)
-            if not any(_covers(known, finding) for known in findings):
-                findings.append(finding)
-    return findings
+            confirmed = _replay_all_seeds(explanation, evaluator)
+            if not _absorb(distinct, confirmed, evaluator):
+                distinct.append(confirmed)
+    return [explanation.finding for explanation in distinct]
 
 
-def _select_groups(year: YearlyTotal, totals: Mapping[HarmKind, float]) -> Iterator[HarmGroup]:
+def _is_notable(annual: AnnualShare) -> bool:
+    harm = annual.group.harm
+    return annual.share_of(harm) >= ANNUAL_SHARE and not _is_negligible(harm, annual.totals)
+
+
+def _select_groups(year: YearlyTotal, totals: Mapping[HarmKind, float]) -> list[HarmGroup]:
+    """Return the groups that make up nearly all of each harm.
+
+    The cut-off does not separate similar targets of a fault that has a notable share.
+    """
     left = {harm: (1 - ANNUAL_SHARE) * total for harm, total in totals.items()}
     if _is_negligible("lost writes", totals):
         left["lost writes"] = 0.0
+    families = defaultdict[object, list[float]](list)
+    selected = []
     for group in group_incidents(year):
-        if left[group.harm] > 0:
+        amounts = families[group.family]
+        similar = sum(amount for amount in amounts if amount <= SIMILAR * group.amount)
+        if left[group.harm] > 0 or similar >= ANNUAL_SHARE * totals[group.harm]:
             left[group.harm] -= group.amount
-            yield group
+            amounts.append(group.amount)
+            selected.append(group)
+    return selected
+
+
+def _merge_targets(
+    explanations: Iterable[_Explanation], evaluator: FixEvaluator
+) -> list[_Explanation]:
+    """Join those that differ only in their targets; within each harm, the costliest comes first."""
+    merged: dict[object, _Explanation] = {}
+    for each in explanations:
+        key = _identify(each, evaluator.design.spec)
+        merged[key] = _join(merged[key], each, evaluator) if key in merged else each
+    harms = [*ANNUAL_HARMS]
+    return sorted(
+        merged.values(),
+        key=lambda each: (harms.index(each.annual.group.harm), -each.annual.weighted_s),
+    )
+
+
+def _identify(explanation: _Explanation, design: DesignSpec) -> tuple[object, ...]:
+    """Return a key that is equal for the same fault, severity, cause and data stores."""
+    annual, _, finding = explanation
+    if not finding.reason:
+        return annual.group.family, annual.group.targets
+    return annual.group.family, finding.root_cause, _name_stores(finding, design)
+
+
+def _name_stores(finding: Finding, design: DesignSpec) -> frozenset[str]:
+    """Return the data stores of a finding; the shards of a cluster count as one."""
+    stores = finding.stores
+    return frozenset(name for name in design.used_stores if stores & {*design.parts_of(name)})
+
+
+def _join(first: _Explanation, second: _Explanation, evaluator: FixEvaluator) -> _Explanation:
+    """Add up two explanations. The first gives the example, unless only the second is a flaw."""
+    if second.finding.is_flaw and not first.finding.is_flaw:
+        first, second = second, first
+    annual = first.annual._replace(others=(*first.annual.others, *second.annual.groups))
+    return _explain(annual, first.example, evaluator)
+
+
+def _absorb(distinct: list[_Explanation], new: _Explanation, evaluator: FixEvaluator) -> bool:
+    """Return whether ``new`` only repeats a known cause, and add it to one of the same fault.
+
+    The largest source of a harm is no repetition, and neither is a notable harm to another store.
+    """
+    design = evaluator.design.spec
+    alike = [known for known in distinct if _covers(known.finding, new.finding)]
+    for index, known in enumerate(distinct):
+        is_same = _identify(known, design) == _identify(new, design) or _loses(known, new)
+        if is_same and _covers(known.finding, new.finding):
+            distinct[index] = _join(known, new, evaluator)
+            return True
+    if not (alike and any(new.annual.group.harm in known.annual.amounts for known in distinct)):
+        return False
+    stores = {store for known in alike for store in _name_stores(known.finding, design)}
+    return _name_stores(new.finding, design) <= stores or not _is_notable(new.annual)
+
+
+def _loses(split: _Explanation, loss: _Explanation) -> bool:
+    """Return whether lost writes come from the fault, targets and stores of a split brain."""
+    cause, harm, is_severe = split.annual.group.family
+    return (
+        harm == "split brain"
+        and loss.annual.group.family == (cause, "lost writes", is_severe)
+        and {*loss.annual.targets} <= {*split.annual.targets}
+        and loss.finding.stores <= split.finding.stores
+    )
+
+
+def _replay_all_seeds(explanation: _Explanation, evaluator: FixEvaluator) -> _Explanation:
+    annual, example, _ = explanation
+    mode = example.outcome.mode
+    outcome = evaluator.replay(Scenario((), example.placement), [mode])[mode]
+    return _explain(annual, example._replace(outcome=outcome), evaluator)
+
+
+def _explain(annual: AnnualShare, example: Example, evaluator: FixEvaluator) -> _Explanation:
+    annual = annual._replace(event=_describe_event(annual, evaluator))
+    return _Explanation(annual, example, _describe_group(annual, example, evaluator))
+
+
+def _describe_event(annual: AnnualShare, evaluator: FixEvaluator) -> str:
+    """Describe the profile's fault on all targets of a finding, whichever its example has."""
+    source = annual.group.source
+    texts = [text for target in annual.targets for text in target.split(", ")]
+    if (spec := evaluator.profile.faults.get(source.cause)) is None:
+        return f"planned work on {join_first(texts)}"
+    names = list_targets(evaluator.design.spec)
+    faults = [Fault.resolve(spec.fault, text, names) for text in texts]
+    if len(texts) > len(annual.targets):  # One fault affects them all.
+        faults = [Fault(spec.fault, "group", tuple(texts))]
+    return describe_any(faults, is_partial=len(source.exposed_hosts) > 1)
 
 
 def _describe_group(annual: AnnualShare, example: Example, evaluator: FixEvaluator) -> Finding:

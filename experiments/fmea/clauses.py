@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Set
+from collections.abc import Sequence, Set
 from statistics import median
 from typing import TYPE_CHECKING, Final, NamedTuple
 
@@ -11,8 +11,9 @@ from sengu.experiments.fmea.failure_modes import QUICK_RESTART, UPGRADE
 from sengu.experiments.fmea.placements import INITIAL, Placement
 from sengu.experiments.fmea.wording import PERSON, OutageDuration, fault_row
 from sengu.experiments.results.formatting import format_seconds, short_number
-from sengu.experiments.spec.phrases import join_words
+from sengu.experiments.spec.phrases import join_first, join_words
 from sengu.models.assembly.faults.kinds import POD_KINDS
+from sengu.models.base.spec.host_ranges import compress_names
 
 if TYPE_CHECKING:
     from sengu.experiments.fmea.fault import Fault
@@ -54,6 +55,11 @@ _CLAUSES: Final = {
     "switchover": "{} is switched over",
 }
 """The clause template of each fault kind."""
+
+_TARGET_NOUNS: Final = {"pair": "the link", "group": "the group"}
+
+_MAX_NAMES: Final = 6
+"""Heuristic: of more targets or ranges of hosts, a clause names only the first few."""
 
 
 class FaultClause(NamedTuple):
@@ -97,6 +103,28 @@ def build_clause(fault: Fault, design: DesignSpec) -> FaultClause:
         process = "the process" if names[0] == fault.host else names[0]
         return FaultClause(template, f"{process} on {fault.host}")
     return FaultClause(template, fault.target)
+
+
+def describe_any(faults: Sequence[Fault], *, is_partial: bool = False) -> str:
+    """Describe a fault on any one of several targets as a clause: ``host a or b dies``.
+
+    ``is_partial``: the fault of a site may spare some of its hosts. No clause begins with a name.
+    """
+    kind, sort, _ = faults[0]
+    names = compress_names([fault.target for fault in faults])
+    targets = join_words(names, "or") if len(names) <= _MAX_NAMES else join_first(names)
+    template = _CLAUSES.get(kind, f"{kind} affects {{}}")
+    if kind in ("cut", "flap", *POD_KINDS):  # Their clauses have a noun.
+        return template.format(targets)
+    noun = _TARGET_NOUNS.get(sort, sort)
+    if sort == "site":
+        if kind == "down":
+            template = "{} is lost"
+        if is_partial:
+            noun = "all or part of site"
+        elif kind not in ("down", "partition"):
+            noun = "each host at"
+    return template.format(f"{noun} {targets}")
 
 
 def describe_fault(
@@ -188,7 +216,7 @@ def _duration(duration: OutageDuration) -> str:
         return "until an operator acts"
     is_slow = duration.seconds >= SLOW_RECOVERY_S
     return (
-        f"until {format_seconds(duration.seconds)} after it is repaired"
+        f"until it is repaired, and up to {format_seconds(duration.seconds)} longer"
         if is_slow
         else "until it is repaired"
     )

@@ -6,20 +6,26 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
+from math import isfinite
 from typing import TYPE_CHECKING, Final, NamedTuple
 
 from sengu.experiments.annual.estimate import HARM_OF
 from sengu.experiments.api.annual_table import HEADLINE, formatter_for
 from sengu.experiments.fmea.annual_effect import OBJECTIONS
 from sengu.experiments.fmea.changes import FEW_WRITES
-from sengu.experiments.fmea.clauses import affects_only, describe_effect, describe_fault
+from sengu.experiments.fmea.clauses import (
+    affects_only,
+    describe_any,
+    describe_effect,
+    describe_fault,
+)
 from sengu.experiments.fmea.evaluator import QUICK, Regression, list_costs, summarise_costs
 from sengu.experiments.fmea.failure_modes import STOP_ALL
 from sengu.experiments.fmea.harm_groups import ANNUAL_HARMS, HarmGroup
 from sengu.experiments.fmea.placements import INITIAL, Placement
 from sengu.experiments.fmea.wording import LONG, fault_row
 from sengu.experiments.results.formatting import format_rate, format_seconds
-from sengu.experiments.spec.phrases import join_words, lowercase_first
+from sengu.experiments.spec.phrases import capitalise_first, join_words, lowercase_first
 from sengu.experiments.study.analysis.materiality import MANY_WRITES, WEIGHTS_S
 from sengu.models.base.instructions import Step, describe_risks
 from sengu.sim.clock import to_seconds
@@ -41,6 +47,8 @@ SHOWN: Final = QUICK.findings
 NOT_REPRODUCED: Final = "unknown, since no trial of one fault does this harm"
 
 NO_FIX: Final = "A short search found none; sengu improve tries more changes."
+
+NOT_SEARCHED: Final = "No search for a fix was run."
 
 NO_RATE: Final = "The profile has no rate for this fault, so annual figures omit this gain."
 
@@ -143,37 +151,61 @@ class AnnualShare(NamedTuple):
     """A finding's part of the annual figures.
 
     Attributes:
-        group: its incidents, which have one fault, target, harm and severity.
+        group: the incidents of its example, which have one fault, target, harm and severity.
         totals: the annual figures of the whole design, in seconds or writes.
+        others: the same incidents on other targets, and the writes that its split brains lose.
+        event: the fault and all its targets, as a clause.
     """
 
     group: HarmGroup
     totals: Mapping[HarmKind, float]
+    others: tuple[HarmGroup, ...] = ()
+    event: str = ""
 
     @property
-    def groups(self) -> tuple[HarmGroup]:
-        """A released name for ``group`` alone."""
-        return (self.group,)
+    def groups(self) -> tuple[HarmGroup, ...]:
+        """All its incidents."""
+        return self.group, *self.others
+
+    @property
+    def targets(self) -> list[str]:
+        """The hosts, processes, sites or links that its fault affects, one at a time."""
+        return sorted({target for group in self.groups for target in group.targets})
 
     @property
     def amounts(self) -> dict[HarmKind, float]:
-        """Its harm in a year, in seconds or writes."""
-        return {self.group.harm: self.group.amount}
+        """Its harms in a year, in seconds or writes."""
+        amounts: dict[HarmKind, float] = {}
+        for group in self.groups:
+            amounts[group.harm] = amounts.get(group.harm, 0.0) + group.amount
+        return amounts
 
     @property
     def per_year(self) -> float:
         """The annual frequency of its incidents."""
-        return self.group.per_year
+        return sum(group.per_year for group in self.groups if group.harm == self.group.harm)
+
+    @property
+    def frequency(self) -> str:
+        """`per_year` in words, with what is counted unless every fault does this harm."""
+        text = format_rate(self.per_year)
+        rate = sum(group.rate for group in self.groups if group.harm == self.group.harm)
+        if isfinite(rate) and format_rate(rate) == text:
+            return f"about {text}"
+        return f"in {self.group.noun} about {text}"
 
     @property
     def weighted_s(self) -> float:
         """Its harm in a year, as seconds of downtime."""
-        return WEIGHTS_S[ANNUAL_HARMS[self.group.harm]] * self.group.amount
+        return sum(WEIGHTS_S[ANNUAL_HARMS[group.harm]] * group.amount for group in self.groups)
 
     def amount_from(self, source: DifferenceSource) -> float:
         """Return its part of the annual harm that explains a difference between two designs."""
-        is_same_harm = ANNUAL_HARMS[self.group.harm] == HARM_OF[source.metric]
-        return self.group.amount if is_same_harm and source.includes(self.group.source) else 0.0
+        return sum(
+            group.amount
+            for group in self.groups
+            if ANNUAL_HARMS[group.harm] == HARM_OF[source.metric] and source.includes(group.source)
+        )
 
     def share_of(self, harm: HarmKind) -> float:
         """Return its share of an annual figure."""
@@ -181,15 +213,19 @@ class AnnualShare(NamedTuple):
 
     @property
     def share(self) -> str:
-        """Its share of the figure for its harm: ``62 % of the downtime``."""
-        percent = round(100 * self.share_of(self.group.harm)) or "under 1"
-        return f"{percent} % of the {HEADLINE[ANNUAL_HARMS[self.group.harm]]}"
+        """Its share of the figure for each of its harms: ``62 % of the downtime``."""
+        return join_words([*map(self._describe_share, self.amounts)])
 
     @property
     def text(self) -> str:
-        """Its `share`, and the amount."""
-        amount = formatter_for(ANNUAL_HARMS[self.group.harm])(self.group.amount)
-        return f"{self.share}, {amount} a year"
+        """The share and the amount of its main harm."""
+        harm = self.group.harm
+        amount = formatter_for(ANNUAL_HARMS[harm])(self.amounts[harm])
+        return f"{self._describe_share(harm)}, {amount} a year"
+
+    def _describe_share(self, harm: HarmKind) -> str:
+        percent = round(100 * self.share_of(harm)) or "under 1"
+        return f"{percent} % of the {HEADLINE[ANNUAL_HARMS[harm]]}"
 
 
 class Finding(NamedTuple):
@@ -210,6 +246,7 @@ class Finding(NamedTuple):
         rare_faults: its faults that are rare; see `FaultRates.is_rare`.
         blamed: further options that are shown to cause the harm.
         inherent: why a sound design has this weakness; empty if it is a flaw.
+        is_searched: changes were tried against it.
     """
 
     harm: HarmKind
@@ -227,6 +264,7 @@ class Finding(NamedTuple):
     blamed: tuple[BlamedOption, ...] = ()
     rejected: Remedy | None = None
     inherent: str = ""
+    is_searched: bool = False
 
     @property
     def cause(self) -> str:
@@ -247,8 +285,9 @@ class Finding(NamedTuple):
         """What the annual estimate says about it, as a sentence; without a rate, its `title`."""
         if self.annual is None:
             return f"{self.title.removesuffix('.')} (no rate)."
-        link = self.fault.names if self.fault.sort == "pair" else ()
-        return f"{self.annual.group.describe(link)}: {self.annual.share}, {self.frequency}."
+        annual = self.annual
+        event = f"{capitalise_first(annual.event)} ({annual.group.source.cause})"
+        return f"{event}: {annual.share}, {annual.frequency}."
 
     @property
     def details(self) -> list[tuple[str, str]]:
@@ -261,13 +300,22 @@ class Finding(NamedTuple):
             cause += " It affects only assumed hosts."
         if not (self.annual and self.reason):
             return [("Cause", cause)]
-        duration = _describe_duration(self.outcome)
-        example = f"{lowercase_first(self.when.removesuffix(duration))}, {self.effect}."
-        return [(f"Example,{duration}" if duration else "Example", example), ("Cause", cause)]
+        return [self._describe_example(self.annual), ("Cause", cause)]
+
+    def _describe_example(self, annual: AnnualShare) -> tuple[str, str]:
+        """Return a label and the trial's effect, with its fault unless the heading states that."""
+        mode = self.outcome.mode
+        label = "Example"
+        if mode.lasts_ns:
+            label += f", lasting {format_seconds(to_seconds(mode.lasts_ns))}"
+        if annual.event == describe_any(mode.faults[:1]) and not self.placement.moves:
+            return label, f"{self.effect}."
+        when = lowercase_first(self.when.removesuffix(_describe_duration(self.outcome)))
+        return label, f"{when}, {self.effect}."
 
     @property
     def advice(self) -> str:
-        """The fix, or a statement that none was found; valid once fixes have been tried."""
+        """The fix, or why there is none."""
         if self.remedy:
             return self.remedy.text
         if self.inherent:
@@ -277,6 +325,8 @@ class Finding(NamedTuple):
             return f"None is worth making. The best change, {self.rejected.rejection}."
         if not self.reason:
             return "None was tried, since the cause is unknown."
+        if not self.is_searched:
+            return NOT_SEARCHED
         is_hang = (self.harm, self.fault.kind, self.fault.sort) == ("outage", "hang", "process")
         return f"{NO_FIX} {HANG_ADVICE}" if is_hang and self.is_lasting else NO_FIX
 

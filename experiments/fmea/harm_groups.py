@@ -15,11 +15,8 @@ from sengu.experiments.annual.distribution import DrawnYears
 from sengu.experiments.annual.harm import MEASURED
 from sengu.experiments.annual.incident_rows import IncidentRow, list_incident_rows
 from sengu.experiments.fmea.consequences import LONG_S
-from sengu.experiments.results.wording import cause_label
-from sengu.experiments.spec.phrases import join_first
 from sengu.experiments.study.analysis.materiality import MANY_WRITES
 from sengu.experiments.study.analysis.year_totals import SimulatedYears
-from sengu.models.base.spec.host_ranges import compress_names
 
 if TYPE_CHECKING:
     from sengu.experiments.annual.estimate import YearlyFault, YearlyTotal
@@ -41,9 +38,9 @@ SEVERE: Final[Mapping[HarmKind, float]] = {
 """The amount of each harm from which an incident is severe."""
 
 _NOUNS: Final[Mapping[HarmKind, tuple[str, str]]] = {
-    "outage": ("Brief outages", "Long outages"),
-    "split brain": ("Brief split brains", "Long split brains"),
-    "lost writes": ("Small losses", "Large losses"),
+    "outage": ("brief outages", "long outages"),
+    "split brain": ("brief split brains", "long split brains"),
+    "lost writes": ("small losses", "large losses"),
 }
 """The name of each harm's incidents below `SEVERE`, and from it on."""
 
@@ -69,11 +66,15 @@ class HarmGroup(NamedTuple):
     targets: tuple[str, ...] = ()
     rate: float = math.inf
 
-    def describe(self, link: Sequence[str] = ()) -> str:
-        """Name the harm, the fault and its targets, or the two ends of its ``link``."""
-        targets = " to ".join(link) or join_first(compress_names(self.targets))
-        fault = cause_label(self.source.cause)
-        return f"{_NOUNS[self.harm][self.is_severe]} from {fault} ({targets})"
+    @property
+    def noun(self) -> str:
+        """The name of its incidents, such as ``long outages``."""
+        return _NOUNS[self.harm][self.is_severe]
+
+    @property
+    def family(self) -> tuple[str, HarmKind, bool]:
+        """A key that is equal for groups that differ only in their targets."""
+        return self.source.cause, self.harm, self.is_severe
 
     @property
     def per_year(self) -> float:

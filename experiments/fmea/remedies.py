@@ -79,9 +79,9 @@ def add_fixes(findings: Iterable[Finding], evaluator: FixEvaluator) -> Iterator[
             yield finding
         elif (remedy := find_remedy(finding, evaluator, chosen)) and not remedy.objection:
             chosen.append(remedy.change)
-            yield finding._replace(remedy=remedy)
+            yield finding._replace(remedy=remedy, is_searched=True)
         else:
-            yield finding._replace(rejected=remedy)
+            yield finding._replace(rejected=remedy, is_searched=True)
 
 
 def _is_worth_fixing(number: int, finding: Finding) -> bool:

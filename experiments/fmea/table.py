@@ -77,7 +77,8 @@ def format_changes(
 
 
 def _proposal_table(proposals: Sequence[Proposal]) -> Table:
-    title, heads = "Changes, roughly simulated", ["for", *HEADLINE.values()]
+    title = "Changes, roughly simulated"
+    heads = ["finding", *HEADLINE.values()]
     cells = [[", ".join(map(str, each.findings)), *each.ratios] for each in proposals]
     used = sum(max(map(len, column)) + 2 for column in zip(heads, *cells, strict=True))
     room = max(len(title), _count_columns() - used - 2)

@@ -235,7 +235,7 @@ applications: {web: [a, b]}
     assert "Design: Redis and application instances on a and b; Sentinel on a, b and c." in front
     assert "Sites: a at east; b and c at west." in front
     assert "Write rate: 100 a second" in front
-    assert re.search(r"Where it comes from .* Long split brains from zone-cut", front)
+    assert re.search(r"Where it comes from .* \(zone-cut\): \d+ % of the split brain", front)
     assert re.search(r"Not counted: .*when redis on a is restarted", front)
     assert "east and west are partitioned once in 4 years" in front
     assert re.search(

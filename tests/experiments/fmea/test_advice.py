@@ -269,7 +269,9 @@ def test_a_slow_recovery_has_its_real_duration():
     assert outcome.service == "after repair"
     assert outcome.down_worst_s == pytest.approx(42 * 60, abs=30)
     assert outcome.until == "51min"
-    assert build_finding(outcome, design.spec).effect.endswith("until 12 min after it is repaired")
+    assert build_finding(outcome, design.spec).effect.endswith(
+        "is repaired, and up to 12 min longer"
+    )
 
 
 def test_a_rare_partition_does_not_lead():

@@ -78,11 +78,9 @@ def test_faults_with_one_cause_are_not_added_up():
     profile = profile_of(crash=("down", ["w"], "1y", "3h"), power=("down", ["w"], "1y", "1h"))
     (finding,) = (each for each in analyse_under(LONE, profile)[0].findings if each.annual)
     assert finding.annual.share_of("outage") == pytest.approx(3 / (3 + 1), abs=0.005)
-    assert (
-        finding.heading == "Long outages from crash (w): 75 % of the downtime, about once a year."
-    )
+    assert finding.heading == "Host w dies (crash): 75 % of the downtime, about once a year."
     assert finding.details == [
-        ("Example, for 30 min", "when host w dies, users are down until it is repaired."),
+        ("Example, lasting 30 min", "users are down until it is repaired."),
         ("Cause", "no instance of web is running."),
     ]
 
@@ -96,7 +94,7 @@ applications: {web: "w[1-6]"}
 """)
     profile = profile_of(crash=("down", [f"w{n}" for n in range(1, 7)], "1y", "1h"))
     first = analyse_under(design, profile)[0].findings[0]
-    assert "from crash (w[1-6]): " in first.heading
+    assert "Host w[1-6] dies (crash): " in first.heading
     assert first.per_year == pytest.approx(6, rel=0.01)
 
 
@@ -160,9 +158,10 @@ def test_a_stalled_disk_has_a_row_and_a_finding():
     analysis, _ = analyse_under(GALERA, profile_of(stall=("disk-stall", "hosts", "1y", "20min")))
     first = analysis.findings[0]
     assert first.cause.startswith("commits wait for the stalled disk of g")
-    assert first.per_year == pytest.approx(1, rel=0.01)
+    assert first.per_year == pytest.approx(3, rel=0.01)
+    assert first.is_flaw and first.annual.targets == ["g1", "g2", "g3"]
     assert not analysis.verdict.is_sound and "stalls" in analysis.verdict.worst
-    assert "33 % of the downtime" in " ".join(" ".join(format_findings([first])).split())
+    assert "100 % of the downtime" in " ".join(" ".join(format_findings([first])).split())
 
 
 def test_a_usual_limit_does_not_lend_its_title_to_a_flaw():
