@@ -46,6 +46,7 @@ class GaleraRunbook(RunbookOf[GaleraStore]):
         """Bootstrap a primary component from the remaining nodes, if there is none."""
         nodes = [node for node in self.store.servers.values() if node.member.reachable_members]
         views = [node.member.view for node in nodes]
+        nodes = self.manager.access.select(nodes)
         if not nodes or any(view is not None and view.primary for view in views):
             return
         first = max(

@@ -63,11 +63,14 @@ class GroupRunbook(RunbookOf[GroupStore]):
             return
         servers = [server for server in self.store.servers.values() if _is_up(server)]
         members = [server for server in servers if server.view == self.group.agreed]
+        reachable = self.manager.access.select(members or servers)
+        if not reachable:
+            return
         if members:
-            self._force_members(max(members, key=self.group.count_reachable))
-        elif servers:
+            self._force_members(max(reachable, key=self.group.count_reachable))
+        else:
             self._bootstrap(
-                max(servers, key=lambda server: (server.current_head().offset, server.address))
+                max(reachable, key=lambda server: (server.current_head().offset, server.address))
             )
         self._rejoin_servers()
 

@@ -200,6 +200,12 @@ class Orchestrator(Entity):
 
     # A failover --------------------------------------------------------------------------------
 
+    @property
+    def reaches_only_cut_off_replicas(self) -> bool:
+        """Whether a failover would promote a replica that clients cannot use."""
+        replicas = [probe.server for probe in self._replicas if probe.is_responsive]
+        return bool(replicas) and not self.cluster.access.select(replicas)
+
     def recover(self, *, is_manual: bool = False) -> None:
         """Start a failover. ``is_manual`` is true if an operator requested it.
 
@@ -243,6 +249,8 @@ class Orchestrator(Entity):
         replicas = [
             probe.server for probe in probes if probe.is_responsive and probe.server.master is dead
         ]
+        if is_manual:
+            replicas = self.cluster.access.select(replicas)
         chosen = yield from self._regroup(dead, replicas)
         yield self._sleep(_STATEMENTS_DURATION)
         if (

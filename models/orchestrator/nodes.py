@@ -344,9 +344,12 @@ class Orchestrators(ManagerOf[MySqlStore]):
             return bool(self.blocker) and self.leader.analysis in DEAD and not self.is_promoting
 
         def request_recovery(operator: Operator) -> bool:
-            if is_failover_blocked():
-                operator.record("orders-recovery", server=self.source.address)
-                self.leader.recover(is_manual=True)
+            if not is_failover_blocked():
+                return False
+            if self.leader.reaches_only_cut_off_replicas:
+                return True
+            operator.record("orders-recovery", server=self.source.address)
+            self.leader.recover(is_manual=True)
             return False
 
         if on_call is not None and not self.has_manual_failover:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from functools import partial
 
 from sengu.models.base.network.server import Server
@@ -38,16 +39,17 @@ class PostgresqlRunbook(RunbookOf[PostgresqlStore]):
             if self._is_eligible(standby)
         ]
 
-    def candidate(self) -> Server | None:
-        """Return the replica that an operator promotes: the first in the design's order."""
+    def ranked_replicas(self) -> Sequence[Server]:
+        """Return the standbys in order of preference; without a manager, in the design's order."""
         if self.manager.programs:
-            return super().candidate()
+            return super().ranked_replicas()
         spec = self.store.first_master.spec
         order = [spec.primary, *spec.replicas]
-        eligible = self.in_sync_replicas() or self.promotable_replicas()
-        return min(
-            eligible, key=lambda standby: order.index(standby.process.host.name), default=None
-        )
+        return [
+            standby
+            for group in (self.in_sync_replicas(), self.promotable_replicas())
+            for standby in sorted(group, key=lambda server: order.index(server.process.host.name))
+        ]
 
     def _is_eligible(self, standby: PostgresqlServer) -> bool:
         """Return whether the standby could serve, and the manager would accept it."""
@@ -136,7 +138,8 @@ class PostgresqlRunbook(RunbookOf[PostgresqlStore]):
         self.resume_writes()
         # A primary in synchronous mode may wait for a standby that cannot follow it.
         self.reconfigure()
-        self.manager.force_master(self.candidate() or next(iter(self._standbys()), None))
+        standbys = self.manager.access.select([*self.ranked_replicas(), *self._standbys()])
+        self.manager.force_master(next(iter(standbys), None))
 
     def _surviving_primary(self) -> PostgresqlServer | None:
         """Return the primary to keep: the one that was promoted last.

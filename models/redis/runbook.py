@@ -94,6 +94,16 @@ class RedisRunbook(RunbookOf[RedisStore]):
             if self.store.links[server.address].is_receiving
         ]
 
+    @property
+    def is_resynchronising(self) -> bool:
+        """Whether a healthy, unfenced master is resynchronising a replica, or is about to."""
+        masters = (
+            link.server.master
+            for link in self.store.links.values()
+            if link.is_master_reachable and not link.is_up
+        )
+        return any(master and master.is_healthy_master and not master.fenced for master in masters)
+
     def has_caught_up(self, server: Server) -> bool:
         """Return whether a replica is still receiving the master's stream."""
         return self.store.links[server.address].is_receiving
@@ -202,8 +212,9 @@ class RedisRunbook(RunbookOf[RedisStore]):
         """Repoint all servers and monitors. If no master is left, promote the newest replica."""
         running = [server for server in self.store.servers.values() if server.process.running]
         known = self.authoritative_server()
+        # A replica that is cut off is still better than a master that restarts empty.
         master = max(
-            running,
+            self.manager.access.select(running) or running,
             key=lambda server: (server is known, server.is_master, server.current_head().offset),
             default=None,
         )

@@ -32,7 +32,8 @@ class ShardRunbook(RedisRunbook):
 
     def restore_from_authoritative(self) -> None:
         """Promote a replica if the owner of the slots does not respond."""
-        if not self.nodes.elected_owner.node.is_responsive and (replica := self.candidate()):
+        replica = self.reachable_candidate()
+        if replica is not None and not self.nodes.elected_owner.node.is_responsive:
             self.promote(replica)
 
     def misconfigured_servers(self) -> tuple[str, ...]:

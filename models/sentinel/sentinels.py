@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Mapping
+from functools import partial
 from typing import ClassVar, Final
 
 from sengu.models.base.hosts.infrastructure import Infrastructure
@@ -26,6 +27,13 @@ from sengu.models.sentinel.spec import SentinelSpec
 from sengu.models.sentinel.timers import HELLO_NS
 from sengu.sim.clock import NS_PER_S
 from sengu.sim.network import Network
+from sengu.sim.timer import Timer
+
+_RETYPE_NS: Final = 3 * NS_PER_S
+"""Heuristic: how soon an operator repeats a SENTINEL FAILOVER that has promoted nothing."""
+
+_MAX_RETYPES: Final = 10
+"""Heuristic: how often they repeat it before they look for another cause."""
 
 
 class Sentinels(ManagerOf[RedisStore]):
@@ -37,12 +45,14 @@ class Sentinels(ManagerOf[RedisStore]):
     spec: Final[SentinelSpec]
     network: Final[Network]
     group: Final[SentinelGroup]
+    retyping: Final[Timer]
 
     def __init__(self, infra: Infrastructure, store: RedisStore, clusters: Clusters) -> None:
         """Start the Sentinels in the steady state, knowing the servers and each other."""
         super().__init__(infra, store)
         self.spec = spec = infra.design.sentinel[store.name]
         self.network = infra.network
+        self.retyping = Timer(self.kernel, f"{self.path}/retypes")
         master = store.first_master.address
         instances = create_instances(store.links)
         scripts = _reconfig_scripts(infra, store, clusters)
@@ -215,8 +225,9 @@ class Sentinels(ManagerOf[RedisStore]):
         ]
         choices.sort(key=lambda pair: (-pair[1].instance.offset(), -_reachable_votes(pair[0])))
         for sentinel, view in choices:
-            if sentinel.failover.force():
-                return self.store.servers[view.address]
+            server = self.store.servers[view.address]
+            if not self.access.is_cut_off(server) and sentinel.failover.force():
+                return server
         return None
 
     def _needs_forced_failover(self) -> bool:
@@ -237,10 +248,22 @@ class Sentinels(ManagerOf[RedisStore]):
             for spare in store.spares
         )
 
-    def _rescue(self, operator: Operator) -> bool:
-        if self._needs_forced_failover() and (server := self.force_failover()):
+    def _rescue(self, operator: Operator, retries: int = _MAX_RETYPES) -> bool:
+        """Force a failover, and repeat the command if it is refused or aborts.
+
+        Before 3.2.2, a Sentinel without a quorum requests INFO every 10 s, but selects a replica
+        only if its INFO is at most 5 s old (``sentinelSelectSlave`` in ``sentinel.c``).
+        """
+        if not self._needs_forced_failover():
+            return False
+        running = (sentinel for sentinel in self.group.members if sentinel.process.running)
+        is_promoting = any(sentinel.failover.stage == "wait-promotion" for sentinel in running)
+        if not is_promoting and (server := self.force_failover()):
             operator.record("promotes", server=server.address)
-        return self._needs_forced_failover()
+        if retries:
+            retry = partial(self._rescue, operator, retries - 1)
+            self.retyping.set(self.kernel.now + _RETYPE_NS, retry)
+        return True
 
     def switchover_commands(self, replica: Server) -> tuple[str, ...]:
         """Return the SENTINEL FAILOVER command for the first running Sentinel."""

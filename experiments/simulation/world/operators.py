@@ -100,7 +100,8 @@ def start_operators(
         world.operators.append(Escalation(on_call, people.escalation, find_harm, last_resort))
         if world.consul is not None:
             add_deregistration_alert(on_call, world.consul)
-    for _, runbook in sorted(runbooks.items()):
+    for name, runbook in sorted(runbooks.items()):
+        runbook.manager.access.pools = world.service.pools[name]
         world.operators.extend(runbook.manager.assign_operators(infra, on_call))
     for name, runbook in sorted(runbooks.items()):
         if on_call is not None:

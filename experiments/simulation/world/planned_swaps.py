@@ -155,6 +155,9 @@ class Swaps(Entity):
             self._roll_back()
 
     def _roll_back(self) -> None:
+        if self.runbook.is_resynchronising:  # Another promotion would only restart the copy.
+            self._schedule_verification()
+            return
         self.operator.record("swap-back")
         self.runbook.resume_writes()
         fallback = self.runbook.candidate()

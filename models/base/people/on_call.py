@@ -164,11 +164,11 @@ def add_promotion_alert(on_call: OnCall, pools: tuple[Pool, ...], runbook: Runbo
         return runbook.candidate() is not None
 
     def promote(operator: Operator) -> bool:
-        candidate = runbook.candidate()
-        if candidate is None or not _has_lost_master(runbook, pools) or runbook.stalled_server():
+        if not _has_lost_master(runbook, pools) or runbook.stalled_server():
             return False
-        operator.record("promotes", server=runbook.fail_over(candidate).address)
-        # The promoted server may turn out not to work.
+        if (candidate := runbook.reachable_candidate()) is not None:
+            operator.record("promotes", server=runbook.fail_over(candidate).address)
+        # All replicas may be cut off, or the promoted server may turn out not to work.
         return needs_promotion()
 
     on_call.add_alert(f"{PROMOTE}/{store.name}", needs_promotion, promote, verify_first=False)

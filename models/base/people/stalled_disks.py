@@ -38,6 +38,8 @@ class StalledServers(Operator):
         if server is None:
             return False
         process, was_master = server.process, server.is_master
+        if was_master and not self._has_reachable_spare():
+            return True
         operator.record("fences-stalled-server", server=server.address)
         # A program such as Patroni would keep its leader key while it tries to restart the server.
         programs = self.runbook.manager.programs if process.boot is None else ()
@@ -51,8 +53,11 @@ class StalledServers(Operator):
             self._promote(operator)
         return True
 
+    def _has_reachable_spare(self) -> bool:
+        return bool(self.runbook.manager.access.select(self.runbook.store.spares))
+
     def _promote(self, operator: Operator) -> None:
-        if (candidate := self.runbook.candidate()) is not None:
+        if (candidate := self.runbook.reachable_candidate()) is not None:
             operator.record("promotes", server=self.runbook.fail_over(candidate).address)
 
     def _has_repaired_disk(self) -> bool:

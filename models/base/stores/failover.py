@@ -14,6 +14,7 @@ from sengu.models.base.hosts.process import Process
 from sengu.models.base.network.connection import Port
 from sengu.models.base.network.resolution import Resolution
 from sengu.models.base.network.server import Server
+from sengu.models.base.people.client_access import ClientAccess
 from sengu.models.base.spec.commands import Command
 from sengu.models.base.stores.cause import NO_CAUSE, Cause
 from sengu.models.base.stores.stages import Stage
@@ -50,12 +51,14 @@ class ManagerOf(Entity, Generic[D_co]):
     """The commands that scripts can send to its programs."""
     store: Final[D_co]  # type: ignore[misc]  # see StoreOf
     has_manual_failover: Final[bool]
+    access: Final[ClientAccess]
     fencing: Fencing | None = state(None)
     """The actions of its hooks, if it supports any."""
 
     def __init__(self, infra: Infrastructure, store: D_co) -> None:
         super().__init__(infra.kernel, f"manager/{store.name}")
         self.store = store
+        self.access = ClientAccess(infra.network, store.name)
         operator = infra.design.operator
         self.has_manual_failover = operator is not None and store.name in operator.promote_by_hand
 

@@ -83,12 +83,17 @@ class RunbookOf(Entity, Generic[D_co]):
             for replica in self.store.in_sync_replicas(master)
         ]
 
-    def candidate(self) -> Server | None:
-        """Return the replica that an operator would promote, preferring one that is in sync.
+    def ranked_replicas(self) -> Sequence[Server]:
+        """Return the promotable replicas in order of preference: those in sync come first."""
+        return [*self.in_sync_replicas(), *self.promotable_replicas()]
 
-        Return None if no replica is running.
-        """
-        return next(iter([*self.in_sync_replicas(), *self.promotable_replicas()]), None)
+    def candidate(self) -> Server | None:
+        """Return the preferred replica, or None if no replica is running."""
+        return next(iter(self.ranked_replicas()), None)
+
+    def reachable_candidate(self) -> Server | None:
+        """Return the replica that an operator promotes in an outage: one that is not cut off."""
+        return next(iter(self.manager.access.select(self.ranked_replicas())), None)
 
     # Promotion ---------------------------------------------------------------------------------
 
@@ -127,6 +132,11 @@ class RunbookOf(Entity, Generic[D_co]):
     def is_promoting(self) -> bool:
         """Whether a promotion that an operator requested is in progress."""
         return self.manager.is_promoting
+
+    @property
+    def is_resynchronising(self) -> bool:
+        """Whether a working master is copying its data to a replica that it needs for writes."""
+        return False
 
     def start_as_replica(self, server: Server) -> None:
         """Start an old master as a replica."""

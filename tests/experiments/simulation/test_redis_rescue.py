@@ -17,6 +17,7 @@ applications: {web: {instances: [web], stores: {cache: {resolver: hosts, write-r
 BY_HAND = "operator={promote-by-hand: [cache]}"
 NO_QUORUM = "sentinel.cache.quorum=3"
 NEEDS_REPLICA = "redis.cache.min-replicas-to-write=1"
+SLOW_RESYNC = "redis.cache.repl-diskless-sync-delay=90s"
 LONE_SENTINEL = "sentinel.cache={processes: [a]}"
 
 
@@ -76,10 +77,36 @@ def test_a_live_master_is_replaced_only_by_hand(design: str, verb: str) -> None:
 
 
 @pytest.mark.parametrize("on_call", [False, True])
-def test_only_operators_roll_a_switchover_back(design: str, on_call: bool) -> None:
-    """If this fails, a slow resync after one switchover causes more failovers by itself."""
-    sets = NEEDS_REPLICA, "redis.cache.repl-diskless-sync-delay=90s"
+@pytest.mark.parametrize("needed", [1, 2])
+def test_a_switchover_waits_for_the_resync(design: str, needed: int, on_call: bool) -> None:
+    """If this fails, a slow resync after one switchover causes more failovers."""
+    sets = f"redis.cache.min-replicas-to-write={needed}", SLOW_RESYNC
     world = OperatorWorld(design, *sets, faults=("switchover cache at 60s",), on_call=on_call)
-    world.run_until(600)
+    assert not masters_at(world, 130)
+    assert masters_at(world, 300)
+    assert not world.log("swap-back")
+    assert len(world.log("+promoted-slave")) == 1
+
+
+@pytest.mark.parametrize("on_call", [False, True])
+def test_only_operators_roll_a_switchover_back(design: str, on_call: bool) -> None:
+    """If this fails, operators wait for a resync that cannot finish, or act while off call."""
+    faults = ("switchover cache at 60s", "isolate b at 130s", "isolate c at 130s")
+    world = OperatorWorld(design, NEEDS_REPLICA, SLOW_RESYNC, faults=faults, on_call=on_call)
+    world.run_until(200)
     assert bool(world.log("swap-back")) == on_call
-    assert (len(world.log("+promoted-slave")) > 1) == on_call
+
+
+@pytest.mark.parametrize("sets", [(), (BY_HAND,)])
+def test_a_refused_failover_is_repeated_at_once(design: str, sets: tuple[str, ...]) -> None:
+    """If this fails, stale INFO costs another whole manual failover.
+
+    The alerts span one INFO period, so the command is refused after half of them.
+    """
+    old = 'sentinel.cache={version: "2015", processes: [a, b], quorum: 2}'
+    sets = old, "redis.cache.replicas=[b]", *sets
+    for step in range(10):
+        alert = f"operator.alert-after={120 + step}s"
+        world = OperatorWorld(design, *sets, alert, faults=("down a at 60s",), replication=1)
+        assert masters_at(world, 560) == ["redis@b"]
+        assert len(world.log("+promoted-slave")) <= 1

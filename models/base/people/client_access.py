@@ -1,0 +1,55 @@
+"""The operator's check before a promotion: whether clients could use the server."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from typing import TYPE_CHECKING, Final, TypeVar
+
+from sengu.models.base.network.server import Server
+from sengu.sim.network import Network
+from sengu.sim.state import Entity, state
+
+if TYPE_CHECKING:
+    from sengu.models.application.pool import Pool
+
+S = TypeVar("S", bound=Server)
+
+
+class ClientAccess(Entity):
+    """The network access of a store's clients, the ``pools``, to its servers.
+
+    Promoting a server that is cut off ends no outage, and loses the writes that it has missed.
+    """
+
+    network: Final[Network]
+    pools: tuple[Pool, ...] = state(())
+
+    def __init__(self, network: Network, store: str) -> None:
+        super().__init__(network.kernel, f"access/{store}")
+        self.network = network
+
+    def select(self, servers: Iterable[S]) -> list[S]:
+        """Return the servers that are not cut off, in the same order."""
+        return [server for server in servers if not self.is_cut_off(server)]
+
+    def is_cut_off(self, server: Server) -> bool:
+        """Return whether a server is cut off from all other hosts, or from all running clients."""
+        host = server.process.host.name
+        others = [other for other in self.network.find_peers(host) if other != host]
+        if others and not any(self._are_linked(host, other) for other in others):
+            return True
+        clients = [pool for pool in self.pools if pool.process.running]
+        return bool(clients) and not any(self._reaches(pool, host) for pool in clients)
+
+    def _reaches(self, pool: Pool, host: str) -> bool:
+        """Return whether a client reaches a host, directly or through its proxy."""
+        client = pool.process.host.name
+        if self._are_linked(client, host):
+            return True
+        proxy = pool.resolution.proxy
+        if proxy is None:
+            return False
+        return self._are_linked(client, proxy.host.name) and self._are_linked(proxy.host.name, host)
+
+    def _are_linked(self, first: str, second: str) -> bool:
+        return self.network.path(first, second).open and self.network.path(second, first).open
