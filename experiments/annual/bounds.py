@@ -20,7 +20,7 @@ _NEVER_SEEN: Final = 3.69
 """The upper 97.5 % bound of a Poisson mean after no event."""
 
 
-class Figure(NamedTuple):
+class Estimate(NamedTuple):
     """An estimate that cannot be negative, with its errors.
 
     Attributes:
@@ -33,38 +33,74 @@ class Figure(NamedTuple):
     errors: Floats
     hidden: float = 0.0
 
-    def interval(self, n: int, period: str = INCIDENT, *, largest: float = np.inf) -> Interval:
-        """Return the 95 % confidence interval; ``n`` is the number of observations."""
-        if self.value <= 0.0:
-            high = min(_NEVER_SEEN * self.hidden, largest) or None
-            method = f"never seen; {UNDERSAMPLED_CAUSES}" if high else "never seen"
-            p_any = min(1.0, _NEVER_SEEN / max(n, 1))
-            return Interval(0.0, 0.0, high, method, n, 0, p_any_high=p_any, period=period)
-        variance = float(np.mean(self.errors**2))
-        # A harm that was the same in every incident has no sampling error.
-        squares, hidden = np.array(max(variance, (1e-6 * self.value) ** 2)), np.array(self.hidden)
-        low, high = map(float, compound_bounds(np.array(self.value), squares, hidden, 0.95))
-        is_rough = bool(variance > (_ROUGH_SHARE * self.value) ** 2)
-        method, value = "gamma bounds, multiplier bootstrap", float(min(self.value, largest))
-        low, high = min(low, value), min(high, largest)
-        return Interval(value, low, high, method, n, n, is_rough, period=period)
+    @property
+    def variance(self) -> float:
+        """The variance of the estimate, without the outcomes that the sample missed."""
+        return float(np.mean(self.errors**2))
 
-    def minus(self, other: Figure, n: int, period: str = INCIDENT) -> Interval:
+    def interval(self, n: int, period: str = INCIDENT, *, largest: float = np.inf) -> Interval:
+        """Return the 95 % confidence interval; ``n`` is the number of observations.
+
+        It is the gamma interval of Fay and Feuer; see `compound_bounds`.
+        """
+        if self.value <= 0.0:
+            return self._zero_interval(n, period, largest)
+        # A harm that was the same in every incident has no variance, but the gamma needs one.
+        variance = max(self.variance, (1e-6 * self.value) ** 2)
+        low, high = compound_bounds(
+            np.array(self.value), np.array(variance), np.array(self.hidden), 0.95
+        )
+        value = float(min(self.value, largest))
+        return Interval(
+            estimate=value,
+            low=min(float(low), value),
+            high=min(float(high), largest),
+            method="gamma bounds, multiplier bootstrap",
+            n=n,
+            events=n,
+            thin=bool(variance > (_ROUGH_SHARE * self.value) ** 2),
+            period=period,
+        )
+
+    def _zero_interval(self, n: int, period: str, largest: float) -> Interval:
+        """Return the Poisson upper bound of a harm that no observation had."""
+        high = min(_NEVER_SEEN * self.hidden, largest)
+        return Interval(
+            estimate=0.0,
+            low=0.0,
+            high=high or None,
+            method=f"never seen; {UNDERSAMPLED_CAUSES}" if high else "never seen",
+            n=n,
+            events=0,
+            p_any_high=min(1.0, _NEVER_SEEN / max(n, 1)),
+            period=period,
+        )
+
+    def minus(self, other: Estimate, n: int, period: str = INCIDENT) -> Interval:
         """Return the difference of the two values, with its 95 % confidence interval.
 
-        Errors that both figures share cancel, and so do outcomes that both may have missed. Neither
-        bound is further away than it would be for independent figures (G. Zou and A. Donner,
+        Errors that both share cancel, and so do outcomes that both may have missed. Neither bound
+        is further away than it would be for independent estimates (G. Zou and A. Donner,
         "Construction of confidence limits about effect measures", Stat. Med. 27, 2008).
         """
         difference = self.value - other.value
-        paired = _NORMAL_975 * float(np.sqrt(np.mean((self.errors - other.errors) ** 2)))
+        return Interval(
+            estimate=difference,
+            low=difference - other._margin_over(self, n),
+            high=difference + self._margin_over(other, n),
+            method="normal, paired multiplier bootstrap",
+            n=n,
+            events=None,
+            period=period,
+        )
 
-        def reach(larger: Figure, smaller: Figure) -> float:
-            hidden = _NEVER_SEEN * max(0.0, larger.hidden - smaller.hidden)
-            above = (larger.interval(n).high or 0.0) - larger.value
-            below = smaller.value - (smaller.interval(n).low or 0.0)
-            return min(hypot(paired, hidden), hypot(above, below))
+    def _margin_over(self, other: Estimate, n: int) -> float:
+        """Return how far the upper bound of ``self - other`` is above its estimate."""
+        standard_error = float(np.sqrt(np.mean((self.errors - other.errors) ** 2)))
+        hidden = max(0.0, self.hidden - other.hidden)
+        paired = hypot(_NORMAL_975 * standard_error, _NEVER_SEEN * hidden)
 
-        low, high = difference - reach(other, self), difference + reach(self, other)
-        method = "normal, paired multiplier bootstrap"
-        return Interval(difference, low, high, method, n, None, period=period)
+        above = (self.interval(n).high or 0.0) - self.value
+        below = other.value - (other.interval(n).low or 0.0)
+        independent = hypot(above, below)
+        return min(paired, independent)

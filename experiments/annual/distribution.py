@@ -12,7 +12,7 @@ from typing import Final, NamedTuple
 
 import numpy as np
 
-from sengu.experiments.annual.bounds import Figure
+from sengu.experiments.annual.bounds import Estimate
 from sengu.experiments.annual.harm import DOWN, Floats, Ints, count_long_split_brains
 from sengu.experiments.annual.lives import Lives, draw_lives
 from sengu.experiments.annual.model import AnnualModel, random_signs
@@ -22,6 +22,9 @@ from sengu.experiments.simulation.recording.driven_world import SERVICE_LIFE_YEA
 
 _MAX_TALLIES: Final = 8
 """Comparisons ask for the same risk many times. A cached tally of months takes 8 MB."""
+
+_AT_LEAST_ONE: Final = 0.5
+"""The amount that a count exceeds if it is one or more."""
 
 Measure = Callable[[Floats], Floats]
 """Maps harm vectors to one value each."""
@@ -63,7 +66,7 @@ class HarmDistribution(ABC):
     def risk(self, longer_than_s: float = LONG_SPLIT_BRAIN_S) -> Interval:
         """Return the probability that a year has a long split brain."""
         count = partial(count_long_split_brains, longer_than_s=longer_than_s)
-        return self.exceedance(0.5, 1, count)
+        return self.exceedance(_AT_LEAST_ONE, measure=count)
 
     def totals(self, per_year: int = 1, measure: Measure = downtime_of) -> Floats:
         """Return the harm in each period; by default the seconds of downtime in each year."""
@@ -75,16 +78,18 @@ class HarmDistribution(ABC):
         is_bad = self.totals(per_year) > downtime_s
         if not is_bad.any():
             return {}
-        shares = [
+        downtime_by_cause = [
             self._sum_by_period(downtime_of(self.harms) * (codes == code), per_year)[is_bad]
             for code in range(names.size)
         ]
-        return dict(Counter(names[np.argmax(shares, axis=0)].tolist()).most_common())
+        main_causes = names[np.argmax(downtime_by_cause, axis=0)]
+        return dict(Counter(main_causes.tolist()).most_common())
 
     def _sum_by_period(self, values: Floats, per_year: int) -> Floats:
         lives = self.lives
         periods: Ints = (lives.times * per_year).astype(np.int64)
-        return np.bincount(periods, values[lives.rows], lives.years * per_year).astype(np.float64)
+        sums = np.bincount(periods, weights=values[lives.rows], minlength=lives.years * per_year)
+        return sums.astype(np.float64)
 
 
 class _Tally(NamedTuple):
@@ -102,10 +107,14 @@ class DrawnYears(HarmDistribution):
     """
 
     def __init__(self, model: AnnualModel, seed: int, *, rough: bool = False) -> None:
-        self.model, self.seed, self.harms, self._rough = model, seed, model.harms, rough
+        self.model = model
+        self.seed = seed
+        self.harms = model.harms
+        self._rough = rough
         self.causes = [model.sources[origin].cause for origin in model.origins]
         self._tallies: dict[tuple[float, int, bytes], _Tally] = {}
         if any(source.has_memory for source in model.sources):
+            # Only exponential arrivals meet each state in proportion to its occupancy.
             tilt = self.lives.shares / np.maximum(model.occupancy, 1e-12)[:, None]
             self.model = AnnualModel(model.table, model.sources, tilt=tilt)
 
@@ -115,41 +124,59 @@ class DrawnYears(HarmDistribution):
 
     def without_excluded_work(self) -> DrawnYears:
         """Return the same years without the harm of planned work that SLOs exclude."""
-        years, model = copy(self), copy(self.model)
-        counts = np.array([not source.planned or source.planned.counts for source in model.sources])
-        model.harms = model.harms * counts[model.origins, None]
-        model.hidden_harms = model.hidden_harms * counts[model.hidden_origins, None]
-        years.model, years.harms, years.lives = model, model.harms, self.lives
+        model = copy(self.model)
+        is_counted = np.array(
+            [not source.planned or source.planned.counts for source in model.sources]
+        )
+        model.harms = model.harms * is_counted[model.origins, None]
+        model.hidden_harms = model.hidden_harms * is_counted[model.hidden_origins, None]
+        years = copy(self)
+        years.model = model
+        years.harms = model.harms
+        years.lives = self.lives
         return years
+
+    def estimate_risk(self, longer_than_s: float) -> Estimate:
+        """Return the probability that a year has a long split brain, with its errors."""
+        count = partial(count_long_split_brains, longer_than_s=longer_than_s)
+        return self.probability(_AT_LEAST_ONE, per_year=1, measure=count)
 
     def exceedance(
         self, amount: float, per_year: int = 1, measure: Measure = downtime_of
     ) -> Interval:
         return self.probability(amount, per_year, measure).interval(self._size, largest=1.0)
 
-    def probability(self, amount: float, per_year: int, measure: Measure) -> Figure:
-        """Return `exceedance` as a figure.
+    def probability(self, amount: float, per_year: int, measure: Measure) -> Estimate:
+        """Return `exceedance` as an estimate.
 
         An incident's influence is the probability that it tips a period over the amount (the Mecke
         formula).
         """
-        values, model = measure(self.harms), self.model
-        if (key := (amount, per_year, values.tobytes())) not in self._tallies:
+        model = self.model
+        tally = self._cached_tally(measure(self.harms), amount, per_year)
+        within = np.searchsorted(tally.ordered, amount, side="right")
+
+        def influence(harms: Floats) -> Floats:
+            still_within = np.searchsorted(tally.ordered, amount - measure(harms), side="right")
+            shares: Floats = (within - still_within) / tally.ordered.size / per_year
+            return shares
+
+        sampling_errors = model.deviations @ influence(model.harms)
+        drawing_errors = random_signs(1, "drawn", f"{tally.p:.6g}")[:, 0] * tally.error
+        hidden = model.hidden_frequencies * influence(model.hidden_harms)
+        return Estimate(
+            value=tally.p if tally.p > 1e-12 else 0.0,
+            errors=sampling_errors + drawing_errors,
+            hidden=float(np.linalg.norm(hidden)),
+        )
+
+    def _cached_tally(self, values: Floats, amount: float, per_year: int) -> _Tally:
+        key = (amount, per_year, values.tobytes())
+        if key not in self._tallies:
             if len(self._tallies) == _MAX_TALLIES:
                 self._tallies.clear()
             self._tallies[key] = self._tally(values, amount, per_year)
-        p, error, ordered = self._tallies[key]
-        within = np.searchsorted(ordered, amount, side="right")
-
-        def influence(harms: Floats) -> Floats:
-            still_within = np.searchsorted(ordered, amount - measure(harms), side="right")
-            shares: Floats = (within - still_within) / ordered.size / per_year
-            return shares
-
-        slopes = influence(model.harms)
-        drawing_error = random_signs(1, "drawn", f"{p:.6g}")[:, 0] * error
-        hidden = float(np.linalg.norm(model.hidden_frequencies * influence(model.hidden_harms)))
-        return Figure(p if p > 1e-12 else 0.0, model.deviations @ slopes + drawing_error, hidden)
+        return self._tallies[key]
 
     def _tally(self, values: Floats, amount: float, per_year: int) -> _Tally:
         """Count the periods in which the sum of some values exceeds an amount.
@@ -158,13 +185,19 @@ class DrawnYears(HarmDistribution):
         probability exact.
         """
         if not values.any():
-            return _Tally(float(amount < 0), 0.0, np.zeros(1))
+            return _Tally(p=float(amount < 0), error=0.0, ordered=np.zeros(1))
         totals = self._sum_by_period(values, per_year)
-        alone = np.mean(totals <= amount) * np.sign(values) * (np.abs(values) > amount)
-        residuals = (totals > amount) - self._sum_by_period(alone, per_year)
+        exceeds_alone = np.sign(values) * (np.abs(values) > amount)
+        control = np.mean(totals <= amount) * exceeds_alone
+        control_mean = self.model.frequencies @ control / per_year
+        residuals = (totals > amount) - self._sum_by_period(control, per_year)
+        # Batch means: the periods of one life are correlated, but the lives are independent.
         by_life = residuals.reshape(-1, SERVICE_LIFE_YEARS * per_year).mean(axis=1)
-        p = float(by_life.mean() + self.model.frequencies @ alone / per_year)
-        return _Tally(p, float(by_life.std() / by_life.size**0.5), np.sort(totals))
+        return _Tally(
+            p=float(by_life.mean() + control_mean),
+            error=float(by_life.std() / by_life.size**0.5),
+            ordered=np.sort(totals),
+        )
 
     def quantile(self, p: float) -> Interval:
         """Return a quantile, with the interval of its probability mapped back (Woodruff, 1952)."""
@@ -173,8 +206,8 @@ class DrawnYears(HarmDistribution):
         above = self.exceedance(value)
         levels = p + np.array([above.low or 0.0, above.high or 0.0]) - above.estimate
         low, high = np.quantile(totals, np.clip(levels, 0, 1), method="inverted_cdf").tolist()
-        method, size = "drawn years, multiplier bootstrap", self._size
-        return Interval(value, low, high, method, size, None, period=INCIDENT)
+        method = "drawn years, multiplier bootstrap"
+        return Interval(value, low, high, method, n=self._size, events=None, period=INCIDENT)
 
     @property
     def _size(self) -> int:

@@ -5,19 +5,14 @@ from __future__ import annotations
 from collections import defaultdict
 from collections.abc import Container, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
-from functools import partial
 from math import exp
 from typing import Final, NamedTuple
 
 import numpy as np
 
-from sengu.experiments.annual.bounds import Figure
+from sengu.experiments.annual.bounds import Estimate
 from sengu.experiments.annual.distribution import DrawnYears, HarmDistribution
-from sengu.experiments.annual.harm import (
-    Floats,
-    coefficients_of,
-    count_long_split_brains,
-)
+from sengu.experiments.annual.harm import Floats, coefficients_of
 from sengu.experiments.annual.model import REPLICATES
 from sengu.experiments.annual.released import MeanYear, list_years
 from sengu.experiments.annual.sources import IncidentSource
@@ -110,14 +105,14 @@ class YearlyFault(NamedTuple):
 
 def rank_by_harm(faults: Iterable[YearlyFault]) -> tuple[YearlyFault, ...]:
     """Sort faults, the most harmful first."""
-    return tuple(
-        sorted(
-            faults, key=lambda fault: (-fault.trouble_s, -fault.mean_of("writes_lost"), fault.name)
-        )
-    )
+
+    def rank(fault: YearlyFault) -> tuple[float, float, str]:
+        return -fault.trouble_s, -fault.mean_of("writes_lost"), fault.name
+
+    return tuple(sorted(faults, key=rank))
 
 
-@aliases(as_often_as="rescale_to")
+@aliases(as_often_as="rescale_to", figure_of="estimate_of")
 @unlisted("bounds", "less", "of_store", "range_of", "ranged", "told", "years")
 @dataclass(frozen=True, eq=False)
 class YearlyTotal:
@@ -175,25 +170,29 @@ class YearlyTotal:
         """Return the mean of a harm with its 95 % confidence interval: sampling error only."""
         if self.distribution is not None and harm in self.distribution.means:
             return self.distribution.means[harm]
-        return self.figure_of(harm).interval(self.sample_size, self._period, largest=_largest(harm))
+        estimate = self.estimate_of(harm)
+        return estimate.interval(self.sample_size, self._period, largest=_largest(harm))
 
-    def figure_of(self, harm: str) -> Figure:
+    def estimate_of(self, harm: str) -> Estimate:
         """Return the mean of a harm with its errors."""
-        errors, unseen = np.zeros(REPLICATES), [0.0]
+        errors = np.zeros(REPLICATES)
+        unseen = [0.0]
         for fault in self.faults:
             coefficients = coefficients_of(harm, fault.stores)
             errors += fault.errors @ coefficients
             unseen.append(max(0.0, float(fault.unseen @ coefficients)))
+        # Whole years allow for one more of their largest harm. Cells miss theirs independently.
         hidden = max(unseen) if self.fallback else float(np.linalg.norm(unseen))
-        return Figure(self.mean_of(harm), errors, hidden)
+        return Estimate(self.mean_of(harm), errors, hidden)
 
     def risk(self, longer_than_s: float = LONG_SPLIT_BRAIN_S) -> Interval:
         """Return the probability that a year has a split brain longer than this."""
         if self.distribution is not None:
             return self.distribution.risk(longer_than_s)
         count = self.interval_of("long_split_brains")
-        low, p, high = (1 - exp(-(mean or 0.0)) for mean in (count.low, count.estimate, count.high))
-        return replace(count, estimate=p, low=low, high=high)
+        return replace(
+            count, estimate=_p_any(count.estimate), low=_p_any(count.low), high=_p_any(count.high)
+        )
 
     def rate_range_of(self, harm: str) -> Interval | None:
         """Return the 95 % range of a mean that also allows for uncertain failure rates.
@@ -203,7 +202,8 @@ class YearlyTotal:
         if self.distribution is not None and harm in self.distribution.rate_ranges:
             return self.distribution.rate_ranges[harm]
         parts = self.intervals_by_cause(harm)
-        if (uncertainty := self.rate_uncertainty(parts)) is None:
+        uncertainty = self.rate_uncertainty(parts)
+        if uncertainty is None:
             return None
         interval = add_rate_uncertainty(self.interval_of(harm), parts, uncertainty)
         return replace(interval, high=min(interval.high or 0.0, _largest(harm)))
@@ -220,28 +220,32 @@ class YearlyTotal:
 
     def rate_uncertainty(self, causes: Container[str]) -> RateUncertainty | None:
         """Return what the profile states about the rates of some causes; None if they are exact."""
-        rates = {
-            source.cause: source.every
-            for source in (fault.source for fault in self.faults)
-            if source.cause in causes and source.every and has_uncertain_rate(source.every)
-        }
+        rates = {}
+        for fault in self.faults:
+            source = fault.source
+            if source.cause in causes and source.every and has_uncertain_rate(source.every):
+                rates[source.cause] = source.every
         return RateUncertainty(rates) if rates else None
 
     def reduction(self, harm: str, baseline: YearlyTotal) -> Interval:
         """Return how much less of a harm there is than in ``baseline``, with its 95 % interval."""
         size = min(self.sample_size, baseline.sample_size)
-        return baseline.figure_of(harm).minus(self.figure_of(harm), size, self._period)
+        return baseline.estimate_of(harm).minus(self.estimate_of(harm), size, self._period)
 
     def risk_reduction(
         self, baseline: YearlyTotal, longer_than_s: float = LONG_SPLIT_BRAIN_S
     ) -> Interval:
         """Return how much lower the split-brain risk is than in ``baseline``."""
-        first, second = baseline.distribution, self.distribution
-        if not (isinstance(first, DrawnYears) and isinstance(second, DrawnYears)):
+        before = baseline._estimate_risk(longer_than_s)
+        after = self._estimate_risk(longer_than_s)
+        if before is None or after is None:
             return difference_of_means(baseline.risk(longer_than_s), self.risk(longer_than_s))
-        count = partial(count_long_split_brains, longer_than_s=longer_than_s)
-        before, after = (years.probability(0.5, 1, count) for years in (first, second))
         return before.minus(after, min(self.sample_size, baseline.sample_size))
+
+    def _estimate_risk(self, longer_than_s: float) -> Estimate | None:
+        if not isinstance(self.distribution, DrawnYears):
+            return None
+        return self.distribution.estimate_risk(longer_than_s)
 
     def excess(
         self, metric: Metric, other: YearlyTotal, long_split_brain_s: float = LONG_SPLIT_BRAIN_S
@@ -258,12 +262,12 @@ class YearlyTotal:
 
     def rescale_to(self, sources: Sequence[IncidentSource]) -> YearlyTotal:
         """Return an approximation for other fault rates, in which the states keep their shares."""
-        rates = {source.name: source for source in sources}
-        faults = (
-            fault.scaled(source.per_year / fault.source.per_year)._replace(source=source)
-            for fault in self.faults
-            for source in [rates.get(fault.name, fault.source)]
-        )
+        by_name = {source.name: source for source in sources}
+        faults = []
+        for fault in self.faults:
+            source = by_name.get(fault.name, fault.source)
+            scaled = fault.scaled(source.per_year / fault.source.per_year)
+            faults.append(scaled._replace(source=source))
         return replace(self, faults=rank_by_harm(faults), first_year_down_s=None, distribution=None)
 
     @property
@@ -294,6 +298,7 @@ class YearlyTotal:
         def restrict(fault: YearlyFault) -> YearlyFault:
             total = coefficients_of("writes_lost", fault.stores)
             own = coefficients_of(f"writes_lost:{store}", fault.stores)
+            # This matrix copies the store's entry of a harm vector over the total.
             swap = np.eye(len(total)) + np.outer(own - total, total)
             return fault._replace(
                 mean=fault.mean @ swap, errors=fault.errors @ swap, unseen=fault.unseen @ swap
@@ -307,8 +312,11 @@ class YearlyTotal:
 
     def ranged(self, harm: str, between: str = " ") -> str:
         """Format a mean with its range under uncertain rates: ``2.6 min (1.2 to 14 min)``."""
-        bounds = format_range(*self.bounds(harm), _choose_formatter(harm))
-        return self.told(harm) + f"{between}({bounds})" * bool(self.mean_of(harm))
+        if not self.mean_of(harm):
+            return self.told(harm)
+        low, high = self.bounds(harm)
+        bounds = format_range(low, high, _choose_formatter(harm))
+        return f"{self.told(harm)}{between}({bounds})"
 
     def less(self, harm: str, before: YearlyTotal, looks: int = 0) -> Interval:
         """Call `reduction`; ``looks`` is ignored."""
@@ -317,6 +325,11 @@ class YearlyTotal:
     @property
     def _period(self) -> str:
         return "year" if self.fallback else INCIDENT
+
+
+def _p_any(mean_count: float | None) -> float:
+    """Return the probability that a Poisson count with this mean is not zero."""
+    return 1 - exp(-(mean_count or 0.0))
 
 
 def _choose_formatter(harm: str) -> Formatter:

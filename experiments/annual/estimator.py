@@ -30,7 +30,7 @@ FULL: Final = Effort(
     joint_worlds=32,
     ages_worlds=True,
 )
-"""Heuristic: the effort of every figure that is printed. 10,000 events take about a CPU second."""
+"""Heuristic: the effort of every printed estimate. 10,000 events take about a CPU second."""
 
 ROUGH: Final = Effort(0.15, max_events=12_000, min_occupancy=0.05)
 """Heuristic: the effort with which candidate designs are screened."""

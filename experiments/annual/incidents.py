@@ -67,7 +67,7 @@ _BUILD_COST: Final = 100
 
 
 class NotIntegrable(Exception):
-    """The annual figures cannot be derived from single incidents; the message says why."""
+    """The annual estimates cannot be derived from single incidents; the message says why."""
 
 
 class History(NamedTuple):

@@ -5,9 +5,9 @@ transitions, and so the share of the service life in each state. Each part of a 
 chain. The shares of their joint states are drawn, since one fault can move several masters at once.
 
 The sampling error is carried as `REPLICATES` random deviations of the frequencies (a multiplier
-bootstrap). Every figure is a weighted sum of the frequencies, at least to first order, so its error
-follows from them. Designs that met the same incidents share their multipliers, and the common part
-of their errors cancels in a difference.
+bootstrap). Every estimate is a weighted sum of the frequencies, at least to first order, so its
+error follows from them. Designs that met the same incidents share their multipliers, and the common
+part of their errors cancels in a difference.
 """
 
 from __future__ import annotations

@@ -6,7 +6,7 @@ from typing import Final
 
 import numpy as np
 
-from sengu.experiments.annual.bounds import Figure
+from sengu.experiments.annual.bounds import Estimate
 from sengu.experiments.annual.distribution import DrawnYears
 from sengu.experiments.annual.estimate import YearlyTotal
 from sengu.experiments.annual.harm import COUNTS, MEASURED
@@ -104,4 +104,4 @@ def _estimate_detection_time(years: DrawnYears) -> Interval | None:
     times_s = weights * seconds / np.maximum(failovers, 1)
     mean_s = float(frequencies @ times_s) / total
     errors = model.deviations[:, :singles] @ (times_s - mean_s * weights) / total
-    return Figure(mean_s, errors).interval(model.table.size)
+    return Estimate(mean_s, errors).interval(model.table.size)

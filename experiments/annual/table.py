@@ -1,4 +1,4 @@
-"""The table of incidents, from which all annual figures follow. It does not depend on the rates."""
+"""The table of incidents, from which all annual estimates follow at any fault rates."""
 
 from __future__ import annotations
 
