@@ -13,7 +13,7 @@ from typing import Final, NamedTuple
 import numpy as np
 
 from sengu.experiments.annual.bounds import Estimate
-from sengu.experiments.annual.harm import DOWN, Floats, Ints, count_long_split_brains
+from sengu.experiments.annual.harm import DOWN, Floats, Ints, count_long_split_brains, index_of
 from sengu.experiments.annual.lives import Lives, draw_lives
 from sengu.experiments.annual.model import AnnualModel, random_signs
 from sengu.experiments.results.metrics import LONG_SPLIT_BRAIN_S
@@ -136,9 +136,11 @@ class DrawnYears(HarmDistribution):
         years.lives = self.lives
         return years
 
-    def estimate_risk(self, longer_than_s: float) -> Estimate:
-        """Return the probability that a year has a long split brain, with its errors."""
-        count = partial(count_long_split_brains, longer_than_s=longer_than_s)
+    def estimate_risk(self, longer_than_s: float, store: str | None = None) -> Estimate:
+        """Return the probability that a year has a long split brain, in one data store or any."""
+        harm = "split_brain_s" if store is None else f"split_brain_s:{store}"
+        column = index_of(harm, self.model.table.stores)
+        count = partial(count_long_split_brains, longer_than_s=longer_than_s, column=column)
         return self.probability(_AT_LEAST_ONE, per_year=1, measure=count)
 
     def exceedance(

@@ -137,6 +137,11 @@ class YearlyTotal:
     first_year_down_s: float | None = field(default=None, kw_only=True)
     distribution: HarmDistribution | None = field(default=None, kw_only=True, repr=False)
 
+    @property
+    def stores(self) -> tuple[str, ...]:
+        """The names of the design's data stores; empty if no fault affects the design."""
+        return self.faults[0].stores if self.faults else ()
+
     def mean_of(self, harm: str) -> float:
         """Return the annual mean of a harm; ``harm.py`` has their names."""
         means = (fault.mean @ coefficients_of(harm, fault.stores) for fault in self.faults)
@@ -167,7 +172,10 @@ class YearlyTotal:
         return YearlyTotal(tuple(faults), sample_size=self.sample_size, fallback=self.fallback)
 
     def interval_of(self, harm: str) -> Interval:
-        """Return the mean of a harm with its 95 % confidence interval: sampling error only."""
+        """Return the mean of a harm with its 95 % confidence interval: sampling error only.
+
+        The harms of one data store are ``split_brain_s:STORE`` and ``writes_lost:STORE``.
+        """
         if self.distribution is not None and harm in self.distribution.means:
             return self.distribution.means[harm]
         estimate = self.estimate_of(harm)
@@ -193,6 +201,18 @@ class YearlyTotal:
         return replace(
             count, estimate=_p_any(count.estimate), low=_p_any(count.low), high=_p_any(count.high)
         )
+
+    def store_risk(self, store: str, longer_than_s: float = LONG_SPLIT_BRAIN_S) -> Interval | None:
+        """Return the probability that a year has a long split brain in one data store.
+
+        Stores can be split at the same time, so their risks need not add up to `risk`. Returns None
+        for whole years, which do not record each store's seconds in each incident, and for a part
+        of an estimate. Otherwise, raises ValueError for an unknown store.
+        """
+        estimate = self._estimate_risk(longer_than_s, store)
+        if estimate is None:
+            return None
+        return estimate.interval(self.sample_size, largest=1.0)
 
     def rate_range_of(self, harm: str) -> Interval | None:
         """Return the 95 % range of a mean that also allows for uncertain failure rates.
@@ -242,10 +262,25 @@ class YearlyTotal:
             return difference_of_means(baseline.risk(longer_than_s), self.risk(longer_than_s))
         return before.minus(after, min(self.sample_size, baseline.sample_size))
 
-    def _estimate_risk(self, longer_than_s: float) -> Estimate | None:
+    def store_risk_reduction(
+        self, store: str, baseline: YearlyTotal, longer_than_s: float = LONG_SPLIT_BRAIN_S
+    ) -> Interval | None:
+        """Return how much lower `store_risk` is than in ``baseline``, as a paired difference.
+
+        Returns None if either design lacks the store, or has no such risk.
+        """
+        if store not in self.stores or store not in baseline.stores:
+            return None
+        before = baseline._estimate_risk(longer_than_s, store)
+        after = self._estimate_risk(longer_than_s, store)
+        if before is None or after is None:
+            return None
+        return before.minus(after, min(self.sample_size, baseline.sample_size))
+
+    def _estimate_risk(self, longer_than_s: float, store: str | None = None) -> Estimate | None:
         if not isinstance(self.distribution, DrawnYears):
             return None
-        return self.distribution.estimate_risk(longer_than_s)
+        return self.distribution.estimate_risk(longer_than_s, store)
 
     def excess(
         self, metric: Metric, other: YearlyTotal, long_split_brain_s: float = LONG_SPLIT_BRAIN_S

@@ -98,12 +98,16 @@ def _embedding(simulated: tuple[str, ...], stores: tuple[str, ...]) -> Floats:
     return np.equal.outer(harm_names(simulated), harm_names(stores)).astype(np.float64)
 
 
-def count_long_split_brains(harms: Floats, longer_than_s: float = LONG_SPLIT_BRAIN_S) -> Floats:
+def count_long_split_brains(
+    harms: Floats, longer_than_s: float = LONG_SPLIT_BRAIN_S, column: int = SPLIT
+) -> Floats:
     """Return 1 for each harm vector with a long split brain, and 0 for the others.
 
+    ``column`` is the entry with the seconds of split brain; by default, those of any data store.
     The excess of overlapping faults counts -1 if they shorten a split brain by that much.
     """
-    counts: Floats = np.sign(harms[..., SPLIT]) * (np.abs(harms[..., SPLIT]) > longer_than_s)
+    split_s = harms[..., column]
+    counts: Floats = np.sign(split_s) * (np.abs(split_s) > longer_than_s)
     return counts
 
 
@@ -166,6 +170,16 @@ def coefficients_of(harm: str, stores: tuple[str, ...]) -> Floats:
 
     Raises ValueError for an unknown name.
     """
-    if harm not in _DERIVED and harm not in harm_names(stores):
-        raise ValueError(f"unknown harm '{harm[:60]}'; choose from {', '.join(harm_names(stores))}")
-    return to_vector(_DERIVED.get(harm, {harm: 1.0}), stores)
+    if harm in _DERIVED:
+        return to_vector(_DERIVED[harm], stores)
+    coefficients = to_vector({}, stores)
+    coefficients[index_of(harm, stores)] = 1.0
+    return coefficients
+
+
+def index_of(harm: str, stores: tuple[str, ...]) -> int:
+    """Return the place of a harm in a harm vector. Raises ValueError for an unknown name."""
+    names = harm_names(stores)
+    if harm not in names:
+        raise ValueError(f"unknown harm '{harm[:60]}'; choose from {', '.join(names)}")
+    return names.index(harm)
