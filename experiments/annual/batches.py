@@ -8,9 +8,9 @@ part that the change leaves as it was.
 from __future__ import annotations
 
 from collections.abc import Callable, Generator, Iterable
-from itertools import islice
+from itertools import count, groupby, islice
 from math import isqrt
-from typing import Final
+from typing import Final, NamedTuple
 
 from sengu.experiments.annual.incidents import (
     History,
@@ -19,20 +19,17 @@ from sengu.experiments.annual.incidents import (
     Outcome,
     Outline,
     read_outline,
+    release_worlds,
     simulate,
 )
 from sengu.experiments.annual.routes import Subjects
 from sengu.experiments.annual.setup import Setup
+from sengu.experiments.simulation.maps import MapInOrder, count_local_workers
 
 Steps = Generator[list[Incident], list[Outcome], None]
 """Work that yields a batch of incidents whenever it needs their outcomes to continue."""
 
-Task = tuple[int, list[Incident]]
-Result = tuple[int, list[Outcome] | NotIntegrable]
-"""Some incidents of a batch, and their outcomes; both with the number of the task."""
-
-MapTasks = Callable[[Callable[[Task], Result], list[Task]], Iterable[Result]]
-"""A map function; its results may come in any order."""
+MapTasks = MapInOrder
 
 _TASKS_SQUARED: Final = 4
 """Heuristic: n incidents form about sqrt(this * n) tasks, which keeps them short and few."""
@@ -44,12 +41,36 @@ _outcomes: dict[Incident, Outcome] = {}
 _outlines: dict[tuple[Setup, Subjects], Outline] = {}
 
 
+class Task(NamedTuple):
+    """Some incidents for one worker, and the number of the estimate that needs them."""
+
+    estimate: int
+    incidents: list[Incident]
+
+    @property
+    def affinity(self) -> object:
+        """The world of the first incident."""
+        return self.estimate, _identify_world(self.incidents[0])
+
+
+class _Estimates:
+    """The numbers of estimates, and that of the one whose worlds this process keeps."""
+
+    numbers = count(1)
+    current = 0
+
+
+def _identify_world(incident: Incident) -> tuple[Setup, History]:
+    return incident.setup, incident.history
+
+
 def in_parallel(all_steps: Iterable[Steps]) -> Steps:
     """Advance independent pieces of work together, so that their incidents form common batches."""
     batches = {steps: next(steps) for steps in all_steps}
     while batches:
         outcomes = iter((yield [incident for batch in batches.values() for incident in batch]))
-        waiting, batches = batches, {}
+        waiting = batches
+        batches = {}
         for steps, batch in waiting.items():
             if following := _resume(steps, [*islice(outcomes, len(batch))]):
                 batches[steps] = following
@@ -72,8 +93,11 @@ class BatchRunner:
         unweighted: the names of the sources whose incidents are simulated with all hosts.
     """
 
-    def __init__(self, map_over: MapTasks = map) -> None:
-        self._map_over, self.cost = map_over, 0
+    def __init__(self, map_over: MapInOrder = map) -> None:
+        self._map_over = map_over
+        self._estimate = next(_Estimates.numbers)
+        _Estimates.current = self._estimate
+        self.cost = 0
         self._worlds: dict[tuple[Setup, History], int] = {}
         self.on_progress: Callable[[], object] = lambda: None
         self.unweighted: frozenset[str] = frozenset()
@@ -91,39 +115,60 @@ class BatchRunner:
         return incident
 
     def _simulate(self, batch: list[Incident]) -> list[Outcome]:
-        # With the worlds in a fixed order, each worker tends to get those that it has built.
-        ranks = {
-            incident: self._worlds.setdefault((incident.setup, incident.history), len(self._worlds))
-            for incident in batch
-        }
-        known = {incident: _outcomes.pop(incident) for incident in ranks if incident in _outcomes}
-        self.cost += sum(outcome.cost for outcome in known.values())
-        missing = sorted((item for item in ranks if item not in known), key=ranks.__getitem__)
-        size = isqrt(len(missing) // _TASKS_SQUARED) + 1
-        tasks = [missing[first : first + size] for first in range(0, len(missing), size)]
-        errors: dict[int, NotIntegrable] = {}
-        for number, outcomes in self._map_over(simulate_task, [*enumerate(tasks)]):
+        known: dict[Incident, Outcome] = {}
+        missing = []
+        for incident in dict.fromkeys(batch):
+            self._worlds.setdefault(_identify_world(incident), len(self._worlds))
+            if incident in _outcomes:
+                known[incident] = _outcomes.pop(incident)
+                self.cost += known[incident].cost
+            else:
+                missing.append(incident)
+        tasks = self._divide(missing)
+        errors = []
+        for task, outcomes in zip(tasks, self._map_over(simulate_task, tasks), strict=True):
             if isinstance(outcomes, NotIntegrable):
-                errors[number] = outcomes
+                errors.append(outcomes)
                 continue
-            known.update(zip(tasks[number], outcomes, strict=True))
+            known.update(zip(task.incidents, outcomes, strict=True))
             self.cost += sum(outcome.cost for outcome in outcomes)
             self.on_progress()
-        _outcomes.update(known)
-        for incident in [*islice(_outcomes, max(0, len(_outcomes) - _MAX_OUTCOMES))]:
-            del _outcomes[incident]
+        _remember(known)
         if errors:
-            raise errors[min(errors)]
+            raise errors[0]
         return [known[incident] for incident in batch]
 
+    def _divide(self, incidents: list[Incident]) -> list[Task]:
+        """Divide incidents into tasks, world by world. For local workers, a task has one world."""
+        ordered = sorted(incidents, key=lambda incident: self._worlds[_identify_world(incident)])
+        size = isqrt(len(ordered) // _TASKS_SQUARED) + 1
+        groups = [ordered]
+        if count_local_workers(self._map_over) > 1:
+            groups = [list(group) for _, group in groupby(ordered, _identify_world)]
+        return [
+            Task(self._estimate, group[first : first + size])
+            for group in groups
+            for first in range(0, len(group), size)
+        ]
 
-def simulate_task(task: Task) -> Result:
-    """Simulate some incidents; this is what a worker does."""
-    number, incidents = task
+
+def simulate_task(task: Task) -> list[Outcome] | NotIntegrable:
+    """Simulate some incidents; this is what a worker does. It keeps the worlds of one estimate."""
+    if task.estimate != _Estimates.current:
+        release_worlds()
+        _Estimates.current = task.estimate
     try:
-        return number, [*map(simulate, incidents)]
+        return [simulate(incident) for incident in task.incidents]
     except NotIntegrable as error:
-        return number, error.with_traceback(None)
+        return error.with_traceback(None)
+
+
+def _remember(outcomes: dict[Incident, Outcome]) -> None:
+    """Add outcomes to the cache, and evict the least recently used."""
+    _outcomes.update(outcomes)
+    excess = max(0, len(_outcomes) - _MAX_OUTCOMES)
+    for incident in list(islice(_outcomes, excess)):
+        del _outcomes[incident]
 
 
 def find_outline(setup: Setup, subjects: Subjects) -> Outline:

@@ -16,6 +16,7 @@ from types import GeneratorType
 from typing import Any, Final, ParamSpec, TypeVar
 
 from sengu.experiments.api.argument_types import Pairs
+from sengu.experiments.study.command_scope import share_workers
 from sengu.models.base.aliases import ARGUMENT_ALIASES
 from sengu.models.base.errors import SenguError
 from sengu.models.base.files.errors import SpecError
@@ -201,7 +202,7 @@ def expose_to_python(call: Callable[P, T]) -> Callable[P, T]:
             if old_name in kwargs and name not in kwargs:
                 kwargs[name] = kwargs.pop(old_name)
         try:
-            with PROCESS_LOCK:
+            with PROCESS_LOCK, share_workers():
                 return call(*args, **kwargs)
         except KeyboardInterrupt as interruption:
             # Drop sengu's internal frames, which would bury the note about saved results.

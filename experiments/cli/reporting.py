@@ -13,6 +13,7 @@ import typer
 from sengu.experiments.api.progress import Part, collect_output, send_output_to
 from sengu.experiments.cli.errors import StoppedError
 from sengu.experiments.cli.output import show
+from sengu.experiments.study.command_scope import share_workers
 from sengu.experiments.study.interruption import Terminated
 
 
@@ -35,6 +36,7 @@ def stream_output(*, silent: bool = False) -> Iterator[list[Part]]:
 
     with (
         report_early_end(),
+        share_workers(),
         send_output_to(None if silent else print_immediately),
         collect_output() as early,
     ):

@@ -49,6 +49,14 @@ def verify_options(
     return cause.keep_options(matters)
 
 
+def list_blamable(design: DesignSpec, change: ProposedChange, *, overridden: bool) -> list[str]:
+    """Return the overrides of a change whose options `find_responsible_options` may name."""
+    if changes_topology(change):
+        return []
+    describe = partial(describe_option, design, overridden=overridden)
+    return [setting for setting in change.settings if describe(setting)]
+
+
 def find_responsible_options(
     design: DesignSpec,
     changes: Iterable[ProposedChange],
@@ -72,7 +80,7 @@ def find_responsible_options(
 
     least, responsible = harm, tuple[BlamedOption, ...]()
     for change in changes:
-        named = [] if changes_topology(change) else [*filter(describe, change.settings)]
+        named = list_blamable(design, change, overridden=overridden)
         remaining = harm_with(change.settings) if named else None
         if remaining is not None and remaining < least - margin:
             needed = [each for each in named if contributes(each, change.settings, remaining)]

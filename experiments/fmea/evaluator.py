@@ -33,11 +33,13 @@ from sengu.experiments.fmea.failure_modes import (
 )
 from sengu.experiments.fmea.fault import Fault
 from sengu.experiments.fmea.placements import INITIAL, Placement
+from sengu.experiments.fmea.prefetch import Prefetcher
 from sengu.experiments.fmea.rates import FaultRates
-from sengu.experiments.fmea.survey import FaultOutcome, survey_with
+from sengu.experiments.fmea.survey import FaultOutcome, TrialBatch
 from sengu.experiments.fmea.violations import count_violations
 from sengu.experiments.fmea.wording import fault_row
 from sengu.experiments.results.formatting import short_number
+from sengu.experiments.simulation.maps import count_local_workers, map_nested
 from sengu.experiments.simulation.trials.trial import parse_script
 from sengu.experiments.spec.parts import SHARED, DesignParts
 from sengu.experiments.study.annual_study import estimate_year
@@ -182,6 +184,7 @@ class FixEvaluator:
         self.seeds = outcomes[0].seeds if outcomes else range(seed, seed + TRIALS)
         self._designs: dict[Scenario, DesignSpec | None] = {BASELINE: design.spec}
         self._modes: dict[Scenario, dict[Fault, FailureMode]] = {}
+        self._prefetcher = Prefetcher()
         self._outcomes = {(BASELINE, outcome.mode, self.seeds): outcome for outcome in outcomes}
 
     @cached_property
@@ -208,15 +211,15 @@ class FixEvaluator:
     ) -> list[YearlyTotal]:
         """Return the annual estimates of some designs; each is simulated only once.
 
-        The workers share the designs, or the incidents of a single one.
+        The workers share many designs, or the incidents of a few.
         """
         keys = [design.model_dump_json() for design in designs]
         jobs = dict(zip(keys, designs, strict=True))
-        new = [job for job in jobs.items() if (job[0], rough) not in self._years]
+        new = {key: design for key, design in jobs.items() if (key, rough) not in self._years}
         on_finished(len(keys) - len(new))
-        estimate = partial(_estimate, self.profile, self.seeds.start, rough)
-        spread = map(partial(estimate, map_over=self.map_over), new)
-        for key, year in self.map_over(estimate, new) if len(new) > 1 else spread:
+        estimate = partial(estimate_year, profile=self.profile, seed=self.seeds.start, rough=rough)
+        years = map_nested(self.map_over, estimate, [*new.values()])
+        for key, year in zip(new, years, strict=True):
             self._years[key, rough] = year
             on_finished(1)
         return [self._years[key, rough] for key in keys]
@@ -292,7 +295,8 @@ class FixEvaluator:
             same = [mode for mode in missing if untouched.issuperset(mode.faults)]
             known = self.replay(origin, same, seeds)
             others = [mode for mode in missing if mode not in known]
-            for outcome in (*known.values(), *survey_with(self.map_over, design, others, seeds)):
+            simulated = self._prefetcher.survey(self.map_over, design, others, seeds)
+            for outcome in (*known.values(), *simulated):
                 cache[scenario, outcome.mode, seeds] = outcome
         return {mode: cache[scenario, adapted, seeds] for mode, adapted in own.items()}
 
@@ -301,6 +305,20 @@ class FixEvaluator:
     ) -> FaultOutcome | None:
         """Simulate one fault; return None if the scenario cannot have it."""
         return self.replay(scenario, [mode], seeds).get(mode)
+
+    def prefetch(self, trials: Iterable[tuple[Scenario, FailureMode]], seeds: range) -> None:
+        """Let several workers simulate at once what `replay_one` will probably be asked for."""
+        if count_local_workers(self.map_over) == 1:
+            return
+        batches = []
+        for scenario, mode in dict.fromkeys(trials):
+            design = self.build(scenario)
+            adapted = self._adapt(scenario, mode)
+            if design is None or adapted is None:
+                continue
+            if all((scenario, adapted, each) not in self._outcomes for each in (seeds, self.seeds)):
+                batches.append(TrialBatch(design, seeds, adapted))
+        self._prefetcher.prefetch(self.map_over, batches)
 
     def cures_violation(self, change: ProposedChange) -> bool:
         """Return whether a change removes an error or a warning of `sengu check`."""
@@ -432,18 +450,6 @@ class FixEvaluator:
             for mode, before in self.replay(BASELINE, fatal).items()
             if fault_row(before).down.is_brief
         ]
-
-
-def _estimate(
-    profile: ProfileSpec,
-    seed: int,
-    rough: bool,
-    job: tuple[str, DesignSpec],
-    map_over: MapInOrder = map,
-) -> tuple[str, YearlyTotal]:
-    """Return an annual estimate with its key, since workers may finish in any order."""
-    key, design = job
-    return key, estimate_year(design, profile, seed, rough=rough, map_over=map_over)
 
 
 def _propose_restorers(design: DesignSpec, losses: Sequence[Fault]) -> Iterator[ProposedChange]:

@@ -12,7 +12,11 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 from sengu.experiments.annual.harm import NEGLIGIBLE
 from sengu.experiments.api.prices import list_paid_hosts
 from sengu.experiments.fmea.annual_effect import describe_gain, is_negligible
-from sengu.experiments.fmea.attribution import find_responsible_options, verify_options
+from sengu.experiments.fmea.attribution import (
+    find_responsible_options,
+    list_blamable,
+    verify_options,
+)
 from sengu.experiments.fmea.candidates import changes_topology, measure_change, needs_hardware
 from sengu.experiments.fmea.changes import is_reduced, is_serious, measure_trials, worsened_harm
 from sengu.experiments.fmea.clauses import describe_effect, describe_fault, describe_outage
@@ -28,6 +32,7 @@ from sengu.experiments.fmea.screening import (
     list_candidates,
     list_moves,
     list_regressions,
+    prefetch_worst,
     propose_tiebreakers,
     replay_worst,
     select_helpful,
@@ -103,9 +108,14 @@ def verify_cause(finding: Finding, evaluator: FixEvaluator) -> Finding:
     cause = verify_options(outcome.reason_of(finding.harm), design, finding.amount, harm_with)
     # A default explains a wait. Other harms lack a safeguard, which their cause names.
     overridden = finding.harm != "outage" or finding.is_lasting or bool(cause.root.option)
+    suspects = [
+        change
+        for change in list_candidates(finding, evaluator)
+        if list_blamable(design, change, overridden=overridden)
+    ]
     blamed = find_responsible_options(
         design,
-        list_candidates(finding, evaluator),
+        prefetch_worst(finding, evaluator, suspects),
         finding.amount,
         harm_with,
         overridden=overridden,
@@ -142,7 +152,7 @@ class RemedySearch:
         if tiebreakers := propose_tiebreakers(finding, evaluator):
             yield _evaluate(finding, tiebreakers, evaluator)
         candidates = sorted(list_candidates(finding, evaluator), key=self._measure_cost)
-        changes = dict.fromkeys((*self._preferred, *candidates))
+        changes = prefetch_worst(finding, evaluator, dict.fromkeys((*self._preferred, *candidates)))
         helpful = select_helpful(finding, evaluator, changes, self._preferred)
         flawed = list[tuple[_Drawbacks, Remedy]]()
         for _, group in groupby(islice(helpful, evaluator.budget.evaluated), self._classify):

@@ -28,6 +28,7 @@ from sengu.experiments.fmea.findings import Finding, weaknesses_of
 from sengu.experiments.fmea.placements import INITIAL
 from sengu.experiments.fmea.violations import count_violations
 from sengu.experiments.fmea.wording import fault_row
+from sengu.experiments.simulation.maps import count_local_workers
 from sengu.models.base.changes import combine
 
 if TYPE_CHECKING:
@@ -53,6 +54,20 @@ def replay_worst(
     """Replay a finding's worst trial with some overrides; None if they are invalid."""
     seeds = range(finding.seed, finding.seed + 1)
     return evaluator.replay_one(Scenario(settings, finding.placement), finding.outcome.mode, seeds)
+
+
+def prefetch_worst(
+    finding: Finding, evaluator: FixEvaluator, changes: Iterable[ProposedChange]
+) -> Iterator[ProposedChange]:
+    """Yield some changes, and prefetch `replay_worst` for as many as there are workers."""
+    changes = list(changes)
+    seeds = range(finding.seed, finding.seed + 1)
+    workers = count_local_workers(evaluator.map_over)
+    for first in range(0, len(changes), workers):
+        group = changes[first : first + workers]
+        scenarios = [Scenario(change.settings, finding.placement) for change in group]
+        evaluator.prefetch([(scenario, finding.outcome.mode) for scenario in scenarios], seeds)
+        yield from group
 
 
 def _helps_worst(finding: Finding, evaluator: FixEvaluator, change: ProposedChange) -> bool:
@@ -246,10 +261,9 @@ def extend(
     before = replay_worst(gap, evaluator, change.settings)
     seconds = list_candidates(gap, evaluator, evaluator.build(Scenario(change.settings)))
     partial_fixes = []
-    for both in (
-        *join_earlier(change, preferred),
-        *(combine(change, second) for second in seconds[: evaluator.budget.partners]),
-    ):
+    pairs = join_earlier(change, preferred)
+    pairs += [combine(change, second) for second in seconds[: evaluator.budget.partners]]
+    for both in prefetch_worst(gap, evaluator, pairs):
         after = replay_worst(gap, evaluator, both.settings)
         if before and after and is_reduced(before, after, gap.harm):
             if gap.harm in weaknesses_of(after):

@@ -5,6 +5,8 @@ from __future__ import annotations
 from collections import defaultdict
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
+from itertools import chain, islice
+from math import ceil
 from statistics import median
 from typing import Final, NamedTuple
 
@@ -18,6 +20,7 @@ from sengu.experiments.fmea.consequences import (
 )
 from sengu.experiments.fmea.failure_modes import FailureMode
 from sengu.experiments.fmea.symmetry import FaultScopes, equivalence_key, find_fleet_for
+from sengu.experiments.simulation.maps import count_local_workers
 from sengu.experiments.simulation.recording.garbage import collect_after_run
 from sengu.experiments.simulation.trials.causes import HarmKind
 from sengu.experiments.simulation.trials.runner import TrialRunner
@@ -28,6 +31,7 @@ from sengu.experiments.study.worker_map import worker_map
 from sengu.experiments.study.workers import MapInOrder
 from sengu.models.assembly.design.design import DesignSpec
 from sengu.models.base.aliases import unlisted
+from sengu.models.base.spec.cache import cache_per_design
 from sengu.models.base.stores.cause import NO_CAUSE, Cause
 from sengu.sim.clock import NS_PER_S, format_duration
 
@@ -347,21 +351,53 @@ class TrialBatch(NamedTuple):
     seeds: range
     fault: FailureMode
 
+    @property
+    def affinity(self) -> object:
+        """The worlds of its trials."""
+        return _hash_design(self.design), self.seeds.start
+
+    def split(self, workers: int) -> list[TrialBatch]:
+        """Divide the seeds among workers, so that each builds only its own worlds."""
+        # One undecided trial of weighted hosts changes all trials of the batch.
+        if workers == 1 or find_fleet_for(self.design, self.fault) is not None:
+            return [self]
+        size = ceil(len(self.seeds) / workers)
+        starts = range(0, len(self.seeds), size)
+        return [self._replace(seeds=self.seeds[first : first + size]) for first in starts]
+
+
+@cache_per_design
+def _hash_design(design: DesignSpec) -> int:
+    return hash(design.model_dump_json())
+
 
 def _run_in_scopes(
     map_over: MapInOrder, design: DesignSpec, faults: Iterable[FailureMode], seeds: range
 ) -> Iterator[tuple[FailureMode, dict[int, Consequences]]]:
     """Yield the result of each batch; one that has left its part of the design is run again."""
-    scopes, repeated = FaultScopes(design), []
-    batches = {(each.fault, each.seeds.start): each for each in _batches(scopes, faults, seeds)}
-    for fault, by_seed in map_over(run_batch, batches.values()):
-        batch = batches[fault, min(by_seed)]
-        needed = scopes.design_for(fault, (trial.side_effects for trial in by_seed.values()))
+    scopes = FaultScopes(design)
+    repeated = []
+    for batch, by_seed in _run_batches(map_over, [*_batches(scopes, faults, seeds)]):
+        needed = scopes.design_for(batch.fault, (trial.side_effects for trial in by_seed.values()))
         if needed is batch.design:
-            yield fault, by_seed
+            yield batch.fault, by_seed
         else:
             repeated.append(batch._replace(design=needed))
-    yield from map_over(run_batch, repeated)
+    for batch, by_seed in _run_batches(map_over, repeated):
+        yield batch.fault, by_seed
+
+
+def _run_batches(
+    map_over: MapInOrder, batches: Sequence[TrialBatch]
+) -> Iterator[tuple[TrialBatch, dict[int, Consequences]]]:
+    """Yield each batch with its consequences by seed."""
+    pieces = [batch.split(count_local_workers(map_over)) for batch in batches]
+    results = iter(map_over(run_batch, chain.from_iterable(pieces)))
+    for batch, own in zip(batches, pieces, strict=True):
+        by_seed: dict[int, Consequences] = {}
+        for result in islice(results, len(own)):
+            by_seed |= result
+        yield batch, by_seed
 
 
 def _batches(
@@ -378,8 +414,8 @@ def _batches(
                 yield TrialBatch(part, seeds[first : first + BATCH_SEEDS], fault)
 
 
-def run_batch(batch: TrialBatch) -> tuple[FailureMode, dict[int, Consequences]]:
-    """Return the batch's fault, and its consequences by seed.
+def run_batch(batch: TrialBatch) -> dict[int, Consequences]:
+    """Return the consequences of the batch's fault, by seed.
 
     Weighted hosts stand in for a large class, unless their trials leave too much undecided.
     """
@@ -387,8 +423,8 @@ def run_batch(batch: TrialBatch) -> tuple[FailureMode, dict[int, Consequences]]:
     if (fleet := find_fleet_for(design, fault)) is not None:
         results = {seed: _run_trials(design, fleet, seed, fault) for seed in seeds}
         if all(trial.is_decided for trial in results.values()):
-            return fault, results
-    return fault, {seed: _run_trials(design, None, seed, fault) for seed in seeds}
+            return results
+    return {seed: _run_trials(design, None, seed, fault) for seed in seeds}
 
 
 def _run_trials(

@@ -14,7 +14,8 @@ chunk_work      the task that a worker runs
 container       the CPU and memory limits of a container
 workers         local executors; dask_cluster: the Dask executor
 pace            estimates the remaining time
-worker_map      a parallel map on either executor
+worker_map      an ordered parallel map; command_scope: the maps of a command share their workers
+process_map     that map on local processes; worker_process: one of them
 interruption    defers Ctrl-C, SIGTERM and SIGHUP to safe points
 storage         the life cycle of a study's directory
 claiming        checks that a study may be written to a directory

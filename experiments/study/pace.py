@@ -9,12 +9,18 @@ from __future__ import annotations
 import time
 from collections import deque
 from collections.abc import Callable, Iterable, Iterator
+from contextvars import ContextVar
 from typing import Final, TypeVar
 
 T = TypeVar("T")
 
 _MIN_WINDOW: Final = 0.25
 """Heuristic: a pace that was measured over a smaller share of the elapsed time is not reported."""
+
+REPORT_TO_PARENT: Final = ContextVar[Callable[[float], object]](
+    "report_to_parent", default=lambda share: None
+)
+"""In a local worker, the function that sends the progress of its task to the parent."""
 
 
 class Pace:
@@ -44,26 +50,34 @@ class Pace:
 
 
 class TaskProgress:
-    """The progress of equal tasks; the running one calls it with the share that it has done.
+    """The progress of equal tasks; it is called with the work done on unfinished ones, in tasks.
 
-    ``on_progress`` is called with the share of all the work. A copy that is sent to a worker
-    reports nothing, so tasks in other processes count only when they have finished.
+    ``on_progress`` is called with the share of all the work. A copy that is sent to a local worker
+    reports through its map. Tasks on a cluster count only when they have finished.
     """
 
     def __init__(
         self, tasks: int = 1, on_progress: Callable[[float], object] = lambda share: None
     ) -> None:
-        self._tasks, self._on_progress, self._finished = tasks, on_progress, 0
+        self._tasks = tasks
+        self._on_progress = on_progress
+        self._finished = 0
+        self._ahead = 0.0
 
     def __call__(self, share: float) -> None:
+        self._ahead = share
         self._on_progress((self._finished + share) / self._tasks)
 
-    def __reduce__(self) -> tuple[type[TaskProgress], tuple[()]]:
-        return TaskProgress, ()
+    def __reduce__(self) -> tuple[Callable[[], TaskProgress], tuple[()]]:
+        return _make_worker_progress, ()
 
     def track(self, items: Iterable[T]) -> Iterator[T]:
         """Yield an item for each task, and count the task as finished when the loop continues."""
         for item in items:
             yield item
             self._finished += 1
-            self(0.0)
+            self(max(0.0, self._ahead - 1))
+
+
+def _make_worker_progress() -> TaskProgress:
+    return TaskProgress(1, REPORT_TO_PARENT.get())

@@ -32,9 +32,11 @@ from multiprocessing.connection import Connection
 from multiprocessing.connection import wait as wait_for_any
 from queue import SimpleQueue
 from types import FrameType
-from typing import Any, Final, ParamSpec, Protocol, TypeVar
+from typing import Any, Final, ParamSpec, TypeVar
 
+from sengu.experiments.simulation.maps import MapInOrder as MapInOrder  # noqa: PLC0414
 from sengu.experiments.simulation.recording.garbage import collect_between_runs, freeze_modules
+from sengu.experiments.study.command_scope import stop_shared_workers
 from sengu.experiments.study.container import read_limits
 from sengu.experiments.study.errors import StudyError
 from sengu.experiments.study.interruption import call_interruptibly, defer_interruptions
@@ -139,10 +141,8 @@ class Workers(ProcessPoolExecutor):
 
     def submit(self, fn: Callable[P, T], /, *args: P.args, **kwargs: P.kwargs) -> Future[T]:
         """Submit ``fn``; any workers started for it ignore Ctrl-C and SIGTERM."""
-        module = getattr(getattr(fn, "func", fn), "__module__", "")
-        is_own = str(module).startswith("sengu.")
-        with block_signals(_BLOCKED_IN_WORKERS), _hide_main_script() if is_own else nullcontext():
-            future = super().submit(_run_abortable, pickle.dumps((fn, args, kwargs)))
+        with prepare_spawn(fn):
+            future = super().submit(run_abortable, pickle.dumps((fn, args, kwargs)))
         future.__class__ = _CancellableFuture
         return future
 
@@ -176,6 +176,15 @@ class LocalFirstExecutor(Executor):
 
 
 @contextmanager
+def prepare_spawn(work: Callable[..., object]) -> Iterator[None]:
+    """Block signals in the processes that start in the block, and let them import ``work``."""
+    module = getattr(getattr(work, "func", work), "__module__", "")
+    is_own = str(module).startswith("sengu.")
+    with block_signals(_BLOCKED_IN_WORKERS), _hide_main_script() if is_own else nullcontext():
+        yield
+
+
+@contextmanager
 def _hide_main_script() -> Iterator[None]:
     """Hide the main script from processes that are started in the block."""
     with _SCRIPT_LOCK:
@@ -196,6 +205,7 @@ def process_pool(workers: int) -> Iterator[Workers]:
     process. The shutdown cannot be interrupted, because the workers would then wait for work
     forever. Raises StudyError if a worker was killed.
     """
+    stop_shared_workers()  # The memory budget allows for only one set of workers.
     pool = Workers(workers)
     try:
         yield pool
@@ -234,12 +244,6 @@ def map_in_order(pool: Executor, work: Callable[[T], R], items: Iterable[T]) -> 
         yield result
 
 
-class MapInOrder(Protocol):
-    """A map function that returns its results in the order of the items."""
-
-    def __call__(self, work: Callable[[T], R], items: Iterable[T], /) -> Iterable[R]: ...
-
-
 class _Stop:
     """A worker's stop state: whether a stop was requested, and whether aborting is safe now.
 
@@ -250,7 +254,7 @@ class _Stop:
     can_abort = False
 
 
-def _run_abortable(pickled: bytes) -> Any:
+def run_abortable(pickled: bytes) -> Any:
     """Unpickle and run a call in a worker, so that slow imports can be aborted too."""
     _Stop.can_abort = True
     try:

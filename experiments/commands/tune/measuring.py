@@ -11,7 +11,7 @@ from dataclasses import dataclass, replace
 from functools import partial
 from itertools import compress
 from statistics import median, quantiles
-from typing import Any, Final
+from typing import Final
 
 import numpy as np
 
@@ -19,6 +19,7 @@ from sengu.experiments.annual.estimate import YearlyTotal, rank_by_harm
 from sengu.experiments.annual.released import MeanYear, list_years
 from sengu.experiments.annual.sources import IncidentSource, list_sources
 from sengu.experiments.commands.tune.timeouts import Values
+from sengu.experiments.simulation.maps import MapInOrder, map_nested
 from sengu.experiments.simulation.trials.waits import measure_wait_s
 from sengu.experiments.spec.profile import ProfileSpec
 from sengu.experiments.study.annual_study import estimate_year
@@ -72,9 +73,6 @@ class Measured(YearlyTotal):
         return self.mean_of(of)
 
 
-MapOver = Callable[[Callable[[Any], Any], Iterable[Any]], Iterable[Any]]
-
-
 class CandidateEvaluator:
     """An evaluator of candidate timeouts, with a cache; results depend only on the seed.
 
@@ -90,7 +88,7 @@ class CandidateEvaluator:
         profile: ProfileSpec,
         current_values: Values,
         seed: int,
-        map_over: MapOver,
+        map_over: MapInOrder,
         make_counter: Callable[[int], Callable[[int], object]] = lambda total: lambda count: None,
     ) -> None:
         self.current_values, self._seed, self._map_over = current_values, seed, map_over
@@ -147,9 +145,8 @@ class CandidateEvaluator:
         ]
         measure_task = partial(_measure_candidate, self._profile, self.sensitive, self._seed)
         constant = {source.name for source in self.sources if source not in self.sensitive}
-        # The workers share the candidates, or the incidents and trials of a single one.
-        spread = map(partial(measure_task, map_over=self._map_over), work)
-        results = self._map_over(measure_task, work) if len(work) > 1 else spread
+        # The workers share many candidates, or the incidents and trials of a few.
+        results = map_nested(self._map_over, measure_task, work)
         for task, result in zip(new, results, strict=True):
             baseline = self._results.get((self.current_values, task[1]), result)
             copied = (fault for fault in baseline.faults if fault.name in constant)
@@ -178,7 +175,7 @@ def _measure_candidate(
     sources: list[IncidentSource],
     seed: int,
     task: tuple[DesignSpec, Values, bool],
-    map_over: MapOver = map,
+    map_over: MapInOrder = map,
 ) -> Measured:
     design, values, rough = task
     year = estimate_year(design, profile, seed, rough=rough, sources=sources, map_over=map_over)

@@ -92,7 +92,7 @@ def test_the_order_of_results_does_not_matter() -> None:
     faults = profile(crash=crashes(2), loss=fault("isolate", "sites", "1y", "2h"))
 
     def backwards(work, tasks):
-        return map(work, reversed(tasks))
+        return reversed([*map(work, reversed(tasks))])
 
     intervals = []
     for map_over in (map, backwards):

@@ -14,7 +14,7 @@ from sengu.experiments.cli import main
 from sengu.experiments.commands.inject.answer import plan_trials
 from sengu.experiments.commands.inject.question import inject
 from sengu.experiments.simulation.timeline.timeline import record_timeline
-from sengu.experiments.study import worker_map
+from sengu.experiments.study import process_map
 
 KILL = ("inject", "sentinel-3-hosts", "--fault", "kill redis@a at 60s", "--until", "80s")
 
@@ -225,7 +225,7 @@ def test_repeated_trials_do_not_depend_on_the_number_of_processes(
     monkeypatch: pytest.MonkeyPatch, tmp_path: Path
 ) -> None:
     """If this fails, a table would change from one machine to another."""
-    monkeypatch.setattr(worker_map, "_should_use_pool", lambda spent_s, done, left: done == 9)
+    monkeypatch.setattr(process_map, "_should_use_pool", lambda spent_s, done, left: done == 9)
     words = ["inject", "sentinel-3-hosts", "--fault", "kill redis@a at 60s", "--repeat", "20"]
     for workers in "12":
         table = tmp_path / f"{workers}.csv"

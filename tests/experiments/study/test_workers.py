@@ -3,13 +3,11 @@
 from __future__ import annotations
 
 import gc
-import os
 import subprocess
 import sys
 import time
 import weakref
 from collections.abc import Iterator
-from functools import partial
 from math import inf
 from pathlib import Path
 
@@ -18,7 +16,6 @@ import pytest
 from sengu.experiments.simulation.recording import garbage
 from sengu.experiments.simulation.recording.driven_world import Resettable
 from sengu.experiments.simulation.recording.garbage import collect_after_run, collect_between_runs
-from sengu.experiments.study import worker_map
 from sengu.experiments.study.container import Limits, read_limits
 from sengu.experiments.study.workers import (
     KILLED,
@@ -148,30 +145,6 @@ def test_a_worker_does_not_start_workers() -> None:
     """
     with process_pool(1) as pool:
         assert submit(pool, count_processors).result() == 1
-
-
-def wait_for_second_process(directory: Path, item: int) -> int:
-    """Return ``item`` once two processes have started working."""
-    (directory / str(os.getpid())).touch()
-    while len(list(directory.iterdir())) < 2:
-        time.sleep(0.01)
-    return item
-
-
-def test_short_tasks_are_shared_with_a_new_process(
-    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    """If this fails, this process would wait instead of working, or a task would run twice."""
-    monkeypatch.setattr(worker_map, "_should_use_pool", lambda spent_s, done, left: done == 0)
-    with worker_map.worker_map(2, short=True) as map_over:
-        done = list(map_over(partial(wait_for_second_process, tmp_path), range(20)))
-    assert sorted(done) == list(range(20))
-
-
-def test_a_small_job_stays_in_this_process() -> None:
-    """If this fails, processes would be started for work that finishes before they are ready."""
-    with worker_map.worker_map(2, short=True) as map_over:
-        assert list(map_over(lambda item: os.getpid(), range(20))) == [os.getpid()] * 20
 
 
 @pytest.mark.parametrize(

@@ -103,12 +103,15 @@ class Experiment(NamedTuple):
     ) -> list[R]:
         """Apply a function to each item on the workers; results and crashes arrive in order."""
         starts = range(0, len(items), batch_size)
-        batches = [(start, items[start : start + batch_size]) for start in starts]
-        done = dict(map_over(partial(_run_batch, self._replace(on_crash=None), work), batches))
-        if self.on_crash is not None:
-            for crash in (crash for start in starts for crash in done[start][1]):
-                self.on_crash(crash)
-        return [result for start in starts for result in done[start][0]]
+        batches = [items[start : start + batch_size] for start in starts]
+        run_batch = partial(_run_batch, self._replace(on_crash=None), work)
+        results = []
+        for batch_results, crashes in map_over(run_batch, batches):
+            results += batch_results
+            if self.on_crash is not None:
+                for crash in crashes:
+                    self.on_crash(crash)
+        return results
 
 
 def release_worlds() -> None:
@@ -117,12 +120,11 @@ def release_worlds() -> None:
 
 
 def _run_batch(
-    experiment: Experiment, work: Callable[[Experiment, T], R], batch: tuple[int, Iterable[T]]
-) -> tuple[int, tuple[list[R], list[Run]]]:
-    start, items = batch
+    experiment: Experiment, work: Callable[[Experiment, T], R], items: Iterable[T]
+) -> tuple[list[R], list[Run]]:
     crashes: list[Run] = []
     experiment = experiment._replace(on_crash=crashes.append)
-    return start, ([work(experiment, item) for item in items], crashes)
+    return [work(experiment, item) for item in items], crashes
 
 
 class _RunnerCache:

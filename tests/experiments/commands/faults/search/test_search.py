@@ -214,7 +214,7 @@ def test_the_order_in_which_workers_finish_changes_nothing(shop: sengu.Design) -
     """Two machines would report different chains for the same command."""
 
     def backwards(work: Callable[[Any], Any], items: Iterable[Any]) -> Iterator[Any]:
-        return map(work, reversed([*items]))
+        return reversed([*map(work, reversed([*items]))])
 
     experiment = Experiment(shop.spec, GOALS["lost-writes"].with_threshold(3000))
     in_order, out_of_order = (
