@@ -1,9 +1,28 @@
 """The annual model: simulate single incidents once, and draw years from them.
 
-The states of a design are what incidents leave behind, such as a moved master. In each state, each
-fault is simulated over the range of its durations. The resulting table gives the means through a
-Markov reward model, and risks and percentiles through drawn years. ``study/annual_tables.py``
-runs the model. ``docs/concepts.md`` has the method, and ``docs/validation.md`` its accuracy.
+1. Find the *states* of the design: what incidents leave behind, such as a moved master.
+2. In each state, simulate each fault over the range of its durations. One fault in one state is a
+   *cell*. Each incident yields its *harm*, such as downtime, and the state that it leaves.
+3. The fault rates make this table a Markov chain. Solve it for the *occupancy*: the share of the
+   service life in each state.
+4. An annual mean is the sum of occupancy * rate * mean harm over all cells (a Markov reward
+   model), plus a correction for faults that overlap.
+5. Double the cells that add the most variance for their cost, and repeat until that is precise.
+6. For risks and percentiles, draw years from the table. This needs no further simulation.
+
+For example, Redis runs on hosts a and b, and b has two of the three Sentinels. Each host is down
+for two hours, 0.5 times a year. The cells are, in round numbers:
+
+    state         fault    downtime   next state
+    master on a   a down       10 s   master on b
+    master on a   b down        0 s   master on a
+    master on b   a down        0 s   master on b
+    master on b   b down    7,300 s   master on b   (no majority, so no failover)
+
+The first state is left 0.5 times a year, so its share of ten years is (1 - exp(-5)) / 5 = 0.2. The
+annual downtime is 0.2 * 0.5 * 10 s + 0.8 * 0.5 * 7,300 s, or 49 minutes.
+
+``study/annual_tables.py`` runs the model, and ``docs/validation.md`` has its accuracy.
 
 estimator.py     simulates a table of incidents, and summarises it
 estimate.py      its result; bounds.py: the confidence intervals; released.py: members of 0.5.0

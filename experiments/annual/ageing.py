@@ -27,7 +27,8 @@ from sengu.sim.streams import Stream, Streams
 _SIGNIFICANT: Final = 2.5
 """Heuristic: worlds disagree if their variance exceeds this many of its standard errors."""
 
-_MAX_FAULTS, _MAX_REPEATS = 14, 4
+_MAX_FAULTS: Final = 14
+_MAX_REPEATS: Final = 4
 """Heuristic: a world replays at most this many faults, and this many of one source."""
 
 _UNEVEN: Final = 3
@@ -47,23 +48,30 @@ class WorldEffect(NamedTuple):
 def measure_world_effect(
     frequencies: Floats, harms: Floats, lasts_s: Floats, worlds: Ints
 ) -> WorldEffect:
-    """Return the covariance of incidents that share a world, beyond the effect of duration."""
+    """Return the covariance of incidents that share a world, beyond the effect of duration.
+
+    It is the cluster-robust variance of the residuals of a linear fit, minus their variance if they
+    were independent: the sum of the products of two different residuals in the same world.
+    """
     trend = frequencies[:, None] * np.column_stack([np.ones_like(lasts_s), lasts_s])
     terms = frequencies[:, None] * harms
     terms -= trend @ np.linalg.lstsq(trend, terms, rcond=None)[0]
     members = np.equal.outer(np.unique(worlds), worlds)
     squares = members @ terms**2
     variance = ((members @ terms) ** 2 - squares).sum(axis=0)
-    return WorldEffect(variance, 2 * (squares**2 - members @ terms**4).sum(axis=0))
+    noise = 2 * (squares**2 - members @ terms**4).sum(axis=0)
+    return WorldEffect(variance, noise)
 
 
 def do_worlds_disagree(effects: Iterable[WorldEffect], max_errors: Floats) -> bool:
     """Return whether the effect on any harm is significant, and above its largest allowed error."""
-    variance, noise = np.sum([*effects], axis=0)
-    return bool(((variance > max_errors**2) & (variance**2 > _SIGNIFICANT**2 * noise)).any())
+    variance, noise = np.sum(list(effects), axis=0)
+    is_large = variance > max_errors**2
+    is_significant = variance**2 > _SIGNIFICANT**2 * noise
+    return bool((is_large & is_significant).any())
 
 
-class Pasts:
+class PastSampler:
     """The faults that precede a state in drawn lives: those of one cause, and of Consul or etcd."""
 
     def __init__(
@@ -80,8 +88,10 @@ class Pasts:
         if not moments.size:
             return ()
         stream = Streams(nonce, 0).stream("annual", "past")
-        earlier = self._walk.list_sources_before(moments[stream.between(0, moments.size)])
-        repeats, latest = Counter[int](), list[int]()
+        moment = moments[stream.between(0, moments.size)]
+        earlier = self._walk.list_sources_before(moment)
+        repeats = Counter[int]()
+        latest = list[int]()
         for number in reversed(earlier.tolist()):
             repeats[number] += 1
             if self._shares[number] and repeats[number] <= _MAX_REPEATS:
@@ -89,13 +99,13 @@ class Pasts:
         return tuple(self._draw_fault(number, stream) for number in reversed(latest[:_MAX_FAULTS]))
 
     def _draw_fault(self, number: int, stream: Stream) -> Injection:
-        source, quantile = self._sources[number], None
+        source = self._sources[number]
+        quantile = None
         if source.duration is not None:
             quantile = 1 - float(self._shares[number]) * stream.uniform()
         spared = select_spared_hosts(source, stream.uniform())
-        return Injection(
-            source.name, quantile, spared, stream.between(0, 2**52), has_boot_faults=False
-        )
+        nonce = stream.between(0, 2**52)
+        return Injection(source.name, quantile, spared, nonce, has_boot_faults=False)
 
 
 def list_drifting_causes(design: DesignSpec, sources: Sequence[IncidentSource]) -> set[str]:
@@ -106,7 +116,8 @@ def list_drifting_causes(design: DesignSpec, sources: Sequence[IncidentSource]) 
     """
     causes: set[str] = set()
     for servers in _list_clusters(design):
-        counts, own = np.zeros(len(servers)), set[str]()
+        counts = np.zeros(len(servers))
+        own = set[str]()
         for source in sources:
             hits = np.array([source.can_affect(design, [server]) for server in servers])
             if hits.any():

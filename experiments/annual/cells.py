@@ -22,12 +22,7 @@ from sengu.experiments.annual.harm import (
     to_vector,
 )
 from sengu.experiments.annual.incidents import History, Incident, Outcome
-from sengu.experiments.annual.sampling import (
-    Injection,
-    PointSequence,
-    select_injection,
-    select_probe,
-)
+from sengu.experiments.annual.sampling import Injection, PointSequence, select_probe
 from sengu.experiments.annual.sources import IncidentSource, list_chosen_servers
 from sengu.experiments.annual.strata import Ageing, Draw, Simulated, Stratum
 from sengu.experiments.annual.table import CellSample, weigh
@@ -36,16 +31,22 @@ from sengu.experiments.simulation.recording.rest_state import RestState
 FIRST_SIZE: Final = 2
 """The size of a cell's first sample. Each refinement doubles it."""
 
+_PROBE: Final = -1
+"""The index of the probe in a cell's sequence of points."""
+
 _MAX_FIRST_AGED: Final = 16
 """Heuristic: a sample in aged worlds begins at half the size of the one before, or at most this."""
 
-_PLAUSIBLE, _IMPLAUSIBLE = 1 / 3, 0.005
+_PLAUSIBLE: Final = 1 / 3
 """Heuristic: a sample of n incidents may hide an outcome that has a probability of this / n.
 
-The first applies to an outage if the fault caused any downtime or affects random hosts, and to a
+This applies to an outage if the fault caused any downtime or affects random hosts, and to a
 split brain if it caused a failover. For example, mysqlfailover exits in 1 failover of 130, and the
 outage lasts until the repair.
 """
+
+_IMPLAUSIBLE: Final = 0.005
+"""Heuristic: the same for an outcome of which the sample shows no sign."""
 
 _MISSED: Final = 1.5
 """By the rule of three, a sample can miss three outcomes; that is two standard errors of this."""
@@ -97,61 +98,86 @@ class Cell:
         *,
         moves_only: bool = False,
     ) -> None:
-        self.stratum, self.number, self.source = stratum, number, source
-        self._on_outcome, self.moves_only = on_outcome, moves_only
+        self.stratum = stratum
+        self.number = number
+        self.source = source
+        self._on_outcome = on_outcome
+        self.moves_only = moves_only
         design = stratum.setup.design
         hits_choice = not moves_only and source.can_affect(design, list_chosen_servers(design))
         self._has_random_hosts = bool(source.exposed_hosts or source.follows or hits_choice)
         self.ageing: Ageing | None = None
-        self._is_aged, self._discarded = False, 0
+        self._is_aged = False
+        self._discarded = 0
         self._key = source.name, *stratum.key
         self._sequence = PointSequence(stratum.setup.seed, *self._key)
         self.points: list[Point] = []
-        self._sample: tuple[object, CellSample] | None = None
+        self._sample: CellSample | None = None
+        self._sample_version: tuple[int, Numbering] | None = None
 
     def explore(self) -> Steps:
         """Simulate the probe and, unless it shows the fault to be harmless, the first sample."""
-        injection = select_probe(self.source, self._sequence.nonce(-1))
+        injection = select_probe(self.source, self._sequence.nonce(_PROBE))
         self._probed_s = self._duration_of(injection)
-        ((_, self.probe),) = yield from self._simulate({-1: injection})
+        results = yield from self._simulate({_PROBE: injection})
+        _, self.probe = results[_PROBE]
         if self._has_random_hosts or self.source.booted_hosts or not self.is_harmless:
             yield from self.refine()
 
     def refine(self) -> Steps:
         """Double the sample."""
-        sequence, size = self._sequence, 2 * len(self.points)
+        size = 2 * len(self.points)
         if self.ageing and not self._is_aged:
-            self._is_aged, self._discarded = True, len(self.points)
-            self.points, self._sample, size = [], None, min(self._discarded // 2, _MAX_FIRST_AGED)
-        injections, places = {}, []
+            size = min(len(self.points) // 2, _MAX_FIRST_AGED)
+            self._discard_saved_worlds()
+
+        injections: dict[int, Injection] = {}
+        ratios: dict[int, float] = {}
         for index in range(len(self.points), max(FIRST_SIZE, size)):
-            position, hosts = sequence.position(index), sequence.coordinate(index, 0)
-            injections[index], ratio = select_injection(
-                self.source, position, hosts, sequence.nonce(index)
+            injections[index], ratios[index] = self._sequence.select(self.source, index)
+        results = yield from self._simulate(injections)
+
+        for index, (history, outcome) in results.items():
+            point = Point(
+                position=self._sequence.position(index),
+                place=index,
+                likelihood_ratio=ratios[index],
+                lasts_s=self._duration_of(injections[index]),
+                history=history,
+                outcome=outcome,
             )
-            places.append((position, index, ratio, self._duration_of(injections[index])))
-        outcomes = yield from self._simulate(injections)
-        self.points += (Point(*place, *out) for place, out in zip(places, outcomes, strict=True))
+            self.points.append(point)
         self.points.sort(key=lambda point: point.position)
+
+    def _discard_saved_worlds(self) -> None:
+        """Drop the sample from saved worlds, so that one from aged worlds can replace it."""
+        self._is_aged = True
+        self._discarded = len(self.points)
+        self.points = []
+        self._sample = None
 
     def _duration_of(self, injection: Injection) -> float:
         """Return how long a fault lasts, in seconds; 0 if that is constant."""
-        duration, quantile = self.source.duration, injection.quantile
-        return 0.0 if duration is None or quantile is None else duration.value_at(quantile)
+        if self.source.duration is None or injection.quantile is None:
+            return 0.0
+        return self.source.duration.value_at(injection.quantile)
 
     def _simulate(
         self, injections: dict[int, Injection]
-    ) -> Generator[list[Incident], list[Outcome], list[tuple[History, Outcome]]]:
+    ) -> Generator[list[Incident], list[Outcome], dict[int, tuple[History, Outcome]]]:
+        """Return the world and the outcome of each injection, by its index in the sequence."""
         draws = [
-            Draw(injection, max(0, index), self._sequence.coordinate(index, 1))
+            Draw(injection, place=max(0, index), coordinate=self._sequence.coordinate(index, 1))
             for index, injection in injections.items()
         ]
         simulated = yield from self.stratum.simulate(draws, self.ageing)
         outcomes = yield from self._separate_boot_faults(simulated)
-        if self._on_outcome:
-            for (incident, _), outcome in zip(simulated, outcomes, strict=True):
+        results = {}
+        for index, (incident, _), outcome in zip(injections, simulated, outcomes, strict=True):
+            if self._on_outcome:
                 self._on_outcome(self, incident, outcome)
-        return [*zip((incident.history for incident, _ in simulated), outcomes, strict=True)]
+            results[index] = incident.history, outcome
+        return results
 
     def _separate_boot_faults(
         self, simulated: Simulated
@@ -166,12 +192,17 @@ class Cell:
             for incident, outcome in simulated
             if outcome.boot_faults and not self.moves_only
         }
-        without = dict(zip(plain, (yield [*plain.values()]), strict=True)) if plain else {}
+        without: dict[Incident, Outcome] = {}
+        if plain:
+            plain_outcomes = yield list(plain.values())
+            without = dict(zip(plain, plain_outcomes, strict=True))
         outcomes = []
         for incident, both in simulated:
-            harm, state = without.get(incident, both).harm, both.state
+            harm = without.get(incident, both).harm
+            state = both.state
             if self.source.follows:
-                harm, state = both.harm - harm, self.stratum.state
+                harm = both.harm - harm
+                state = self.stratum.state
                 harm[LONG] = count_long_split_brains(harm)
             outcomes.append(both._replace(harm=harm, state=state))
         return outcomes
@@ -193,7 +224,8 @@ class Cell:
         """The mean time from the fault until the world is at rest; a guess without a sample."""
         if self.points:
             return float(self.weights @ [point.outcome.duration_s for point in self.points])
-        duration, rested_s = self.source.duration, self.probe.duration_s
+        duration = self.source.duration
+        rested_s = self.probe.duration_s
         if duration is None:
             return rested_s
         # Timers that a long fault leaves running are not started by one that is over at once.
@@ -217,12 +249,11 @@ class Cell:
         if duration is None or self.moves_only or not (self.points and self._probed_s):
             return np.zeros_like(self.probe.harm)
         sampled_s = float(self.weights @ [point.lasts_s for point in self.points])
-        return (
-            self.probe.harm * (sampled_s - duration.mean_s) / max(self._probed_s, duration.mean_s)
-        )
+        error_s = sampled_s - duration.mean_s
+        return self.probe.harm * error_s / max(self._probed_s, duration.mean_s)
 
     @property
-    def luck_error(self) -> Floats:
+    def agreement_error(self) -> Floats:
         """The error of the mean harm if all incidents have had it, and agree by chance.
 
         Eight harmful incidents in a row look certain, but are common if one in four is harmless.
@@ -247,59 +278,101 @@ class Cell:
         # The histories are long tuples, and slow to hash.
         places = {id(history): place for place, history in enumerate(histories)}
         return measure_world_effect(
-            per_year * self.weights,
-            np.array([point.outcome.harm[:LONG] for point in self.points]),
-            np.array([point.lasts_s for point in self.points]),
-            np.array([places.get(id(point.history), -1) for point in self.points]),
+            frequencies=per_year * self.weights,
+            harms=np.array([point.outcome.harm[:LONG] for point in self.points]),
+            lasts_s=np.array([point.lasts_s for point in self.points]),
+            worlds=np.array([places.get(id(point.history), -1) for point in self.points]),
         )
 
     def to_sample(self, numbering: Numbering, columns: Columns) -> CellSample:
         """Return the sample as arrays; it is cached until the sample or the numbering changes."""
-        if self._sample is None or self._sample[0] != (len(self.points), numbering):
-            outcomes = [point.outcome for point in self.points]
-            harms = np.array([out.harm for out in outcomes]).reshape(-1, self.probe.harm.size)
-            hidden_harms, hidden_counts = self._hidden_outcomes(harms, columns)
-            sample = CellSample(
-                numbering(self.stratum.state),
-                self.number,
-                self._key,
-                np.array([point.place for point in self.points], dtype=np.int64),
-                np.array([point.likelihood_ratio for point in self.points]),
-                columns.widen(harms) * (not self.moves_only),
-                np.array([numbering(outcome.state) for outcome in outcomes], dtype=np.int64),
-                hidden_harms * (not self.moves_only),
-                hidden_counts,
-            )
-            self._sample = (len(self.points), numbering), sample
-        return self._sample[1]
+        version = (len(self.points), numbering)
+        if self._sample is None or self._sample_version != version:
+            self._sample = self._build_sample(numbering, columns)
+            self._sample_version = version
+        return self._sample
+
+    def _build_sample(self, numbering: Numbering, columns: Columns) -> CellSample:
+        outcomes = [point.outcome for point in self.points]
+        harms = np.array([outcome.harm for outcome in outcomes]).reshape(-1, self.probe.harm.size)
+        hidden_harms, hidden_counts = self._hidden_outcomes(harms, columns)
+        if self.moves_only:
+            harms = np.zeros_like(harms)
+            hidden_harms = np.zeros_like(hidden_harms)
+        return CellSample(
+            state=numbering(self.stratum.state),
+            source=self.number,
+            key=self._key,
+            indices=np.array([point.place for point in self.points], dtype=np.int64),
+            ratios=np.array([point.likelihood_ratio for point in self.points]),
+            harms=columns.widen(harms),
+            targets=np.array([numbering(outcome.state) for outcome in outcomes], dtype=np.int64),
+            hidden_harms=hidden_harms,
+            hidden_counts=hidden_counts,
+        )
 
     def _hidden_outcomes(self, harms: Floats, columns: Columns) -> tuple[Floats, Floats]:
         """Return the harms and the counts of what the sample may have missed.
 
         These are an outage until the fault's end, a split brain, and last a move to another state.
-        Only a transient fault leaves two masters with clients for its whole duration.
         """
-        write_rates = columns.write_rates
-        source, seen = self.source, np.vstack([harms, self.probe.harm])
-        fails_over, has_downtime = bool(seen[:, _FAILOVERS].any()), bool(seen[:, DOWN].any())
-        lasts_s = source.duration.mean_s if source.duration else self.mean_duration_s
-        mean_down_s = float(self.weights @ harms[:, DOWN])
-        # If the affected hosts are random, a fault may also be milder than all that were sampled.
-        missed_s = lasts_s if self._has_random_hosts else max(0.0, lasts_s - mean_down_s)
-        outage = {"down_s": missed_s + _INTERVENTION_S * fails_over}
-        split_s = lasts_s if source.is_transient else _INTERVENTION_S * fails_over
-        written_s = min(mean_down_s, 1.0)
-        if source.is_transient:
-            written_s = min(lasts_s, float(self.weights @ harms[:, SPLIT]) + _SWITCHING_S)
-        split = {f"split_brain_s:{store}": split_s for store in write_rates}
-        split |= {f"writes_lost:{store}": written_s * rate for store, rate in write_rates.items()}
-        split |= dict.fromkeys((*COUNTS, "needless_failovers"), 1.0)
-        split |= dict.fromkeys(("split_brain_s", "split_written_s"), split_s * bool(write_rates))
-        split["writes_lost"] = written_s * max(write_rates.values(), default=0.0)
-        vectors = np.array([to_vector(harm, columns.stores) for harm in (outage, split, {})])
+        seen = np.vstack([harms, self.probe.harm])
+        fails_over = bool(seen[:, _FAILOVERS].any())
+        may_stop = fails_over or self._has_random_hosts or seen[:, DOWN].any()
+        intervention_s = _INTERVENTION_S if fails_over else 0.0
+
+        outage = self._hidden_outage(harms, intervention_s)
+        split_brain = self._hidden_split_brain(harms, intervention_s, columns.write_rates)
+        move: dict[str, float] = {}
+        vectors = np.array(
+            [to_vector(harm, columns.stores) for harm in (outage, split_brain, move)]
+        )
         vectors[:, LONG] = count_long_split_brains(vectors)
-        may_stop = has_downtime or fails_over or self._has_random_hosts
-        counts = np.where([may_stop, fails_over], _PLAUSIBLE, _IMPLAUSIBLE)
+
+        counts = [
+            _PLAUSIBLE if may_stop else _IMPLAUSIBLE,
+            _PLAUSIBLE if fails_over else _IMPLAUSIBLE,
+            _PLAUSIBLE if fails_over else 0.0,
+        ]
         # The incidents in saved worlds have looked for them too.
         share = (len(harms) + 1) / (len(harms) + 1 + self._discarded)
-        return vectors, share * np.append(counts, _PLAUSIBLE * fails_over)
+        return vectors, share * np.array(counts)
+
+    @property
+    def _mean_fault_s(self) -> float:
+        return self.source.duration.mean_s if self.source.duration else self.mean_duration_s
+
+    def _hidden_outage(self, harms: Floats, intervention_s: float) -> dict[str, float]:
+        """Return the harm that an outage until the fault's end would add."""
+        missed_s = self._mean_fault_s
+        # If the affected hosts are random, a fault may also be milder than all that were sampled.
+        if not self._has_random_hosts:
+            mean_down_s = float(self.weights @ harms[:, DOWN])
+            missed_s = max(0.0, missed_s - mean_down_s)
+        return {"down_s": missed_s + intervention_s}
+
+    def _hidden_split_brain(
+        self, harms: Floats, intervention_s: float, write_rates: dict[str, float]
+    ) -> dict[str, float]:
+        """Return the harm of a split brain that the sample may have missed.
+
+        Only a transient fault leaves two masters with clients for its whole duration.
+        """
+        if self.source.is_transient:
+            split_s = self._mean_fault_s
+            mean_split_s = float(self.weights @ harms[:, SPLIT])
+            written_s = min(split_s, mean_split_s + _SWITCHING_S)
+        else:
+            split_s = intervention_s
+            mean_down_s = float(self.weights @ harms[:, DOWN])
+            written_s = min(mean_down_s, 1.0)
+
+        harm = dict.fromkeys((*COUNTS, "needless_failovers"), 1.0)
+        for store, rate in write_rates.items():
+            harm[f"split_brain_s:{store}"] = split_s
+            harm[f"writes_lost:{store}"] = written_s * rate
+        if write_rates:
+            harm["split_brain_s"] = split_s
+            harm["split_written_s"] = split_s
+            harm["writes_lost"] = written_s * max(write_rates.values())
+        return harm

@@ -8,7 +8,6 @@ from __future__ import annotations
 
 from collections import defaultdict
 from collections.abc import Iterator, Mapping, Sequence
-from contextlib import suppress
 from functools import cache
 from typing import Final, NamedTuple
 
@@ -28,7 +27,8 @@ from sengu.experiments.simulation.recording.driven_world import SERVICE_LIFE_YEA
 from sengu.experiments.simulation.recording.rest_state import RestState
 from sengu.experiments.spec.parts import Coupling, DesignParts
 
-_MAX_WORLDS, _MAX_PART_WORLDS = 16, 6
+_MAX_WORLDS: Final = 16
+_MAX_PART_WORLDS: Final = 6
 """Heuristic: the most worlds that represent a state; half of the initial state's are fresh ones.
 
 One of several parts needs fewer, since the errors of the parts average out.
@@ -71,8 +71,11 @@ class Chain:
         sources: Mapping[int, IncidentSource],
         scopes: Sequence[frozenset[str]],
     ) -> None:
-        self.name, self.subjects = name, parts.subjects_of(name)
-        self._parts, self._sources, self._scopes = parts, sources, scopes
+        self.name = name
+        self.subjects = parts.subjects_of(name)
+        self._parts = parts
+        self._sources = sources
+        self._scopes = scopes
         self._setup = self._choose_setup(whole, parts, name)
         outline = find_outline(self._setup, self.subjects)
         own_rates = {
@@ -90,21 +93,25 @@ class Chain:
         self._max_worlds = _MAX_WORLDS if self.subjects is None else _MAX_PART_WORLDS
         goals = (Goal(self.subjects, self._initial),)
         self._histories[self._initial] = [
-            History(n, (), goals) for n in range(self._max_worlds // 2)
+            History(replication=n, goals=goals) for n in range(self._max_worlds // 2)
         ]
         self._origins: set[tuple[RestState, RestState, int]] = set()
         self._moves = defaultdict[tuple[RestState, RestState], dict[int, Move]](dict)
-        self._numbering: tuple[tuple[int, int], Numbering] | None = None
+        self._numbering: Numbering | None = None
+        self._numbered = range(0)
 
     def _choose_setup(self, whole: Setup, parts: DesignParts, name: str) -> Setup:
         """Return the part's smaller design, unless the profile names targets that it lacks."""
-        if (design := parts.design_of(name)) is not whole.design:
-            setup = Setup(design, whole.profile, whole.seed)
-            with suppress(ValueError):
-                names = find_outline(setup, self.subjects).sources
-                if all(source.name in names for source in self._sources.values()):
-                    return setup
-        return whole
+        design = parts.design_of(name)
+        if design is whole.design:
+            return whole
+        setup = Setup(design, whole.profile, whole.seed)
+        try:
+            names = find_outline(setup, self.subjects).sources
+        except ValueError:
+            return whole
+        has_all_targets = all(source.name in names for source in self._sources.values())
+        return setup if has_all_targets else whole
 
     def explore(self, rates: Floats, min_occupancy: float, max_stand_in: float) -> list[Steps]:
         """Add the states that the part is likely to reach; return the work of sampling them.
@@ -112,9 +119,7 @@ class Chain:
         The other states may together have the share ``max_stand_in`` of the service life. Raises
         NotIntegrable if that takes too many states.
         """
-        frontier = (
-            self._frontier(rates) if self.strata else [_Unexplored(np.inf, 1.0, self._initial)]
-        )
+        frontier = self._frontier(rates)
         stand_in = sum(unexplored.share for unexplored in frontier)
         steps: list[Steps] = []
         for bound, share, state in sorted(frontier, key=lambda unexplored: -unexplored.bound):
@@ -139,65 +144,101 @@ class Chain:
 
         A state that was not explored counts as the most similar one that was.
         """
-        explored = [*self.strata]
-        if self._numbering is None or self._numbering[0] != (start, len(explored)):
+        explored = list(self.strata)
+        numbers = range(start, start + len(explored))
+        # Cells cache their samples for as long as they get the same function.
+        if self._numbering is None or self._numbered != numbers:
 
             @cache
             def number_of(state: RestState) -> int:
-                return start + explored.index(min(explored, key=state.distance_to))
+                nearest = min(explored, key=state.distance_to)
+                return start + explored.index(nearest)
 
-            self._numbering = (start, len(explored)), number_of
-        return (cell.to_sample(self._numbering[1], self._columns) for cell in self.cells)
+            self._numbering = number_of
+            self._numbered = numbers
+        for cell in self.cells:
+            yield cell.to_sample(self._numbering, self._columns)
 
     def find_route(self, target: RestState) -> Goal:
         """Return the moves that lead from each state towards a target.
 
         The route avoids wide faults, and prefers short ones, which disturb other parts least.
         """
-        ranks = {target: 0}
-        known = [(move, after) for (_, after), own in self._moves.items() for move in own.values()]
-        known.sort(key=lambda item: item[0][:2])
-        while origins := [
-            m.origin for m, after in known if after in ranks and m.origin not in ranks
-        ]:
-            ranks[origins[0]] = len(ranks)
-        moves = (
-            move for move, after in known if ranks.get(after, np.inf) < ranks.get(move.origin, 0)
-        )
+        edges = [(move, after) for (_, after), own in self._moves.items() for move in own.values()]
+        edges.sort(key=lambda edge: edge[0].disturbance)
+        ranks = _rank_states(edges, target)
+        moves = [
+            move for move, after in edges if after in ranks and ranks[after] < ranks[move.origin]
+        ]
         return Goal(self.subjects, target, tuple(moves))
 
     def _record(self, cell: Cell, incident: Incident, outcome: Outcome) -> None:
         """Check what an incident has touched, and remember how it has led to another state."""
         scope = self._scopes[cell.number]
         self.couplings.update(self._parts.find_couplings(self.name, scope, outcome.side_effects))
-        before, after, history = cell.stratum.state, outcome.state, incident.history
+        before = cell.stratum.state
+        after = outcome.state
         if after == before:
             return
-        move, moves = Move(cell.moves_only, outcome.active_s, before, incident.first), self._moves
-        moves[before, after][cell.number] = min(
-            moves[before, after].get(cell.number, move), move, key=lambda move: move.lasts_s
-        )
-        origin, known = (after, before, history.replication), self._histories[after]
-        if history.is_shared and origin not in self._origins and len(known) < self._max_worlds:
+
+        shortest = self._moves[before, after]
+        if cell.number not in shortest or outcome.active_s < shortest[cell.number].lasts_s:
+            shortest[cell.number] = Move(
+                is_wide=cell.moves_only,
+                lasts_s=outcome.active_s,
+                origin=before,
+                injection=incident.first,
+            )
+
+        history = incident.history
+        origin = (after, before, history.replication)
+        worlds = self._histories[after]
+        if history.is_shared and origin not in self._origins and len(worlds) < self._max_worlds:
             self._origins.add(origin)
-            injections, goal = (*history.injections, incident.first), Goal(self.subjects, after)
-            known.append(History(history.replication, injections, (goal,)))
+            injections = (*history.injections, incident.first)
+            goal = Goal(self.subjects, after)
+            worlds.append(History(history.replication, injections, goals=(goal,)))
 
     def _frontier(self, rates: Floats) -> list[_Unexplored]:
         """Return the states that incidents have led to, but that have no cells."""
+        if not self.strata:
+            return [_Unexplored(bound=np.inf, share=1.0, state=self._initial)]
         if all(after in self.strata for _, after in self._moves):
             return []
+        moves = self._sum_moves(rates)
+        targets = [target for _, target in moves]
+        states = list(dict.fromkeys([*self.strata, *targets]))
+        numbers = {state: number for number, state in enumerate(states)}
+        transitions = np.zeros((len(states), len(states)))
+        for (origin, target), rate in moves.items():
+            transitions[numbers[origin], numbers[target]] = rate
+
+        bounds = occupancy(transitions, SERVICE_LIFE_YEARS).tolist()
+        stand_ins = [numbers[min(self.strata, key=state.distance_to)] for state in states]
+        shares = occupancy(transitions[stand_ins], SERVICE_LIFE_YEARS).tolist()
+        unexplored = range(len(self.strata), len(states))
+        return [_Unexplored(bounds[index], shares[index], states[index]) for index in unexplored]
+
+    def _sum_moves(self, rates: Floats) -> dict[tuple[RestState, RestState], float]:
+        """Return the transitions a year from each explored state to each other state."""
         moves = defaultdict[tuple[RestState, RestState], float](float)
         for cell in self.cells:
             for point, weight in zip(cell.points, cell.weights.tolist(), strict=True):
                 if point.outcome.state != cell.stratum.state:
                     moves[cell.stratum.state, point.outcome.state] += rates[cell.number] * weight
-        states = [*dict.fromkeys([*self.strata, *(target for _, target in moves)])]
-        numbers = {state: number for number, state in enumerate(states)}
-        transitions = np.zeros((len(states), len(states)))
-        for (origin, target), rate in moves.items():
-            transitions[numbers[origin], numbers[target]] = rate
-        bounds = occupancy(transitions, SERVICE_LIFE_YEARS).tolist()
-        stand_ins = [numbers[min(self.strata, key=state.distance_to)] for state in states]
-        shares = occupancy(transitions[stand_ins], SERVICE_LIFE_YEARS).tolist()
-        return [*map(_Unexplored, bounds, shares, states)][len(self.strata) :]
+        return moves
+
+
+def _rank_states(edges: list[tuple[Move, RestState]], target: RestState) -> dict[RestState, int]:
+    """Number the states that can reach a target, growing a tree from it as in Prim's algorithm.
+
+    ``edges`` are the moves with the state after each, the best first.
+    """
+    ranks = {target: 0}
+    while True:
+        for move, after in edges:
+            if after in ranks and move.origin not in ranks:
+                ranks[move.origin] = len(ranks)
+                break
+        else:
+            return ranks

@@ -22,7 +22,7 @@ from sengu.models.assembly.design.design import DesignSpec
 from sengu.sim.distributions import Replay
 
 FULL: Final = Effort(
-    0.04,
+    error_share=0.04,
     max_events=100_000,
     min_occupancy=0.005,
     overtime=3,
@@ -32,7 +32,7 @@ FULL: Final = Effort(
 )
 """Heuristic: the effort of every printed estimate. 10,000 events take about a CPU second."""
 
-ROUGH: Final = Effort(0.15, max_events=12_000, min_occupancy=0.05)
+ROUGH: Final = Effort(error_share=0.15, max_events=12_000, min_occupancy=0.05)
 """Heuristic: the effort with which candidate designs are screened."""
 
 _MANY_FAULTS: Final = 1000
@@ -65,12 +65,14 @@ def build_table(
     depend on ``map_over``, which spreads the incidents over workers.
     """
     by_rate = sorted(rates, key=lambda sources: -sum(source.per_year for source in sources))
-    highest, *others = {tuple(s.per_year for s in sources): sources for sources in by_rate}.values()
+    distinct = {tuple(source.per_year for source in sources): sources for sources in by_rate}
+    highest, *others = distinct.values()
     require_integrable(design, highest)
     try:
         integration = Integration(design, profile, highest, seed, map_over)
         integration.run(ROUGH if rough else FULL, on_progress)
         if others:
+            # Other states and faults may matter most at the lowest rates.
             integration.sources = others[-1]
             more = integration.cost + FULL.max_events
             integration.run(FULL._replace(max_events=more, overtime=1), on_progress)
@@ -123,13 +125,15 @@ def _split_by_source(model: AnnualModel) -> Iterator[YearlyFault]:
     """Yield the annual harm of each source; interchangeable hosts share their representative's."""
     for source, number in zip(model.sources, model.table.representatives, strict=True):
         share = source.effective_per_year / model.rates[number]
-        rows, hidden = model.origins == number, model.hidden_origins == number
+        rows = model.origins == number
+        hidden = model.hidden_origins == number
         harms = share * model.harms[rows]
         hidden_harms = model.hidden_frequencies[hidden, None] * model.hidden_harms[hidden]
         yield YearlyFault(
-            source,
-            model.table.stores,
-            model.frequencies[rows] @ harms,
-            model.deviations[:, rows] @ harms,
-            share**0.5 * np.linalg.norm(hidden_harms, axis=0),
+            source=source,
+            stores=model.table.stores,
+            mean=model.frequencies[rows] @ harms,
+            errors=model.deviations[:, rows] @ harms,
+            # These add in quadrature, so the hosts together have their representative's.
+            unseen=share**0.5 * np.linalg.norm(hidden_harms, axis=0),
         )

@@ -18,8 +18,12 @@ Floats = NDArray[np.float64]
 Ints = NDArray[np.int64]
 
 COUNTS: Final = (
-    *("failovers_true", "failovers_false", "failovers_missed"),
-    *("pages", "interventions", "false_removals"),
+    "failovers_true",
+    "failovers_false",
+    "failovers_missed",
+    "pages",
+    "interventions",
+    "false_removals",
 )
 """The counters that have the same name as a harm and as a column of ``runs``."""
 
@@ -117,7 +121,7 @@ def mark_data_loss(harm: Floats, write_rates: dict[str, float], rested_s: float)
     ``rested_s`` is the time for which the world was at rest before the incident.
     """
     lost, split_s, data_lost = _split_by_store(harm)
-    rates = np.array([*write_rates.values()])
+    rates = np.array(list(write_rates.values()))
     has_lost_all = lost > rates * (_NEARLY_ALL * rested_s + split_s)
     data_lost[:] = np.where(has_lost_all, rates * _MEAN_AGE_S, 0.0)
     lost[:] = np.where(data_lost, data_lost, lost)

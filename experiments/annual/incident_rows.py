@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import TYPE_CHECKING, NamedTuple
 
-from sengu.experiments.annual.sampling import PointSequence, select_injection
+from sengu.experiments.annual.sampling import PointSequence
 
 if TYPE_CHECKING:
     from sengu.experiments.annual.distribution import DrawnYears
@@ -39,11 +39,11 @@ def list_incident_rows(years: DrawnYears) -> Iterator[IncidentRow]:
     model = years.model
     rows = zip(model.frequencies.tolist(), model.harms, strict=True)
     for cell in model.table.cells:
-        source, sequence = model.sources[cell.source], PointSequence(years.seed, *cell.key)
+        source = model.sources[cell.source]
+        sequence = PointSequence(years.seed, *cell.key)
         masters = _find_masters(model.table, cell.state)
         for index, (per_year, harm) in zip(cell.indices.tolist(), rows, strict=False):
-            point = sequence.position(index), sequence.coordinate(index, 0)
-            injection, _ = select_injection(source, *point, nonce=0)
+            injection, _ = sequence.select(source, index)
             lasts_s = None
             if source.duration is not None and injection.quantile is not None:
                 lasts_s = source.duration.value_at(injection.quantile)

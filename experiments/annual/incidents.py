@@ -133,6 +133,11 @@ class Outcome(NamedTuple):
     undecided: Undecided = Undecided()
 
 
+_NOT_SIMULATED: Final = Outcome(
+    harm=np.zeros(0), state=RestState((), ()), duration_s=0.0, active_s=0.0, cost=0
+)
+
+
 class Outline(NamedTuple):
     """The initial state of a setup, its sources' names, and the writes a second to each store."""
 
@@ -158,8 +163,12 @@ def read_outline(setup: Setup, subjects: Subjects) -> Outline:
     """Describe the world that the design file states. Raises ValueError for an unknown target."""
     weighting = find_weighting(setup)
     stage = _find_stage(setup, History(0), is_weighted=weighting is not None)
-    world, names = stage.run.reset()[0].world, frozenset((weighting or stage).sources)
-    return Outline(read_rest_state(world, subjects), names, _write_rates(world))
+    run, _ = stage.run.reset()
+    return Outline(
+        state=read_rest_state(run.world, subjects),
+        sources=frozenset(weighting.sources if weighting else stage.sources),
+        write_rates=_write_rates(run.world),
+    )
 
 
 def _write_rates(world: World) -> dict[str, float]:
@@ -177,45 +186,45 @@ def simulate(incident: Incident) -> Outcome:
     Raises NotIntegrable if the design does not recover from a single fault. The harm of a pair
     counts for at most `_SETTLING_NS` after its faults: whole years would be too few to meet it.
     """
-    second, injections, placement = incident.second, incident.injections, _place(incident)
+    placement = _place(incident)
     collect_after_trial()
     stage = _find_stage(incident.setup, incident.history, is_weighted=placement is not None)
     run, weights = stage.run.reset()
     world_cost = 0 if incident.history.is_shared else _BUILD_COST + run.kernel.events
     if stage.missed:
-        return Outcome(np.zeros(0), RestState((), ()), 0.0, 0.0, world_cost, missed=stage.missed)
+        return _NOT_SIMULATED._replace(cost=world_cost, missed=stage.missed)
+    injections = incident.injections
     if weights and placement:
         weights.assign(placement.blocks)
         injections = placement.injections
-    rested_ns, baseline = run.kernel.now, read_baseline(run.world)
+
+    rested_ns = run.kernel.now
+    baseline = read_baseline(run.world)
     _wait(run, incident.first)
-    start_ns, events, before = run.kernel.now, run.kernel.events, _harm_so_far(run)
+    start_ns = run.kernel.now
+    events_before = run.kernel.events
+    harm_before = _harm_so_far(run)
+
     armed = inject(run, stage.sources[injections[0].source], injections[0])
-    if second:
-        run.kernel.run_until(start_ns + second[0])
+    if incident.second:
+        delay_ns, _ = incident.second
+        run.kernel.run_until(start_ns + delay_ns)
         inject(run, stage.sources[injections[1].source], injections[1])
-    while run.world.board.active and (due_ns := run.kernel.next_due_ns()) is not None:
-        if due_ns > start_ns + _MAX_FAULT_NS:
-            raise NotIntegrable("some faults last for more than a century")
-        run.kernel.step()
+    _run_until_faults_end(run, start_ns)
     active_s = to_seconds(run.kernel.now - start_ns)
-    if second:
+    if incident.second:
         run.kernel.run_until(run.kernel.now + _SETTLING_NS)
     else:
         _run_to_rest(run)
-    # Differences of running totals leave rounding errors.
-    harm = (_harm_so_far(run) - before).round(6)
-    harm[LONG] = count_long_split_brains(harm)
-    if harm[LOST]:
-        mark_data_loss(harm, _write_rates(run.world), to_seconds(start_ns - rested_ns))
+
     return Outcome(
-        harm,
-        read_rest_state(run.world, incident.subjects),
-        to_seconds(run.kernel.now - start_ns),
-        active_s,
-        world_cost + _RESET_COST + run.kernel.events - events,
-        baseline.find_side_effects(run.world),
-        count_boot_faults(armed),
+        harm=_harm_since(run, harm_before, rested_s=to_seconds(start_ns - rested_ns)),
+        state=read_rest_state(run.world, incident.subjects),
+        duration_s=to_seconds(run.kernel.now - start_ns),
+        active_s=active_s,
+        cost=world_cost + _RESET_COST + run.kernel.events - events_before,
+        side_effects=baseline.find_side_effects(run.world),
+        boot_faults=count_boot_faults(armed),
         undecided=_read_undecided(weights),
     )
 
@@ -247,9 +256,15 @@ def _find_stage(setup: Setup, history: History, *, is_weighted: bool) -> _Stage:
     return stage
 
 
+def _evict_stages() -> None:
+    """Drop the least recently used worlds until the rest fit into `_MAX_OBJECTS`."""
+    while sum(stage.run.size for stage in _stages.values()) > _MAX_OBJECTS:
+        oldest = next(iter(_stages))
+        del _stages[oldest]
+
+
 def _build_stage(setup: Setup, history: History, *, is_weighted: bool) -> _Stage:
-    while sum(kept.run.size for kept in _stages.values()) > _MAX_OBJECTS:
-        del _stages[next(iter(_stages))]
+    _evict_stages()
     sources: dict[str, IncidentSource] = {}
     missed: set[Subjects] = set()
     weighting = find_weighting(setup) if is_weighted else None
@@ -265,7 +280,14 @@ def _build_stage(setup: Setup, history: History, *, is_weighted: bool) -> _Stage
             _run_to_rest(run)
 
     def replay() -> tuple[DrivenWorld, Weights | None]:
-        config = RunConfig("", design, "", setup.profile, setup.seed, history.replication)
+        config = RunConfig(
+            design_name="",
+            design=design,
+            profile_name="",
+            profile=setup.profile,
+            seed=setup.seed,
+            replication=history.replication,
+        )
         run = build_run(config, driven=True)
         weights = Weights(run.world, weighting.fleet.blocks) if weighting else None
         sources.update((source.name, source) for source in read_sources(run.world, setup.profile))
@@ -277,7 +299,8 @@ def _build_stage(setup: Setup, history: History, *, is_weighted: bool) -> _Stage
         missed.update(pursue(history.goals, run.world, partial(run_incident, run)))
         return run, weights
 
-    return _Stage(Resettable(replay, once=not history.is_shared), sources, frozenset(missed))
+    resettable = Resettable(replay, once=not history.is_shared)  # This fills sources and missed.
+    return _Stage(resettable, sources, frozenset(missed))
 
 
 def _wait(run: DrivenWorld, injection: Injection) -> None:
@@ -292,7 +315,8 @@ def _wait(run: DrivenWorld, injection: Injection) -> None:
     if run.world.names:
         run.world.names.reshuffle()
     start_ns = (run.kernel.now // _GRID_NS + 1) * _GRID_NS
-    run.kernel.run_until(start_ns + run.kernel.stream("annual", "gap").between(*_GAP_NS))
+    gap_ns = run.kernel.stream("annual", "gap").between(*_GAP_NS)
+    run.kernel.run_until(start_ns + gap_ns)
 
 
 def _harm_so_far(run: DrivenWorld) -> Floats:
@@ -300,10 +324,29 @@ def _harm_so_far(run: DrivenWorld) -> Floats:
     return read_harm(run.recorder)
 
 
+def _harm_since(run: DrivenWorld, before: Floats, rested_s: float) -> Floats:
+    """Return the harm vector of an incident that began after ``rested_s`` at rest."""
+    # Differences of running totals leave rounding errors.
+    harm = (_harm_so_far(run) - before).round(6)
+    harm[LONG] = count_long_split_brains(harm)
+    if harm[LOST]:
+        mark_data_loss(harm, _write_rates(run.world), rested_s)
+    return harm
+
+
+def _run_until_faults_end(run: DrivenWorld, start_ns: int) -> None:
+    while run.world.board.active and (due_ns := run.kernel.next_due_ns()) is not None:
+        if due_ns > start_ns + _MAX_FAULT_NS:
+            raise NotIntegrable("some faults last for more than a century")
+        run.kernel.step()
+
+
 def _run_to_rest(run: DrivenWorld) -> None:
     """Run until no event is scheduled; raise NotIntegrable unless the service has recovered."""
-    kernel, board = run.kernel, run.world.board
-    last_fault_ns, late_events = kernel.now, 0
+    kernel = run.kernel
+    board = run.world.board
+    last_fault_ns = kernel.now
+    late_events = 0
     while (due_ns := kernel.next_due_ns()) is not None:
         if board.active:
             last_fault_ns = due_ns

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from bisect import bisect_left
 from itertools import accumulate
 
 from sengu.experiments.annual.sampling import Injection
@@ -39,21 +40,23 @@ def _inject_at_boot(run: DrivenWorld, source: IncidentSource, injection: Injecti
     That fault may boot more hosts. Their at-boot faults are drawn if they come earlier in the
     world's order, and else suppressed. The harms that each adds then sum to the harm of all.
     """
-    own, host = [*run.world.boot_sources.items()][source.number]
-    bounds = [*accumulate(source.follows_shares)]
+    boot_sources = list(run.world.boot_sources.items())
+    own, host = boot_sources[source.number]
+    bounds = list(accumulate(source.follows_shares))
     position = run.kernel.stream("annual", "boot").uniform() * bounds[-1]
-    earlier = source.follows[sum(bound < position for bound in bounds)]
+    earlier = source.follows[bisect_left(bounds, position)]
     if earlier.exposed_hosts:
         site_fault_stream(run.kernel, earlier.cause, earlier.target, host).put(0.0)
     armed = {}
-    for later, its_host in [*run.world.boot_sources.items()][source.number + 1 :]:
+    for later, its_host in boot_sources[source.number + 1 :]:
         if its_host in earlier.booted_hosts:
             later.decide_next(occurs=False)
     own.decide_next(occurs=injection.has_boot_faults)
     if injection.has_boot_faults:
         armed[own] = own.triggers
-        if injection.quantile is not None and (duration := own.lifecycle.duration_source):
-            duration[1].put(injection.quantile)
+        if injection.quantile is not None and own.lifecycle.duration_source:
+            _, stream = own.lifecycle.duration_source
+            stream.put(injection.quantile)
     _start(run, earlier, None)
     return armed
 

@@ -10,13 +10,13 @@ from __future__ import annotations
 from collections import defaultdict
 from collections.abc import Callable, Iterator, Set
 from functools import partial
-from itertools import accumulate, pairwise
+from itertools import pairwise
 from typing import Final, NamedTuple
 
 import numpy as np
 
 from sengu.experiments.annual.ageing import (
-    Pasts,
+    PastSampler,
     WorldEffect,
     do_worlds_disagree,
     list_drifting_causes,
@@ -53,7 +53,8 @@ from sengu.sim.clock import YEAR_S, to_seconds
 _MAX_LOAD: Final = 0.1
 """Heuristic: the mean number of active incidents in a part, above which three at once matter."""
 
-_ROUND_VARIANCE, _ROUND_GROWTH = 0.6, 1.4
+_ROUND_VARIANCE: Final = 0.6
+_ROUND_GROWTH: Final = 1.4
 """Heuristic: a round is planned to cut the variance, or raise the cost, by at most this factor."""
 
 _ACCEPTABLE: Final = 2
@@ -143,7 +144,8 @@ class Integration:
         seed: int,
         map_over: MapTasks = map,
     ) -> None:
-        self.sources, self._runner = sources, BatchRunner(map_over)
+        self.sources = sources
+        self._runner = BatchRunner(map_over)
         self._representatives = _choose_representatives(design, sources)
         self._setup = Setup(design, profile, seed)
         self.unweighted: frozenset[str] = frozenset()
@@ -160,16 +162,14 @@ class Integration:
         self._touches = np.array([[name in scope for scope in scopes] for name in parts.names])
         sources = {number: self.sources[number] for number in self._representatives}
         wide = {number: source for number, source in sources.items() if len(scopes[number]) > 1}
-        # The state that an at-boot fault leaves counts with the fault before it.
-        moving = {n: source for n, source in sources.items() if not (n in wide and source.follows)}
         self._chains = [
-            Chain(self._setup, parts, name, own, scopes)
+            Chain(self._setup, parts, name, _select_for_part(name, sources, scopes), scopes)
             for name in parts.names
-            for own in [{n: source for n, source in moving.items() if name in scopes[n]}]
         ]
         self._joint = JointStrata(self._setup, self._chains, wide)
         self._overlaps: Overlaps | None = None
-        self._refinement_cost = self._runner.cost = 0
+        self._refinement_cost = 0
+        self._runner.cost = 0
 
     @property
     def cost(self) -> int:
@@ -202,21 +202,35 @@ class Integration:
 
     def table(self) -> IncidentTable:
         """Return the incidents so far."""
-        *starts, end = accumulate((len(chain.strata) for chain in self._chains), initial=0)
-        blocks: list[Chain | JointStrata] = [*self._chains, self._joint]
-        samples = (block.to_samples(at) for block, at in zip(blocks, [*starts, end], strict=True))
-        width = len(harm_names(self._stores))
-        no_pairs = np.zeros((0, 2), np.int64), np.zeros(0), np.zeros((0, width))
+        starts = []
+        masters: list[tuple[str, ...]] = []
+        samples: list[CellSample] = []
+        for chain in self._chains:
+            starts.append(len(masters))
+            samples.extend(chain.to_samples(start=len(masters)))
+            masters.extend(state.masters for state in chain.strata)
+        samples.extend(self._joint.to_samples(start=len(masters)))
         return IncidentTable(
-            self._stores,
-            tuple(state.masters for chain in self._chains for state in chain.strata),
-            self._representatives,
-            tuple(sample for block in samples for sample in block),
-            self._overlaps.to_sample() if self._overlaps else OverlapSample(*no_pairs),
-            self._count_incidents(),
-            tuple(starts),
-            self._joint.number(starts),
+            stores=self._stores,
+            masters=tuple(masters),
+            representatives=self._representatives,
+            cells=tuple(samples),
+            overlaps=self._overlap_sample(),
+            size=self._count_incidents(),
+            starts=tuple(starts),
+            joint=self._joint.number(starts),
         )
+
+    def _overlap_sample(self) -> OverlapSample:
+        if self._overlaps:
+            return self._overlaps.to_sample()
+        width = len(harm_names(self._stores))
+        return OverlapSample(
+            sources=np.zeros((0, 2), np.int64), weights=np.zeros(0), harms=np.zeros((0, width))
+        )
+
+    def _solve(self) -> AnnualModel:
+        return AnnualModel(self.table(), self.sources)
 
     def _strata(self) -> list[Stratum]:
         """Return the states in the order of the table."""
@@ -224,8 +238,9 @@ class Integration:
         return [*strata, *self._joint.strata.values()]
 
     def _cells(self) -> Iterator[Cell]:
-        blocks: list[Chain | JointStrata] = [*self._chains, self._joint]
-        return (cell for block in blocks for cell in block.cells)
+        for chain in self._chains:
+            yield from chain.cells
+        yield from self._joint.cells
 
     def _count_incidents(self) -> int:
         return sum(1 + len(cell.points) for cell in self._cells() if hasattr(cell, "probe"))
@@ -235,28 +250,41 @@ class Integration:
     def _explore(self, effort: Effort) -> AnnualModel:
         """Sample all states that have become likely, and the overlaps; return the model."""
         rates = pool_rates(self._representatives, self.sources)
-        limits = effort.min_occupancy, effort.max_stand_in
-        while steps := [step for chain in self._chains for step in chain.explore(rates, *limits)]:
-            if len(self._strata()) > _MAX_TABLE_STATES:
-                raise NotIntegrable("the design has too many states")
-            self._run_exploration(steps, rates)
-        model = AnnualModel(self.table(), self.sources)
+        self._explore_parts(effort, rates)
+        model = self._solve()
         if len(self._chains) > 1 and self._joint.is_outdated(model):
             self._run_exploration(self._joint.explore(model, effort.joint_worlds), rates)
-            model = AnnualModel(self.table(), self.sources)
-        if coupling := self._joint.find_coupling(model, effort.max_stand_in):
-            raise _Coupled({coupling})
-        shares = zip(self._strata(), model.occupancy.tolist(), strict=True)
-        if sum(share * stratum.p_missed for stratum, share in shares) > effort.max_stand_in:
-            raise NotIntegrable("some states of the design cannot be reproduced")
+            model = self._solve()
+        self._require_reproducible_states(effort, model)
         if self._overlaps is None:
             overlaps = self._plan_overlaps(model)
             down_s = model.frequencies @ model.harms[:, DOWN]
             if overlaps.exposure_s > _NEGLIGIBLE_OVERLAP * down_s:
                 self._runner.run([overlaps.refine()])
                 self._overlaps = overlaps
-                model = AnnualModel(self.table(), self.sources)
+                model = self._solve()
         return model
+
+    def _explore_parts(self, effort: Effort, rates: Floats) -> None:
+        """Add states to each part, until no further one is likely."""
+        while True:
+            steps = []
+            for chain in self._chains:
+                steps += chain.explore(rates, effort.min_occupancy, effort.max_stand_in)
+            if not steps:
+                return
+            if len(self._strata()) > _MAX_TABLE_STATES:
+                raise NotIntegrable("the design has too many states")
+            self._run_exploration(steps, rates)
+
+    def _require_reproducible_states(self, effort: Effort, model: AnnualModel) -> None:
+        """Raise _Coupled or NotIntegrable if worlds have missed likely states."""
+        if coupling := self._joint.find_coupling(model, effort.max_stand_in):
+            raise _Coupled({coupling})
+        shares = zip(self._strata(), model.occupancy.tolist(), strict=True)
+        missed_share = sum(share * stratum.p_missed for stratum, share in shares)
+        if missed_share > effort.max_stand_in:
+            raise NotIntegrable("some states of the design cannot be reproduced")
 
     def _run_exploration(self, steps: list[Steps], rates: Floats) -> None:
         self._simulate(steps)
@@ -264,18 +292,7 @@ class Integration:
         for cell in self._cells():
             by_state[cell.stratum].append(cell)
         for cells in by_state.values():
-            if (
-                sum(rates[cell.number] * cell.mean_duration_s for cell in cells)
-                > _MAX_LOAD * YEAR_S
-            ):
-                raise NotIntegrable("faults overlap often")
-            windows_s = sorted(
-                (to_seconds(start_ns), cell.probe.active_s)
-                for cell in cells
-                for start_ns in cell.source.windows_ns
-            )
-            if any(sum(window) > next_s for window, (next_s, _) in pairwise(windows_s)):
-                raise NotIntegrable("maintenance windows overlap")
+            _require_rare_overlaps(cells, rates)
 
     def _simulate(self, steps: list[Steps]) -> None:
         """Run some work; raise _Coupled if an incident has left the scope of its fault."""
@@ -316,7 +333,8 @@ class Integration:
         for cell, sample in zip(self._cells(), model.table.cells, strict=True):
             if cell.ageing or cell.moves_only or sample.size <= FIRST_SIZE:
                 continue
-            if (cause := cell.source.cause) in self.aged:
+            cause = cell.source.cause
+            if cause in self.aged:
                 return cause
             harms[cause] += model.frequency_of(sample) * sample.weights @ sample.harms[:, :LONG]
             if not cell.stratum.is_pooled:
@@ -324,19 +342,22 @@ class Integration:
         for cause, harm in harms.items():
             if cause in self._drifting and (harm > _MAJOR_SHARE * scales).any():
                 return cause
-        max_errors = HIDDEN_STATE_ERROR * scales
-        return next((c for c, own in effects.items() if do_worlds_disagree(own, max_errors)), None)
+        for cause, cell_effects in effects.items():
+            if do_worlds_disagree(cell_effects, max_errors=HIDDEN_STATE_ERROR * scales):
+                return cause
+        return None
 
     def _use_aged_worlds(self, cause: str, model: AnnualModel) -> None:
         """Sample a cause again in aged worlds. The smallest samples wait until they are refined."""
         self.aged |= {cause}
-        pasts, steps = Pasts(self._setup, model.table, self.sources, cause), []
+        sampler = PastSampler(self._setup, model.table, self.sources, cause)
+        steps = []
         chains = {stratum: chain for chain in self._chains for stratum in chain.strata.values()}
         for cell, sample in zip(self._cells(), model.table.cells, strict=True):
             if cell.source.cause == cause and not (cell.ageing or cell.moves_only):
                 chain = chains.get(cell.stratum)
                 goals = (chain.find_route(cell.stratum.state),) if chain else ()
-                cell.ageing = Ageing(partial(pasts.draw, sample.state), goals)
+                cell.ageing = Ageing(partial(sampler.draw, sample.state), goals)
                 if sample.size > FIRST_SIZE:
                     steps.append(cell.refine())
         self._simulate(steps)
@@ -344,42 +365,43 @@ class Integration:
     def _plan_overlaps(self, model: AnnualModel) -> Overlaps:
         """Return an empty sample of overlapping faults, in the states of the whole design."""
         shares = dict(zip(self._strata(), model.occupancy.tolist(), strict=True))
-        durations_s, is_harmful = np.zeros(len(self.sources)), np.zeros(len(self.sources), np.bool_)
+        durations_s = np.zeros(len(self.sources))
+        is_harmful = np.zeros(len(self.sources), np.bool_)
         for cell in self._cells():
             if not cell.moves_only:
                 durations_s[cell.number] += shares[cell.stratum] * cell.mean_duration_s
                 is_harmful[cell.number] |= not cell.is_harmless
         whole = {stratum: shares[stratum] for stratum in self._joint.strata.values()} or shares
-        twins, are_related = [*self._representatives], self._touches.T @ self._touches
+        twins = list(self._representatives)
+        are_related = self._touches.T @ self._touches
         return Overlaps(whole, self.sources, durations_s[twins], is_harmful[twins], are_related)
 
     # Allocation -----------------------------------------------------------------------------------
 
     def _refine(self, effort: Effort, model: AnnualModel) -> bool:
         """Double the samples that matter most; return False if the effort is spent."""
-        candidates, start = [*self._candidates(model)], self.cost
+        candidates = list(self._candidates(model))
         variances = sum((candidate.variances for candidate in candidates), np.zeros(len(_TARGETED)))
         goals = (effort.error_share * _TOLERANCES * _levels(model)) ** 2
+
+        spent = self.cost
         budget = effort.max_events
         # A few costly probes must not leave every sample at its first size.
-        overtime = max(budget, start - self._refinement_cost) + budget * (effort.overtime - 1)
+        exploration_cost = spent - self._refinement_cost
+        overtime = max(budget, exploration_cost) + budget * (effort.overtime - 1)
+
+        # The variance falls in inverse proportion to the work.
         excess = variances[DOWN] / (_ACCEPTABLE * goals[DOWN])
-        self._planned_cost = int(np.clip(start * excess, max(budget, start), max(overtime, start)))
-        if start >= budget and excess > 1:
-            budget, goals[DOWN + 1 :] = overtime, np.inf
-        # Every harm that is not precise enough has the same priority.
-        priorities = (variances > goals) / np.maximum(variances, goals)
-        candidates.sort(key=lambda candidate: -(candidate.variances @ priorities) / candidate.cost)
-        enough, planned, steps = np.maximum(goals, _ROUND_VARIANCE * variances), start, []
-        for own, cost, refine in candidates:
-            if (variances <= enough).all() or planned >= min(budget, _ROUND_GROWTH * start):
-                break
-            if planned + cost <= _OVERDRAFT * budget and own @ priorities > _MIN_SHARE:
-                steps.append(refine())
-                planned += cost
-                variances -= own / 2
+        needed = int(np.clip(spent * excess, budget, overtime))
+        self._planned_cost = max(needed, spent)
+        if spent >= budget and excess > 1:
+            budget = overtime
+            goals[DOWN + 1 :] = np.inf  # Only downtime justifies extra work.
+
+        chosen = _allocate(candidates, variances, goals, spent=spent, budget=budget)
+        steps = [candidate.refine() for candidate in chosen]
         self._simulate(steps)
-        self._refinement_cost += self.cost - start
+        self._refinement_cost += self.cost - spent
         return bool(steps)
 
     def _candidates(self, model: AnnualModel) -> Iterator[_Candidate]:
@@ -387,24 +409,27 @@ class Integration:
         shifts = model.gradient @ model.state_rewards()[:, _TARGETED]
         for cell, sample in zip(self._cells(), model.table.cells, strict=True):
             variances = _cell_variances(model, sample, shifts[sample.state])
-            for error in (cell.duration_error, cell.luck_error):
+            for error in (cell.duration_error, cell.agreement_error):
                 variances += (model.frequency_of(sample) * error[_TARGETED]) ** 2
             yield _Candidate(variances, cell.refinement_cost, cell.refine)
-        if (overlaps := self._overlaps) is not None:
+        overlaps = self._overlaps
+        if overlaps is not None:
             pairs = slice(-overlaps.size, None)
             terms = model.frequencies[pairs, None] * model.harms[pairs][:, _TARGETED]
             variances = overlaps.size * terms.var(axis=0)
+            # The sample may have missed one pair that is an outage throughout.
             variances[DOWN] += (overlaps.exposure_s / overlaps.size) ** 2
             yield _Candidate(variances, overlaps.refinement_cost, overlaps.refine)
 
 
 def _choose_representatives(design: DesignSpec, sources: list[IncidentSource]) -> tuple[int, ...]:
     """Return the source that is simulated for each; it is on a representative host if any is."""
-    symmetry, chosen = HostSymmetry(design), dict[tuple[str, str], int]()
+    symmetry = HostSymmetry(design)
+    chosen = dict[tuple[str, str], int]()
     keys = [(source.cause, symmetry.representative(source.target)) for source in sources]
-    for number, key in enumerate(keys):
-        if key not in chosen or key[1] == sources[number].target:
-            chosen[key] = number
+    for number, (cause, target) in enumerate(keys):
+        if (cause, target) not in chosen or target == sources[number].target:
+            chosen[cause, target] = number
     return tuple(chosen[key] for key in keys)
 
 
@@ -412,6 +437,59 @@ def _find_scope(parts: DesignParts, source: IncidentSource) -> frozenset[str]:
     """Return the parts that the faults of a source are assumed to touch."""
     own = frozenset(parts.names) if source.planned else parts.touched_by(source.target)
     return own.union(*(_find_scope(parts, earlier) for earlier in source.follows))
+
+
+def _select_for_part(
+    part: str, sources: dict[int, IncidentSource], scopes: list[frozenset[str]]
+) -> dict[int, IncidentSource]:
+    """Return the sources that have a cell in each state of a part, by index."""
+    selected = {}
+    for number, source in sources.items():
+        # The state that an at-boot fault leaves counts with the fault before it.
+        is_wide_at_boot = source.follows and len(scopes[number]) > 1
+        if part in scopes[number] and not is_wide_at_boot:
+            selected[number] = source
+    return selected
+
+
+def _require_rare_overlaps(cells: list[Cell], rates: Floats) -> None:
+    """Raise NotIntegrable unless the incidents of one state mostly occur alone."""
+    active_s = sum(rates[cell.number] * cell.mean_duration_s for cell in cells)
+    if active_s / YEAR_S > _MAX_LOAD:  # The mean number of active incidents, by Little's law.
+        raise NotIntegrable("faults overlap often")
+    windows_s = sorted(
+        (to_seconds(start_ns), cell.probe.active_s)
+        for cell in cells
+        for start_ns in cell.source.windows_ns
+    )
+    for (start_s, lasts_s), (next_start_s, _) in pairwise(windows_s):
+        if start_s + lasts_s > next_start_s:
+            raise NotIntegrable("maintenance windows overlap")
+
+
+def _allocate(
+    candidates: list[_Candidate], variances: Floats, goals: Floats, *, spent: int, budget: int
+) -> Iterator[_Candidate]:
+    """Yield the samples to double in one round, by variance per cost (greedy Neyman allocation).
+
+    ``variances`` and ``goals`` are the present and the intended variance of each targeted harm.
+    """
+    # Every harm that is not precise enough has the same priority.
+    priorities = (variances > goals) / np.maximum(variances, goals)
+    round_goals = np.maximum(goals, _ROUND_VARIANCE * variances)
+    round_budget = min(budget, _ROUND_GROWTH * spent)
+
+    def gain_per_event(candidate: _Candidate) -> float:
+        return float(candidate.variances @ priorities) / candidate.cost
+
+    for candidate in sorted(candidates, key=gain_per_event, reverse=True):
+        if (variances <= round_goals).all() or spent >= round_budget:
+            return
+        is_affordable = spent + candidate.cost <= _OVERDRAFT * budget
+        if is_affordable and candidate.variances @ priorities > _MIN_SHARE:
+            yield candidate
+            spent += candidate.cost
+            variances = variances - candidate.variances / 2
 
 
 def _levels(model: AnnualModel) -> Floats:
@@ -422,7 +500,7 @@ def _levels(model: AnnualModel) -> Floats:
     """
     means = np.abs(model.frequencies @ model.harms[:, _TARGETED])
     levels: Floats = np.maximum(means, [0.0, means[DOWN] / 2, 0.0, 0.05, 1.0])
-    levels[:LONG] += [*NEGLIGIBLE.values()]
+    levels[:LONG] += list(NEGLIGIBLE.values())
     return levels
 
 
@@ -433,12 +511,13 @@ def _cell_variances(model: AnnualModel, cell: CellSample, shifts: Floats) -> Flo
     from the state that it leaves.
     """
     share = model.occupancy[cell.state]
-    # No sample can rule out lost writes, so they are only looked for after failovers.
-    hidden = slice(None if cell.can_fail_over else 1)
-    terms = (
-        cell.error_terms(share * cell.harms[:, _TARGETED] + shifts[cell.targets]),
-        share * cell.hidden_weights[hidden, None] * cell.hidden_harms[hidden][:, _TARGETED],
-        model.hidden_moves(cell)[:, None] * shifts * bool(cell.size),
-    )
+    effects = share * cell.harms[:, _TARGETED] + shifts[cell.targets]
+    hidden = share * cell.hidden_weights[:, None] * cell.hidden_harms[:, _TARGETED]
+    if not cell.can_fail_over:
+        # No sample can rule out lost writes, so they are only looked for after failovers.
+        hidden = hidden[:1]
+    terms = [cell.error_terms(effects), hidden]
+    if cell.size:
+        terms.append(model.hidden_moves(cell)[:, None] * shifts)
     variances: Floats = (np.concatenate(terms) ** 2).sum(axis=0) * model.rates[cell.source] ** 2
     return variances

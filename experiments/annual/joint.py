@@ -51,7 +51,9 @@ class JointStrata:
     def __init__(
         self, whole: Setup, chains: Sequence[Chain], sources: Mapping[int, IncidentSource]
     ) -> None:
-        self._setup, self._chains, self._sources = whole, chains, sources
+        self._setup = whole
+        self._chains = chains
+        self._sources = sources
         self._outline = find_outline(whole, frozenset())
         stores = tuple(self._outline.write_rates)
         self._columns = Columns(stores, stores, self._outline.write_rates)
@@ -66,10 +68,14 @@ class JointStrata:
 
     def is_outdated(self, model: AnnualModel) -> bool:
         """Return whether the joint states must be chosen, for the first time or again."""
-        return not self.strata or any(
-            np.maximum(0.0, then - model.occupancy[part][: then.size]).sum() > _MAX_DRIFT
-            for then, part in zip(self._occupancies, model.table.parts, strict=True)
-        )
+        if not self.strata:
+            return True
+        for before, part in zip(self._occupancies, model.table.parts, strict=True):
+            now = model.occupancy[part][: before.size]
+            total_variation = np.maximum(0.0, before - now).sum()
+            if total_variation > _MAX_DRIFT:
+                return True
+        return False
 
     def explore(self, model: AnnualModel, worlds: int) -> list[Steps]:
         """Choose likely joint states and ``worlds`` others; return the work of sampling them."""
@@ -80,11 +86,15 @@ class JointStrata:
         likely = [state for state, share in shares.items() if share * worlds >= _OWN_CELLS]
         self.strata.pop(_OTHERS, None)
         steps = []
-        for state in dict.fromkeys([(0,) * len(self._chains), *likely]):
+        initial = (0,) * len(self._chains)
+        for state in (initial, *likely):
             if state not in self.strata:
                 goals = self._find_goals(state)
-                steps += self._add(state, [History(n, (), goals) for n in range(_WORLDS)])
-        if others := {state: share for state, share in shares.items() if state not in self.strata}:
+                steps += self._add(
+                    state, [History(replication=n, goals=goals) for n in range(_WORLDS)]
+                )
+        others = {state: share for state, share in shares.items() if state not in self.strata}
+        if others:
             steps += self._add(_OTHERS, self._sample(others, worlds))
         return steps
 
@@ -95,7 +105,8 @@ class JointStrata:
         missed = {stratum: share * stratum.p_missed for stratum, share in strata}
         if sum(missed.values()) <= max_share:
             return None
-        blamed = Counter(max(missed, key=missed.__getitem__).missed.values()).most_common(1)[0][0]
+        worst = max(missed, key=missed.__getitem__)
+        blamed, _ = Counter(worst.missed.values()).most_common(1)[0]
         parts = {chain.name for chain in self._chains if chain.subjects in blamed}
         if len(parts) == 1:  # The part behaves differently in the whole design.
             parts = {chain.name for chain in self._chains}
@@ -103,7 +114,10 @@ class JointStrata:
 
     def number(self, starts: Sequence[int]) -> tuple[tuple[int, ...], ...]:
         """Return `IncidentTable.joint`."""
-        return tuple(tuple(map(sum, zip(state, starts, strict=False))) for state in self.strata)
+        return tuple(
+            tuple(start + place for start, place in zip(starts, state, strict=False))
+            for state in self.strata
+        )
 
     def to_samples(self, start: int) -> Iterator[CellSample]:
         """Yield the samples, with the joint states numbered from ``start``."""
@@ -112,25 +126,39 @@ class JointStrata:
                 yield cell.to_sample(_constant(number), self._columns)
 
     def _add(self, state: tuple[int, ...], histories: list[History]) -> list[Steps]:
-        parts = ([*chain.strata][place] for chain, place in zip(self._chains, state, strict=False))
-        key = "joint", *sorted(address for part in parts for address in part.masters)
-        stratum = Stratum(self._setup, frozenset(), self._outline.state, key, histories, not state)
-        self._cells[stratum] = [Cell(stratum, number, of) for number, of in self._sources.items()]
+        masters: list[str] = []
+        for chain, place in zip(self._chains, state, strict=False):
+            masters.extend(list(chain.strata)[place].masters)
+        stratum = Stratum(
+            setup=self._setup,
+            subjects=frozenset(),
+            state=self._outline.state,
+            key=("joint", *sorted(masters)),
+            histories=histories,
+            is_pooled=state == _OTHERS,
+        )
+        cells = [Cell(stratum, number, source) for number, source in self._sources.items()]
+        self._cells[stratum] = cells
         self.strata[state] = stratum
-        return [cell.explore() for cell in self._cells[stratum]]
+        return [cell.explore() for cell in cells]
 
     def _sample(self, shares: Mapping[tuple[int, ...], float], worlds: int) -> list[History]:
         """Return a systematic sample of some joint states, each with a way to reach it."""
-        cumulative, states = np.cumsum([*shares.values()]), [*shares]
+        cumulative = np.cumsum(list(shares.values()))
+        states = list(shares)
         shift = PointSequence(self._setup.seed, "joint").position(0)
-        places = np.searchsorted(cumulative, (np.arange(worlds) + shift) / worlds * cumulative[-1])
+        positions = (np.arange(worlds) + shift) / worlds
+        places = np.searchsorted(cumulative, positions * cumulative[-1])
         numbers = {place: number for number, place in enumerate(dict.fromkeys(places.tolist()))}
-        return [History(numbers[place], (), self._find_goals(states[place])) for place in places]
+        return [
+            History(replication=numbers[place], goals=self._find_goals(states[place]))
+            for place in places
+        ]
 
     def _find_goals(self, state: tuple[int, ...]) -> tuple[Goal, ...]:
         """Return the route of each part to its place in a joint state."""
         places = zip(self._chains, state, strict=True)
-        return tuple(chain.find_route([*chain.strata][place]) for chain, place in places)
+        return tuple(chain.find_route(list(chain.strata)[place]) for chain, place in places)
 
 
 @cache

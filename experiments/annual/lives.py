@@ -8,6 +8,7 @@ import numpy as np
 
 from sengu.experiments.annual.harm import LONG, Floats, Ints
 from sengu.experiments.annual.model import AnnualModel
+from sengu.experiments.annual.table import IncidentTable
 from sengu.experiments.annual.walk import NO_ROW, Path, Walk, make_generator
 from sengu.experiments.simulation.recording.driven_world import SERVICE_LIFE_YEARS
 
@@ -33,26 +34,43 @@ class Lives(NamedTuple):
 
 def draw_lives(model: AnnualModel, seed: int, *, rough: bool = False) -> Lives:
     """Draw service lives. Designs with the same sources meet the same faults."""
-    table, count = model.table, model.occupancy.size
-    walk = Walk(table, model.sources, seed, rough=rough)
-    years, paths = walk.lives * SERVICE_LIFE_YEARS, [*walk.paths]
-    in_state = np.bincount(table.starts, minlength=count).astype(np.float64)
-    for path in paths:
-        remaining = (-path.times % SERVICE_LIFE_YEARS) / years
-        entered, left = (np.bincount(at, remaining, count) for at in (path.targets, path.states))
-        in_state += entered - left
-    if table.joint:
+    walk = Walk(model.table, model.sources, seed, rough=rough)
+    years = walk.lives * SERVICE_LIFE_YEARS
+    paths = list(walk.paths)
+    if model.table.joint:
         paths.append(walk.follow_joint())
-        joint = walk.count_joint_states()
-        in_state += np.bincount(table.locate(joint.states), joint.shares, count)
+    times = [path.times[path.rows != NO_ROW] for path in paths]
+    rows = [path.rows[path.rows != NO_ROW] for path in paths]
     pair_times, pair_rows = _draw_overlaps(model, years, seed)
-    times = np.concatenate([*(path.times[path.rows != NO_ROW] for path in paths), pair_times])
-    rows = np.concatenate([*(path.rows[path.rows != NO_ROW] for path in paths), pair_rows])
-    return Lives(years, times, rows, _measure_shares(model, paths, in_state))
+    return Lives(
+        years=years,
+        times=np.concatenate([*times, pair_times]),
+        rows=np.concatenate([*rows, pair_rows]),
+        shares=_measure_shares(model, paths, _measure_occupancy(model.table, walk)),
+    )
+
+
+def _measure_occupancy(table: IncidentTable, walk: Walk) -> Floats:
+    """Return the share of the drawn time in each state.
+
+    All of it starts in the initial states, and each fault moves the rest of its life to its target.
+    """
+    count = table.state_count
+    years = walk.lives * SERVICE_LIFE_YEARS
+    shares = np.bincount(table.starts, minlength=count).astype(np.float64)
+    for path in walk.paths:
+        remaining = (-path.times % SERVICE_LIFE_YEARS) / years
+        entered = np.bincount(path.targets, weights=remaining, minlength=count)
+        left = np.bincount(path.states, weights=remaining, minlength=count)
+        shares += entered - left
+    if table.joint:
+        joint = walk.count_joint_states()
+        shares += np.bincount(table.locate(joint.states), weights=joint.shares, minlength=count)
+    return shares
 
 
 def _measure_shares(model: AnnualModel, paths: list[Path], in_state: Floats) -> Floats:
-    """Return `Lives.shares`. Exponential arrivals see the time averages, ``in_state``."""
+    """Return `Lives.shares`. Poisson arrivals see time averages (PASTA), ``in_state``."""
     shares = np.tile(in_state[:, None], len(model.sources))
     blocks = [*model.table.parts, slice(len(model.table.masters), None)]
     numbers = [number for number, source in enumerate(model.sources) if source.has_memory]

@@ -75,34 +75,30 @@ class AnnualModel:
         years: float = SERVICE_LIFE_YEARS,
         tilt: Floats | None = None,
     ) -> None:
-        self.table, self.sources, self.years = table, tuple(sources), years
-        cells, pairs, states = table.cells, table.overlaps, table.state_count
-        self.tilt = np.ones((states, len(sources))) if tilt is None else tilt
-        own_rates = np.array([source.effective_per_year for source in sources])
+        self.table = table
+        self.sources = tuple(sources)
+        self.years = years
+        self.tilt = np.ones((table.state_count, len(sources))) if tilt is None else tilt
         self.rates = pool_rates(table.representatives, sources)
-        self.transitions = np.zeros((states, states))
-        for cell in cells:
-            moves = np.bincount(cell.targets, cell.weights, states)
-            self.transitions[cell.state] += self.rates[cell.source] * moves
-        np.fill_diagonal(self.transitions, 0.0)
-        self.occupancy = np.zeros(states)
-        for part in table.parts:
-            self.occupancy[part] = occupancy(self.transitions[part, part], years)
+        self.transitions = self._sum_transitions()
         self.joint = draw_joint_states(table, sources, years) if len(table.starts) > 1 else None
-        if self.joint is not None and table.joint:
-            self.occupancy += np.bincount(
-                table.locate(self.joint.states), self.joint.shares, states
-            )
-        self.harms: Floats = np.concatenate([*(cell.harms for cell in cells), pairs.harms])
-        first_sources = np.array(table.representatives)[pairs.sources[:, 0]]
-        self.origins: Ints = np.concatenate(
-            [*(np.full(cell.size, cell.source) for cell in cells), first_sources]
-        )
+        self.occupancy = self._solve_occupancy()
+
+        cells = table.cells
+        cell_harms = [cell.harms for cell in cells]
+        cell_origins = [np.full(cell.size, cell.source) for cell in cells]
+        cell_frequencies = [self.frequency_of(cell) * cell.weights for cell in cells]
+
+        pairs = table.overlaps
+        pair_origins = np.array(table.representatives)[pairs.sources[:, 0]]
+        own_rates = np.array([source.effective_per_year for source in sources])
         self._pair_frequencies = pairs.weights * own_rates[pairs.sources].prod(axis=1)
-        self.frequencies: Floats = np.concatenate(
-            [*(self.frequency_of(cell) * cell.weights for cell in cells), self._pair_frequencies]
-        )
+
+        self.harms: Floats = np.concatenate([*cell_harms, pairs.harms])
+        self.origins: Ints = np.concatenate([*cell_origins, pair_origins])
+        self.frequencies: Floats = np.concatenate([*cell_frequencies, self._pair_frequencies])
         limit_data_loss(self.harms, self.frequencies, years)
+
         self.hidden_harms: Floats = np.concatenate([cell.hidden_harms for cell in cells])
         self.hidden_origins: Ints = np.concatenate(
             [np.full(cell.hidden_counts.size, cell.source) for cell in cells]
@@ -110,6 +106,26 @@ class AnnualModel:
         self.hidden_frequencies: Floats = np.concatenate(
             [self.frequency_of(cell) * cell.hidden_weights for cell in cells]
         )
+
+    def _sum_transitions(self) -> Floats:
+        """Return the rate matrix of the Markov chain, with zeros on its diagonal."""
+        count = self.table.state_count
+        transitions = np.zeros((count, count))
+        for cell in self.table.cells:
+            p_target = np.bincount(cell.targets, weights=cell.weights, minlength=count)
+            transitions[cell.state] += self.rates[cell.source] * p_target
+        np.fill_diagonal(transitions, 0.0)
+        return transitions
+
+    def _solve_occupancy(self) -> Floats:
+        """Return the transient solution of each part's chain, and the drawn joint shares."""
+        shares = np.zeros(self.table.state_count)
+        for part in self.table.parts:
+            shares[part] = occupancy(self.transitions[part, part], self.years)
+        if self.joint is not None and self.table.joint:
+            states = self.table.locate(self.joint.states)
+            shares += np.bincount(states, weights=self.joint.shares, minlength=shares.size)
+        return shares
 
     def frequency_of(self, cell: CellSample) -> float:
         """Return the times a year that the fault of a cell meets its state."""
@@ -121,7 +137,8 @@ class AnnualModel:
     @cached_property
     def gradient(self) -> Floats:
         """The `occupancy_gradient` of all states; joint states follow the states of their parts."""
-        count, single = self.occupancy.size, len(self.table.masters)
+        count = self.occupancy.size
+        single = len(self.table.masters)
         gradient = np.zeros((count, count, count))
         for part in self.table.parts:
             gradient[part, part, part] = occupancy_gradient(
@@ -131,6 +148,7 @@ class AnnualModel:
             together = np.zeros((count, count))
             visits = self.joint.states, self.table.locate(self.joint.states)[:, None]
             np.add.at(together, visits, self.joint.shares[:, None])
+            # The chain rule, with the probability of each joint state given the state of one part.
             given = together / np.maximum(together.sum(axis=1, keepdims=True), 1e-12)
             gradient[:single, :single] += gradient[:single, :single] @ given
         return gradient
@@ -155,26 +173,37 @@ class AnnualModel:
         """The random deviations of the frequencies; shape (`REPLICATES`, rows)."""
         cells = [cell for cell in self.table.cells if cell.size]
         changes = [cell.perturb_weights(random_signs(cell.size - 1, *cell.key)) for cell in cells]
-        shifts = self._walk_errors()
+
+        # The delta method: other weights give other transitions, and so another occupancy.
+        occupancy_errors = self._walk_errors()
         for cell, change in zip(cells, changes, strict=True):
             gradient = self.rates[cell.source] * self.gradient[cell.state]
             missed = random_signs(self.occupancy.size, "moves", *cell.key) * self.hidden_moves(cell)
-            shifts += change @ gradient[cell.targets] + missed @ gradient
-        singles = (
-            self.frequency_of(cell) * change
-            + np.outer(shifts[:, cell.state], self._rate_in(cell) * cell.weights)
-            for cell, change in zip(cells, changes, strict=True)
-        )
-        signs = random_signs(self._pair_frequencies.size, "overlaps")
-        centred = signs - signs.sum(axis=1, keepdims=True) / max(1, signs.shape[1])
-        sampled = np.concatenate([*singles, centred * self._pair_frequencies], axis=1)
-        deviations: Floats = (
-            sampled + HIDDEN_STATE_ERROR * random_signs(1, "hidden state") * self.frequencies
-        )
+            occupancy_errors += change @ gradient[cell.targets] + missed @ gradient
+
+        # The product rule, for frequency = occupancy * rate * weight.
+        blocks = []
+        for cell, change in zip(cells, changes, strict=True):
+            from_weights = self.frequency_of(cell) * change
+            rates = self._rate_in(cell) * cell.weights
+            from_occupancy = np.outer(occupancy_errors[:, cell.state], rates)
+            blocks.append(from_weights + from_occupancy)
+        blocks.append(self._pair_errors())
+
+        from_worlds = HIDDEN_STATE_ERROR * random_signs(1, "hidden state") * self.frequencies
+        deviations: Floats = np.concatenate(blocks, axis=1) + from_worlds
         return deviations
 
+    def _pair_errors(self) -> Floats:
+        """Return the deviations of the frequencies of overlaps, as for independent draws."""
+        count = self._pair_frequencies.size
+        signs = random_signs(count, "overlaps")
+        centred = signs - signs.sum(axis=1, keepdims=True) / max(1, count)
+        errors: Floats = centred * self._pair_frequencies
+        return errors
+
     def _walk_errors(self) -> Floats:
-        """Return the deviations of the occupancy that come from drawing the joint states."""
+        """Return the multinomial errors of the occupancy, from drawing the joint states."""
         errors = np.zeros((REPLICATES, self.occupancy.size))
         if self.joint is not None:
             shares = self.occupancy[len(self.table.masters) :]
@@ -185,12 +214,17 @@ class AnnualModel:
 
     def placement_shares(self) -> dict[tuple[str, ...], float]:
         """Return the share of the service life for each set of masters; the initial one first."""
-        masters = self.table.masters
-        states, weights = np.arange(len(masters))[:, None], self.occupancy
-        if self.joint is not None:
-            states, weights, _ = self.joint
+        if self.joint is None:
+            states = np.arange(len(self.table.masters))[:, None]
+            weights = self.occupancy
+        else:
+            states = self.joint.states
+            weights = self.joint.shares
         shares = defaultdict[tuple[str, ...], float](float)
-        rows = zip([self.table.starts, *states.tolist()], [0.0, *weights.tolist()], strict=True)
-        for row, share in rows:
-            shares[tuple(sorted(address for state in row for address in masters[state]))] += share
+        shares[self._masters_in(self.table.starts)] = 0.0
+        for row, share in zip(states.tolist(), weights.tolist(), strict=True):
+            shares[self._masters_in(row)] += share
         return dict(shares)
+
+    def _masters_in(self, states: Sequence[int]) -> tuple[str, ...]:
+        return tuple(sorted(address for state in states for address in self.table.masters[state]))

@@ -7,7 +7,7 @@ share is smaller again by the fraction of time in which a fault is active.
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
-from typing import Final
+from typing import Final, NamedTuple
 
 import numpy as np
 from numpy.typing import NDArray
@@ -27,6 +27,18 @@ _MIN_DURATION_S: Final = 1.0
 
 _UNRELATED: Final = 0.1
 """Heuristic: faults of different parts share only the operators, so they are sampled less often."""
+
+
+_FIRST_FAULT, _SECOND_FAULT, _DELAY, _WORLD, _STATE = range(5)
+"""What each coordinate of a quasi-random point selects."""
+
+
+class _Pair(NamedTuple):
+    """The sources of two faults, their weight in a sample of one, and their excess harm."""
+
+    sources: tuple[int, int]
+    weight: float
+    excess: Floats
 
 
 class Overlaps:
@@ -54,28 +66,34 @@ class Overlaps:
         ``durations_s`` is the mean duration of each source's incidents, and ``is_harmful`` whether
         any of them had an effect. ``are_related`` says which pairs of sources touch a common part.
         """
-        self._strata, self._sources, self._is_harmful = [*strata], sources, is_harmful
-        self._cumulative_shares = np.cumsum([*strata.values()])
+        self._strata = list(strata)
+        self._sources = sources
+        self._is_harmful = is_harmful
+        self._cumulative_shares = np.cumsum(list(strata.values()))
         self._sequence = PointSequence(self._strata[0].setup.seed, "overlaps")
-        self._rates = rates = np.array([source.effective_per_year for source in sources])
+        self._rates = np.array([source.effective_per_year for source in sources])
         first_s = np.maximum(durations_s, _MIN_DURATION_S)[:, None]
         relevance = np.where(are_related, 1.0, _UNRELATED)
         self._potential_s2 = first_s * np.minimum(first_s, first_s.T) * relevance
-        exposures = np.outer(rates, rates) * self._potential_s2 / YEAR_S
+        exposures = np.outer(self._rates, self._rates) * self._potential_s2 / YEAR_S
         is_planned = [bool(source.planned) for source in sources]
         exposures *= ~np.outer(is_planned, is_planned)  # Their windows are known to be apart.
         is_primary = [not source.follows for source in sources]
         exposures *= np.outer(is_primary, is_primary)  # A pair includes its at-boot faults.
         self._cumulative_s = exposures.cumsum()
         self.exposure_s = float(self._cumulative_s[-1])
-        self._pairs: dict[int, tuple[tuple[int, int], float, Floats]] = {}
-        self.size = self.refinement_cost = 0
+        self._pairs: dict[int, _Pair] = {}
+        self.size = 0
+        self.refinement_cost = 0
 
     def to_sample(self) -> OverlapSample:
         """Return the sample as arrays."""
-        pairs = (self._pairs[index] for index in range(self.size))
-        sources, weights, harms = map(np.array, zip(*pairs, strict=True))
-        return OverlapSample(sources, weights / self.size, harms)
+        pairs = [self._pairs[index] for index in range(self.size)]
+        return OverlapSample(
+            sources=np.array([pair.sources for pair in pairs]),
+            weights=np.array([pair.weight for pair in pairs]) / self.size,
+            harms=np.array([pair.excess for pair in pairs]),
+        )
 
     def refine(self) -> Steps:
         """Double the sample."""
@@ -84,35 +102,47 @@ class Overlaps:
         self.size = len(self._pairs)
 
     def _simulate(self, index: int) -> Steps:
-        """Add the sources of a pair, its weight in a sample of one, and its excess harm."""
-        sequence = self._sequence
-        position_s = sequence.position(index) * self.exposure_s
-        place = int(np.searchsorted(self._cumulative_s, position_s))
-        numbers = first_number, second_number = divmod(place, len(self._sources))
-        first, first_ratio = self._injection(first_number, index, 0)
-        second, second_ratio = self._injection(second_number, index, 1)
-        share = sequence.coordinate(index, 4) * self._cumulative_shares[-1]
-        stratum = self._strata[int(np.searchsorted(self._cumulative_shares, share))]
-        draw = Draw(first, 0, sequence.coordinate(index, 3))
-        ((incident, alone),) = yield from stratum.simulate([draw])
-        outcomes = [alone]
-        delay_s = alone.duration_s * sequence.coordinate(index, 2)
+        """Add the pair at a point of the sequence."""
+        numbers = self._select_sources(index)
+        first_number, second_number = numbers
+        first, first_ratio = self._injection(first_number, index, _FIRST_FAULT)
+        second, second_ratio = self._injection(second_number, index, _SECOND_FAULT)
+        draw = Draw(first, place=0, coordinate=self._sequence.coordinate(index, _WORLD))
+        simulated = yield from self._select_stratum(index).simulate([draw])
+        incident, alone = simulated[0]
+        self.refinement_cost += alone.cost
+
+        delay_s = alone.duration_s * self._sequence.coordinate(index, _DELAY)
         excess = np.zeros_like(alone.harm)
         # A source cannot fail again while its fault lasts, and its rate already allows for that.
         if first_number != second_number or delay_s >= alone.active_s:
             incidents = [incident._replace(second=(from_seconds(delay_s), second))]
             if self._is_harmful[second_number]:
                 incidents.append(incident._replace(first=second._replace(nonce=first.nonce)))
-            both, *later = yield incidents
-            excess = both.harm - alone.harm - sum(outcome.harm for outcome in later)
+            outcomes = yield incidents
+            self.refinement_cost += sum(outcome.cost for outcome in outcomes)
+            both, *second_alone = outcomes
+            excess = both.harm - alone.harm - sum(outcome.harm for outcome in second_alone)
             excess[LONG] = count_long_split_brains(excess)
-            outcomes = [alone, both, *later]
-        self.refinement_cost += sum(outcome.cost for outcome in outcomes)
+
+        # The importance weight: how often the pair occurs, over the probability of drawing it.
         weight = self.exposure_s * alone.duration_s * first_ratio * second_ratio
-        rates = self._rates[first_number] * self._rates[second_number]
-        self._pairs[index] = numbers, weight / self._potential_s2[numbers] / rates, excess
+        weight /= self._potential_s2[numbers]
+        weight /= self._rates[first_number] * self._rates[second_number]
+        self._pairs[index] = _Pair(numbers, weight, excess)
+
+    def _select_sources(self, index: int) -> tuple[int, int]:
+        position_s = self._sequence.position(index) * self.exposure_s
+        place = int(np.searchsorted(self._cumulative_s, position_s))
+        return divmod(place, len(self._sources))
+
+    def _select_stratum(self, index: int) -> Stratum:
+        share = self._sequence.coordinate(index, _STATE) * self._cumulative_shares[-1]
+        return self._strata[int(np.searchsorted(self._cumulative_shares, share))]
 
     def _injection(self, number: int, index: int, dimension: int) -> tuple[Injection, float]:
         nonce = self._sequence.nonce(2 * index + dimension)
         position = self._sequence.coordinate(index, dimension)
-        return select_injection(self._sources[number], position, nonce / 2**52, nonce)
+        return select_injection(
+            self._sources[number], position, hosts_position=nonce / 2**52, nonce=nonce
+        )

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections import defaultdict
 from collections.abc import Callable, Sequence
 from typing import Final, NamedTuple
 
@@ -24,6 +25,11 @@ class Move(NamedTuple):
     origin: RestState
     injection: Injection
 
+    @property
+    def disturbance(self) -> tuple[bool, float]:
+        """A sort key: wide and long faults disturb other parts most."""
+        return self.is_wide, self.lasts_s
+
 
 class Goal(NamedTuple):
     """The state in which a part must be, and the moves that lead there, the best first."""
@@ -41,23 +47,36 @@ def pursue(
     Those are the parts in a wrong state, and the parts that one fault has moved together with them.
     A wide move may undo another, so none is tried twice from the same joint state.
     """
-    tried: set[tuple[tuple[RestState, ...], Move]] = set()
+    tried = defaultdict[tuple[RestState, ...], set[Move]](set)
     moved_together: list[set[Subjects]] = []
-    states = tuple(read_rest_state(world, goal.subjects) for goal in goals)
+    states = _read_states(world, goals)
     for _ in range(_STEPS_PER_PART * len(goals)):
-        untried = (
-            next((m for m in goal.moves if m.origin == state and (states, m) not in tried), None)
-            for goal, state in zip(goals, states, strict=True)
-        )
-        # Wide moves come first, so that the others can repair what they disturb.
-        move = max(filter(None, untried), key=lambda move: move[:2], default=None)
+        move = _choose_move(goals, states, tried[states])
         if move is None:
             break
-        tried.add((states, move))
+        tried[states].add(move)
+        before = states
         run_incident(move.injection)
-        before, states = states, tuple(read_rest_state(world, goal.subjects) for goal in goals)
+        states = _read_states(world, goals)
         changes = zip(goals, before, states, strict=True)
         moved_together.append({goal.subjects for goal, old, new in changes if old != new})
     ends = zip(goals, states, strict=True)
     wrong = frozenset(goal.subjects for goal, state in ends if state != goal.state)
     return wrong.union(*(parts for parts in moved_together if parts & wrong))
+
+
+def _read_states(world: World, goals: Sequence[Goal]) -> tuple[RestState, ...]:
+    return tuple(read_rest_state(world, goal.subjects) for goal in goals)
+
+
+def _choose_move(
+    goals: Sequence[Goal], states: Sequence[RestState], tried: set[Move]
+) -> Move | None:
+    """Return the next move from a joint state, or None if no part has one left."""
+    candidates = []
+    for goal, state in zip(goals, states, strict=True):
+        untried = [move for move in goal.moves if move.origin == state and move not in tried]
+        if untried:
+            candidates.append(untried[0])
+    # Wide moves come first, so that the others can repair what they disturb.
+    return max(candidates, key=lambda move: move.disturbance, default=None)

@@ -72,6 +72,15 @@ class PointSequence:
         """Return a random integer that belongs to a point."""
         return int(self._shifts.uniform_at(len(_IRRATIONALS) + 1 + index) * 2**52)
 
+    def select(self, source: IncidentSource, index: int) -> tuple[Injection, float]:
+        """Return the injection at a point, and the likelihood ratio of its duration."""
+        return select_injection(
+            source,
+            position=self.position(index),
+            hosts_position=self.coordinate(index, 0),
+            nonce=self.nonce(index),
+        )
+
 
 def _scrambled_point(stream: Stream, index: int) -> float:
     """Return a uniform point in the stratum next to that of an earlier point."""
@@ -88,7 +97,7 @@ def select_injection(
     """Return the injection at two coordinates, and the likelihood ratio of its duration.
 
     Half of the durations follow their distribution, and half are drawn in proportion to their
-    length, as the harm of many faults is.
+    length, as the harm of many faults is (importance sampling with a defensive mixture).
     """
     spared = select_spared_hosts(source, hosts_position)
     if source.duration is None:
@@ -122,7 +131,8 @@ def _proposal_cdf(source: IncidentSource) -> Floats:
     """Return the cumulative probability of the proposal at each quantile of the grid."""
     natural = np.diff(_QUANTILES)
     biased = natural * _durations(source)
-    cumulative = np.cumsum(natural + (biased / biased.sum() if biased.any() else natural))
+    length_biased = biased / biased.sum() if biased.any() else natural
+    cumulative = np.cumsum(natural + length_biased)
     return np.concatenate([[0.0], cumulative / cumulative[-1]])
 
 
@@ -131,18 +141,24 @@ def select_spared_hosts(source: IncidentSource, position: float) -> tuple[str, .
 
     The coordinate stratifies the first few hosts. Each further host has its own random number.
     """
-    hosts, p_host = source.exposed_hosts, source.p_affected
+    hosts = source.exposed_hosts
+    p_host = source.p_affected
     spared: list[str] = []
-    uniform, p_outcome = position, 1.0
+    uniform = position
+    p_outcome = 1.0
     for place, host in enumerate(hosts):
         if p_outcome < _FINEST_STRATUM:
             uniform = Streams(int(position * 2**52), 0).stream("annual", host).uniform_at(0)
         p_hit = p_host
         if len(spared) == place:
+            # No host is affected yet, so condition on one of the remaining hosts being affected.
             p_hit /= 1 - (1 - p_host) ** (len(hosts) - place)
+        # Rescale the number to [0, 1) for the next host, as in arithmetic decoding.
         if uniform < p_hit:
-            uniform, p_outcome = uniform / p_hit, p_outcome * p_hit
+            uniform = uniform / p_hit
+            p_outcome = p_outcome * p_hit
         else:
-            uniform, p_outcome = (uniform - p_hit) / (1 - p_hit), p_outcome * (1 - p_hit)
+            uniform = (uniform - p_hit) / (1 - p_hit)
+            p_outcome = p_outcome * (1 - p_hit)
             spared.append(host)
     return tuple(spared)

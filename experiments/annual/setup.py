@@ -12,7 +12,9 @@ class Setup:
     """A design under a profile, with a seed. Equal setups share their worlds and outcomes."""
 
     def __init__(self, design: DesignSpec, profile: ProfileSpec, seed: int) -> None:
-        self.design, self.profile, self.seed = design, profile, seed
+        self.design = design
+        self.profile = profile
+        self.seed = seed
         text = f"{design.model_dump_json()} {profile.model_dump_json()} {seed}"
         self._digest = sha256(text.encode()).digest()
 

@@ -109,34 +109,43 @@ class IncidentSource(NamedTuple):
 
 def list_sources(design: DesignSpec, profile: ProfileSpec) -> list[IncidentSource]:
     """Return the recurring faults and the planned work of a design under a profile."""
-    return read_sources(build_world(design, profile, Kernel(), traced=False, driven=True), profile)
+    world = build_world(design, profile, Kernel(), traced=False, driven=True)
+    return read_sources(world, profile)
 
 
 def read_sources(world: World, profile: ProfileSpec) -> list[IncidentSource]:
     """Return `list_sources` of a world that was built under this profile."""
-    design, sources = world.service.design, []
-    for number, source in enumerate(world.sources):
-        spec, target = profile.faults[source.cause], ", ".join(source.targets)
-        drawn, duration = source.random_duration_source, source.duration_source
-        # An uptime starts when the previous fault ends.
-        cycle_s = source.every.mean_s + (duration[0].mean_s if duration else 0.0)
-        is_partial = spec.options.share is not None and target in design.sites
-        sources.append(
-            IncidentSource(
-                source.cause,
-                target,
-                YEAR_S / cycle_s,
-                spec.fault in TRANSIENT_KINDS,
-                spec.every,
-                drawn and drawn[0],
-                number,
-                tuple(sorted(world.targets.names.hosts_of(target))) if is_partial else (),
-                spec.options.share or 1.0 if is_partial else 1.0,
-                booted_hosts=_list_booted_hosts(world, spec.fault, source.targets),
-            )
-        )
+    sources = [_read_fault(world, profile, number) for number in range(len(world.sources))]
     sources += _list_planned_work(world, profile)
     return [*sources, *_list_boot_faults(world, sources)]
+
+
+def _read_fault(world: World, profile: ProfileSpec, number: int) -> IncidentSource:
+    source = world.sources[number]
+    spec = profile.faults[source.cause]
+    target = ", ".join(source.targets)
+    # An alternating renewal process: an uptime starts when the previous fault ends.
+    cycle_s = source.every.mean_s
+    if source.duration_source:
+        duration, _ = source.duration_source
+        cycle_s += duration.mean_s
+    exposed_hosts: tuple[str, ...] = ()
+    p_affected = 1.0
+    if spec.options.share is not None and target in world.service.design.sites:
+        exposed_hosts = tuple(sorted(world.targets.names.hosts_of(target)))
+        p_affected = spec.options.share or 1.0
+    return IncidentSource(
+        cause=source.cause,
+        target=target,
+        per_year=YEAR_S / cycle_s,
+        is_transient=spec.fault in TRANSIENT_KINDS,
+        every=spec.every,
+        duration=source.random_duration_source[0] if source.random_duration_source else None,
+        number=number,
+        exposed_hosts=exposed_hosts,
+        p_affected=p_affected,
+        booted_hosts=_list_booted_hosts(world, spec.fault, source.targets),
+    )
 
 
 def list_chosen_servers(design: DesignSpec) -> list[str]:
@@ -144,13 +153,18 @@ def list_chosen_servers(design: DesignSpec) -> list[str]:
 
     These are the instances behind shuffled hosts lines, and the servers of stores with ``reads``.
     """
-    clients = design.applications.values()
-    read = {store for spec in clients for store, use in spec.stores.items() if use.reads}
-    programs = [p for p in design.programs() if p.system.stores_data and p.group in read]
-    if design.has_shuffled_lines:
-        callees = {callee for spec in clients for callee in spec.calls}
-        programs += (p for p in design.programs() if p.group in callees)
-    return [f"{program.process}@{program.host}" for program in programs]
+    read_stores: set[str] = set()
+    callees: set[str] = set()
+    for client in design.applications.values():
+        read_stores.update(store for store, use in client.stores.items() if use.reads)
+        if design.has_shuffled_lines:
+            callees.update(client.calls)
+    processes = []
+    for program in design.programs():
+        is_read = program.system.stores_data and program.group in read_stores
+        if is_read or program.group in callees:
+            processes.append(f"{program.process}@{program.host}")
+    return processes
 
 
 def _list_planned_work(world: World, profile: ProfileSpec) -> Iterator[IncidentSource]:
@@ -179,14 +193,15 @@ def _list_boot_faults(world: World, sources: Sequence[IncidentSource]) -> Iterat
     """Yield each at-boot fault, at the rate that follows from the boots of its host."""
     for number, (source, host) in enumerate(world.boot_sources.items()):
         follows = tuple(earlier for earlier in sources if host in earlier.booted_hosts)
-        fault, duration = source.lifecycle, source.lifecycle.duration_source
-        if per_year := source.p_trigger * _count_boots(follows):
+        fault = source.lifecycle
+        per_year = source.p_trigger * _count_boots(follows)
+        if per_year:
             yield IncidentSource(
-                fault.cause,
-                fault.target,
-                per_year,
-                fault.kind in TRANSIENT_KINDS,
-                duration=duration and duration[0],
+                cause=fault.cause,
+                target=fault.target,
+                per_year=per_year,
+                is_transient=fault.kind in TRANSIENT_KINDS,
+                duration=fault.duration_source[0] if fault.duration_source else None,
                 number=number,
                 follows=follows,
             )

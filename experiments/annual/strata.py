@@ -75,8 +75,8 @@ class Stratum:
         done: dict[Draw, tuple[Incident, Outcome]] = {}
         attempt = 0
         while pending := [draw for draw in draws if draw not in done]:
-            worlds = [history for history in self.histories if history not in self.missed]
-            incidents = [self._plan(draw, worlds or [History(0)]) for draw in pending]
+            worlds = self._list_usable_worlds()
+            incidents = [self._plan(draw, worlds) for draw in pending]
             if ageing and attempt < _AGEING_ATTEMPTS:
                 incidents = [_age(incident, ageing, attempt) for incident in incidents]
             attempt += 1
@@ -87,6 +87,11 @@ class Stratum:
                 elif incident.history.is_shared:
                     self.missed[incident.history] = outcome.missed
         return [done[draw] for draw in draws]
+
+    def _list_usable_worlds(self) -> list[History]:
+        """Return the histories that have not missed the state; a new world stands in for none."""
+        worlds = [history for history in self.histories if history not in self.missed]
+        return worlds or [History(replication=0)]
 
     def _plan(self, draw: Draw, worlds: list[History]) -> Incident:
         """Return the incident of a draw.
@@ -102,6 +107,7 @@ class Stratum:
 
 def _age(incident: Incident, ageing: Ageing, attempt: int) -> Incident:
     """Return the same fault in an aged world of its own."""
-    number, goals = incident.first.nonce + attempt, ageing.goals or incident.history.goals
+    number = incident.first.nonce + attempt
+    goals = ageing.goals or incident.history.goals
     history = History(number, ageing.draw_past(number), goals, is_shared=False)
     return incident._replace(history=history)

@@ -34,6 +34,8 @@ HARMS: Final = {
 } | {name: name for name in ("split_brain_s", "writes_lost", "escalated_s", *COUNTS)}
 """The harm behind each column of ``runs`` that the model estimates."""
 
+_DATA_METRICS: Final = (SPLIT_BRAIN, WRITES_LOST)
+
 _DETECTING: Final = [MEASURED.index(f"stage:{stage}") for stage in ("detect", "agree")]
 
 
@@ -62,26 +64,37 @@ def summarise_year(
     for metric in (DOWNTIME, CLASS_DOWN):
         numbers[metric.number] = numbers.pop(f"{metric.column}_per_year").scaled(1 / metric.scale)
     for metric in HARM:
-        if (ranged := year.rate_range_of(HARMS[metric.column])) is not None:
+        ranged = year.rate_range_of(HARMS[metric.column])
+        if ranged is not None:
             numbers[f"{metric.number}_with_unknown_rates"] = ranged.scaled(1 / metric.scale)
     for p in PERCENTILES:
         numbers[f"unserved_minutes_p{100 * p:.0f}"] = year.distribution.quantile(p).scaled(1 / 60)
     numbers |= uptime_numbers(numbers[DOWNTIME.number])
     numbers[SPLIT_BRAIN_RISK.number] = year.risk(long_split_brain_s)
-    if (detection := _estimate_detection_time(year.distribution)) is not None:
+    detection = _estimate_detection_time(year.distribution)
+    if detection is not None:
         numbers[DETECTION_TIME.number] = detection
-    by_store = (SPLIT_BRAIN, WRITES_LOST)
-    stores = {
-        store: StoreHarm({m.number: year.interval_of(f"{m.column}:{store}") for m in by_store}, {})
-        for store in year.distribution.model.table.stores
-    }
     return AnnualSummary(
-        *(design, profile, year.sample_size, 0, 0.0, "year", 0, numbers),
-        harm_by_cause={metric.number: _split_by_cause(year, metric) for metric in by_store},
-        stores=stores,
+        design=design,
+        profile=profile,
+        runs=year.sample_size,
+        failed=0,
+        years=0.0,
+        period="year",
+        outages=0,
+        numbers=numbers,
+        harm_by_cause={metric.number: _split_by_cause(year, metric) for metric in _DATA_METRICS},
+        stores={store: _summarise_store(year, store) for store in year.stores},
         unserved_minutes_by_cause=_split_by_cause(year, DOWNTIME),
         long_split_brain_s=long_split_brain_s,
     )
+
+
+def _summarise_store(year: YearlyTotal, store: str) -> StoreHarm:
+    numbers = {
+        metric.number: year.interval_of(f"{metric.column}:{store}") for metric in _DATA_METRICS
+    }
+    return StoreHarm(numbers, {})
 
 
 def _split_by_cause(year: YearlyTotal, metric: Metric) -> dict[str, Interval]:
@@ -95,13 +108,16 @@ def _estimate_detection_time(years: DrawnYears) -> Interval | None:
     """Return the mean time from a master's failure until its failover begins, if there is one."""
     model = years.model
     singles = model.frequencies.size - model.table.overlaps.weights.size
-    harms, frequencies = model.harms[:singles], model.frequencies[:singles]
+    harms = model.harms[:singles]
+    frequencies = model.frequencies[:singles]
     seconds = harms[:, _DETECTING].sum(axis=1)
     failovers = harms[:, MEASURED.index("failovers_true")]
     weights = np.logical_and(seconds, failovers)
-    if not (total := float(frequencies @ weights)):
+    total = float(frequencies @ weights)
+    if not total:
         return None
     times_s = weights * seconds / np.maximum(failovers, 1)
     mean_s = float(frequencies @ times_s) / total
+    # The delta method for a ratio estimator.
     errors = model.deviations[:, :singles] @ (times_s - mean_s * weights) / total
     return Estimate(mean_s, errors).interval(model.table.size)

@@ -137,7 +137,7 @@ class IncidentTable:
     @property
     def parts(self) -> list[slice]:
         """The states of each part."""
-        return [slice(*ends) for ends in pairwise((*self.starts, len(self.masters)))]
+        return [slice(start, end) for start, end in pairwise((*self.starts, len(self.masters)))]
 
     @property
     def state_count(self) -> int:
@@ -146,6 +146,7 @@ class IncidentTable:
 
     def locate(self, states: Ints) -> Ints:
         """Return the joint state of each row of the parts' states; the nearest if there is none."""
+        # The Hamming distance. The pool of unlisted states is nearer than any inexact match.
         distances = [
             (states != joint).sum(axis=1) if joint else np.full(len(states), 0.5)
             for joint in self.joint

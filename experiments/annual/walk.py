@@ -15,7 +15,7 @@ import numpy as np
 
 from sengu.experiments.annual.harm import LONG, Floats, Ints
 from sengu.experiments.annual.sources import IncidentSource
-from sengu.experiments.annual.table import IncidentTable
+from sengu.experiments.annual.table import CellSample, IncidentTable
 from sengu.experiments.simulation.recording.driven_world import SERVICE_LIFE_YEARS
 from sengu.sim.clock import YEAR_NS, YEAR_S
 from sengu.sim.streams import Streams
@@ -25,6 +25,7 @@ if TYPE_CHECKING:
 
 NO_ROW: Final = -1
 
+_MIN_LIVES: Final = 16
 _MAX_LIVES: Final = 8192
 _MAX_FAULTS: Final = 1_000_000
 """Heuristic: the number of lives is halved until they have at most this many faults."""
@@ -76,18 +77,17 @@ class _Outcomes:
     def __init__(
         self, table: IncidentTable, min_shares: Floats | float, *, moves_only: bool
     ) -> None:
-        cells, self._sources = table.cells, len(table.representatives)
-        harms = slice(0 if moves_only else LONG)
-        places = [
-            np.flatnonzero(cell.harms[:, harms].any(axis=1) | (cell.targets != cell.state))
-            for cell in cells
-        ]
+        cells = table.cells
+        self._sources = len(table.representatives)
+        places = [_find_relevant(cell, moves_only=moves_only) for cell in cells]
         self.p_relevant = np.zeros(self._sources) + min_shares
         self.has_cell = np.zeros((table.state_count, self._sources), np.bool_)
         for cell, relevant in zip(cells, places, strict=True):
             p_any = cell.weights[relevant].sum()
             self.p_relevant[cell.source] = max(self.p_relevant[cell.source], p_any)
             self.has_cell[cell.state, cell.source] = True
+
+        # Each cell's distribution function fills its own unit interval, so one search serves all.
         bounds: list[float] = []
         rows: list[int] = []
         targets: list[int] = []
@@ -103,7 +103,9 @@ class _Outcomes:
             rows.append(NO_ROW)
             targets.append(cell.state)
             first_row += cell.size
-        self._bounds, self._rows, self._targets = map(np.array, (bounds, rows, targets))
+        self._bounds = np.array(bounds)
+        self._rows = np.array(rows)
+        self._targets = np.array(targets)
 
     def select(self, states: Ints, sources: Ints, uniforms: Floats) -> tuple[Ints, Ints]:
         """Return the row and the next state of each fault."""
@@ -133,29 +135,28 @@ class Walk:
         rough: bool = False,
         min_shares: Floats | float = 0.0,
     ) -> None:
-        self._table, self._outcomes = table, _Outcomes(table, min_shares, moves_only=moves_only)
+        self._table = table
+        self._outcomes = _Outcomes(table, min_shares, moves_only=moves_only)
+        if moves_only:
+            sources = [source._replace(every=None, planned=None) for source in sources]
         representatives = np.array(table.representatives)
-        shares = self._outcomes.p_relevant[representatives]
-        kept = {
-            number: (source._replace(every=None, planned=None) if moves_only else source, share)
-            for number, source in enumerate(sources)
-            if (share := shares[number] * source.p_effective)
-        }
-        drawn_per_life = SERVICE_LIFE_YEARS * sum(
-            source.per_year * (1 if source.has_memory else share) for source, share in kept.values()
-        )
-        lives = _MAX_LIVES
-        while lives > 16 and lives * drawn_per_life > _MAX_FAULTS:
-            lives //= 2
-        self.lives = max(16, lives // _THINNING) if moves_only or rough else lives
+        p_effective = np.array([source.p_effective for source in sources])
+        shares = self._outcomes.p_relevant[representatives] * p_effective
+        drawn = np.flatnonzero(shares)
+        thinned = [(sources[number], shares[number]) for number in drawn]
+
+        self.lives = _count_lives(thinned)
+        if moves_only or rough:
+            self.lives = max(_MIN_LIVES, self.lives // _THINNING)
+
         arrivals = [
             _draw_arrivals(source, share, self.lives, make_generator(seed, source.name))
-            for source, share in kept.values()
+            for source, share in thinned
         ]
         times, uniforms = np.concatenate([np.zeros((2, 0)), *arrivals], axis=1)
         order = np.argsort(times)  # No ties: times are random, or those of separate windows.
         counts = np.array([draws.shape[1] for draws in arrivals], np.int64)
-        numbers = np.repeat(representatives[[*kept]], counts)
+        numbers = np.repeat(representatives[drawn], counts)
         self._faults = times[order], numbers[order], uniforms[order]
         self.paths = [self._follow(start) for start in table.starts]
 
@@ -169,6 +170,7 @@ class Walk:
     def count_joint_states(self, years: float = SERVICE_LIFE_YEARS) -> JointStates:
         """Return the states of all parts during the first ``years`` of the lives."""
         states = self._states_at(self._spread_moments(years))
+        # Sort the rows, and measure each run of equal ones.
         states = states[np.lexsort(states.T[::-1])]
         firsts = np.flatnonzero(np.diff(states, axis=0, prepend=-1).any(axis=1))
         shares = np.diff(firsts, append=len(states)) / len(states)
@@ -206,20 +208,26 @@ class Walk:
         """Return the path of the part that starts in a state; all lives step together."""
         times, sources, uniforms = self._faults_in(start)
         bounds = np.searchsorted(times, SERVICE_LIFE_YEARS * np.arange(self.lives + 1))
-        faults, ends, current = bounds[:-1], bounds[1:], np.full(self.lives, start)
+        faults = bounds[:-1]
+        ends = bounds[1:]
+        current = np.full(self.lives, start)
         rows, states, targets = np.zeros((3, times.size), np.int64)
         while (has_more := faults < ends).any():
-            faults, ends, current = faults[has_more], ends[has_more], current[has_more]
+            faults = faults[has_more]
+            ends = ends[has_more]
+            current = current[has_more]
             states[faults] = current
             rows[faults], current = self._outcomes.select(
                 current, sources[faults], uniforms[faults]
             )
-            targets[faults], faults = current, faults + 1
+            targets[faults] = current
+            faults = faults + 1
         return Path(times, sources, rows, states, targets)
 
     def _states_at(self, times: Floats) -> Ints:
         """Return the state of each part just before each time; shape (times, parts)."""
-        columns, births = [], times - times % SERVICE_LIFE_YEARS
+        columns = []
+        births = times - times % SERVICE_LIFE_YEARS
         for start, path in zip(self._table.starts, self.paths, strict=True):
             last = np.searchsorted(path.times, times)
             has_moved = np.append(-1.0, path.times)[last] >= births
@@ -239,11 +247,32 @@ def make_generator(seed: int, name: str) -> ArrayGenerator:
     return Streams(seed, 0).stream("annual", "lives", name).generator()
 
 
+def _find_relevant(cell: CellSample, *, moves_only: bool) -> Ints:
+    """Return the places of the incidents that change the state, or have a headline harm."""
+    is_relevant = cell.targets != cell.state
+    if not moves_only:
+        is_relevant |= cell.harms[:, :LONG].any(axis=1)
+    return np.flatnonzero(is_relevant)
+
+
+def _count_lives(thinned: Sequence[tuple[IncidentSource, float]]) -> int:
+    """Return how many lives to draw, given each source and the share of its faults that matter."""
+    # A renewal process must be drawn in full before it is thinned; a Poisson process need not.
+    drawn_per_life = SERVICE_LIFE_YEARS * sum(
+        source.per_year * (1 if source.has_memory else share) for source, share in thinned
+    )
+    lives = _MAX_LIVES
+    while lives > _MIN_LIVES and lives * drawn_per_life > _MAX_FAULTS:
+        lives //= 2
+    return lives
+
+
 def _draw_arrivals(
     source: IncidentSource, share: float, lives: int, generator: ArrayGenerator
 ) -> Floats:
     """Return the times of a ``share`` of a source's faults, and a uniform number for each."""
-    shift, years = generator.random(), lives * SERVICE_LIFE_YEARS
+    shift = generator.random()
+    years = lives * SERVICE_LIFE_YEARS
     if source.has_memory:
         times = _draw_renewals(source, lives, generator)
         times = times[generator.random(times.size) < share]
@@ -251,12 +280,15 @@ def _draw_arrivals(
         times = years * generator.random(round(source.per_year * share * years))
     # The outcomes follow a low-discrepancy sequence, whose order is independent of the times.
     uniforms = (shift + _GOLDEN_RATIO * np.arange(times.size)) % 1.0
-    return np.array([times, generator.permutation(uniforms) if source.has_memory else uniforms])
+    if source.has_memory:
+        uniforms = generator.permutation(uniforms)
+    return np.array([times, uniforms])
 
 
 def _draw_renewals(source: IncidentSource, lives: int, generator: ArrayGenerator) -> Floats:
     """Return the times of a stationary renewal process in each life, or those of a calendar."""
-    starts, times = SERVICE_LIFE_YEARS * np.arange(lives), [np.zeros(0)]
+    starts = SERVICE_LIFE_YEARS * np.arange(lives)
+    times = [np.zeros(0)]
     if source.every is None:
         return np.add.outer(starts, np.array(source.windows_ns) / YEAR_NS).ravel()
     quantiles = (np.arange(_UPTIME_QUANTILES) + 0.5) / _UPTIME_QUANTILES
@@ -266,7 +298,8 @@ def _draw_renewals(source: IncidentSource, lives: int, generator: ArrayGenerator
     # A life begins at a uniform point of a gap that is chosen in proportion to its length.
     ages = generator.choice(gaps, lives, p=gaps / gaps.sum()) * generator.random(lives)
     while (is_alive := ages < SERVICE_LIFE_YEARS).any():
-        starts, ages = starts[is_alive], ages[is_alive]
+        starts = starts[is_alive]
+        ages = ages[is_alive]
         times.append(starts + ages)
         ages = ages + generator.choice(gaps, ages.size)
     return np.concatenate(times)

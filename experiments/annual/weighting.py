@@ -26,7 +26,8 @@ class Weighting:
 
     def __init__(self, setup: Setup, fleet: Fleet) -> None:
         """Raises ValueError if the profile names a host that the smaller design lacks."""
-        self._setup, self.fleet = setup, fleet
+        self._setup = setup
+        self.fleet = fleet
         self._symmetry = HostSymmetry(setup.design)
         self._stand_in_sources = {
             (source.cause, self._symmetry.representative(source.target), host): source.name
@@ -43,17 +44,20 @@ class Weighting:
             if not self._can_weigh(source):
                 return None
             exposed = self.fleet.hosts.intersection(source.exposed_hosts)
-            hits.append(self.fleet.find_hosts(source.target) | exposed - {*injection.spared})
-        if (blocks := self.fleet.divide(hits)) is None:
+            affected = exposed.difference(injection.spared)
+            hits.append(self.fleet.find_hosts(source.target) | affected)
+        blocks = self.fleet.divide(hits)
+        if blocks is None:
             return None
         moved = []
         for injection, hit in zip(injections, hits, strict=True):
             stand_ins = {
                 host for block in blocks if block.hosts[0] in hit for host in block.weights
             }
-            if (own := self._move(injection, stand_ins)) is None:
+            on_stand_ins = self._move(injection, stand_ins)
+            if on_stand_ins is None:
                 return None
-            moved.append(own)
+            moved.append(on_stand_ins)
         return Placement(tuple(moved), blocks)
 
     def _can_weigh(self, source: IncidentSource) -> bool:
@@ -73,14 +77,13 @@ class Weighting:
         """Return the same fault on some stand-ins; None if the profile has none there."""
         source = self.sources[injection.source]
         if self.fleet.find_hosts(source.target):
-            (host,), target = stand_ins, self._symmetry.representative(source.target)
+            (host,) = stand_ins
+            target = self._symmetry.representative(source.target)
             name = self._stand_in_sources.get((source.cause, target, host))
             return None if name is None else injection._replace(source=name)
-        spared = (
-            host
-            for host in source.exposed_hosts
-            if (host not in stand_ins if host in self.fleet.hosts else host in injection.spared)
-        )
+        in_fleet = self.fleet.hosts - stand_ins
+        elsewhere = set(injection.spared) - self.fleet.hosts
+        spared = [host for host in source.exposed_hosts if host in in_fleet or host in elsewhere]
         return injection._replace(spared=tuple(spared))
 
 
@@ -90,7 +93,8 @@ def find_weighting(setup: Setup) -> Weighting | None:
 
     An at-boot fault occurs on a random few of the hosts that boot, which no weight can represent.
     """
-    if (fleet := find_fleet(setup.design)) is None:
+    fleet = find_fleet(setup.design)
+    if fleet is None:
         return None
     try:
         weighting = Weighting(setup, fleet)
