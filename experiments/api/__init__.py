@@ -10,6 +10,7 @@ display.py         tables for a terminal, and as HTML for Jupyter
 hints.py           rewords command-line hints for Python
 markdown.py        escaping and tables for Markdown
 progress.py        progress bars, time estimates and early output
+terminal.py        transient displays, and lines that wrap between words
 
 designs.py         `Design` and `Profile`: loading, and copies with overrides
 configs.py         static checks of configuration files, and designs drafted from them

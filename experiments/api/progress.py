@@ -12,6 +12,12 @@ from functools import lru_cache
 from importlib import import_module
 from typing import TYPE_CHECKING, Any, Final, TypeAlias
 
+from sengu.experiments.api.terminal import (
+    TransientDisplay,
+    hide_display,
+    print_to_stderr,
+    show_display,
+)
 from sengu.experiments.results.formatting import format_seconds
 from sengu.experiments.study.pace import Pace, TaskProgress
 
@@ -144,8 +150,9 @@ def emit(*parts: Part) -> None:
     if listener := _LISTENER.get():
         for early in _COLLECTORS.get():
             early.extend(parts)
-        for part in parts:
-            listener(part)
+        with hide_display():
+            for part in parts:
+                listener(part)
 
 
 def announce(line: str) -> None:
@@ -153,13 +160,13 @@ def announce(line: str) -> None:
     if is_command_line() and _LISTENER.get():
         emit(line)
     else:
-        print(f"sengu: {line}", file=sys.stderr, flush=True)
+        print_to_stderr(f"sengu: {line}")
 
 
 def print_status(message: str) -> None:
     """Print a status line on stderr, unless only the result is wanted (``--json``)."""
     if _LISTENER.get():
-        print(f"sengu: {message}", file=sys.stderr)
+        print_to_stderr(f"sengu: {message}")
 
 
 def is_command_line() -> bool:
@@ -195,7 +202,7 @@ class Notes(list[str]):
         if warning not in self._seen:
             self._seen.add(warning)
             if is_command_line():
-                print(f"sengu: note: {warning}", file=sys.stderr)
+                print_to_stderr(f"sengu: note: {warning}")
             else:
                 self.append(warning)
 
@@ -244,8 +251,7 @@ def _is_jupyter() -> bool:
 
 @contextmanager
 def _show_in_terminal(total: int, label: str) -> Iterator[Progress]:
-    from rich.console import Console, Group
-    from rich.live import Live
+    from rich.console import Console
     from rich.progress import BarColumn, MofNCompleteColumn, TaskProgressColumn, TextColumn
     from rich.progress import Progress as RichProgress
 
@@ -258,6 +264,7 @@ def _show_in_terminal(total: int, label: str) -> Iterator[Progress]:
     console = Console(stderr=True)
     line = RichProgress(*columns, console=console)
     task = line.add_task(label, total=total, left="estimating", below=None)
+    display = TransientDisplay(console, line)
     rendered_s = 0.0
 
     def update(**fields: Any) -> None:
@@ -266,10 +273,10 @@ def _show_in_terminal(total: int, label: str) -> Iterator[Progress]:
         line.update(task, **fields)
         below = line.tasks[0].fields["below"]
         if below and time.monotonic() - rendered_s >= _REFRESH_S:
-            live.update(Group(line, below()))
+            display.show_below(below())
             rendered_s = time.monotonic()
 
-    with Live(line, console=console, transient=True) as live:
+    with show_display(display):
         yield Progress(update)
 
 
@@ -291,7 +298,7 @@ class _EstimatePrinter:
         work = f"{self.total:,} runs" if self._label == _RUNS else self._label
         message = f"{work}, {estimate}" if self._end_s is None else f"{estimate} left"
         self._end_s, self._announced_s = now_s + left_s, now_s
-        print(f"sengu: {message}", file=sys.stderr)
+        print_to_stderr(f"sengu: {message}")
 
     def _should_announce(self, now_s: float, left_s: float) -> bool:
         """Return whether the estimate has changed substantially and was not printed recently."""

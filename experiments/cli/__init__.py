@@ -92,6 +92,8 @@ def main(arguments: Sequence[str] | None = None) -> int:
         collect_between_runs()
         # Otherwise pydantic scans all installed packages for plugins.
         os.environ.setdefault("PYDANTIC_DISABLE_PLUGINS", "__all__")
+        # Processes do the parallel work; BLAS threads would only compete with them.
+        os.environ.setdefault("OPENBLAS_NUM_THREADS", "1")
     argv = sys.argv[1:] if arguments is None else arguments
     prepare_streams()
     try:

@@ -17,6 +17,7 @@ import typer
 from typer.core import TyperCommand, TyperGroup
 
 from sengu.experiments.api.question import FILES
+from sengu.experiments.api.terminal import print_to_stderr
 from sengu.experiments.cli.errors import StoppedError, UsageError
 from sengu.experiments.cli.options import refuse_repeated_options
 from sengu.experiments.cli.questions import QUESTIONS
@@ -200,4 +201,4 @@ def _is_configuration(path: Path) -> bool:
 
 def _print_warning(message: Warning | str, *_: object, **__: object) -> None:
     """Print a warning on one line, without its source location."""
-    typer.echo(f"sengu: note: {message}", err=True)
+    print_to_stderr(f"sengu: note: {message}")

@@ -16,9 +16,8 @@ from contextlib import suppress
 from io import TextIOWrapper
 from typing import Any, TextIO, cast
 
-import typer
-
 from sengu.experiments.api.question import get_usage
+from sengu.experiments.api.terminal import print_to_stderr
 from sengu.models.base.errors import SenguError
 
 
@@ -105,7 +104,7 @@ def _suggest_fault(design: str | None) -> str:
 
 
 def _print_error(text: str, code: int) -> int:
-    typer.echo(text, err=True)
+    print_to_stderr(text)
     return code
 
 
@@ -139,7 +138,7 @@ def report_os_error(error: OSError) -> int:
     reason = (error.strerror or str(error)).lower()
     subject = "the output" if error.filename is None else os.fsdecode(error.filename)
     with suppress(OSError):
-        typer.echo(f"sengu: {subject}: {reason}", err=True)
+        print_to_stderr(f"sengu: {subject}: {reason}")
     return 1 if error.filename is None else 2
 
 
@@ -159,12 +158,11 @@ def report_bug(error: Exception, argv: Sequence[str]) -> int:
         with open(descriptor, "w", encoding="utf-8", errors="backslashreplace") as file:
             file.write(report)
     except OSError:
-        typer.echo(report, err=True)
+        print_to_stderr(report)
         location = "the text above"
-    typer.echo(
+    print_to_stderr(
         f"sengu: internal error ({summary}). This is a bug in sengu, not in your files. "
-        f"Please report it, with {location} and your input files",
-        err=True,
+        f"Please report it, with {location} and your input files"
     )
     return 1
 

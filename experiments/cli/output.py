@@ -3,10 +3,13 @@
 from __future__ import annotations
 
 import json
+import sys
 from collections.abc import Iterable
 from typing import TYPE_CHECKING
 
 import typer
+
+from sengu.experiments.api.terminal import wrap_softly
 
 if TYPE_CHECKING:
     from rich.table import Table
@@ -18,7 +21,7 @@ def show(parts: Iterable[Table | str]) -> None:
 
     for part in fit_parts(parts, width()):
         if isinstance(part, Verbatim) and part.replace("\n", "").isprintable():
-            typer.echo(part)  # rich would print the same, and is slow to import
+            typer.echo(wrap_softly(part, sys.stdout))  # rich is slow to import
         else:
             from rich.console import Console
 

@@ -8,9 +8,8 @@ from contextlib import contextmanager
 from pathlib import Path
 from shlex import join
 
-import typer
-
 from sengu.experiments.api.progress import Part, collect_output, send_output_to
+from sengu.experiments.api.terminal import print_to_stderr
 from sengu.experiments.cli.errors import StoppedError
 from sengu.experiments.cli.output import show
 from sengu.experiments.study.command_scope import share_workers
@@ -19,7 +18,7 @@ from sengu.experiments.study.interruption import Terminated
 
 def print_note(line: str) -> None:
     """Print a line on stderr, where it is not mistaken for a part of the result."""
-    typer.echo(f"sengu: {line}", err=True)
+    print_to_stderr(f"sengu: {line}")
 
 
 @contextmanager

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import sys
 import textwrap
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
@@ -19,6 +18,7 @@ from sengu.experiments.api.configs import (
 )
 from sengu.experiments.api.display import WIDTH, Verbatim, width
 from sengu.experiments.api.progress import is_command_line
+from sengu.experiments.api.terminal import print_to_stderr
 from sengu.experiments.spec.configs.drafts.build import (
     require_draft,
     summarise,
@@ -134,7 +134,7 @@ def check_files(
     for file_error in errors:
         if not is_command_line():
             raise file_error
-        print(file_error, file=sys.stderr)
+        print_to_stderr(str(file_error))
     if not errors:
         file_set.require_readable()
         reject_unused_options(configs, sites, versions, clients, places)

@@ -1,0 +1,131 @@
+"""A clean terminal: transient displays that make way for output, and lines that wrap at spaces."""
+
+from __future__ import annotations
+
+import os
+import re
+import sys
+from collections.abc import Iterator
+from contextlib import contextmanager
+from contextvars import ContextVar
+from typing import TYPE_CHECKING, Final, TextIO
+
+if TYPE_CHECKING:
+    from rich.console import Console, RenderableType
+    from rich.live import Live
+
+_WORD: Final = re.compile(r"""( *)((?:(?<!\w)'[^']*'|"[^"]*"|\\.|[^ ])+)""")
+"""Matches spaces and the next word. As in a shell, quoted or escaped spaces do not end a word."""
+
+_HANGING_INDENT: Final = 2
+
+
+class TransientDisplay:
+    """Lines at the bottom of a terminal that are redrawn, and leave nothing behind."""
+
+    def __init__(self, console: Console, heading: RenderableType) -> None:
+        self._console = console
+        self._heading = heading
+        self._content = heading
+        self._live: Live | None = None
+
+    def show_below(self, details: RenderableType) -> None:
+        """Show the top of ``details`` below the heading; what scrolls away cannot be erased."""
+        from rich.console import Group
+        from rich.segment import SegmentLines
+
+        free_lines = max(0, self._console.height - 3)
+        lines = self._console.render_lines(details, pad=False)[:free_lines]
+        self._content = Group(self._heading, SegmentLines(lines, new_lines=True))
+        if self._live is not None:
+            self._live.update(self._content)
+
+    def start(self) -> None:
+        """Draw the display."""
+        from rich.live import Live
+
+        # Rich would send stdout to this console, even if the user has redirected it to a file.
+        self._live = Live(
+            self._content, console=self._console, transient=True, redirect_stdout=False
+        )
+        self._live.start(refresh=True)
+
+    def stop(self) -> None:
+        """Erase the display."""
+        if self._live is not None:
+            self._live.stop()
+            self._live = None
+
+
+_VISIBLE: Final = ContextVar[TransientDisplay | None]("visible", default=None)
+
+
+@contextmanager
+def show_display(display: TransientDisplay) -> Iterator[None]:
+    """Show a display during the block, in place of any other."""
+    with hide_display():
+        token = _VISIBLE.set(display)
+        try:
+            display.start()
+            yield
+        finally:
+            _VISIBLE.reset(token)
+            display.stop()
+
+
+@contextmanager
+def hide_display() -> Iterator[None]:
+    """Erase the visible display, if any, so that the block can print."""
+    display = _VISIBLE.get()
+    if display is None:
+        yield
+        return
+    token = _VISIBLE.set(None)
+    try:
+        display.stop()
+        yield
+    finally:
+        _VISIBLE.reset(token)
+        display.start()
+
+
+def print_to_stderr(text: str) -> None:
+    """Print a note or an error."""
+    with hide_display():
+        print(wrap_softly(text, sys.stderr), file=sys.stderr, flush=True)
+
+
+def wrap_softly(text: str, stream: TextIO) -> str:
+    """Pad long lines so that a terminal wraps them between words; leave a pipe's unchanged.
+
+    No line break is added, so a command is still one line when it is copied.
+    """
+    try:
+        columns = os.get_terminal_size(stream.fileno()).columns if stream.isatty() else 0
+    except OSError:
+        columns = 0
+    if not columns:
+        return text
+    return "\n".join(pad_line(line, columns) for line in text.split("\n"))
+
+
+def pad_line(line: str, columns: int) -> str:
+    """Insert spaces before each word that would cross the right margin."""
+    from rich.cells import cell_len
+
+    from sengu.experiments.results.wrapping import keep_units_attached
+
+    if cell_len(line) <= columns or not line.isprintable():
+        return line
+    indent = len(line) - len(line.lstrip()) + _HANGING_INDENT
+    padded = []
+    column = 0
+    for match in _WORD.finditer(keep_units_attached(line)):
+        gap = len(match[1])
+        word = line[match.start(2) : match.end(2)]
+        length = cell_len(word)
+        if column + gap + length > columns and length < columns:
+            gap = columns - column + min(indent, columns - length)
+        padded.append(" " * gap + word)
+        column = (column + gap + length - 1) % columns + 1
+    return "".join(padded)
