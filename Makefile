@@ -88,7 +88,7 @@ campaign: .venv/.dev $(if $(CAMPAIGN),,repetitions) ## each shortcut against its
 repetitions: .venv/.test ## the first part of the campaign: slow tests with their remaining seeds
 	$(BIN)/pytest -m campaign --durations=25
 
-BENCHMARKS := annual speed scaling size memory reading decisions answers
+BENCHMARKS := annual speed scaling size memory reading decisions answers parallel
 
 bench: .venv/.dev ## speed on this machine (an hour); one benchmark: BENCHMARKS=speed
 	@for name in $(BENCHMARKS); do $(BIN)/python -m tests.benchmarks.$$name || exit; done

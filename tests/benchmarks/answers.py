@@ -20,7 +20,7 @@ from typing import Final
 from tests.benchmarks.earlier import Usage, measure, unpack
 from tests.benchmarks.stores import build_service
 
-RELEASE: Final = "7c3c0c26"
+RELEASE: Final = "a8a3db4c"
 _ROOT: Final = Path(__file__).parents[2]
 
 COMMANDS: Final = {
