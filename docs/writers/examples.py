@@ -26,12 +26,14 @@ from tempfile import TemporaryDirectory
 from typing import Final, NamedTuple
 
 from docs.writers.markdown import BLOCK, LINK, ROOT, fenced
+from sengu.experiments.study.workers import KILLED
 
 PAGES: Final = {
     "readme": ROOT / "README.md",
     "tutorial": ROOT / "docs/tutorial.md",
     "gallery": ROOT / "docs/gallery.md",
 }
+_FAILURES: Final = ("Traceback", "sengu: internal error", KILLED)
 _COLUMNS: Final = "100"
 # Figures have few flat colours: a palette makes the file a third of its size.
 _COLOURS: Final = 256
@@ -99,13 +101,19 @@ def _run(command: Command, directory: Path) -> str:
         encoding="utf-8",
         check=False,
     )
-    # Exit code 1 reports a finding, such as a chain of faults, and is not an error.
-    if process.returncode not in (0, 1) or "Traceback" in process.stderr:
+    if has_failed(process):
         raise RuntimeError(f"sengu {shlex.join(command.arguments)}: {process.stderr}")
     if command.target is None:
         return process.stdout
     (directory / command.target).write_text(process.stdout, encoding="utf-8")
     return ""
+
+
+def has_failed(process: subprocess.CompletedProcess[str]) -> bool:
+    """Return whether a command ended without a result. Exit code 1 may only report a finding."""
+    if process.returncode not in (0, 1):
+        return True
+    return any(sign in process.stderr for sign in _FAILURES)
 
 
 def _select_excerpt(printed: str, selector: str) -> str:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import io
+import os
 import re
 import shlex
 from collections.abc import Iterator
@@ -336,3 +337,16 @@ def test_the_tutorial_runs(
         printed = capsys.readouterr().out
         if target is not None:
             Path(target).write_text(printed, encoding="utf-8")
+
+
+def test_an_internal_error_is_not_taken_for_a_result(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    """The manual would show the first half of a command's output, and hide its crash."""
+    (tmp_path / "sitecustomize.py").write_text(
+        "import sengu.experiments.cli as cli\ncli._run_command = lambda argv: max([])\n"
+    )
+    monkeypatch.setenv("PYTHONPATH", str(tmp_path), prepend=os.pathsep)
+    monkeypatch.setenv("TMPDIR", str(tmp_path))
+    with pytest.raises(RuntimeError, match="internal error"):
+        run_examples("```sh\nsengu list\n```\n", tmp_path)

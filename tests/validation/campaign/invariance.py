@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from difflib import unified_diff
 from typing import Any, Final
 
 import pandas as pd
@@ -9,7 +10,13 @@ import pandas as pd
 import sengu
 from sengu.experiments.fmea.failure_modes import REPAIRED_NS, possible_faults
 from sengu.experiments.fmea.survey import survey_faults
-from tests.validation.campaign.cases import Case, Disagreement, Figures, run_afresh
+from tests.validation.campaign.cases import (
+    Case,
+    Disagreement,
+    Figures,
+    forget_incidents,
+    run_afresh,
+)
 from tests.validation.campaign.paired import choose_alternative
 from tests.validation.campaign.restored import one_of_each_kind
 
@@ -47,8 +54,11 @@ def check_rewritten(case: Case) -> Figures:
 
 
 def check_workers(case: Case) -> Figures:
-    """Compare the annual estimates and whole years of two designs, with one worker and with two."""
+    """Compare single faults, fixes, annual estimates and whole years, with one worker and two."""
     designs, profile = [case.load(), choose_alternative(case)], case.short_profile()
+    alone, shared = (_analyse_faults(case, workers) for workers in (1, 2))
+    if difference := "\n".join(unified_diff(alone, shared, lineterm="")):
+        raise Disagreement("single faults or their fixes depend on the workers", difference)
     frames = (run_afresh(designs, profile, case.seed, workers=n).frame for n in (1, 2))
     _require_equal("the annual estimate depends on the workers", *frames)
     tables = (
@@ -57,6 +67,19 @@ def check_workers(case: Case) -> Figures:
     )
     _require_equal("whole years depend on the workers", *tables)
     return {}
+
+
+def _analyse_faults(case: Case, workers: int) -> list[str]:
+    """Return a line for each trial of the single faults, and the findings with their fixes."""
+    forget_incidents()
+    faults = sengu.faults(
+        case.load(), profile=case.short_profile(), seed=case.seed, workers=workers
+    )
+    assert isinstance(faults, sengu.Faults)
+    trials = [
+        f"{each.fault}: {trial.severity}" for each in faults.outcomes for trial in each.trials
+    ]
+    return [*trials, *str(faults).splitlines()]
 
 
 def _require_equal(kind: str, first: pd.DataFrame, second: pd.DataFrame) -> None:

@@ -67,7 +67,7 @@ ROWS: Final[Mapping[str, Row]] = {
     "seeds": Row(check_seeds, designs=6, stores=1, generator=generate_uneven_document),
     "paired": Row(check_paired, small_samples=True),
     "rewritten": Row(check_rewritten, small_samples=True),
-    "workers": Row(check_workers, designs=40),
+    "workers": Row(check_workers, designs=40, stores=2, entangles=True),
     "claims": Row(check_claims, small_samples=True),
     "findings": Row(check_findings, designs=30, stores=1),
     "agreement": Row(check_agreement, small_samples=True, designs=30, stores=1),
