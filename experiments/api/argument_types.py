@@ -120,5 +120,10 @@ class DefaultHorizon(str):
     """The default of ``horizon``; see `DefaultYears`."""
 
 
+class DefaultThreshold(str):
+    """The default of ``long_split_brain`` for a saved study, whose own threshold replaces it."""
+
+
+SAVED_THRESHOLD: Final = DefaultThreshold("60s")
 YEARS: Final = DefaultYears(100)
 HORIZON: Final = DefaultHorizon("1y")

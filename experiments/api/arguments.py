@@ -15,7 +15,7 @@ from pathlib import Path
 from types import GeneratorType
 from typing import Any, Final, ParamSpec, TypeVar
 
-from sengu.experiments.api.argument_types import Pairs
+from sengu.experiments.api.argument_types import DefaultThreshold, Pairs
 from sengu.experiments.study.command_scope import share_workers
 from sengu.models.base.aliases import ARGUMENT_ALIASES
 from sengu.models.base.errors import SenguError
@@ -169,6 +169,11 @@ def read_duration(name: str, text: object, *, least_ns: int = 1) -> int:
         least = "longer than 0s" if least_ns else "0s or longer"
         raise ArgumentError(name, f"must be {least} and at most {most}, not {text[:60]}")
     return duration_ns
+
+
+def read_threshold_override(text: str) -> float | None:
+    """Return ``long_split_brain`` in seconds, or None if a saved study is to keep its own."""
+    return None if isinstance(text, DefaultThreshold) else read_long_split_brain(text)
 
 
 def read_long_split_brain(text: object) -> float:

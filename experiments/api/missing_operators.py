@@ -16,10 +16,12 @@ _UNATTENDED_SHARE: Final = 0.1
 def describe_missing_operators(study: Study, result: StudyResult) -> Iterator[str]:
     """Yield a warning for each profile whose lack of `people` leaves the system unrepaired."""
     unattended = {point.profile_name for point in study.points if point.profile.people is None}
-    if not unattended or not result.has_years:
+    if not unattended or result.stored_years is None:
         return
     failovers = ["failovers_true", "failovers_false"]
-    runs = result.load_columns("runs", ("profile", "status", "good_s", "horizon_s", *failovers))
+    runs = result.stored_years.load_columns(
+        "runs", ("profile", "status", "good_s", "horizon_s", *failovers)
+    )
     for name in sorted(unattended):
         profile_runs = runs[(runs["profile"] == name) & (runs["status"] == "ok")]
         share = (

@@ -184,14 +184,19 @@ class Question(NamedTuple):
     ) -> Argument:
         name = parameter.name
         usage = self.typed.get(name, "" if is_first else get_usage(name))
-        flag, _, metavar = usage.partition(" ") if usage.startswith("-") else ("", "", usage)
+        if usage.startswith("-"):
+            flag, _, metavar = usage.partition(" ")
+        else:
+            flag = ""
+            metavar = usage
+        plain_text = " ".join(help_text.replace("``", "").split())
         return Argument(
-            name,
-            flag,
-            metavar,
-            capitalise_first(" ".join(help_text.replace("``", "").split())),
-            None if is_first and self.files_optional else parameter.default,
-            analyse_annotation(parameter.annotation, self.function),
+            name=name,
+            flag=flag,
+            metavar=metavar,
+            help_text=capitalise_first(plain_text),
+            default=None if is_first and self.files_optional else parameter.default,
+            type=analyse_annotation(parameter.annotation, self.function),
             is_variadic=parameter.kind is parameter.VAR_POSITIONAL,
             has_own_usage=name in self.typed,
             takes_configs=is_first and self.takes_configs,
@@ -208,7 +213,7 @@ class Question(NamedTuple):
         try:
             bound = inspect.signature(self.function).bind(*args, **kwargs)
         except TypeError as error:
-            known = [*inspect.signature(self.function).parameters]
+            known = list(inspect.signature(self.function).parameters)
             hints = (did_you_mean(name, known) for name in kwargs if name not in known)
             raise TypeError(f"{self.function.__name__}() {error}{next(hints, '')}") from None
         bound.apply_defaults()
@@ -262,8 +267,18 @@ def question(
     """Declare a function as public and as a command; the arguments are those of `Question`."""
 
     def decorate(function: Callable[P, T]) -> Callable[P, T]:
-        options = (typed or {}, outputs or {}, writes, prints, without_name, files_optional)
-        declared = Question(function, examples, also, *options, takes_configs)
+        declared = Question(
+            function,
+            examples=examples,
+            also=also,
+            typed=typed or {},
+            outputs=outputs or {},
+            writes=writes,
+            prints=prints,
+            without_name=without_name,
+            files_optional=files_optional,
+            takes_configs=takes_configs,
+        )
 
         @wraps(function)
         def call(*args: P.args, **kwargs: P.kwargs) -> T:

@@ -7,9 +7,10 @@ import sys
 import warnings
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager
+from dataclasses import replace
 from functools import partial
 from pathlib import Path
-from typing import TYPE_CHECKING, Any, Final
+from typing import Any, Final
 
 from sengu.experiments.api.answer import ExitStatus
 from sengu.experiments.api.argument_types import DesignLike, ProfileLike
@@ -23,8 +24,8 @@ from sengu.experiments.api.progress import (
     show_annual_progress,
     show_progress,
 )
-from sengu.experiments.results.metrics import LONG_SPLIT_BRAIN_S
 from sengu.experiments.study.claiming import claim_directory, contains_unfinished
+from sengu.experiments.study.context import StudyContext, save_context
 from sengu.experiments.study.decision import Decision
 from sengu.experiments.study.errors import StudyError, describe_choices
 from sengu.experiments.study.execution import (
@@ -34,20 +35,19 @@ from sengu.experiments.study.execution import (
     resume_study,
     run_study,
 )
+from sengu.experiments.study.failover_outages import measure_failover_outages
 from sengu.experiments.study.frequent_faults import refuse_frequent_faults
 from sengu.experiments.study.growth import can_grow
 from sengu.experiments.study.plan import Study
-from sengu.experiments.study.result import DeferredResult, Scratch, StudyResult, load_if_complete
+from sengu.experiments.study.result import PlannedYears, StudyResult
 from sengu.experiments.study.spec_json import study_from_document
 from sengu.experiments.study.stopping import Stopping
 from sengu.experiments.study.storage import count_failed_runs, is_unfinished, read_document, reopen
 from sengu.experiments.study.stored_specs import adopt_fresh_start, match_stored_study
+from sengu.experiments.study.stored_years import Scratch, StoredYears, load_if_complete
 from sengu.experiments.study.worker_map import worker_map
 from sengu.models.base.spec.remarks import user_stacklevel, warn_once
 from sengu.sim.clock import to_seconds
-
-if TYPE_CHECKING:
-    from sengu.experiments.study.analysis.annual_estimates import AnnualEstimates
 
 _INTERRUPTED: Final[list[Scratch]] = []
 """The temporary directory of the last interrupted study that was run without ``out``."""
@@ -59,9 +59,9 @@ def build_execution(
     """Build the execution settings from the arguments of the same names; raises ArgumentError."""
     options = ADVANCED_OPTIONS.get()
     return Execution(
-        read_workers(workers),
-        options.chunk_runs,
-        options.on_error,
+        workers=read_workers(workers),
+        chunk_runs=options.chunk_runs,
+        on_error=options.on_error,
         dask=dask,
         max_time_s=None if max_time is None else to_seconds(read_duration("max_time", max_time)),
     )
@@ -78,10 +78,11 @@ def simulate_designs(
     before_start: Callable[[Study, Execution], object] = lambda study, execution: None,
 ) -> tuple[StudyResult, list[str]]:
     """Simulate designs under profiles; return the result and warnings about the input."""
-    notes, long_s = Notes(), request.long_split_brain_s
+    notes = Notes()
+    context = StudyContext(request.long_split_brain_s)
     study = build_study(designs, profile, request, notes.add)
     before_start(study, execution)
-    result = simulate_study(study, execution, out, long_s, force=force)
+    result = simulate_study(study, execution, out, context, force=force)
     return result, [*notes, *describe_missing_operators(study, result)]
 
 
@@ -89,7 +90,7 @@ def simulate_study(
     study: Study,
     execution: Execution,
     out: Path | str | None = None,
-    long_split_brain_s: float = LONG_SPLIT_BRAIN_S,
+    context: StudyContext | None = None,
     *,
     force: bool = False,
 ) -> StudyResult:
@@ -97,46 +98,64 @@ def simulate_study(
 
     An unsaved study that uses the annual model simulates its whole years only on demand.
     """
-    directory, is_annual = None if out is None else Path(out), study.estimator == "annual"
-    if out is None and is_annual:
+    context = context or StudyContext()
+    if out is None and study.estimator == "annual":
         options = {name: value for name, value in vars(execution).items() if not callable(value)}
-        result: StudyResult = DeferredResult(study, partial(_simulate_on_demand, study, **options))
-    else:
-        result = _simulate_years(study, execution, directory, force)
-    result.long_split_brain_s = long_split_brain_s
-    # The directory may hold the same years as a study of the annual model.
-    result.estimates = (
-        load_estimates(result, execution, directory) if is_annual else result.whole_years
-    )
-    return result
+        context = complete_context(context, study, execution)
+        planned = PlannedYears(study, partial(_simulate_on_demand, context=context, **options))
+        return load_estimates(planned, context, execution)
+    directory = None if out is None else Path(out)
+    years = _simulate_years(study, context, execution, directory, force=force)
+    context = complete_context(context, study, execution)
+    save_context(years.directory, context)
+    if study.estimator == "years":
+        # The directory may hold the same years as a study of the annual model.
+        return StudyResult.from_years(years, context)
+    return load_estimates(years, context, execution)
+
+
+def complete_context(
+    context: StudyContext, study: Study | None, execution: Execution
+) -> StudyContext:
+    """Return the context with the outage per failover, if a sweep still needs it."""
+    if study is None or not context.needs_outages:
+        return context
+    outages = measure_failover_outages(study, execution.workers)
+    return replace(context, needs_outages=False, outages=outages)
 
 
 def load_estimates(
-    result: StudyResult, execution: Execution, directory: Path | None
-) -> AnnualEstimates:
+    years: StoredYears | PlannedYears, context: StudyContext, execution: Execution
+) -> StudyResult:
     """Call `estimate_study` with workers, and show its progress."""
     from sengu.experiments.study.annual_tables import Workers, estimate_study, group_points
 
     @contextmanager
     def start_workers() -> Iterator[Workers]:
-        tables = len(group_points(result.points))
+        assert years.study is not None  # Otherwise no worker is needed.
+        tables = len(group_points(years.study.points))
         by_table = tables >= max(2, execution.workers)
         pool = worker_map(execution.workers, execution.dask, long=by_table, short=not by_table)
         with show_annual_progress(tables) as progress, pool as map_over:
             yield Workers(progress, map_over) if by_table else Workers(progress, map, map_over)
 
-    return estimate_study(result, directory, start_workers())
+    return estimate_study(years, context, start_workers())
 
 
 @expose_to_python
-def _simulate_on_demand(study: Study, **options: Any) -> StudyResult:
-    """Simulate deferred years. The options of `Execution` exclude callbacks, for `pickle`."""
-    return _simulate_years(study, Execution(**options), None, force=False)
+def _simulate_on_demand(study: Study, context: StudyContext, **options: Any) -> StoredYears:
+    """Simulate planned years. The options of `Execution` exclude callbacks, for `pickle`."""
+    return _simulate_years(study, context, Execution(**options), None, force=False)
 
 
 def _simulate_years(
-    study: Study, execution: Execution, directory: Path | None, force: bool
-) -> StudyResult:
+    study: Study,
+    context: StudyContext,
+    execution: Execution,
+    directory: Path | None,
+    *,
+    force: bool,
+) -> StoredYears:
     """Simulate whole years with `finish_study`, and warn if any run failed."""
     refuse_frequent_faults(study)
     if directory is not None and not force:
@@ -146,23 +165,24 @@ def _simulate_years(
                 f"{directory}: continuing with the stored design and profile; the shipped ones "
                 f"have changed since ({difference}). To use the new ones, choose another directory"
             )
+    # Saved at the start, so that an interrupted study can be resumed without its command.
+    execution = replace(execution, opened=partial(save_context, context=context))
     with _track_progress(study, execution, directory) as (tracked, begun):
-        result = finish_study(study, tracked, directory, force=force, begun=begun)
-    failed = result.first_failure() if result.failed and not is_command_line() else None
+        years = finish_study(study, tracked, directory, force=force, begun=begun)
+    failed = years.first_failure() if years.failed and not is_command_line() else None
     if failed is not None:
-        message = f"{result.failed} runs failed; the first, {failed.name}: {failed.reason}"
+        message = f"{years.failed} runs failed; the first, {failed.name}: {failed.reason}"
         warnings.warn(message, UserWarning, stacklevel=user_stacklevel())
-    return result
+    return years
 
 
-def continue_study(directory: Path, execution: Execution) -> StudyResult:
+def continue_study(directory: Path, execution: Execution) -> StoredYears:
     """Resume the study in a directory, whether it is complete or not."""
     is_complete = count_failed_runs(directory) is not None
-    study = (
-        study_from_document(read_document(directory), directory)
-        if is_complete
-        else reopen(directory)[0]
-    )
+    if is_complete:
+        study = study_from_document(read_document(directory), directory)
+    else:
+        study, _ = reopen(directory)
     with _track_progress(study, execution, directory) as (tracked, begun):
         if is_complete:
             return extend_study(directory, study.replications, tracked, begun=begun)
@@ -202,7 +222,7 @@ def finish_study(
     *,
     force: bool = False,
     begun: StartCallback = lambda saved, damaged: None,
-) -> StudyResult:
+) -> StoredYears:
     """Run a study, or load it if ``out`` already contains it.
 
     A partial study in ``out`` is resumed, and ``begun`` is called as in `resume_study`. Without
@@ -227,34 +247,38 @@ def finish_study(
     return run_study(study, execution, directory=out)
 
 
-def _finish_in_scratch(study: Study, execution: Execution, begun: StartCallback) -> StudyResult:
+def _finish_in_scratch(study: Study, execution: Execution, begun: StartCallback) -> StoredYears:
     scratch = Scratch()
     if _INTERRUPTED and contains_unfinished(_INTERRUPTED[0].path, study):
         scratch = _INTERRUPTED.pop()
     try:
-        result = finish_study(study, execution, scratch.path, begun=begun)
+        years = finish_study(study, execution, scratch.path, begun=begun)
     except KeyboardInterrupt:
         _INTERRUPTED[:] = [scratch]
         raise
-    return StudyResult(result.directory, result.failed, scratch)
+    return StoredYears(years.directory, years.failed, scratch)
 
 
 def derive_exit_status(result: StudyResult) -> ExitStatus:
     """Return the exit status, which is 1 if a run failed or the stopping goal was not reached."""
-    if not result.has_years:
+    years = result.stored_years
+    if years is None:
         return ExitStatus()
-    failed = result.first_failure() if result.failed else None
+    failed = years.first_failure() if years.failed else None
     if failed is None:
-        return ExitStatus() if result.stopping is None else _derive_goal_status(result.stopping)
-    runs = sum(summary.runs + summary.failed for summary in result.summaries())
-    path = result.directory / "runs.parquet"
-    hint = f"; tracebacks: column 'error' of {path}" if result.scratch is None else ""
+        return ExitStatus() if years.stopping is None else _derive_goal_status(years.stopping)
+    runs = sum(
+        summary.runs + summary.failed for summary in years.summaries(result.long_split_brain_s)
+    )
+    path = years.directory / "runs.parquet"
+    hint = f"; tracebacks: column 'error' of {path}" if years.scratch is None else ""
     details = f"the first, {failed.name}: {failed.reason}{hint}"
-    return ExitStatus(1, (f"{result.failed} of {runs} runs failed; {details}",))
+    return ExitStatus(1, (f"{years.failed} of {runs} runs failed; {details}",))
 
 
 def _derive_goal_status(stopping: Stopping) -> ExitStatus:
-    look, goal = stopping.looks[-1], stopping.precision
+    look = stopping.looks[-1]
+    goal = stopping.precision
     within = f"within --max-{stopping.limit}"
     if isinstance(goal, Decision):
         if stopping.is_goal_reached:

@@ -11,6 +11,7 @@ differences, dns_names and load. These modules are shared:
     bars             grouped horizontal bars
     text_table       a table with an estimate and its interval in each cell
     metrics_table    the metrics of summaries, as a data frame
+    plot_options     the selection and the labels of a plot
     stored_study     reading the selected part of a study from disk
     timeline_layout  which lanes a timeline shows, and where labels go
     timeline_breaks  the bands that mark omitted time in a timeline

@@ -3,13 +3,13 @@
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import replace
 from functools import cached_property
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 from sengu.experiments.figures.picture import NotDrawable
-from sengu.experiments.results.metrics import LONG_SPLIT_BRAIN_S
+from sengu.experiments.figures.plot_options import PlotOptions
 
 if TYPE_CHECKING:
     import pandas as pd
@@ -19,54 +19,16 @@ if TYPE_CHECKING:
     from sengu.experiments.study.stopping import Stopping
 
 
-@dataclass(frozen=True)
-class PlotOptions:
-    """The options that select the part of a study to plot, and how to label it.
-
-    Attributes:
-        designs: the design names; empty selects all.
-        profile: the profile name; None selects all.
-        by: "stage" or "cause" for a waterfall; the parameter on the x-axis for a curve.
-        metric: a key of `sengu.experiments.commands.run.figures.METRICS`; None selects downtime.
-        incident: the incident id for a timeline; None selects the worst.
-        long_split_brain_s: the threshold of the split-brain risk.
-        rows: the maximum number of rows of a timeline; None means eight.
-        title, x_label, y_labels: replacements for the generated texts; one y label for each panel.
-        note: a remark below the title of a curve.
-    """
-
-    designs: tuple[str, ...] = ()
-    profile: str | None = None
-    by: str | None = None
-    metric: str | None = None
-    incident: str | None = None
-    long_split_brain_s: float = LONG_SPLIT_BRAIN_S
-    rows: int | None = None
-    title: str = ""
-    x_label: str = ""
-    y_labels: tuple[str, ...] = ()
-    note: str = ""
-
-
 class StoredStudy:
     """A complete study, restricted to a selection.
 
-    Raises NotDrawable if the study is missing or incomplete, or lacks a selected name.
+    Raises NotDrawable if the study lacks a selected name.
     """
 
-    def __init__(self, source: Path | StudyResult, choice: PlotOptions) -> None:
-        from sengu.experiments.study.errors import StudyRefused
-        from sengu.experiments.study.result import StudyResult
-        from sengu.experiments.study.storage import read_document, require_complete
-
-        if isinstance(source, Path):
-            try:
-                read_document(source)
-                source = StudyResult(source, require_complete(source))
-            except StudyRefused as error:
-                raise NotDrawable(str(error)) from None
-            source.long_split_brain_s = choice.long_split_brain_s
-        self.result, self.choice, self.document = source, choice, source.document
+    def __init__(self, result: StudyResult, choice: PlotOptions) -> None:
+        self.result = result
+        self.choice = choice
+        self.document = result.document
         points = self.document["points"]
         self._require_known("design", choice.designs, [str(point["design"]) for point in points])
         chosen = () if choice.profile is None else (choice.profile,)
@@ -81,12 +43,14 @@ class StoredStudy:
 
     @property
     def directory(self) -> Path:
-        """The directory with the whole years."""
-        return self.result.directory
+        """The directory with the whole years; see `simulate_years` if there are none yet."""
+        assert self.result.stored_years is not None
+        return self.result.stored_years.directory
 
-    def whole_years(self) -> StoredStudy:
-        """Return the same selection without the annual estimates."""
-        return StoredStudy(self.result.whole_years.result, self.choice)
+    def simulate_years(self) -> StoredStudy:
+        """Return the same selection with the estimates of whole years, simulated if necessary."""
+        result = replace(self.result, estimates=self.result.simulate_years())
+        return StoredStudy(result, self.choice)
 
     @property
     def seed(self) -> int:

@@ -66,8 +66,13 @@ class Metric(NamedTuple):
 
 
 DOWNTIME: Final = Metric(
-    *("unserved_s", "downtime, min/year", 60.0, "unserved_minutes_per_year"),
-    *("downtime", "downtime", " min"),
+    column="unserved_s",
+    label="downtime, min/year",
+    scale=60.0,
+    number="unserved_minutes_per_year",
+    word="downtime",
+    name="downtime",
+    unit=" min",
 )
 """The headline downtime: all time in which users are not served, including split brain."""
 
@@ -77,17 +82,30 @@ WORST_YEAR: Final = DOWNTIME._replace(
 """The downtime that one year in twenty exceeds; it is in summaries, but has no column."""
 
 CLASS_DOWN: Final = Metric(
-    *("downtime_s", "downtime outside split brain, min/year", 60.0, "downtime_minutes_per_year"),
-    *("downtime", "downtime outside split brain", " min"),
+    column="downtime_s",
+    label="downtime outside split brain, min/year",
+    scale=60.0,
+    number="downtime_minutes_per_year",
+    word="downtime",
+    name="downtime outside split brain",
+    unit=" min",
 )
 """The time in the class "down" only, as in the columns and JSON keys named ``downtime_*``."""
 
 SPLIT_BRAIN: Final = Metric(
-    *("split_brain_s", "split brain, s/year", 1.0, "split_brain_s_per_year"),
-    *("split-brain", "split brain", " s"),
+    column="split_brain_s",
+    label="split brain, s/year",
+    number="split_brain_s_per_year",
+    word="split-brain",
+    name="split brain",
+    unit=" s",
 )
 SPLIT_BRAIN_RISK: Final = Metric(
-    *("", "split-brain risk", 1.0, "p_long_split_brain", "split-brain-risk", "split-brain risk"),
+    column="",
+    label="split-brain risk",
+    number="p_long_split_brain",
+    word="split-brain-risk",
+    name="split-brain risk",
 )
 """The probability of a long split brain in a year; it is in summaries, but has no column."""
 
@@ -98,8 +116,11 @@ Even in a good design, a former master accepts writes for about 10 s after it co
 """
 
 WRITES_LOST: Final = Metric(
-    *("writes_lost", "acked writes lost/year", 1.0, "writes_lost_per_year"),
-    *("writes-lost", "writes lost"),
+    column="writes_lost",
+    label="acked writes lost/year",
+    number="writes_lost_per_year",
+    word="writes-lost",
+    name="writes lost",
 )
 FAILOVERS_TRUE, FAILOVERS_FALSE, FAILOVERS_MISSED, FAILOVERS_NEEDLESS = (
     Metric(
@@ -121,7 +142,12 @@ NAME_WRONG: Final = Metric(
 )
 
 DETECTION_TIME: Final = Metric(
-    *("", "detection time, s", 1.0, "detection_time_s", "detection-time", "detection time", " s")
+    column="",
+    label="detection time, s",
+    number="detection_time_s",
+    word="detection-time",
+    name="detection time",
+    unit=" s",
 )
 
 HARM: Final = (DOWNTIME, SPLIT_BRAIN, WRITES_LOST)
@@ -140,7 +166,8 @@ COMPARED: Final = (
     DOWNTIME,
     SPLIT_BRAIN,
     Metric(
-        *("split_brain_unserved_s", "  split, unserved, s/year", 1.0),
+        column="split_brain_unserved_s",
+        label="  split, unserved, s/year",
         number="split_brain_unserved_s_per_year",
     ),
     Metric("split_brain_written_s", "  both written to, s/year"),

@@ -22,7 +22,9 @@ claiming        checks that a study may be written to a directory
 stored_specs    continues a study after a release has extended a shipped design or profile
 spec_json       spec.json, the study's inputs; serialization: its designs and profiles
 chunk_files     the finished chunks of an unfinished study
-result          StudyResult: the tables and summaries of a complete study
+stored_years    StoredYears: the tables and summaries of a complete study
+context         what an answer needs beyond the tables, such as a sweep's current values
+result          StudyResult: the estimates of a study, with its years and its context
 version         sengu's version; version_check: whether it reproduces stored results
 errors          the exceptions
 """

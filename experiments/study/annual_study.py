@@ -16,10 +16,12 @@ from sengu.experiments.simulation.recording.driven_world import SERVICE_LIFE_YEA
 from sengu.experiments.spec.profile import ProfileSpec
 from sengu.experiments.study.analysis.year_totals import read_total
 from sengu.experiments.study.annual_tables import Workers, estimate_study
+from sengu.experiments.study.context import StudyContext
 from sengu.experiments.study.frequent_faults import refuse_frequent_faults
 from sengu.experiments.study.pace import TaskProgress
 from sengu.experiments.study.plan import Study, StudyPoint
-from sengu.experiments.study.result import DeferredResult, StudyResult
+from sengu.experiments.study.result import PlannedYears
+from sengu.experiments.study.stored_years import StoredYears
 from sengu.models.assembly.design.design import DesignSpec
 
 
@@ -42,13 +44,15 @@ def estimate_year(
     point = StudyPoint("the design", design, "the profile", profile)
     years = count_fallback_years(sources, rough=rough)
     study = Study((point,), years, seed, life_runs=SERVICE_LIFE_YEARS, estimator="annual")
-    result = DeferredResult(study, partial(_simulate_years, study, on_progress))
+    planned = PlannedYears(study, partial(_simulate_years, on_progress=on_progress))
     workers = nullcontext(Workers(TaskProgress(1, on_progress), map_incidents=map_over))
-    totals = estimate_study(result, None, workers, rough=rough, sources=[sources]).totals
-    return next(iter(totals.values()), None) or read_total(result.whole_years, sources)
+    result = estimate_study(planned, StudyContext(), workers, rough=rough, sources=[sources])
+    if result.estimates.totals:
+        return result.estimates.totals[point.design_name, point.profile_name]
+    return read_total(result.simulate_years(), sources)
 
 
-def _simulate_years(study: Study, on_progress: OnProgress) -> StudyResult:
+def _simulate_years(study: Study, on_progress: OnProgress) -> StoredYears:
     from sengu.experiments.study.execution import Execution, run_study
 
     chunks: list[int] = []

@@ -6,7 +6,6 @@ and depends neither on the executor nor on interruptions.
 
 from __future__ import annotations
 
-import errno
 import gzip
 import json
 import zlib
@@ -15,7 +14,7 @@ from contextlib import AbstractContextManager, nullcontext
 from dataclasses import asdict
 from functools import partial
 from pathlib import Path
-from typing import TYPE_CHECKING, Any, Final, NamedTuple
+from typing import Any, Final, NamedTuple
 
 import numpy as np
 
@@ -33,18 +32,21 @@ from sengu.experiments.annual.sources import IncidentSource, list_sources
 from sengu.experiments.annual.table import CellSample, IncidentTable, OverlapSample
 from sengu.experiments.results.atomic_write import atomic_write
 from sengu.experiments.results.checksums import digest
-from sengu.experiments.study.analysis.annual_estimates import AnnualEstimates
 from sengu.experiments.study.analysis.model_estimates import ModelEstimates
+from sengu.experiments.study.context import StudyContext
 from sengu.experiments.study.pace import TaskProgress
 from sengu.experiments.study.plan import Study, StudyPoint
+from sengu.experiments.study.result import PlannedYears, StudyResult
 from sengu.experiments.study.size_limit import refuse_large_design
 from sengu.experiments.study.spec_json import SPEC
-from sengu.experiments.study.storage import ANNUAL, read_json_object, translate_disk_errors
+from sengu.experiments.study.storage import (
+    ANNUAL,
+    read_json_object,
+    skip_if_read_only,
+)
+from sengu.experiments.study.stored_years import StoredYears
 from sengu.experiments.study.version import program_version
 from sengu.experiments.study.workers import MapInOrder
-
-if TYPE_CHECKING:
-    from sengu.experiments.study.result import StudyResult
 
 _SOURCE_FIELDS: Final = (
     "cause",
@@ -96,28 +98,32 @@ def group_points(points: Sequence[StudyPoint]) -> list[list[int]]:
         }
         rest = point.profile.model_copy(update={"faults": {}})
         key = point.profile_name, faults, rest, point.design
-        if (group := next((members for other, members in groups if other == key), None)) is None:
-            groups.append((key, group := []))
-        group.append(number)
+        group = next((members for other, members in groups if other == key), None)
+        if group is None:
+            groups.append((key, [number]))
+        else:
+            group.append(number)
     return [members for _, members in groups]
 
 
 def estimate_study(
-    result: StudyResult,
-    directory: Path | None,
+    years: StoredYears | PlannedYears,
+    context: StudyContext,
     workers: AbstractContextManager[Workers] | None = None,
     *,
     rough: bool = False,
     sources: Sequence[list[IncidentSource]] = (),
-) -> AnnualEstimates:
-    """Return the estimates of a study: the model's if it asks for them, else those of whole years.
+) -> StudyResult:
+    """Return a study's result, with the model's estimates if it asks for them.
 
     Where the model does not apply, whole years take its place; this is the only fallback. Any other
-    error of the model is raised, and StudyError if a file cannot be written. Tables are read from
-    and saved in ``directory``. ``sources`` are those of each point, if they are known.
+    error of the model is raised, and StudyError if a file cannot be written. Tables are read and
+    saved beside stored years. ``sources`` are those of each point, if they are known.
     """
-    if (study := result.study) is None or study.estimator == "years":
-        return result.whole_years
+    study = years.study
+    if study is None or study.estimator == "years":
+        return StudyResult.from_years(years, context)
+    directory = years.directory if isinstance(years, StoredYears) else None
     try:
         with workers or nullcontext(Workers(TaskProgress())) as started:
             tasks = _plan_tables(study, directory, sources, rough=rough)
@@ -125,14 +131,12 @@ def estimate_study(
     except NotIntegrable as error:
         reason = str(error)
     else:
-        names = ((point.design_name, point.profile_name) for point in study.points)
-        estimates = ModelEstimates(dict(zip(names, totals, strict=True)), result.long_split_brain_s)
-        estimates.versions = [
-            task.version for task in tasks.values() if isinstance(task, Tabulation)
-        ]
-        return estimates
-    result.whole_years.fallback = reason
-    return result.whole_years
+        names = [(point.design_name, point.profile_name) for point in study.points]
+        by_point = dict(zip(names, totals, strict=True))
+        versions = [task.version for task in tasks.values() if isinstance(task, Tabulation)]
+        estimates = ModelEstimates(by_point, context.long_split_brain_s, versions)
+        return StudyResult(years, estimates, context)
+    return StudyResult.from_years(years, context, fallback=reason)
 
 
 def _plan_tables(
@@ -167,9 +171,12 @@ def _estimate_points(
     work = partial(tabulate, on_progress=workers.progress, map_over=workers.map_incidents)
     new = iter(workers.map_tables(work, missing))
     estimates: dict[int, YearlyTotal] = {}
-    for group, tabulation in workers.progress.track(tasks.items()):
-        if isinstance(tabulation, TableTask):
-            _save(directory, group[0], tabulation := next(new))
+    for group, task in workers.progress.track(tasks.items()):
+        if isinstance(task, TableTask):
+            tabulation = next(new)
+            _save(directory, group[0], tabulation)
+        else:
+            tabulation = task
         if tabulation.table is None:
             raise NotIntegrable(tabulation.fallback)
         for index, sources in zip(group, tabulation.sources, strict=True):
@@ -179,9 +186,16 @@ def _estimate_points(
 
 def tabulate(task: TableTask, on_progress: OnProgress, map_over: MapTasks) -> Tabulation:
     """Simulate the incidents that serve some points."""
-    inputs = task.point.design, task.point.profile, task.seed, task.sources
     try:
-        table = build_table(*inputs, rough=task.rough, map_over=map_over, on_progress=on_progress)
+        table = build_table(
+            task.point.design,
+            task.point.profile,
+            task.seed,
+            task.sources,
+            rough=task.rough,
+            map_over=map_over,
+            on_progress=on_progress,
+        )
     except NotIntegrable as error:
         return Tabulation(None, fallback=str(error))
     return Tabulation(table, task.sources)
@@ -202,15 +216,10 @@ def _save(directory: Path | None, first: int, tabulation: Tabulation) -> None:
             for sources in tabulation.sources
         ]
     content = gzip.compress(json.dumps(document, default=np.ndarray.tolist).encode(), mtime=0)
-    with translate_disk_errors(directory):
-        try:
-            (directory / ANNUAL).mkdir(exist_ok=True)
-            with atomic_write(_path_of(directory, first), synced=True) as path:
-                path.write_bytes(content)
-        except OSError as error:
-            # A read-only study still answers; it simulates the table again each time.
-            if error.errno not in (errno.EROFS, errno.EACCES, errno.EPERM):
-                raise
+    with skip_if_read_only(directory):
+        (directory / ANNUAL).mkdir(exist_ok=True)
+        with atomic_write(_path_of(directory, first), synced=True) as path:
+            path.write_bytes(content)
 
 
 def _identify(directory: Path, first: int) -> str:
@@ -225,7 +234,7 @@ def _belongs(document: dict[str, Any], directory: Path, first: int, point: Study
     """
     if "study" in document or read_json_object(directory / SPEC)["format"] > 6:
         return bool(document["study"] == _identify(directory, first))
-    return bool(document["fallback"]) or {*document["stores"]} == {*point.design.stores}
+    return bool(document["fallback"]) or set(document["stores"]) == set(point.design.stores)
 
 
 def _path_of(directory: Path, first: int) -> Path:
@@ -243,7 +252,7 @@ def _load(directory: Path | None, first: int, points: Sequence[StudyPoint]) -> T
         if document["fallback"]:
             return Tabulation(None, fallback=document["fallback"])
         sources = [
-            [*_read_sources(*pair)] for pair in zip(document["sources"], points, strict=True)
+            list(_read_sources(*pair)) for pair in zip(document["sources"], points, strict=True)
         ]
         version = document.get("version") or read_json_object(directory / SPEC)["version"]
         return Tabulation(_read_table(document), sources, version=version)
@@ -270,23 +279,28 @@ def _read_table(document: dict[str, Any]) -> IncidentTable:
 
     cells = tuple(
         CellSample(
-            *(cell["state"], cell["source"], tuple(cell["key"])),
-            *(np.array(cell["indices"], np.int64), np.array(cell["ratios"])),
-            *(read_harms(cell["harms"]), np.array(cell["targets"], np.int64)),
-            *(read_harms(cell["hidden_harms"]), np.array(cell["hidden_counts"])),
+            state=cell["state"],
+            source=cell["source"],
+            key=tuple(cell["key"]),
+            indices=np.array(cell["indices"], np.int64),
+            ratios=np.array(cell["ratios"]),
+            harms=read_harms(cell["harms"]),
+            targets=np.array(cell["targets"], np.int64),
+            hidden_harms=read_harms(cell["hidden_harms"]),
+            hidden_counts=np.array(cell["hidden_counts"]),
         )
         for cell in document["cells"]
     )
     pairs, weights, harms = document["overlaps"]
     return IncidentTable(
-        stores,
-        tuple(map(tuple, document["masters"])),
-        tuple(document["representatives"]),
-        cells,
-        OverlapSample(
+        stores=stores,
+        masters=tuple(map(tuple, document["masters"])),
+        representatives=tuple(document["representatives"]),
+        cells=cells,
+        overlaps=OverlapSample(
             np.array(pairs, np.int64).reshape(-1, 2), np.array(weights), read_harms(harms)
         ),
-        document["size"],
-        tuple(document.get("starts", [0])),  # Tables of format 6 have one part.
-        tuple(map(tuple, document.get("joint", []))),
+        size=document["size"],
+        starts=tuple(document.get("starts", [0])),  # Tables of format 6 have one part.
+        joint=tuple(map(tuple, document.get("joint", []))),
     )

@@ -11,7 +11,7 @@ from sengu.experiments.simulation.recording.driven_world import RunConfig
 from sengu.experiments.simulation.recording.simulation import RunRecord, simulate_all
 from sengu.experiments.study.chunk_files import PackedChunk, pack_tables
 from sengu.experiments.study.interruption import call_interruptibly, defer_interruptions
-from sengu.experiments.study.result import failed_run
+from sengu.experiments.study.stored_years import failed_run
 from sengu.experiments.study.workers import WorkStopped
 
 

@@ -25,7 +25,6 @@ from sengu.experiments.study.errors import RunFailed, StudyError, StudyRefused
 from sengu.experiments.study.growth import plan_extension, reopen_extended
 from sengu.experiments.study.interruption import call_interruptibly, defer_interruptions
 from sengu.experiments.study.plan import Chunk, ChunkQueue, Study
-from sengu.experiments.study.result import Scratch, StudyResult
 from sengu.experiments.study.stopping import InterimChecks, Stopping
 from sengu.experiments.study.storage import (
     begin_study,
@@ -36,6 +35,7 @@ from sengu.experiments.study.storage import (
     translate_disk_errors,
     translate_foreign_chunks,
 )
+from sengu.experiments.study.stored_years import Scratch, StoredYears
 from sengu.experiments.study.version_check import require_code, verify_saved_chunks
 from sengu.experiments.study.workers import (
     KILLED,
@@ -75,6 +75,7 @@ class Execution:
         max_time_s: for a study with a goal, stop at the last interim check within this time.
         expected: for a study with a goal, called with the expected number of runs, at the start and
             after each check.
+        opened: called with the study's directory, once that has ``spec.json`` and is locked.
     """
 
     workers: int = 1
@@ -85,11 +86,12 @@ class Execution:
     dask: str | None = None
     max_time_s: float | None = None
     expected: Callable[[int], object] = lambda runs: None
+    opened: Callable[[Path], object] = lambda directory: None
 
 
 def run_study(
     study: Study, execution: Execution | None = None, *, directory: Path | None = None
-) -> StudyResult:
+) -> StoredYears:
     """Run a study from its beginning.
 
     Any study in ``directory`` is removed first. By default a temporary directory is used, which is
@@ -103,12 +105,12 @@ def run_study(
     execution = execution or Execution()
     if directory is None:
         scratch = Scratch()
-        return StudyResult(scratch.path, _start_study(study, scratch.path, execution), scratch)
+        return StoredYears(scratch.path, _start_study(study, scratch.path, execution), scratch)
     is_new = not directory.exists()
     with translate_disk_errors(directory):
         directory.mkdir(parents=True, exist_ok=True)
     try:
-        return StudyResult(directory, _start_study(study, directory, execution))
+        return StoredYears(directory, _start_study(study, directory, execution))
     except StudyRefused:
         with suppress(OSError):
             # Remove the directory if it was created here and is still empty.
@@ -128,7 +130,7 @@ StartCallback = Callable[[int, int], object]
 
 def resume_study(
     directory: Path, execution: Execution, *, begun: StartCallback = lambda saved, damaged: None
-) -> StudyResult:
+) -> StoredYears:
     """Resume the unfinished study in ``directory`` from its saved chunks.
 
     ``begun`` is called first, and the runs in damaged chunk files are simulated again. Raises the
@@ -145,7 +147,7 @@ def resume_study(
         begun(runs, damaged)
         with _open_executor(execution, study.runs - runs) as executor:
             failed = _run_to_completion(study, files, saved, execution, executor)
-    return StudyResult(directory, failed)
+    return StoredYears(directory, failed)
 
 
 def extend_study(
@@ -154,7 +156,7 @@ def extend_study(
     execution: Execution,
     *,
     begun: StartCallback = lambda saved, damaged: None,
-) -> StudyResult:
+) -> StoredYears:
     """Extend the complete study in ``directory`` to ``years`` replications.
 
     Raises the same errors as :func:`resume_study`. After StudyRefused, the study is unchanged.
@@ -168,10 +170,10 @@ def extend_study(
             begun(runs, 0)
             saved, _ = files.scan()
             failed = _run_to_completion(study, files, saved, execution, executor)
-    return StudyResult(directory, failed)
+    return StoredYears(directory, failed)
 
 
-def end_study(directory: Path) -> StudyResult:
+def end_study(directory: Path) -> StoredYears:
     """Finish the unfinished study in ``directory`` with the runs completed so far.
 
     Raises StudyRefused if there is no unfinished study, or it has no runs.
@@ -186,7 +188,7 @@ def end_study(directory: Path) -> StudyResult:
         for chunk in saved:
             runs_by_point[chunk.point] += chunk.runs
         actual = replace(study, replications=max(runs_by_point.values()))
-        return StudyResult(directory, finish(directory, actual, files, list(saved)))
+        return StoredYears(directory, finish(directory, actual, files, list(saved)))
 
 
 def _run_to_completion(
@@ -196,6 +198,7 @@ def _run_to_completion(
     execution: Execution,
     pool: tuple[Executor, int],
 ) -> int:
+    execution.opened(files.directory.parent)
     executor, in_flight = pool
     done = execute(study, files, executor, in_flight=in_flight, saved=saved, execution=execution)
     actual = replace(study, replications=done.years)

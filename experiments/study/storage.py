@@ -44,6 +44,8 @@ _CHECKSUM_KEY: Final = "checksum"
 ANNUAL: Final = "annual"
 """The subdirectory for the tables of the annual model, which are written after the whole years."""
 
+CONTEXT: Final = "study-context.json"
+
 FILES: Final = (COMPLETE, SPEC, *TABLE_FILES)
 
 
@@ -118,6 +120,17 @@ def translate_disk_errors(directory: Path) -> Iterator[None]:
         yield
     except OSError as error:
         raise StudyError(f"{directory} cannot be written: {describe_os_error(error)}") from None
+
+
+@contextmanager
+def skip_if_read_only(directory: Path) -> Iterator[None]:
+    """Write an optional file: a read-only study still answers. Other errors raise StudyError."""
+    with translate_disk_errors(directory):
+        try:
+            yield
+        except OSError as error:
+            if error.errno not in (errno.EROFS, errno.EACCES, errno.EPERM):
+                raise
 
 
 def begin_study(directory: Path, study: Study) -> ChunkFiles:
@@ -276,7 +289,7 @@ def read_stopping_outcome(directory: Path) -> Stopping | None:
 
 def _clear(directory: Path) -> None:
     # Remove the marker first, so that a half-removed study never looks complete.
-    for name in FILES:
+    for name in (*FILES, CONTEXT):
         (directory / name).unlink(missing_ok=True)
     for path in (directory / ANNUAL).glob("[0-9]*.json.gz"):
         path.unlink()

@@ -13,7 +13,7 @@ from sengu.experiments.results.metrics import WORST_YEAR
 from sengu.experiments.results.statistics.quantiles import quantile
 from sengu.experiments.results.summary import DesignSummary
 from sengu.experiments.study.analysis.whole_years import WholeYears
-from sengu.experiments.study.result import StudyResult
+from sengu.experiments.study.stored_years import StoredYears
 
 if TYPE_CHECKING:
     import pandas as pd
@@ -22,7 +22,7 @@ if TYPE_CHECKING:
 
 def given_years(runs: pd.DataFrame, summaries: Sequence[DesignSummary] = ()) -> WholeYears:
     """Return the figures of these runs; by default their summaries have no metrics."""
-    figures = WholeYears(StudyResult(Path(), 0))
+    figures = WholeYears(StoredYears(Path(), 0))
     finished = (runs["status"] == "ok").groupby([runs["design"], runs["profile"]], sort=False).sum()
     figures.runs = runs
     figures.summaries = [*summaries] or [

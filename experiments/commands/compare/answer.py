@@ -33,7 +33,8 @@ from sengu.experiments.study.analysis.paired_comparison import Ranking, rankings
 from sengu.experiments.study.analysis.recommendation import Recommendation, recommend
 from sengu.experiments.study.execution import Execution
 from sengu.experiments.study.plan import Study
-from sengu.experiments.study.result import StudyResult, read_provenance
+from sengu.experiments.study.result import StudyResult
+from sengu.experiments.study.stored_years import read_provenance
 from sengu.models.base.aliases import unlisted
 
 if TYPE_CHECKING:
@@ -133,7 +134,9 @@ class Comparison(AnnualResults):
 
     def json(self) -> dict[str, object]:
         """Return the study's provenance, the sentences and the rankings."""
-        study = {} if self._stored is None else read_provenance(self._stored)
+        study = (
+            {} if self._stored is None else read_provenance(self._stored.simulate_years().stored)
+        )
         risks = [
             {
                 "design": summary.design,
@@ -361,7 +364,7 @@ class _StudyComparison(Comparison):
 
     def __getattr__(self, name: str) -> Any:
         if name in ("rankings", "summaries", "ranges"):
-            years = self._stored.whole_years
+            years = self._stored.simulate_years()
             self.rankings = rankings(years, confidence_levels(self._stored.stopping))
             self.summaries = years.summaries
             self.ranges = tuple(filter(None, (summary.range_told for summary in years.summaries)))

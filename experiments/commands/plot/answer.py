@@ -8,10 +8,17 @@ from pathlib import Path
 from sengu.experiments.api.answer import Answer
 from sengu.experiments.api.arguments import ArgumentError, report_write_errors
 from sengu.experiments.api.display import Verbatim
-from sengu.experiments.commands.run.figures import KINDS, METRICS, draw_figure
+from sengu.experiments.api.progress import print_status_once
+from sengu.experiments.commands.run.figures import KINDS, METRICS, OF_WHOLE_YEARS, draw_figure
 from sengu.experiments.figures.picture import NotDrawable, make_target, save
-from sengu.experiments.figures.stored_study import PlotOptions
+from sengu.experiments.figures.plot_options import PlotOptions
 from sengu.experiments.spec.phrases import join_words
+from sengu.experiments.study.annual_tables import estimate_study
+from sengu.experiments.study.context import read_context
+from sengu.experiments.study.errors import StudyRefused
+from sengu.experiments.study.result import StudyResult
+from sengu.experiments.study.storage import read_document, require_complete
+from sengu.experiments.study.stored_years import StoredYears
 from sengu.models.base.spec.quantities import did_you_mean
 
 
@@ -47,8 +54,24 @@ def plot_study(
         target = make_target(None, size)
     except ValueError as error:
         raise ArgumentError("size", str(error)) from None
-    figure = draw_figure(kind, directory, options, target)
+    result = _open_result(kind, directory, options)
+    figure = draw_figure(kind, result, options, target)
+    for note in result.describe_version():
+        print_status_once(note)
     for path in out:
         with report_write_errors("out", path):
             save(figure, path)
     return PlotResult(out)
+
+
+def _open_result(kind: str, directory: Path, options: PlotOptions) -> StudyResult:
+    """Read the estimates that a figure needs; raises NotDrawable without a complete study."""
+    try:
+        read_document(directory)
+        years = StoredYears(directory, require_complete(directory))
+    except StudyRefused as error:
+        raise NotDrawable(str(error)) from None
+    context = read_context(directory).with_threshold(options.long_split_brain_s)
+    if kind in OF_WHOLE_YEARS:
+        return StudyResult.from_years(years, context)
+    return estimate_study(years, context)

@@ -6,9 +6,10 @@ from collections.abc import Sequence
 from pathlib import Path
 from typing import TYPE_CHECKING
 
-from sengu.experiments.api.argument_types import Output
-from sengu.experiments.api.arguments import read_integer, read_long_split_brain
+from sengu.experiments.api.argument_types import SAVED_THRESHOLD, Output
+from sengu.experiments.api.arguments import read_integer, read_threshold_override
 from sengu.experiments.api.question import question
+from sengu.experiments.figures.plot_options import PlotOptions
 
 if TYPE_CHECKING:
     from sengu.experiments.commands.plot.answer import PlotResult
@@ -48,7 +49,7 @@ def plot(
     profile: str | None = None,
     by: str | None = None,
     metric: str | None = None,
-    long_split_brain: str = "60s",
+    long_split_brain: str = SAVED_THRESHOLD,
     rows: int | None = None,
     title: str = "",
     xlabel: str = "",
@@ -56,7 +57,6 @@ def plot(
 ) -> PlotResult:
     """Draw a figure of a study.
 
-    KIND is one of:
     * `nines`: availability, downtime and harm of each design
     * `ccdf`: the distribution of yearly downtime
     * `waterfall`: downtime by stage or by cause
@@ -91,9 +91,14 @@ def plot(
         ylabel: replace the label of the y-axis, once for each panel.
     """
     from sengu.experiments.commands.plot.answer import plot_study
-    from sengu.experiments.figures.stored_study import PlotOptions
 
-    rows = None if rows is None else read_integer("rows", rows, 1, 1000)
-    display = read_long_split_brain(long_split_brain), rows, title, xlabel, tuple(ylabel)
-    choice = PlotOptions(tuple(designs), profile, by, metric, incident, *display)
+    choice = PlotOptions(
+        designs=tuple(designs), profile=profile, by=by, metric=metric, incident=incident,
+        long_split_brain_s=read_threshold_override(long_split_brain), rows=_read_rows(rows),
+        title=title, x_label=xlabel, y_labels=tuple(ylabel),
+    )  # fmt: skip
     return plot_study(kind, directory, choice, size, [*map(Path, out or [f"{kind}.png"])])
+
+
+def _read_rows(rows: int | None) -> int | None:
+    return None if rows is None else read_integer("rows", rows, 1, 1000)

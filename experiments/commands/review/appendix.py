@@ -82,7 +82,7 @@ def render_incident_figures(review: Review) -> Iterator[Image]:
         for column, limit in ((DOWNTIME.column, count), (SPLIT_BRAIN.column, 1)):
             filters: dict[str, Any] = {"design": point.design_name, "profile": point.profile_name}
             with suppress(IncidentError):  # there was no incident
-                rows = find_worst_incidents(review.stored.directory, column, limit, **filters)
+                rows = find_worst_incidents(review.results.directory, column, limit, **filters)
                 incident_ids |= dict.fromkeys(rows[rows[column] > 0]["id"])
         for incident in incident_ids:
             yield from _render_figure(review, "timeline", incident=incident)

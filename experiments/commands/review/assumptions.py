@@ -79,7 +79,7 @@ class Assumption(NamedTuple):
 
 def list_caveats(review: Review) -> Iterator[tuple[str, str]]:
     """Yield the caveats that a reader should check before trusting the page, as (label, text)."""
-    if failed := review.stored.has_years and review.stored.failed:
+    if failed := review.stored.has_years and review.results.failed:
         yield "Failed runs", f"{pluralise(failed, 'run')} failed; no number includes them."
     yield from (("Version", note) for note in review.stored.describe_version())
     for name in review.designs:

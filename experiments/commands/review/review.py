@@ -28,6 +28,7 @@ from sengu.experiments.study.analysis.model_estimates import ModelEstimates
 from sengu.experiments.study.analysis.recommendation import Recommendation, recommend
 from sengu.experiments.study.annual_study import estimate_year
 from sengu.experiments.study.claiming import claim_directory
+from sengu.experiments.study.context import StudyContext
 from sengu.experiments.study.worker_map import worker_map
 from sengu.sim.clock import parse_duration, to_seconds
 
@@ -139,7 +140,8 @@ def run_review(
         claim_directory(Path(directory), force=force, study=plan.study)
     # Single faults run first, so that the user has output to read while the years are simulated.
     tables = {name: _tabulate_faults(plan, name, execution) for name in plan.designs}
-    stored = simulate_study(plan.study, execution, directory, plan.long_split_brain_s, force=force)
+    context = StudyContext(plan.long_split_brain_s)
+    stored = simulate_study(plan.study, execution, directory, context, force=force)
     years = stored.stopping.looks[-1].years if stored.stopping else plan.study.replications
     with worker_map(execution.workers, execution.dask) as map_over:
         specs = {name: design.spec for name, design in plan.designs.items()}

@@ -5,14 +5,14 @@ from __future__ import annotations
 import warnings
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import replace
-from functools import cached_property
+from functools import cached_property, partial
 from pathlib import Path
 from shlex import quote
 from typing import TYPE_CHECKING, Any, Final, NoReturn, Union
 
 from sengu.experiments.api.annual_results import AnnualResults
 from sengu.experiments.api.answer import ExitStatus
-from sengu.experiments.api.argument_types import Script
+from sengu.experiments.api.argument_types import DesignLike, ProfileLike, Script
 from sengu.experiments.api.arguments import (
     ArgumentError,
     as_list,
@@ -23,7 +23,14 @@ from sengu.experiments.api.arguments import (
 )
 from sengu.experiments.api.designs import load_scripts
 from sengu.experiments.api.display import Renderable, Verbatim, format_notes, format_paragraph
-from sengu.experiments.api.studies import continue_study, derive_exit_status, load_estimates
+from sengu.experiments.api.planning import StudyRequest
+from sengu.experiments.api.studies import (
+    complete_context,
+    continue_study,
+    derive_exit_status,
+    load_estimates,
+    simulate_designs,
+)
 from sengu.experiments.commands.compare.answer import Comparison
 from sengu.experiments.commands.run.callable_risk import RiskAttribute
 from sengu.experiments.commands.run.data_frames import (
@@ -36,10 +43,13 @@ from sengu.experiments.commands.run.headline import headline
 from sengu.experiments.commands.run.promises import (
     Promises,
     SloRequest,
+    add_site_losses,
     derive_slo_exit_code,
     require_shares,
 )
 from sengu.experiments.figures.metrics_table import metrics_table
+from sengu.experiments.figures.picture import Picture, PlotTarget, make_target
+from sengu.experiments.figures.plot_options import PlotOptions
 from sengu.experiments.results.metrics import (
     DETECTION_TIME,
     DOWNTIME,
@@ -48,6 +58,7 @@ from sengu.experiments.results.metrics import (
     SPLIT_BRAIN,
     SPLIT_BRAIN_RISK,
     WRITES_LOST,
+    Metric,
 )
 from sengu.experiments.results.statistics.interval import INCIDENT
 from sengu.experiments.results.summary import DesignSummary, summarise_stored
@@ -70,16 +81,23 @@ from sengu.experiments.study.analysis.stages import describe_stuck_clients
 from sengu.experiments.study.analysis.sweep import swept_values
 from sengu.experiments.study.analysis.sweep_changes import SweptPoints
 from sengu.experiments.study.analysis.sweep_conclusion import conclude
-from sengu.experiments.study.analysis.sweep_metrics import FALSE_REMOVALS, read_sweep_points
+from sengu.experiments.study.analysis.sweep_metrics import (
+    FALSE_REMOVALS,
+    add_sweep_metrics,
+    read_sweep_points,
+)
+from sengu.experiments.study.annual_tables import estimate_study
+from sengu.experiments.study.context import read_context, save_context
 from sengu.experiments.study.decision import Decision
 from sengu.experiments.study.execution import Execution, end_study
-from sengu.experiments.study.result import StudyResult, read_provenance
+from sengu.experiments.study.result import StudyResult
 from sengu.experiments.study.storage import (
     count_failed_runs,
     read_document,
     read_stopping_outcome,
     require_complete,
 )
+from sengu.experiments.study.stored_years import StoredYears, read_provenance
 from sengu.models.base.aliases import aliases
 from sengu.models.base.spec.remarks import user_stacklevel
 from sengu.sim.clock import NS_PER_S
@@ -91,7 +109,6 @@ if TYPE_CHECKING:
 
     from sengu.experiments.commands.incidents.replaying import Replay
     from sengu.experiments.commands.incidents.shrinking import Shrunk
-    from sengu.experiments.figures.picture import Picture
 
 
 IncidentLike = Union[str, int, Mapping[str, Any], "pd.Series[Any]", "pd.DataFrame"]
@@ -121,24 +138,46 @@ class Results(AnnualResults):
 
     def __init__(
         self,
-        stored: StudyResult,
+        stored: StudyResult | StoredYears,
         notes: Sequence[str] = (),
         asked: SloRequest | None = None,
         lost: Sequence[str] = (),
     ) -> None:
         """Wrap a study; ``asked`` is the requested SLO; ``lost`` has warnings about site losses."""
-        self._stored, self._slo, self._site_losses = stored, asked, tuple(lost)
+        self._source = stored
+        self._slo = asked
+        self._site_losses = tuple(lost)
         self.notes = tuple(notes)
+
+    @cached_property
+    def _stored(self) -> StudyResult:
+        """The result that is printed. A reopened study reads its estimates on first use."""
+        if isinstance(self._source, StoredYears):
+            return estimate_study(self._source, read_context(self._source.directory))
+        return self._source
+
+    def _simulate_years(self) -> StoredYears:
+        """Return the whole years; a study that lacks them simulates them once."""
+        if isinstance(self._source, StoredYears):
+            return self._source
+        return self._source.simulate_years().stored
+
+    def _estimate_from_years(self) -> StudyResult:
+        """Return the result of the whole years, which needs no annual model."""
+        years = self._simulate_years()
+        if isinstance(self._source, StoredYears):
+            return StudyResult.from_years(years, read_context(years.directory))
+        return StudyResult.from_years(years, self._source.context)
 
     @property
     def directory(self) -> Path:
         """The location of the tables; a temporary directory is removed with this object."""
-        return self._stored.directory
+        return self._simulate_years().directory
 
     @property
     def failed(self) -> int:
         """The number of failed runs. They appear in ``tables.runs`` and are otherwise ignored."""
-        return self._stored.failed
+        return self._simulate_years().failed
 
     if not TYPE_CHECKING:
 
@@ -150,7 +189,7 @@ class Results(AnnualResults):
             raise AttributeError(f"results have no '{name}'{hint}", name=name, obj=self)
 
     def _list_points(self) -> list[DesignSummary]:
-        return [*self._sweep.summaries] if self._is_sweep else self._stored.estimates.summaries
+        return list(self._sweep.summaries) if self._is_sweep else self._stored.estimates.summaries
 
     @property
     def frame(self) -> pd.DataFrame:
@@ -188,7 +227,9 @@ class Results(AnnualResults):
         swept parameters.
         """
         parts = self._stored.estimates.split_downtime(read_choice("by", by, ("cause", "stage")))
-        designs = [*dict.fromkeys(summary.design for summary in self._stored.estimates.summaries)]
+        designs = list(
+            dict.fromkeys(summary.design for summary in self._stored.estimates.summaries)
+        )
         labels = parts[by].map(cause_label if by == "cause" else lambda key: STAGES.get(key, key))
         columns = ["design", "profile", by, "label", "downtime_min_per_year"]
         return add_swept_columns(parts.assign(label=labels)[columns], designs)
@@ -201,7 +242,7 @@ class Results(AnnualResults):
         In a sweep, each table has a column per varied parameter (durations in s). For monthly
         figures, use ``tables.incidents.groupby("month")`` or `by`.
         """
-        return convert_tables(self._stored.tables)
+        return convert_tables(self._simulate_years().tables)
 
     def by(self, period: str = "month") -> pd.DataFrame:
         """Return the harm in each month, including months without an incident.
@@ -233,7 +274,7 @@ class Results(AnnualResults):
 
         Raises ValueError for an invalid argument.
         """
-        read_choice("metric", metric, [*HARM_COLUMNS])
+        read_choice("metric", metric, list(HARM_COLUMNS))
         column = HARM_COLUMNS[metric]
         if metric == WRITES_LOST.word:
             if isinstance(amount, str):
@@ -261,15 +302,15 @@ class Results(AnnualResults):
         Raises ValueError if a share is not between 0 and 1, or if no run lasts a period.
         """
         require_shares(share, at_most)
-        period = read_choice("per", per, [*PERIODS_A_YEAR])
+        period = read_choice("per", per, list(PERIODS_A_YEAR))
         return Promises(self._stored.estimates.check_slo(share, at_most, period))
 
     @cached_property
     def slo_results(self) -> Sequence[Promise]:
         """The verdicts on the requested SLO, if any."""
-        return (
-            [] if self._slo is None else self.check_slo(self._slo.share, at_most=self._slo.at_most)
-        )
+        if self._slo is None:
+            return []
+        return self.check_slo(self._slo.share, at_most=self._slo.at_most)
 
     @cached_property
     def ending(self) -> ExitStatus:  # type: ignore[override]
@@ -293,19 +334,20 @@ class Results(AnnualResults):
         """
         import pandas as pd
 
-        limit_s = self._stored.long_split_brain_s
-        if longer_than is not None:
+        if longer_than is None:
+            limit_s = self._stored.long_split_brain_s
+        else:
             limit_s = read_duration("longer_than", longer_than, least_ns=0) / NS_PER_S
         rows = [
             (point.design, point.profile, risk.estimate, risk.low, risk.high, risk.events, risk.n)
             for point in summarise_stored(self.directory, limit_s)
             if (risk := point.numbers.get(SPLIT_BRAIN_RISK.number))
         ]
-        return pd.DataFrame(rows, columns=[*CHANCE_COLUMNS])
+        return pd.DataFrame(rows, columns=list(CHANCE_COLUMNS))
 
     def summary(self) -> Summary:
         """Return all metrics of each design, with 95 % confidence intervals."""
-        return Summary(self._stored.summaries(), self.notes)
+        return Summary(self._estimate_from_years().estimates.summaries, self.notes)
 
     def overview(self) -> Overview:
         """Return the main metrics with one row per design, for many designs or a sweep.
@@ -319,7 +361,6 @@ class Results(AnnualResults):
 
         Raises ValueError if there is only one design.
         """
-
         return Comparison.of(self._stored, self.notes)
 
     @cached_property
@@ -443,19 +484,26 @@ class Results(AnnualResults):
         Raises ValueError for an unknown kind, and NotDrawable (a ValueError) if the study lacks
         the data for the figure.
         """
-        from sengu.experiments.commands.run.figures import KINDS, draw_figure
-        from sengu.experiments.figures.picture import Picture, make_target
-        from sengu.experiments.figures.stored_study import PlotOptions
+        options = PlotOptions(
+            designs=tuple(as_list(designs)),
+            profile=profile,
+            by=by,
+            metric=metric,
+            incident=None if incident is None else self._resolve_incident_id(incident),
+            rows=None if rows is None else read_integer("rows", rows, 1, 1000),
+            title=title,
+            x_label=xlabel,
+            y_labels=tuple(as_list(ylabel)),
+            note=note,
+        )
+        return self._draw_figure(kind, options, make_target(ax, size))
+
+    def _draw_figure(self, kind: str | None, options: PlotOptions, target: PlotTarget) -> Picture:
+        from sengu.experiments.commands.run.figures import KINDS, OF_WHOLE_YEARS, draw_figure
 
         kind = read_choice("kind", self._default_figure if kind is None else kind, list(KINDS))
-        incident_id = None if incident is None else self._resolve_incident_id(incident)
-        threshold_s = self._stored.long_split_brain_s
-        rows = None if rows is None else read_integer("rows", rows, 1, 1000)
-        selection = tuple(as_list(designs)), profile, by, metric, incident_id, threshold_s, rows
-        labels = title, xlabel, tuple(as_list(ylabel))
-        options = PlotOptions(*selection, *labels, note)
-        target = make_target(ax, size)
-        return Picture(draw_figure(kind, self._stored, options, target), KINDS[kind].description)
+        result = self._estimate_from_years() if kind in OF_WHOLE_YEARS else self._stored
+        return Picture(draw_figure(kind, result, options, target), KINDS[kind].description)
 
     @property
     def _default_figure(self) -> str:
@@ -466,8 +514,11 @@ class Results(AnnualResults):
     @property
     def _is_sweep(self) -> bool:
         points = self._stored.estimates.summaries
-        keys, *others = {(point.profile, *swept_values(point.design)) for point in points}
-        return len(points) > 1 and len(keys) > 1 and not others
+        profiles = {point.profile for point in points}
+        parameters = {tuple(swept_values(point.design)) for point in points}
+        if len(points) < 2 or len(profiles) > 1:
+            return False
+        return len(parameters) == 1 and () not in parameters
 
     @cached_property
     def _sweep(self) -> SweptPoints:
@@ -492,11 +543,12 @@ class Results(AnnualResults):
         """The data stores of all designs, or None if this version cannot read the designs."""
         points = self._stored.points
         names = dict.fromkeys(name for point in points for name in point.design.stores)
-        return [*names] if points else None
+        return list(names) if points else None
 
     def parts(self) -> Iterable[Table | str]:
         """Return the main metrics; `summary` has the rest."""
-        stored, figures = self._stored, self._stored.estimates
+        stored = self._stored
+        estimates = self._stored.estimates
         balances = read_balances(stored)
         return [
             *format_paragraph(
@@ -504,9 +556,9 @@ class Results(AnnualResults):
             ),
             *format_paragraph(self.decisions),
             *headline(
-                figures.summaries, describe_study_rates(stored), self._stores, figures.advice
+                estimates.summaries, describe_study_rates(stored), self._stores, estimates.advice
             ),
-            *figures.describe_years(),
+            *estimates.describe_years(),
             *describe_stuck_clients(stored),
             *render_balances(balances, stored.points),
             *stored.describe_methods(),
@@ -515,7 +567,8 @@ class Results(AnnualResults):
 
     def printed(self) -> Iterable[Table | str]:
         yield from self.parts()
-        is_saved = self._stored.has_years and self._stored.scratch is None
+        years = self._stored.stored_years
+        is_saved = years is not None and years.scratch is None
         command = f"sengu resume {quote(str(self.directory))} " if is_saved else ""
         yield Verbatim(f"All numbers: {command}--all")
 
@@ -537,13 +590,33 @@ class Results(AnnualResults):
         The verdicts are those that are printed, and set the exit code. The key ``annual`` has the
         annual estimates, if any; ``summaries`` describe the whole years.
         """
-        document: dict[str, object] = {**read_provenance(self._stored), "failed": self.failed}
+        years = self._stored.simulate_years()
+        document: dict[str, object] = {**read_provenance(years.stored), "failed": self.failed}
         if self.decisions:
-            document["decisions"] = [*self.decisions]
+            document["decisions"] = list(self.decisions)
         if self._slo is not None:
             document["promise"] = [slo.to_json() for slo in self.slo_results]
-        document["summaries"] = to_json(self._stored.whole_years.summaries)
+        document["summaries"] = to_json(years.summaries)
         return document | self._stored.annual_json(slo=[s.to_json() for s in self.slo_results])
+
+
+def run_designs(
+    designs: DesignLike | Sequence[DesignLike],
+    profile: ProfileLike | Sequence[ProfileLike],
+    request: StudyRequest,
+    execution: Execution,
+    *,
+    slo: SloRequest | None,
+    out: Path | str | None,
+    force: bool,
+) -> Results:
+    """Run the study of `sengu.run`; with an SLO, first try the loss of each site."""
+    site_losses: list[str] = []
+    warn = partial(add_site_losses, site_losses, slo)
+    result, notes = simulate_designs(
+        designs, profile, request.choose_method(), execution, out, force=force, before_start=warn
+    )
+    return Results(result, notes, asked=slo, lost=site_losses)
 
 
 @expose_to_python
@@ -555,42 +628,49 @@ def open_study(directory: Path | str, *, scripts: Script | Sequence[Script] = ()
     """
     load_scripts(scripts)
     path = Path(directory)
-    return Results(StudyResult(path, require_complete(path)))
+    return Results(StoredYears(path, require_complete(path)))
 
 
 def resume_results(
     directory: Path,
     execution: Execution,
     slo: SloRequest | None,
-    long_split_brain_s: float,
+    long_split_brain_s: float | None,
     *,
     as_is: bool,
 ) -> Results:
     """Resume a study, or load it if it is complete."""
-    document, failed, stopping = (
-        read_document(directory),
-        count_failed_runs(directory),
-        read_stopping_outcome(directory),
-    )
-    more_time = execution.max_time_s is not None
-    if more_time and "precision" not in document:
+    document = read_document(directory)
+    failed = count_failed_runs(directory)
+    stopping = read_stopping_outcome(directory)
+    has_more_time = execution.max_time_s is not None
+    if has_more_time and "precision" not in document:
         problem = "requires --precision or --decide, and this study has neither"
         raise ArgumentError("max_time", problem)
     ran_out = stopping is not None and stopping.limit == "time"
-    if failed is not None and not (ran_out and more_time and not as_is):
-        ignored = ", so --max-time has no effect" if more_time and not ran_out else ""
-        stored = StudyResult(directory, failed)
-        stored.long_split_brain_s = long_split_brain_s
-        stored.estimates = load_estimates(stored, execution, directory)
-        results = Results(stored, asked=slo)
-        # The stopping outcome was reported when the study finished.
-        message = f"{directory}: the study is already complete{ignored}"
-        results.ending = ExitStatus(derive_slo_exit_code(results.slo_results), (message,))
-        return results
-    stored = end_study(directory) if as_is else continue_study(directory, execution)
-    stored.long_split_brain_s = long_split_brain_s
-    stored.estimates = load_estimates(stored, execution, directory)
-    return Results(stored, asked=slo)
+    continues = ran_out and has_more_time and not as_is
+    if failed is None or continues:
+        years = end_study(directory) if as_is else continue_study(directory, execution)
+        return Results(_load_result(years, long_split_brain_s, execution), asked=slo)
+    years = StoredYears(directory, failed)
+    results = Results(_load_result(years, long_split_brain_s, execution), asked=slo)
+    # The stopping outcome was reported when the study finished.
+    message = f"{directory}: the study is already complete"
+    if has_more_time and not ran_out:
+        message += ", so --max-time has no effect"
+    results.ending = ExitStatus(derive_slo_exit_code(results.slo_results), (message,))
+    return results
+
+
+def _load_result(
+    years: StoredYears, long_split_brain_s: float | None, execution: Execution
+) -> StudyResult:
+    """Return the result of a resumed study, after any work that follows its whole years."""
+    context = read_context(years.directory)
+    if context.needs_outages:
+        context = complete_context(context, years.study, execution)
+        save_context(years.directory, context)
+    return load_estimates(years, context.with_threshold(long_split_brain_s), execution)
 
 
 class Summary(Renderable):
@@ -639,9 +719,8 @@ class Overview(Summary):
 
     def parts(self) -> Iterable[Table | str]:
         points = self._list_rows()
-        optional = DETECTION_TIME, FALSE_REMOVALS
-        seen = (m for m in optional if any(float(p.estimate(m.number) or 0) for p in points))
-        metrics = DOWNTIME, *seen, FAILOVERS_FALSE, SPLIT_BRAIN, SPLIT_BRAIN_RISK, WRITES_LOST
+        seen = [metric for metric in (DETECTION_TIME, FALSE_REMOVALS) if _is_seen(metric, points)]
+        metrics = [DOWNTIME, *seen, FAILOVERS_FALSE, SPLIT_BRAIN, SPLIT_BRAIN_RISK, WRITES_LOST]
         for profile in dict.fromkeys(summary.profile for summary in points):
             rows = [summary for summary in points if summary.profile == profile]
             runs = "/".join(map(str, sorted({row.runs for row in rows})))
@@ -653,17 +732,22 @@ class Overview(Summary):
         return self.designs
 
 
+def _is_seen(metric: Metric, summaries: Sequence[DesignSummary]) -> bool:
+    return any(float(summary.estimate(metric.number) or 0) for summary in summaries)
+
+
 class _StudyOverview(Overview):
     """An overview that simulates whole years only when ``designs`` or ``frame`` needs them."""
 
     def __init__(self, stored: StudyResult) -> None:
-        self._stored, self.notes = stored, ()
+        self._stored = stored
+        self.notes = ()
 
     def _list_rows(self) -> list[DesignSummary]:
         return read_sweep_points(self._stored)
 
     @cached_property
     def designs(self) -> list[DesignSummary]:  # type: ignore[override]
-        years = read_sweep_points(self._stored.whole_years.result)
+        years = add_sweep_metrics(self._stored, self._stored.simulate_years().summaries)
         rows = {row.point: row.numbers for row in self._list_rows()}
         return [replace(row, numbers=rows[row.point] | row.numbers) for row in years]

@@ -53,7 +53,7 @@ def tabulate_drawn_years(totals: Mapping[Point, YearlyTotal]) -> pd.DataFrame:
         tables.append(
             pd.DataFrame({"design": design, "profile": profile, "method": "drawn"} | harms)
         )
-    designs = [*dict.fromkeys(design for design, _ in totals)]
+    designs = list(dict.fromkeys(design for design, _ in totals))
     return add_swept_columns(pd.concat(tables, ignore_index=True), designs)
 
 

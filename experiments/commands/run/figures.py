@@ -7,14 +7,13 @@ from __future__ import annotations
 
 from collections.abc import Callable, Collection, Mapping, Sequence
 from dataclasses import replace
-from pathlib import Path
 from typing import TYPE_CHECKING, Final, NamedTuple, cast
 
 from sengu.experiments.api.arguments import read_choice
-from sengu.experiments.api.progress import print_status_once
 from sengu.experiments.commands.incidents.figure import plot_incident_timeline, plot_names_timeline
 from sengu.experiments.figures.picture import NotDrawable, PlotTarget, find_added_panels
-from sengu.experiments.figures.stored_study import PlotOptions, StoredStudy
+from sengu.experiments.figures.plot_options import PlotOptions
+from sengu.experiments.figures.stored_study import StoredStudy
 from sengu.experiments.results.estimates import NUMBERS
 from sengu.experiments.results.metrics import (
     FAILOVERS_FALSE,
@@ -28,6 +27,7 @@ from sengu.experiments.results.metrics import (
 )
 from sengu.experiments.results.schema import ResultsError
 from sengu.experiments.spec.phrases import join_words
+from sengu.experiments.study.analysis.sweep import swept_values
 from sengu.experiments.study.analysis.sweep_changes import SweptPoints
 from sengu.experiments.study.analysis.sweep_metrics import FAILOVER_OUTAGE, LOAD_METRICS, SWEPT
 from sengu.experiments.study.decision import Decision
@@ -56,7 +56,7 @@ METRICS: Final[Mapping[str, Mapping[str, str]]] = {
 """The accepted values of ``metric`` for each figure, and the column or metric behind each."""
 
 
-_OF_WHOLE_YEARS: Final = ("timeline", "paired", "convergence", "names", "load")
+OF_WHOLE_YEARS: Final = ("timeline", "paired", "convergence", "names", "load")
 """The figures that the annual model cannot supply."""
 
 
@@ -67,14 +67,12 @@ class FigureKind(NamedTuple):
     draw: Callable[[StoredStudy, PlotTarget], Axes]
 
 
-def draw_figure(
-    kind: str, source: Path | StudyResult, options: PlotOptions, target: PlotTarget
-) -> Figure:
+def draw_figure(kind: str, result: StudyResult, options: PlotOptions, target: PlotTarget) -> Figure:
     """Draw a figure of a study.
 
     Args:
         kind: a key of `KINDS`.
-        source: a complete study, or its directory.
+        result: a complete study.
         options: the selection to draw.
         target: where to draw.
 
@@ -88,12 +86,9 @@ def draw_figure(
         raise NotDrawable("nines is a table, and has no axes to label")
     if options.note and kind != "curve":
         raise NotDrawable("only a curve takes a note")
-    study = StoredStudy(source, options)
-    if kind in _OF_WHOLE_YEARS:
-        study = study.whole_years()
-    if isinstance(source, Path):  # Other callers print it with their tables.
-        for note in study.result.describe_version():
-            print_status_once(note)
+    study = StoredStudy(result, options)
+    if kind in OF_WHOLE_YEARS:
+        study = study.simulate_years()
     ax = KINDS[kind].draw(study, target)
     panels = [ax, *find_added_panels(ax)]
     if len(options.y_labels) > len(panels):
@@ -106,7 +101,7 @@ def draw_figure(
 def _resolve_metric(study: StoredStudy, kind: str) -> str:
     known = METRICS[kind]
     name = canonical_spelling(study.choice.metric or "downtime", known)
-    return known[read_choice("metric", name, [*known])]
+    return known[read_choice("metric", name, list(known))]
 
 
 def _recommend(study: StoredStudy) -> dict[str, Recommendation]:
@@ -118,7 +113,7 @@ def _recommend(study: StoredStudy) -> dict[str, Recommendation]:
     return {
         name: recommend(study.result.estimates, group)
         for name, group in groups.items()
-        if group[1:]
+        if len(group) > 1
     }
 
 
@@ -144,7 +139,8 @@ def _describe_leaders(
 def _draw_nines(study: StoredStudy, target: PlotTarget) -> Axes:
     from sengu.experiments.figures.nines import plot_nines
 
-    summaries, title = study.finished_summaries, _describe_leaders(study, _recommend(study), HARM)
+    summaries = study.finished_summaries
+    title = _describe_leaders(study, _recommend(study), HARM)
     return plot_nines(
         summaries, target.axes(), title=title, seed=study.seed, grow=target.is_resizable
     )
@@ -175,35 +171,47 @@ def _draw_curve(study: StoredStudy, target: PlotTarget) -> Axes:
     from sengu.experiments.figures.curve import CurveText, plot_curve
     from sengu.experiments.figures.parameter_names import name_swept, reword_title
     from sengu.experiments.figures.stored_study import describe_subject
-    from sengu.experiments.study.analysis.sweep import swept_values
     from sengu.experiments.study.analysis.sweep_conclusion import format_conclusion_title
 
-    current = study.result.current
     metric_names = _split_metrics(study.choice.metric or "downtime")
-    if not study.result.load_runs and {*metric_names} & {metric.word for metric in LOAD_METRICS}:
-        study.whole_years()
-    if {*metric_names} & ({*NUMBERS} - {*study.summaries[0].numbers}):
-        study = study.whole_years()
-    if FAILOVER_OUTAGE.word in metric_names and not study.result.outages and study.result.study:
-        study.result.outages = measure_failover_outages(study.result.study, workers=1)
-    sweep, selected = SweptPoints.of(study.result), {p.point for p in study.selected_summaries}
-    summaries = [point for point in sweep.summaries if point.point in selected]
-    varied = {tuple(swept_values(point.design)) for point in summaries}
-    # A sweep has at least two points; a single design may merely have "=" in its name.
-    is_single = len({point.design for point in study.summaries}) < 2
-    if is_single or len(varied) != 1 or not (names := varied.pop()):
-        raise NotDrawable("a curve needs a sweep: sengu sweep DESIGN --vary PATH=V1,V2 --out DIR")
+    study = _measure_missing(study, set(metric_names))
+    names = _list_swept_parameters(study)
     x_parameter = read_choice("by", study.choice.by or names[0], names)
-    numbers = {name for point in summaries for name in point.numbers}
+    sweep = SweptPoints.of(study.result)
+    selected = {summary.point for summary in study.selected_summaries}
+    summaries = [summary for summary in sweep.summaries if summary.point in selected]
+    sweep = replace(sweep, summaries=summaries)
+    numbers = {name for summary in summaries for name in summary.numbers}
     metrics = [_find_swept_metric(metric_name, numbers) for metric_name in metric_names]
-    sweep, words = (
-        replace(sweep, summaries=summaries, current=current),
-        name_swept(study.document, names),
-    )
+    words = name_swept(study.document, names)
     title = reword_title(format_conclusion_title(sweep, metrics, [x_parameter]), words)
     subject = ". ".join(filter(None, (describe_subject(study.document), study.choice.note)))
     text = CurveText(title, subject, words)
     return plot_curve(sweep, target.axes(), metrics, x_parameter, text, seed=study.seed)
+
+
+def _measure_missing(study: StoredStudy, metric_names: set[str]) -> StoredStudy:
+    """Return the study with the runs and trials that the metrics of a curve need."""
+    only_in_years = set(NUMBERS) - set(study.summaries[0].numbers)
+    if metric_names & only_in_years:
+        study = study.simulate_years()
+    result = study.result
+    if result.load_runs is None and any(metric.word in metric_names for metric in LOAD_METRICS):
+        result.simulate_years()
+    if FAILOVER_OUTAGE.word in metric_names and result.context.outages is None and result.study:
+        outages = measure_failover_outages(result.study, workers=1)
+        result = replace(result, context=replace(result.context, outages=outages))
+    return StoredStudy(result, study.choice)
+
+
+def _list_swept_parameters(study: StoredStudy) -> tuple[str, ...]:
+    """Return the parameters of the selected points; raises NotDrawable if they are no sweep."""
+    varied = {tuple(swept_values(summary.design)) for summary in study.selected_summaries}
+    # A sweep has at least two points; a single design may merely have "=" in its name.
+    is_single = len({summary.design for summary in study.summaries}) < 2
+    if is_single or len(varied) != 1 or () in varied:
+        raise NotDrawable("a curve needs a sweep: sengu sweep DESIGN --vary PATH=V1,V2 --out DIR")
+    return varied.pop()
 
 
 def read_curve_metrics(text: str) -> list[Metric]:
@@ -212,7 +220,7 @@ def read_curve_metrics(text: str) -> list[Metric]:
 
 
 def _split_metrics(text: str) -> list[str]:
-    names = [*dict.fromkeys(name.strip() for name in text.split(","))]
+    names = list(dict.fromkeys(name.strip() for name in text.split(",")))
     if len(names) > 2:
         raise NotDrawable("a curve has one metric, or two for a trade-off")
     return names
@@ -224,16 +232,16 @@ def _find_swept_metric(metric_name: str, numbers: Collection[str]) -> Metric:
     if metric_name in numbers:
         other = Metric("", metric_name, number=metric_name, word=metric_name, name=metric_name)
         return next((metric for metric in SWEPT if metric.number == metric_name), other)
-    return known[read_choice("metric", canonical_spelling(metric_name, known), [*known])]
+    return known[read_choice("metric", canonical_spelling(metric_name, known), list(known))]
 
 
 def _draw_heat(study: StoredStudy, target: PlotTarget) -> Axes:
     from sengu.experiments.figures.heat import plot_heat
     from sengu.experiments.figures.parameter_names import name_swept, reword_title
-    from sengu.experiments.study.analysis.sweep import swept_values
     from sengu.experiments.study.analysis.sweep_conclusion import format_conclusion_title
 
-    summaries, number = study.finished_summaries, _resolve_metric(study, "heat")
+    summaries = study.finished_summaries
+    number = _resolve_metric(study, "heat")
     metric = _find_swept_metric(number, [number])
     sweep = replace(SweptPoints.of(study.result), summaries=summaries)
     names = name_swept(study.document, swept_values(summaries[0].design))
@@ -247,11 +255,9 @@ def _draw_pareto(study: StoredStudy, target: PlotTarget) -> Axes:
     from sengu.experiments.figures.pareto import PARETO_METRICS, plot_pareto
     from sengu.experiments.figures.stored_study import count_hosts
 
-    hosts, summaries, advice = (
-        count_hosts(study.document),
-        study.finished_summaries,
-        _recommend(study),
-    )
+    hosts = count_hosts(study.document)
+    summaries = study.finished_summaries
+    advice = _recommend(study)
     dominated = {
         (design, profile)
         for design, profile in (summary.point for summary in summaries if summary.profile in advice)
@@ -343,8 +349,9 @@ def _draw_tornado(study: StoredStudy, target: PlotTarget) -> Axes:
     from sengu.experiments.figures.tornado import plot_tornado
     from sengu.experiments.study.analysis.one_at_a_time import effects_to_frame, load_effects
 
+    table = study.result.effects
     try:
-        if (table := study.result.effects) is None:
+        if table is None:
             table = effects_to_frame(load_effects(study.result))
     except ResultsError as error:
         raise NotDrawable(str(error)) from None

@@ -47,8 +47,9 @@ def require_shares(promise: float, at_most: float) -> None:
             message = (
                 f"expected a share between 0 % and 100 %, such as 99.95%, not {100 * value:g} %"
             )
-            hint = f"; did you mean {value / 100:.10g}?" * (1 < value < 100)
-            raise ArgumentError(name, message + hint)
+            if 1 < value < 100:
+                message += f"; did you mean {value / 100:.10g}?"
+            raise ArgumentError(name, message)
 
 
 def derive_slo_exit_code(verdicts: Sequence[Promise]) -> int:
@@ -105,10 +106,10 @@ class Promises(Renderable, list[Promise]):
 
         rows = [
             {
-                **{
-                    name: getattr(verdict, name)
-                    for name in ("design", "profile", "share", "at_most")
-                },
+                "design": verdict.design,
+                "profile": verdict.profile,
+                "share": verdict.share,
+                "at_most": verdict.at_most,
                 "answer": verdict.answer,
                 "chance": verdict.missed.share,
                 "low": verdict.missed.low,
@@ -126,8 +127,10 @@ class Promises(Renderable, list[Promise]):
         from rich import box
         from rich.table import Table
 
-        share, at_most = self[0].share, format_exact_percent(self[0].at_most)
-        slo, per = format_exact_percent(share), self[0].per
+        share = self[0].share
+        at_most = format_exact_percent(self[0].at_most)
+        slo = format_exact_percent(share)
+        per = self[0].per
         allowed = format_elapsed(error_budget_s(per, share))
         title = f"{per.capitalize()}ly SLO of {slo}, which may be missed in {at_most} of {per}s"
         table = Table(box=box.SIMPLE_HEAD, title=title)
@@ -135,15 +138,15 @@ class Promises(Renderable, list[Promise]):
         for heading in ("", "met", "missed in", "frequency", "main cause"):
             table.add_column(heading)
         for verdict in self:
-            name = (
-                verdict.design
-                if len(profiles) == 1
-                else f"{verdict.design} under {verdict.profile}"
-            )
-            needed = f"\n(about {verdict.years_needed:,} years)" if verdict.years_needed else ""
-            needed = f"\n(uncertain rate of {verdict.to_count})" if verdict.to_count else needed
-            cells = (f"{verdict.answer}{needed}", verdict.rate, verdict.credit, verdict.worst)
-            table.add_row(name, *cells)
+            name = verdict.design
+            if len(profiles) > 1:
+                name += f" under {verdict.profile}"
+            answer: str = verdict.answer
+            if verdict.to_count:
+                answer += f"\n(uncertain rate of {verdict.to_count})"
+            elif verdict.years_needed:
+                answer += f"\n(about {verdict.years_needed:,} years)"
+            table.add_row(name, answer, verdict.rate, verdict.credit, verdict.worst)
         yield table
         yield f"A {per} misses the SLO with more than {allowed} of downtime."
 

@@ -3,11 +3,10 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING
 
-from sengu.experiments.api.argument_types import HORIZON, YEARS, Share
+from sengu.experiments.api.argument_types import HORIZON, SAVED_THRESHOLD, YEARS, Share
 from sengu.experiments.api.question import ViewOption, question
 
 if TYPE_CHECKING:
@@ -55,7 +54,8 @@ def run(
 
     Args:
         designs, profile: one or more names, paths or objects.
-        years: if given, simulate whole years; with ``precision`` or ``decide``, the minimum.
+        years: any value, even 100, selects whole years instead of the annual model. With
+            ``precision`` or ``decide``, it is the minimum.
         seed, workers, horizon, settings: random seed; processes; the length of a run; overrides.
         precision, metrics: run until each metric's mean has this relative error (0.05 is 5 %).
         max_years, max_time: limits for ``precision`` and ``decide``.
@@ -70,19 +70,18 @@ def run(
     Raises SpecError for an invalid file, ValueError for another invalid argument, or StudyError.
     """
     from sengu.experiments.api.planning import StudyRequest
-    from sengu.experiments.api.studies import build_execution, simulate_designs
-    from sengu.experiments.commands.run.answer import Results
-    from sengu.experiments.commands.run.promises import add_site_losses, read_slo
+    from sengu.experiments.api.studies import build_execution
+    from sengu.experiments.commands.run.answer import run_designs
+    from sengu.experiments.commands.run.promises import read_slo
 
-    target, execution = read_slo(slo, at_most), build_execution(workers, dask, max_time)
-    options = precision, metrics, decide, worth, max_years
-    request = StudyRequest(years, seed, horizon, settings, fresh_start, long_split_brain, *options)
-    site_losses: list[str] = []
-    warn = partial(add_site_losses, site_losses, target)
-    result, notes = simulate_designs(
-        designs, profile, request.choose_method(), execution, out, force=force, before_start=warn
-    )
-    return Results(result, notes, target, site_losses)
+    target = read_slo(slo, at_most)
+    execution = build_execution(workers, dask, max_time)
+    request = StudyRequest(
+        years=years, seed=seed, horizon=horizon, settings=settings,
+        fresh_start=fresh_start, long_split_brain=long_split_brain,
+        precision=precision, metrics=metrics, decide=decide, worth=worth, max_years=max_years,
+    )  # fmt: skip
+    return run_designs(designs, profile, request, execution, slo=target, out=out, force=force)
 
 
 @question(
@@ -101,7 +100,7 @@ def resume(
     max_time: str | None = None,
     slo: Share | None = None,
     at_most: Share = 0.01,
-    long_split_brain: str = "60s",
+    long_split_brain: str = SAVED_THRESHOLD,
 ) -> Results:
     """Resume an interrupted study, or show a finished one again.
 
@@ -116,20 +115,22 @@ def resume(
         dask: as for :func:`run`.
         scripts: the unchanged code of the study's scripts, as for :func:`design`.
         max_time: more time for a study that stopped at its time limit.
-        slo, at_most, long_split_brain: as for :func:`run`.
+        slo, at_most: as for :func:`run`.
+        long_split_brain: as for :func:`run`; by default the value that the study was run with.
 
     Raises StudyRefused if there is no study, its scripts' code is missing, or this version of sengu
     gives different results; StudyError if it cannot be finished.
     """
-    from sengu.experiments.api.arguments import read_long_split_brain
+    from sengu.experiments.api.arguments import read_threshold_override
     from sengu.experiments.api.designs import load_scripts
     from sengu.experiments.api.studies import build_execution
     from sengu.experiments.commands.run.answer import resume_results
     from sengu.experiments.commands.run.promises import read_slo
     from sengu.models.script.code import use_code
 
-    target, execution = read_slo(slo, at_most), build_execution(workers, dask, max_time)
-    long_split_brain_s = read_long_split_brain(long_split_brain)
+    target = read_slo(slo, at_most)
+    execution = build_execution(workers, dask, max_time)
+    long_split_brain_s = read_threshold_override(long_split_brain)
     with use_code(load_scripts(scripts)):
         return resume_results(Path(directory), execution, target, long_split_brain_s, as_is=as_is)
 

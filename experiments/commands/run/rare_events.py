@@ -161,17 +161,18 @@ def incident_mode(
     notes = Notes()
     study = build_study(designs, profile, StudyRequest(1, seed, settings=settings), notes.add)
     size = read_integer("incidents", incidents, 1, _MAX_INCIDENTS)
-    estimated, execution = _read_metric(metric), build_execution(workers, dask)
+    estimated = _read_metric(metric)
+    execution = build_execution(workers, dask)
     configs = [
         IncidentConfig(
-            point.design_name,
-            point.design,
-            point.profile_name,
-            point.profile,
-            size,
-            estimated,
-            study.seed,
-            study.life_runs,
+            design_name=point.design_name,
+            design=point.design,
+            profile_name=point.profile_name,
+            profile=point.profile,
+            incidents=size,
+            metric=estimated,
+            seed=study.seed,
+            life_years=study.life_runs,
         )
         for point in study.points
     ]
@@ -181,7 +182,7 @@ def incident_mode(
         worker_map(min(execution.workers, len(configs)), dask, long=True) as map_over,
     ):
         work = partial(run_incident_study, on_progress=progress)
-        samples = [*progress.track(map_over(work, configs))]
+        samples = list(progress.track(map_over(work, configs)))
     studies = [
         _fall_back(config, count, execution, sample, notes)
         if isinstance(sample, NotIntegrable)
@@ -208,7 +209,7 @@ def _fall_back(
     point = StudyPoint(config.design_name, config.design, config.profile_name, config.profile)
     study = Study((point,), years, config.seed, life_runs=config.life_years)
     result = simulate_study(study, replace(execution, on_error="raise"))
-    return summarise_whole_years(config, result)
+    return summarise_whole_years(config, result.simulate_years().stored)
 
 
 @expose_to_python
@@ -241,17 +242,18 @@ def splitting(
     """
     notes = Notes()
     study = build_study(designs, profile, StudyRequest(years, seed, horizon, settings), notes.add)
-    estimated, processes, by_level = (
-        _read_metric(metric),
-        read_workers(workers),
-        _read_splits(splits),
-    )
+    estimated = _read_metric(metric)
+    processes = read_workers(workers)
+    by_level = _read_splits(splits)
     if estimated.column not in HARMS:
         message = f"splitting estimates downtime or split-brain; got '{metric}' (use incident mode)"
         raise ArgumentError("metric", message)
     configs = [
         SplittingConfig(
-            *(point.design_name, point.design, point.profile_name, point.profile),
+            design_name=point.design_name,
+            design=point.design,
+            profile_name=point.profile_name,
+            profile=point.profile,
             roots=study.replications,
             horizon_ns=study.horizon_ns,
             splits=by_level,

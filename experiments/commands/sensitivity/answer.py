@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 from collections.abc import Iterable, Sequence
+from dataclasses import replace
 from pathlib import Path
 from typing import TYPE_CHECKING, Final, cast
 
@@ -76,18 +77,19 @@ class Sensitivity(Answer):
     def __init__(self, frame: pd.DataFrame, table: Table, results: Results) -> None:
         self.frame = frame
         self.results = results
-        self.title, self.ending = str(table.title), results.ending
+        self.title = str(table.title)
+        self.ending = results.ending
         self._table = table
 
     def parts(self) -> Iterable[Table | str]:
         # Rare causes are reported only for downtime.
-        stored = self.results._stored
-        designs = stored.estimates.summaries if self.title.startswith("downtime") else []
+        result = self.results._stored
+        designs = result.estimates.summaries if self.title.startswith("downtime") else []
         warnings = dict.fromkeys(f"{design.too_few}.\n" for design in designs if design.too_few)
         return [
             *warnings,
             self._table,
-            *stored.describe_methods(),
+            *result.describe_methods(),
             *format_notes(self.results.notes),
         ]
 
@@ -128,39 +130,42 @@ def analyse_sensitivity(
         raise
     except ValueError as error:
         raise ArgumentError("vary", str(error)) from None
-    cube, notes, seed = None, Notes(), request.seed
+    cube = None
+    notes = Notes()
+    seed = request.seed
     if method != ONE_AT_A_TIME:
         cube = _sample_cube(cast("Method", method), ranges, samples, seed)
     points = _list_points(ranges, method, cube)
     with attribute_errors_to("--vary", [span.path for span in ranges]):
         study = build_varied_study(base, profile, points, request, notes.add)
-    stored = simulate_study(study, execution, out, force=force)
-    results = Results(stored, notes)
+    result = simulate_study(study, execution, out, force=force)
     if cube is None:
-        estimates = effects(stored, ranges, metric)
+        estimates = effects(result, ranges, metric)
         frame = effects_to_frame(estimates)
-        stored.effects = frame
-        if stored.has_years:
-            save_effects(frame, stored.directory)
+        results = Results(replace(result, effects=frame), notes)
+        if result.stored_years is not None:
+            save_effects(frame, result.stored_years.directory)
         table = build_effects_table(estimates, metric)
         return Sensitivity(frame, table, results)
-    figures, measure = stored.estimates, MEASURES[metric]
+    measure = MEASURES[metric]
     values, errors = np.array(
-        [figures.mean_with_error(s.point, measure) for s in figures.summaries]
+        [result.estimates.mean_with_error(s.point, measure) for s in result.estimates.summaries]
     ).T
     try:
         indices = analyse(cast("Method", method), ranges, cube, values, errors, seed)
     except ValueError as error:
         raise ArgumentError("method", f"{method}: {error}") from None
-    if stored.has_years:
-        save_effects(indices.table, stored.directory, f"{method}.csv")
+    if result.stored_years is not None:
+        save_effects(indices.table, result.stored_years.directory, f"{method}.csv")
     excluded = f", {indices.left_out} excluded for failed runs" if indices.left_out else ""
     unit = f",{measure.unit}" if measure.unit else ""
     title = (
         f"{metric}{unit} a year, by {method}: {indices.blocks} samples{excluded}; sampling"
         f" noise is at most {100 * min(indices.noise_share, 1.0):.0f} % of the variance"
     )
-    return Sensitivity(indices.table, build_indices_table(indices.table, title), results)
+    return Sensitivity(
+        indices.table, build_indices_table(indices.table, title), Results(result, notes)
+    )
 
 
 def _sample_cube(method: Method, ranges: Sequence[Range], samples: int, seed: int) -> Floats:

@@ -17,6 +17,7 @@ from sengu.experiments.api.progress import Notes
 from sengu.experiments.api.studies import simulate_study
 from sengu.experiments.commands.run.answer import Results
 from sengu.experiments.commands.run.figures import read_curve_metrics
+from sengu.experiments.commands.run.promises import SloRequest
 from sengu.experiments.commands.sweep.tables import (
     choose_columns,
     list_changing_metrics,
@@ -42,8 +43,10 @@ from sengu.experiments.study.analysis.sweep_metrics import (
     LOAD_METRICS,
     add_sweep_metrics,
 )
+from sengu.experiments.study.context import StudyContext
 from sengu.experiments.study.execution import Execution
-from sengu.experiments.study.failover_outages import measure_failover_outages
+from sengu.experiments.study.plan import Study
+from sengu.experiments.study.result import StudyResult
 from sengu.models.base.files.errors import SpecError
 from sengu.sim.clock import YEAR_NS
 
@@ -65,7 +68,9 @@ def run_sweep(
     metric: str | None = None,
 ) -> Sweep:
     """Run every combination of the varied values."""
-    design, variations, notes = Design.of(base), read_variations(vary), Notes()
+    design = Design.of(base)
+    variations = read_variations(vary)
+    notes = Notes()
     metrics = [] if metric is None else read_curve_metrics(metric)
     paths = [variation.path for variation in variations]
     for path in (setting.partition("=")[0].strip() for setting in request.settings):
@@ -79,21 +84,27 @@ def run_sweep(
         raise ArgumentError("vary", str(error)) from None
     with attribute_errors_to("--vary", paths):
         study = build_varied_study(design, profile, points, request, notes.add)
-    result = simulate_study(study, execution, out, request.long_split_brain_s, force=force)
-    needs_loads = not {*metrics}.isdisjoint(LOAD_METRICS)
-    if not result.has_years and (needs_loads or has_uneven_loads(study.points, study.seed)):
-        month = replace(study, horizon_ns=YEAR_NS // 12, life_runs=1, estimator="years")
-        result.short_runs = simulate_study(month, execution)
-    if FAILOVER_OUTAGE in metrics or any(p.design != study.points[0].design for p in study.points):
-        result.outages = measure_failover_outages(study, execution.workers)
     current = _find_current(design, Profile.of(profile), variations, request.settings)
-    names = zip(swept_values(points[0][0]), paths, strict=False)
-    result.current = {name: current[path] for name, path in names if path in current}
+    first = study.points[0]
+    names = zip(swept_values(first.design_name), paths, strict=False)
+    designs_differ = any(point.design != first.design for point in study.points)
+    context = StudyContext(
+        long_split_brain_s=request.long_split_brain_s,
+        current={name: current[path] for name, path in names if path in current},
+        needs_outages=designs_differ or FAILOVER_OUTAGE in metrics,
+    )
+    result = simulate_study(study, execution, out, context, force=force)
+    if not result.has_years and _needs_loads(study, metrics):
+        month = replace(study, horizon_ns=YEAR_NS // 12, life_runs=1, estimator="years")
+        result = replace(result, short_runs=simulate_study(month, execution).load_runs)
     for warning in describe_missing_operators(study, result):
         notes.add(warning)
-    sweep = Sweep(result, notes)
-    sweep.base, sweep.paths, sweep._metrics = design.name, paths, metrics
-    return sweep
+    return Sweep(result, notes, base=design.name, paths=paths, metrics=metrics)
+
+
+def _needs_loads(study: Study, metrics: Sequence[Metric]) -> bool:
+    is_requested = any(metric in LOAD_METRICS for metric in metrics)
+    return is_requested or has_uneven_loads(study.points, study.seed)
 
 
 def _find_current(
@@ -125,9 +136,22 @@ class Sweep(Results):
         paths: the varied keys.
     """
 
-    base: str
-    paths: Sequence[str]
-    _metrics: Sequence[Metric] = ()
+    def __init__(
+        self,
+        stored: StudyResult,
+        notes: Sequence[str] = (),
+        asked: SloRequest | None = None,
+        lost: Sequence[str] = (),
+        *,
+        base: str = "",
+        paths: Sequence[str] = (),
+        metrics: Sequence[Metric] = (),
+    ) -> None:
+        """Wrap a study as `Results` does; ``metrics`` are the requested columns."""
+        super().__init__(stored, notes, asked, lost)
+        self.base = base
+        self.paths = paths
+        self._metrics = metrics
 
     def parts(self) -> Iterable[Table | str]:
         """Yield the tables, the conclusion, and explanatory notes."""
@@ -142,12 +166,14 @@ class Sweep(Results):
         return self._build_parts(complete=True)
 
     def _build_parts(self, *, complete: bool) -> Iterable[Table | str]:
-        stored, summaries, points = self._stored, self._sweep.summaries, self._stored.points
-        estimates, runs = (
-            stored.estimates,
-            max(summary.runs + summary.failed for summary in summaries),
-        )
-        sample = ("up to " if estimates.totals else "") + pluralise(runs, summaries[0].observation)
+        stored = self._stored
+        summaries = self._sweep.summaries
+        points = self._stored.points
+        estimates = stored.estimates
+        runs = max(summary.runs + summary.failed for summary in summaries)
+        sample = pluralise(runs, summaries[0].observation)
+        if estimates.totals:
+            sample = f"up to {sample}"
         title = f"{self.base} under {summaries[0].profile}, {sample} for each row"
         columns = choose_columns(self._sweep, self._metrics, complete=complete)
         yield render_levels(self._sweep, columns, title, complete=complete)
@@ -178,7 +204,9 @@ class Sweep(Results):
 
     def _draw(self) -> Picture:
         """Draw the figure of ``--figure``."""
-        metrics = self._metrics or [*dict.fromkeys((DOWNTIME, *list_changing_metrics(self._sweep)))]
+        metrics = self._metrics or list(
+            dict.fromkeys((DOWNTIME, *list_changing_metrics(self._sweep)))
+        )
         return self.figure("curve", metric=",".join(metric.word for metric in metrics[:2]))
 
     def json(self) -> object:
@@ -186,8 +214,9 @@ class Sweep(Results):
 
         ``differences`` are the printed ones, from the point ``reference``.
         """
-        years, sweep = self._stored.whole_years, self._sweep
-        points = to_json(add_sweep_metrics(years.result, years.summaries))
+        years = self._stored.simulate_years()
+        sweep = self._sweep
+        points = to_json(add_sweep_metrics(self._stored, years.summaries))
         for point, estimated in zip(points, self._stored.estimates.to_json(), strict=False):
             point["annual"] = estimated
         reference = sweep.find_reference(sweep.summaries)

@@ -108,8 +108,10 @@ def _render(
     values = [swept_values(point.design) for point in points]
     names = ["", *(point.design for point in points)]
     if values[0] and len({tuple(point) for point in values}) == 1:
-        labels = (", ".join(v.values()) + " (current)" * (v == sweep.current) for v in values)
-        names = [",\n".join(values[0]), *labels]
+        names = [",\n".join(values[0])]
+        for point_values in values:
+            label = ", ".join(point_values.values())
+            names.append(f"{label} (current)" if point_values == sweep.current else label)
 
     def build_rows(width: int) -> list[list[str]]:
         return [[cell(point, *column, width) for column in scales.items()] for point in points]

@@ -23,7 +23,7 @@ if TYPE_CHECKING:
     from sengu.experiments.results.summary import DesignSummary, Point
     from sengu.experiments.study.analysis.paired_comparison import Ranking
     from sengu.experiments.study.analysis.promise import Promise
-    from sengu.experiments.study.result import StudyResult
+    from sengu.experiments.study.stored_years import StoredYears
 
 
 class AnnualEstimates(ABC):
@@ -63,7 +63,8 @@ class AnnualEstimates(ABC):
         """
         if metric != WORST_YEAR:
             return self._subtract(metric, first, second, confidence)
-        one, other = self.estimate(first, metric), self.estimate(second, metric)
+        one = self.estimate(first, metric)
+        other = self.estimate(second, metric)
         if not (one and other) or None in (one.high, other.high) or one.estimate == other.estimate:
             return None
         return difference_of_means(one, other, confidence=confidence)
@@ -108,7 +109,7 @@ class AnnualEstimates(ABC):
         """Describe what the means hide, such as a first year that differs from the others."""
 
     @abstractmethod
-    def describe_method(self, result: StudyResult) -> Iterable[str]:
+    def describe_method(self, stored: StoredYears | None) -> Iterable[str]:
         """Say why whole years replace the model, where it overstates, or years contradict it."""
 
     def to_json(self) -> list[dict[str, object]]:

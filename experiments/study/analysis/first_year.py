@@ -14,7 +14,7 @@ if TYPE_CHECKING:
     import pandas as pd
 
     from sengu.experiments.annual.estimate import YearlyTotal
-    from sengu.experiments.study.result import StudyResult
+    from sengu.experiments.study.stored_years import StoredYears
 
 _NORMAL_995: Final = 2.576
 
@@ -56,9 +56,9 @@ def describe_first_year(year: YearlyTotal) -> str:
     return f"{sentence}. Failovers then leave {join_words(moved)} as master {share} of the time."
 
 
-def describe_first_years(result: StudyResult) -> Iterator[str]:
+def describe_first_years(stored: StoredYears) -> Iterator[str]:
     """Yield a sentence for each point whose first year differs materially and significantly."""
-    runs = result.load_columns("runs", _COLUMNS)
+    runs = stored.load_columns("runs", _COLUMNS)
     runs = runs[runs["status"] != "failed"].dropna()
     has_profiles = runs["profile"].nunique() > 1
     for (design, profile), years in runs.groupby(["design", "profile"], sort=False):

@@ -26,6 +26,7 @@ if TYPE_CHECKING:
     from sengu.experiments.results.summary import DesignSummary
     from sengu.experiments.study.plan import StudyPoint
     from sengu.experiments.study.result import StudyResult
+    from sengu.experiments.study.stored_years import StoredYears
 
 _COLUMNS: Final = ("application", "backend", "share", "takeover_per_s", "overloaded_s")
 _WORLDS: Final = 8
@@ -63,26 +64,33 @@ class Balance:
 
 def read_balances(result: StudyResult) -> list[Balance]:
     """Return the measured load balance of each called application, reading one point at a time."""
-    if (runs := result.load_runs) is None:
+    runs = result.load_runs
+    if runs is None:
         return []
-    directory, summaries = runs.directory, runs.whole_years.summaries
+    directory = runs.stored.directory
     row_ranges = read_row_ranges(directory, "loads")
-    life_runs = runs.study.life_runs if runs.study else 1
-    runs_per_shuffle = {
-        point.design_name: life_runs for point in runs.points if point.design.has_shuffled_lines
+    runs_per_shuffle = (
+        {} if _ignores_shuffles(runs.stored) else _count_runs_per_shuffle(runs.stored)
+    )
+    balances: list[Balance] = []
+    for summary in runs.summaries:
+        if summary.point in row_ranges:
+            rows = read_rows(directory, "loads", _COLUMNS, row_ranges[summary.point])
+            balances += _summarise_load_balance(summary, rows, runs_per_shuffle.get(summary.design))
+    return balances
+
+
+def _ignores_shuffles(stored: StoredYears) -> bool:
+    """Return whether a study is from before 0.9.0; it keeps the intervals that it had."""
+    return bool(re.match(r"0\.[0-8]\.", str(stored.document["version"])))
+
+
+def _count_runs_per_shuffle(stored: StoredYears) -> dict[str, int]:
+    """Return how many runs share one order of hosts lines, for each design that shuffles them."""
+    life_runs = stored.study.life_runs if stored.study else 1
+    return {
+        point.design_name: life_runs for point in stored.points if point.design.has_shuffled_lines
     }
-    if re.match(r"0\.[0-8]\.", str(runs.document["version"])):
-        runs_per_shuffle = {}  # Studies from before 0.9.0 keep their intervals.
-    return [
-        balance
-        for summary in summaries
-        if (row_range := row_ranges.get(summary.point)) is not None
-        for balance in _summarise_load_balance(
-            summary,
-            read_rows(directory, "loads", _COLUMNS, row_range),
-            runs_per_shuffle.get(summary.design),
-        )
-    ]
 
 
 def _summarise_load_balance(
@@ -92,7 +100,7 @@ def _summarise_load_balance(
     columns = [np.array(rows[name].to_pylist(), dtype=np.float64) for name in _COLUMNS[2:]]
     for application in dict.fromkeys(applications.tolist()):
         is_application = applications == application
-        instances = [*dict.fromkeys(backends[is_application].tolist())]
+        instances = list(dict.fromkeys(backends[is_application].tolist()))
         # Every run has the same instances in the same order: shape (runs, instances).
         shares, takeovers, overloads_s = (
             column[is_application].reshape(-1, len(instances)) for column in columns
@@ -119,11 +127,14 @@ def _allow_for_shuffles(balance: Balance, busiest: NDArray[np.float64], life_run
 
     A few shuffles can agree by chance, so the interval allows for an order that none of them had.
     """
-    shuffles, even = math.ceil(busiest.size / life_runs), 100.0 / len(balance.shares)
+    shuffles = math.ceil(busiest.size / life_runs)
+    even = 100.0 / len(balance.shares)
     share = widen_for_clustering(balance.busiest_percent, busiest, life_runs, (even, 100.0))
     if shuffles >= MIN_RELIABLE_EVENTS or len(balance.shares) == 1:
         return replace(balance, busiest_percent=share)
-    p_unseen, value = 1 - ((1 - share.confidence) / 2) ** (1 / shuffles), share.estimate
+    # The Clopper-Pearson upper bound for an event that no shuffle had.
+    p_unseen = 1 - ((1 - share.confidence) / 2) ** (1 / shuffles)
+    value = share.estimate
     low = min(share.low or value, value - p_unseen * (value - even))
     high = max(share.high or value, value + p_unseen * (100.0 - value))
     return replace(
@@ -181,7 +192,8 @@ def render_balances(balances: Sequence[Balance], points: Sequence[StudyPoint]) -
         for balance in (item for item in balances if item.application == application):
             design = designs.get((balance.design, balance.profile))
             capacity_per_s = design.applications[application].capacity if design else None
-            overload, name = balance.overload_minutes, balance.design.replace(", ", "\n")
+            overload = balance.overload_minutes
+            name = balance.design.replace(", ", "\n")
             table.add_row(
                 f"{name}\n{balance.profile}" if several_profiles else name,
                 _shares_cell(balance.shares),

@@ -31,17 +31,24 @@ from sengu.experiments.study.analysis.promise import Promise
 if TYPE_CHECKING:
     import pandas as pd
 
-    from sengu.experiments.study.result import StudyResult
+    from sengu.experiments.study.stored_years import StoredYears
 
 _QUANTILES: Final = 1000
 """The number of evenly spaced quantiles that stand for the drawn years in a plot."""
 
 
 class ModelEstimates(AnnualEstimates):
-    """The estimates of some estimates; each is computed when it is needed."""
+    """The annual model's estimates for each point, computed when they are needed."""
 
-    def __init__(self, totals: Mapping[Point, YearlyTotal], long_split_brain_s: float) -> None:
-        self.totals, self._long_s = totals, long_split_brain_s
+    def __init__(
+        self,
+        totals: Mapping[Point, YearlyTotal],
+        long_split_brain_s: float,
+        versions: Sequence[str] = (),
+    ) -> None:
+        self.totals = totals
+        self.versions = versions
+        self._long_s = long_split_brain_s
 
     @cached_property
     def summaries(self) -> list[DesignSummary]:
@@ -112,7 +119,7 @@ class ModelEstimates(AnnualEstimates):
             if text := f"{describe_first_year(year)} {describe_escalation(year)}".strip():
                 yield f"{name}: {text[0].lower()}{text[1:]}" if len(self.totals) > 1 else text
 
-    def describe_method(self, result: StudyResult) -> Iterator[str]:
+    def describe_method(self, stored: StoredYears | None) -> Iterator[str]:
         designs: dict[str, list[str]] = {}
         for (design, _), year in self.totals.items():
             if note := describe_data_loss(year):
@@ -120,21 +127,28 @@ class ModelEstimates(AnnualEstimates):
         for note, names in designs.items():
             is_general = len(names) == len(self.totals)
             yield note if is_general else f"{note[:-1]} in {'; '.join(dict.fromkeys(names))}."
-        if not result.has_years:
-            return
-        for years in result.whole_years.summaries:
-            for metric in HARM:
-                ours, theirs = self._mean(years.point, metric), years.estimate(metric.number)
-                if theirs is None or theirs.low is None or theirs.high is None or theirs.needed:
-                    continue
-                is_lower = theirs.high < (ours.low or 0.0)
-                hint = "So few years can miss rare faults" if is_lower else "Check it with --years"
-                if is_lower or theirs.low > (ours.high or 0.0) + 1 / metric.scale:
-                    yield (
-                        f"The {years.runs:,} whole years of {years.design} contradict the estimate "
-                        f"of {metric.name}: {theirs.text(metric.format, brief=True)} against "
-                        f"{ours.text(metric.format, brief=True)}. {hint}."
-                    )
+        if stored is not None:
+            for summary in stored.summaries(self._long_s):
+                yield from self._describe_contradictions(summary)
+
+    def _describe_contradictions(self, years: DesignSummary) -> Iterator[str]:
+        """Yield a sentence for each harm whose interval in whole years misses the model's."""
+        for metric in HARM:
+            modelled = self._mean(years.point, metric)
+            counted = years.estimate(metric.number)
+            if counted is None or counted.low is None or counted.high is None or counted.needed:
+                continue
+            if counted.high < (modelled.low or 0.0):
+                hint = "So few years can miss rare faults"
+            elif counted.low > (modelled.high or 0.0) + 1 / metric.scale:
+                hint = "Check it with --years"
+            else:
+                continue
+            yield (
+                f"The {years.runs:,} whole years of {years.design} contradict the estimate "
+                f"of {metric.name}: {counted.text(metric.format, brief=True)} against "
+                f"{modelled.text(metric.format, brief=True)}. {hint}."
+            )
 
     def to_json(self) -> list[dict[str, object]]:
         def convert(values: Mapping[str, Interval]) -> dict[str, object]:

@@ -146,7 +146,9 @@ def load_effects(result: StudyResult) -> list[Effect]:
     """
     import pandas as pd
 
-    directory = result.directory
+    if result.stored_years is None:
+        raise ResultsError("this is not a sensitivity study with the one-at-a-time method")
+    directory = result.stored_years.directory
     path = directory / SENSITIVITY
     if not path.is_file():
         raise ResultsError(f"{directory} is not a sensitivity study: there is no {SENSITIVITY}")

@@ -50,7 +50,7 @@ if TYPE_CHECKING:
     import pandas as pd
 
     from sengu.experiments.spec.profile import PlannedSpec, ProfileSpec
-    from sengu.experiments.study.result import StudyResult
+    from sengu.experiments.study.stored_years import StoredYears
 
 AT_MOST: Final = 0.01
 """The default share of months that may miss an SLO. Heuristic: one month in eight years, which
@@ -250,12 +250,12 @@ def _format_years(number: float) -> str:
 
 
 def check_slo(
-    result: StudyResult, summaries: Sequence[DesignSummary], share: float, at_most: float, per: str
+    stored: StoredYears, summaries: Sequence[DesignSummary], share: float, at_most: float, per: str
 ) -> list[Promise]:
     """Return the verdicts on an SLO for a finished study; see `evaluate_slo`."""
-    runs = result.load_columns("runs", PAIRED_BY)
-    incidents = result.load_columns("incidents", _INCIDENT_COLUMNS)
-    points = study_from_document(result.document, result.directory).points
+    runs = stored.load_columns("runs", PAIRED_BY)
+    incidents = stored.load_columns("incidents", _INCIDENT_COLUMNS)
+    points = study_from_document(stored.document, stored.directory).points
     profiles = {point.profile_name: point.profile for point in points}
     for name, profile in profiles.items():
         excluded = [cause for cause, work in profile.planned.items() if not work.counts]

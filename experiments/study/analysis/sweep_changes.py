@@ -48,7 +48,8 @@ class Change(NamedTuple):
     @property
     def matters(self) -> bool:
         """Whether the change is significant, and large enough to matter."""
-        old, new = self.before.estimate, self.after.estimate
+        old = self.before.estimate
+        new = self.after.estimate
         if self.metric == FAILOVER_OUTAGE:
             return self.is_significant and judge_trials(old, new, NOTABLE_S) != "small"
         return self.is_significant and is_material(self.metric, new - old, max(old, new))
@@ -67,7 +68,12 @@ class SweptPoints:
     @classmethod
     def of(cls, result: StudyResult) -> SweptPoints:
         """Return all points of a study."""
-        return cls(result.estimates, read_sweep_points(result), {**result.current}, result.outages)
+        return cls(
+            result.estimates,
+            read_sweep_points(result),
+            current=result.context.current,
+            outages=result.context.outages,
+        )
 
     def find_reference(self, points: Sequence[DesignSummary]) -> DesignSummary:
         """Return the first of the points that have the most current values."""
@@ -93,7 +99,8 @@ class SweptPoints:
         return self._changes[key]
 
     def _measure(self, metric: Metric, start: DesignSummary, end: DesignSummary) -> Change | None:
-        before, after = start.estimate(metric.number), end.estimate(metric.number)
+        before = start.estimate(metric.number)
+        after = end.estimate(metric.number)
         if before is None or after is None:
             return None
         change = Change(metric, before, after, self._subtract(metric, start, end))

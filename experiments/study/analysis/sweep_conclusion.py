@@ -42,8 +42,8 @@ class Step(NamedTuple):
 
 def conclude(sweep: SweptPoints, metrics: Sequence[Metric] = CONCLUSION_METRICS) -> str:
     """Return the conclusion for the first parameter that has an effect, or ""."""
-    names = [*swept_values(sweep.summaries[0].design)]
-    steps = [*_list_steps(sweep, metrics, names)]
+    names = list(swept_values(sweep.summaries[0].design))
+    steps = list(_list_steps(sweep, metrics, names))
     if (step := _choose_step(steps)) is None:
         bound = _bound_change(sweep, steps, DOWNTIME)
         return bound and f"Over all values of {join_words(names)}, downtime changes by {bound}."
@@ -59,8 +59,9 @@ def format_conclusion_title(
     sweep: SweptPoints, metrics: Sequence[Metric], names: Sequence[str] = ()
 ) -> str:
     """Format the conclusion as a title that starts with the effect of ``names``, or of any."""
-    names = names or [*swept_values(sweep.summaries[0].design)]
-    steps, varied = [*_list_steps(sweep, metrics, names)], join_words(names, "or")
+    names = names or list(swept_values(sweep.summaries[0].design))
+    steps = list(_list_steps(sweep, metrics, names))
+    varied = join_words(names, "or")
     if step := _choose_step(steps):
         step = _orient(sweep, step)
         first, last, others = _step_values(step)
@@ -80,7 +81,7 @@ def has_small_effect(
     sweep: SweptPoints, metrics: Sequence[Metric] = CONCLUSION_METRICS, names: Sequence[str] = ()
 ) -> bool:
     """Return whether any change is significant, however small it is."""
-    steps = _list_steps(sweep, metrics, names or [*swept_values(sweep.summaries[0].design)])
+    steps = _list_steps(sweep, metrics, names or list(swept_values(sweep.summaries[0].design)))
     return any(change.is_significant for step in steps for change in step.changes)
 
 
@@ -91,7 +92,7 @@ def _list_steps(
         for start, others in sweep.list_lines(name):
             for end in others:
                 changes = (sweep.compare(metric, start, end) for metric in metrics)
-                yield Step(name, start, end, [*filter(None, changes)])
+                yield Step(name, start, end, list(filter(None, changes)))
 
 
 def _choose_step(steps: Sequence[Step]) -> Step | None:
@@ -108,7 +109,7 @@ def _choose_step(steps: Sequence[Step]) -> Step | None:
 def _orient(sweep: SweptPoints, step: Step) -> Step:
     """Return the step in the direction of a plot's x-axis."""
     ends = step.start, step.end
-    values = parse_numeric_values(_step_values(step)[:2]) or [*map(sweep.summaries.index, ends)]
+    values = parse_numeric_values(_step_values(step)[:2]) or list(map(sweep.summaries.index, ends))
     changes = [change._replace(before=change.after, after=change.before) for change in step.effects]
     return step if values[0] < values[1] else Step(step.name, step.end, step.start, changes)
 
@@ -127,7 +128,8 @@ def _bound_change(sweep: SweptPoints, steps: Sequence[Step], metric: Metric) -> 
 
 def _step_values(step: Step) -> tuple[str, str, str]:
     """Return the parameter's two values, and the other parameters' values in parentheses."""
-    start, end = swept_values(step.start.design), swept_values(step.end.design)
+    start = swept_values(step.start.design)
+    end = swept_values(step.end.design)
     others = ", ".join(f"{key}={value}" for key, value in start.items() if key != step.name)
     return start[step.name], end[step.name], f" (with {others})" if others else ""
 
@@ -147,7 +149,8 @@ def _join_effects(
 
 def _describe_change(sweep: SweptPoints, effect: Change) -> str:
     """Describe an absolute change: ``from 15.0 min to 0.18 min a year``."""
-    metric, years = effect.metric, ""
+    metric = effect.metric
+    years = ""
     if effect.years:
         less, more, total = effect.years
         period = "run" if effect.after.period == "run" else "year"
@@ -172,7 +175,8 @@ def _describe_change(sweep: SweptPoints, effect: Change) -> str:
 
 def _describe_ratio(sweep: SweptPoints, effect: Change) -> str:
     """Describe a relative change: ``6-fold``, ``by 40 %``."""
-    before, after = effect.before.estimate, effect.after.estimate
+    before = effect.before.estimate
+    after = effect.after.estimate
     low, high = sorted((before, after))
     # A percentage of a percentage would be ambiguous.
     is_share = effect.metric == SPLIT_BRAIN_RISK or "%" in effect.metric.unit

@@ -29,24 +29,43 @@ if TYPE_CHECKING:
     from sengu.experiments.study.result import StudyResult
 
 FALSE_REMOVALS: Final = Metric(
-    *("false_removals", "false removals/year", 1.0, "false_removals_per_year"),
-    *("false-removals", "false removals"),
+    column="false_removals",
+    label="false removals/year",
+    number="false_removals_per_year",
+    word="false-removals",
+    name="false removals",
 )
 FAILOVER_OUTAGE: Final = Metric(
-    *("", "outage per failover, s", 1.0, "failover_outage_s"),
-    *("failover-outage", "the outage per failover", " s"),
+    column="",
+    label="outage per failover, s",
+    number="failover_outage_s",
+    word="failover-outage",
+    name="the outage per failover",
+    unit=" s",
 )
 BUSIEST_SHARE: Final = Metric(
-    *("", "share of the busiest instance, %", 1.0, "busiest_instance_percent"),
-    *("busiest-share", "the busiest instance's share", " %"),
+    column="",
+    label="share of the busiest instance, %",
+    number="busiest_instance_percent",
+    word="busiest-share",
+    name="the busiest instance's share",
+    unit=" %",
 )
 PEAK_LOAD: Final = Metric(
-    *("", "peak load after an instance dies, requests/s", 1.0, "takeover_per_s"),
-    *("peak-load", "the peak load after an instance dies", " requests/s"),
+    column="",
+    label="peak load after an instance dies, requests/s",
+    number="takeover_per_s",
+    word="peak-load",
+    name="the peak load after an instance dies",
+    unit=" requests/s",
 )
 OVERLOAD: Final = Metric(
-    *("", "overloaded, min/year", 1.0, "overload_minutes_per_year"),
-    *("overload", "overload", " min"),
+    column="",
+    label="overloaded, min/year",
+    number="overload_minutes_per_year",
+    word="overload",
+    name="overload",
+    unit=" min",
 )
 
 LOAD_METRICS: Final = (BUSIEST_SHARE, PEAK_LOAD, OVERLOAD)
@@ -64,15 +83,19 @@ SWEPT: Final = tuple(dict.fromkeys((*ESTIMATED, WORST_YEAR, *CONCLUSION_METRICS)
 """The metrics that ``--metric`` accepts by name."""
 
 
-def add_sweep_metrics(runs: StudyResult, summaries: Sequence[DesignSummary]) -> list[DesignSummary]:
-    """Return the summaries with the detection time and load of some whole runs, if they lack them.
+def add_sweep_metrics(
+    result: StudyResult, summaries: Sequence[DesignSummary]
+) -> list[DesignSummary]:
+    """Return the summaries with the detection time and load of any whole runs, if they lack them.
 
     If several applications are called by others, each load metric takes the highest value among
     them.
     """
-    times = detection_times(runs.directory)
+    if result.load_runs is None:
+        return list(summaries)
+    times = detection_times(result.load_runs.stored.directory)
     added = {point: {DETECTION_TIME.number: time} for point, time in times.items()}
-    for balance in read_balances(runs):
+    for balance in read_balances(result):
         numbers = added.setdefault((balance.design, balance.profile), {})
         for metric, value in (
             (BUSIEST_SHARE, balance.busiest_percent),
@@ -102,7 +125,8 @@ def name_with_unit(metric: Metric, unit: str) -> str:
 
 def define_metrics(sweep: SweptPoints, metrics: Sequence[Metric]) -> list[str]:
     """Return a sentence on each of the metrics whose name does not explain it."""
-    point, host = sweep.summaries[0], sweep.outages.host if sweep.outages else ""
+    point = sweep.summaries[0]
+    host = sweep.outages.host if sweep.outages else ""
     limit = format_seconds(point.long_split_brain_s)
     definitions = {
         DETECTION_TIME: "Detection time: from a master's failure until its failover begins.",
@@ -115,10 +139,9 @@ def define_metrics(sweep: SweptPoints, metrics: Sequence[Metric]) -> list[str]:
 
 def read_sweep_points(result: StudyResult) -> list[DesignSummary]:
     """Return the headline summaries with the load and the outage per failover, if measured."""
-    summaries, runs = result.estimates.summaries, result.load_runs
-    if runs is not None:
-        summaries = add_sweep_metrics(runs, summaries)
-    if not (outages := result.outages):
+    summaries = add_sweep_metrics(result, result.estimates.summaries)
+    outages = result.context.outages
+    if outages is None:
         return summaries
     added = {name: {FAILOVER_OUTAGE.number: outages.median(name)} for name in outages.seconds}
     return [replace(s, numbers=s.numbers | added.get(s.design, {})) for s in summaries]

@@ -11,7 +11,13 @@ import numpy as np
 from sengu.experiments.annual.harm import Floats
 from sengu.experiments.results.downtime_breakdown import downtime_by_cause, downtime_by_stage
 from sengu.experiments.results.estimates import FEW_YEARS
-from sengu.experiments.results.metrics import DOWNTIME, ESTIMATED, SPLIT_BRAIN_RISK, Metric
+from sengu.experiments.results.metrics import (
+    DOWNTIME,
+    ESTIMATED,
+    LONG_SPLIT_BRAIN_S,
+    SPLIT_BRAIN_RISK,
+    Metric,
+)
 from sengu.experiments.results.statistics.differences import difference_of_means
 from sengu.experiments.results.statistics.interval import Interval
 from sengu.experiments.results.summary import DesignSummary, Point
@@ -31,24 +37,31 @@ from sengu.experiments.study.analysis.stages import sum_stages
 if TYPE_CHECKING:
     import pandas as pd
 
-    from sengu.experiments.study.result import StudyResult
+    from sengu.experiments.study.stored_years import StoredYears
 
 
 class WholeYears(AnnualEstimates):
-    """The estimates of the tables in ``result``; ``fallback`` says why they replace the model."""
+    """The estimates from ``stored`` years; ``fallback`` says why they replace the model."""
 
-    def __init__(self, result: StudyResult) -> None:
-        self.result, self.fallback = result, ""
+    def __init__(
+        self,
+        stored: StoredYears,
+        long_split_brain_s: float = LONG_SPLIT_BRAIN_S,
+        fallback: str = "",
+    ) -> None:
+        self.stored = stored
+        self.fallback = fallback
+        self._long_s = long_split_brain_s
 
     @cached_property
     def summaries(self) -> list[DesignSummary]:
-        return self.result.summaries()
+        return self.stored.summaries(self._long_s)
 
     @cached_property
     def runs(self) -> pd.DataFrame:
         """The columns of ``runs`` that comparisons need."""
         columns = dict.fromkeys(metric.column for metric in (*RANKED, *ESTIMATED))
-        return self.result.load_columns("runs", [*PAIRED_BY, *columns, "false_removals"])
+        return self.stored.load_columns("runs", [*PAIRED_BY, *columns, "false_removals"])
 
     @cached_property
     def _by_point(self) -> dict[Point, DesignSummary]:
@@ -68,7 +81,9 @@ class WholeYears(AnnualEstimates):
         return self._by_point[point].estimate(metric.number)
 
     def paired_years(self, points: Sequence[Point], metric: Metric) -> dict[str, Floats] | None:
-        runs, (designs, (profile, *_)) = self.runs, zip(*points, strict=True)
+        runs = self.runs
+        designs = [design for design, _ in points]
+        _, profile = points[0]
         selected = runs[runs["design"].isin(designs) & (runs["profile"] == profile)]
         values = paired_years(selected, metric) if metric.column else None
         return values if values and len(values) == len(points) else None
@@ -88,11 +103,12 @@ class WholeYears(AnnualEstimates):
     def rank(
         self, points: Sequence[Point], metric: Metric, confidence: float = 0.95
     ) -> Ranking | None:
-        values, summaries = self.paired_years(points, metric), [self._by_point[p] for p in points]
+        values = self.paired_years(points, metric)
+        summaries = [self._by_point[p] for p in points]
         return rank_years(values, summaries, metric, confidence) if values else None
 
     def check_slo(self, share: float, at_most: float, per: str = "month") -> list[Promise]:
-        return check_slo(self.result, self.summaries, share, at_most, per)
+        return check_slo(self.stored, self.summaries, share, at_most, per)
 
     def sample_downtime(self, point: Point) -> Floats:
         summary = self._by_point[point]
@@ -109,10 +125,10 @@ class WholeYears(AnnualEstimates):
 
     def split_downtime(self, by: str) -> pd.DataFrame:
         measure = downtime_by_stage if by == "stage" else downtime_by_cause
-        return measure(self.result.directory, self.summaries)
+        return measure(self.stored.directory, self.summaries)
 
     def measure_stuck_shares(self) -> dict[Point, float]:
-        stuck_s = sum_stages(self.result.directory, ["stuck"], by=("design", "profile"))
+        stuck_s = sum_stages(self.stored.directory, ["stuck"], by=("design", "profile"))
         return {
             s.point: seconds / 60.0 / s.years / s.numbers[DOWNTIME.number].estimate
             for s in self.summaries
@@ -120,8 +136,8 @@ class WholeYears(AnnualEstimates):
         }
 
     def describe_years(self) -> Iterable[str]:
-        return describe_first_years(self.result)
+        return describe_first_years(self.stored)
 
-    def describe_method(self, result: StudyResult) -> Iterable[str]:
+    def describe_method(self, stored: StoredYears | None) -> Iterable[str]:
         if self.fallback:
             yield f"These figures come from whole years, because {self.fallback}."

@@ -48,7 +48,7 @@ if TYPE_CHECKING:
     from sengu.experiments.results.statistics.interval import Interval
     from sengu.experiments.results.summary import DesignSummary
     from sengu.experiments.study.analysis.whole_years import WholeYears
-    from sengu.experiments.study.result import StudyResult
+    from sengu.experiments.study.stored_years import StoredYears
 
 _COLUMNS: Final = {"down_s": "unserved_s"} | {
     name: name for name in ("split_brain_s", "writes_lost", "escalated_s", *COUNTS[:2])
@@ -110,12 +110,12 @@ class SimulatedYears(HarmDistribution):
         return super().risk(longer_than_s)
 
 
-def read_total(figures: WholeYears, sources: list[IncidentSource]) -> YearlyTotal:
+def read_total(estimates: WholeYears, sources: list[IncidentSource]) -> YearlyTotal:
     """Return the annual harm in a study of one point, none of whose runs failed."""
-    result = figures.result
-    (point,), (summary,) = result.points, figures.summaries
+    stored = estimates.stored
+    (point,), (summary,) = stored.points, estimates.summaries
     runs, incidents, by_store = (
-        _read_rows(result, name) for name in ("runs", "incidents", "stores")
+        _read_rows(stored, name) for name in ("runs", "incidents", "stores")
     )
     stores, years = tuple(point.design.stores), len(runs)
     parts = defaultdict[tuple[int, str], list[Row]](list)
@@ -133,14 +133,14 @@ def read_total(figures: WholeYears, sources: list[IncidentSource]) -> YearlyTota
     return YearlyTotal(
         rank_by_harm(_summarise(sources, origins, incidents, harms, years, stores)),
         sample_size=years,
-        fallback=figures.fallback,
+        fallback=estimates.fallback,
         placements={masters: count / years for masters, count in placements.items()},
         distribution=SimulatedYears(summary, incidents, harms, origins),
     )
 
 
-def _read_rows(result: StudyResult, table: str) -> list[Row]:
-    batches = iter_batches(result.directory, table, [column.name for column in TABLES[table]])
+def _read_rows(stored: StoredYears, table: str) -> list[Row]:
+    batches = iter_batches(stored.directory, table, [column.name for column in TABLES[table]])
     return [row for batch in batches for row in batch.to_pylist()]
 
 

@@ -28,7 +28,7 @@ from sengu.experiments.results.statistics.interval import Interval
 from sengu.experiments.simulation.recording.driven_world import SERVICE_LIFE_YEARS
 from sengu.experiments.simulation.recording.garbage import collect_after_run
 from sengu.experiments.spec.profile import ProfileSpec
-from sengu.experiments.study.result import StudyResult
+from sengu.experiments.study.stored_years import StoredYears
 from sengu.models.assembly.design.design import DesignSpec
 
 _UNREACHABLE_ERROR: Final = 1e-9
@@ -203,16 +203,16 @@ def estimate_excess(year: YearlyTotal, other: YearlyTotal, metric: Metric) -> In
     return replace(excess, low=excess.estimate - below, high=excess.estimate + above)
 
 
-def summarise_whole_years(config: IncidentConfig, result: StudyResult) -> IncidentStudy:
+def summarise_whole_years(config: IncidentConfig, stored: StoredYears) -> IncidentStudy:
     """Return the same figures from a study of one design, to which the model does not apply."""
-    (summary,), metric = result.summaries(), config.metric
-    runs = result.load_columns("runs", [metric.column, "kernel_events"])
+    (summary,), metric = stored.summaries(), config.metric
+    runs = stored.load_columns("runs", [metric.column, "kernel_events"])
     values = runs[metric.column].to_numpy(np.float64)
     variance = values.var(ddof=1) * design_effect(values, config.life_years) / values.size
     mean = summary.numbers[metric.number].scaled(metric.scale)
     mean = replace(mean, events=int(np.count_nonzero(values)))
     estimate = Estimate(mean, math.sqrt(variance), _count_effective(values), values.var(ddof=1))
-    incidents = count_rows(result.directory, "incidents")
+    incidents = count_rows(stored.directory, "incidents")
     events, weights = int(runs["kernel_events"].sum()), np.full(values.size, 1 / values.size)
     return IncidentStudy(config, estimate, incidents, 0, events, values, weights)
 

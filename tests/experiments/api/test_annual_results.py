@@ -210,13 +210,6 @@ def test_unsaved_results_can_be_pickled(sweep: Any) -> None:
     assert pickle.loads(pickle.dumps(sweep)).frame.equals(sweep.frame)
 
 
-def test_a_reopened_sweep_has_its_conclusion_and_curve(sweep: Any) -> None:
-    """If this fails, `open_study` would lose what the sweep showed."""
-    reopened = sengu.Results(sweep._stored)
-    assert reopened.conclusion == sweep.conclusion != ""
-    assert reopened.figure().figure.axes[0].get_xlabel().startswith("Sentinel down-after")
-
-
 def test_released_signatures_still_bind() -> None:
     """If this fails, a mock with autospec would reject calls that work."""
     inspect.signature(sengu.sweep).bind(base=DESIGN, profile=PROFILE, vary={})

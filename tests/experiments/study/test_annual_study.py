@@ -172,7 +172,7 @@ def test_a_contradiction_is_reported() -> None:
     assert results.summary().designs[0].too_few
     assert not results._stored.describe_methods()
     without = sengu.run(SHOP, CRASHES, years=100, workers=1)
-    (sentence,) = results._stored.estimates.describe_method(without._stored)
+    (sentence,) = results._stored.estimates.describe_method(without._stored.stored_years)
     assert "contradict the estimate of downtime" in sentence
 
 

@@ -27,7 +27,6 @@ from sengu.experiments.study.claiming import claim_directory
 from sengu.experiments.study.errors import StudyRefused
 from sengu.experiments.study.execution import Execution, end_study, resume_study, run_study
 from sengu.experiments.study.plan import Chunk, Study, StudyPoint
-from sengu.experiments.study.result import load_if_complete
 from sengu.experiments.study.spec_json import (
     encode_document,
     migrate,
@@ -35,6 +34,7 @@ from sengu.experiments.study.spec_json import (
     study_to_document,
 )
 from sengu.experiments.study.storage import read_document, reopen
+from sengu.experiments.study.stored_years import load_if_complete
 from sengu.experiments.study.version_check import choose_runs, describe_first_difference
 from sengu.sim.clock import NS_PER_S
 from tests.support.paths import RELEASES, ROOT

@@ -14,7 +14,6 @@ import sengu
 from sengu.experiments.results.formatting import format_minutes, format_seconds
 from sengu.experiments.results.wording import choose_formatter
 from sengu.experiments.study.analysis.one_at_a_time import BASELINE, load_effects
-from sengu.experiments.study.result import StudyResult
 from tests.support.paths import RELEASES
 
 DOWNTIME: Final = "unserved_minutes_per_year"
@@ -146,7 +145,7 @@ def test_a_sensitivity_has_the_intervals_of_a_comparison(tmp_path: Path) -> None
         for other in others
     }
     compared = 0
-    for effect in load_effects(StudyResult(place, 0)):
+    for effect in load_effects(sengu.open_study(place)._stored):
         for end in (effect.low, effect.high):
             difference = differences.get(frozenset((BASELINE, f"{effect.parameter}={end.value}")))
             if difference is not None:

@@ -1,0 +1,96 @@
+"""``study-context.json``: what a study's answer needs beyond its inputs and tables.
+
+With this file, a reopened study says what the new one said. A study without it has the defaults.
+"""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Mapping
+from dataclasses import asdict, dataclass, field, replace
+from pathlib import Path
+from typing import Any
+
+import numpy as np
+
+from sengu.experiments.results.atomic_write import atomic_write
+from sengu.experiments.results.checksums import digest
+from sengu.experiments.results.metrics import LONG_SPLIT_BRAIN_S
+from sengu.experiments.study.errors import StudyRefused
+from sengu.experiments.study.failover_outages import FailoverOutages
+from sengu.experiments.study.spec_json import SPEC
+from sengu.experiments.study.storage import CONTEXT, read_json_object, skip_if_read_only
+from sengu.models.base.spec.remarks import warn_once
+
+
+@dataclass(frozen=True)
+class StudyContext:
+    """The choices and measurements that shape a study's answer, but none of its runs.
+
+    Attributes:
+        long_split_brain_s: the threshold of the split-brain risk.
+        current: for a sweep, each parameter's unchanged value, if that is among the swept values.
+        needs_outages: whether ``outages`` are still to be measured.
+        outages: for a sweep, the outage per failover at each point.
+    """
+
+    long_split_brain_s: float = LONG_SPLIT_BRAIN_S
+    current: Mapping[str, str] = field(default_factory=dict)
+    needs_outages: bool = False
+    outages: FailoverOutages | None = None
+
+    def with_threshold(self, long_split_brain_s: float | None) -> StudyContext:
+        """Return the context with another threshold of the risk; None changes nothing."""
+        if long_split_brain_s is None:
+            return self
+        return replace(self, long_split_brain_s=long_split_brain_s)
+
+
+def save_context(directory: Path, context: StudyContext) -> None:
+    """Save the context beside ``spec.json``; raises StudyError if that fails."""
+    with skip_if_read_only(directory):
+        if context == StudyContext():
+            (directory / CONTEXT).unlink(missing_ok=True)
+            return
+        values = asdict(context)
+        if context.outages is not None:
+            seconds = {name: trials.tolist() for name, trials in context.outages.seconds.items()}
+            values["outages"] = {"host": context.outages.host, "seconds": seconds}
+        values["checksum"] = _compute_checksum(directory, values)
+        with atomic_write(directory / CONTEXT, synced=True) as path:
+            path.write_text(json.dumps(values) + "\n")
+
+
+def read_context(directory: Path) -> StudyContext:
+    """Return the saved context. A damaged or foreign file gives a warning, and the defaults."""
+    path = directory / CONTEXT
+    try:
+        values = read_json_object(path)
+        checksum = values.pop("checksum", None)
+        if checksum != _compute_checksum(directory, values):
+            raise StudyRefused(f"{path} was edited, or belongs to another study")
+    except FileNotFoundError:
+        return StudyContext()
+    except StudyRefused as error:
+        warn_once(f"{error}; ignoring it. To restore it, repeat the command that ran the study")
+        return StudyContext()
+    return StudyContext(
+        long_split_brain_s=values["long_split_brain_s"],
+        current=values["current"],
+        needs_outages=values["needs_outages"],
+        outages=_read_outages(values["outages"]),
+    )
+
+
+def _read_outages(stored: Mapping[str, Any] | None) -> FailoverOutages | None:
+    if stored is None:
+        return None
+    seconds = {name: np.array(trials) for name, trials in stored["seconds"].items()}
+    return FailoverOutages(stored["host"], seconds)
+
+
+def _compute_checksum(directory: Path, values: Mapping[str, Any]) -> str:
+    """Hash the values with the study's inputs, except those that change when it is extended."""
+    document = read_json_object(directory / SPEC)
+    inputs = [document.get(key) for key in ("seed", "points", "designs", "profiles")]
+    return digest(json.dumps([inputs, values]).encode())

@@ -1,0 +1,201 @@
+"""The whole years of a complete study, read from its directory when they are needed."""
+
+from __future__ import annotations
+
+import shutil
+import weakref
+from collections.abc import Mapping, Sequence
+from dataclasses import replace
+from functools import cached_property
+from pathlib import Path
+from tempfile import mkdtemp
+from typing import TYPE_CHECKING, Any, Final, NamedTuple
+
+from sengu.experiments.results.checksums import COMPLETE, digest
+from sengu.experiments.results.estimates import uptime_numbers
+from sengu.experiments.results.metrics import DOWNTIME, LONG_SPLIT_BRAIN_S
+from sengu.experiments.results.parquet import count_rows, iter_batches, read_columns, read_tables
+from sengu.experiments.results.summary import summarise_stored
+from sengu.experiments.results.tables import Tables
+from sengu.experiments.study.errors import StudyRefused
+from sengu.experiments.study.rare_causes import account_for_rare_causes
+from sengu.experiments.study.spec_json import (
+    SPEC,
+    Document,
+    describe_changes,
+    study_from_document,
+)
+from sengu.experiments.study.storage import (
+    count_failed_runs,
+    read_document,
+    read_json_object,
+    read_stopping_outcome,
+)
+from sengu.experiments.study.version_check import verify_complete_study
+
+if TYPE_CHECKING:
+    import pandas as pd
+
+    from sengu.experiments.results.statistics.interval import Interval
+    from sengu.experiments.results.summary import DesignSummary
+    from sengu.experiments.study.plan import Study, StudyPoint
+    from sengu.experiments.study.stopping import Stopping
+
+_PROVENANCE: Final = ("version", "source", "seed", "years", "horizon_s", "engine")
+
+
+class FailedRun(NamedTuple):
+    """The name of a run (``design/profile/replication``) and the last line of its traceback."""
+
+    name: str
+    reason: str
+
+
+class Scratch:
+    """A temporary directory that is removed when this object is garbage collected."""
+
+    def __init__(self) -> None:
+        self.path = Path(mkdtemp(prefix="sengu-"))
+        self._removal = weakref.finalize(self, shutil.rmtree, self.path, ignore_errors=True)
+
+
+class StoredYears:
+    """The tables of a complete study.
+
+    Attributes:
+        directory: the location of the tables.
+        failed: the number of failed runs.
+        scratch: the temporary directory of an unsaved study, removed with this object.
+    """
+
+    def __init__(self, directory: Path, failed: int, scratch: Scratch | None = None) -> None:
+        self.directory = directory
+        self.failed = failed
+        self.scratch = scratch
+        self._summaries: dict[float, list[DesignSummary]] = {}
+
+    @cached_property
+    def document(self) -> Document:
+        """The contents of ``spec.json``."""
+        return read_document(self.directory)
+
+    @cached_property
+    def study(self) -> Study | None:
+        """The study, or None if this version cannot read its designs."""
+        try:
+            return study_from_document(self.document, self.directory)
+        except StudyRefused:
+            return None
+
+    @property
+    def points(self) -> tuple[StudyPoint, ...]:
+        """The points of the study; none if this version cannot read them."""
+        return () if self.study is None else self.study.points
+
+    @cached_property
+    def stopping(self) -> Stopping | None:
+        """The outcome of the stopping rule; None for a study without one."""
+        return read_stopping_outcome(self.directory)
+
+    @cached_property
+    def tables(self) -> Tables:
+        """All tables, in memory."""
+        return read_tables(self.directory)
+
+    def load_columns(self, name: str, columns: Sequence[str]) -> pd.DataFrame:
+        """Load some columns of one table."""
+        return read_columns(self.directory, name, columns)
+
+    def summaries(self, long_split_brain_s: float = LONG_SPLIT_BRAIN_S) -> list[DesignSummary]:
+        """Return the summary of each point; see `read_summaries`."""
+        if long_split_brain_s not in self._summaries:
+            self._summaries[long_split_brain_s] = read_summaries(self.directory, long_split_brain_s)
+        return list(self._summaries[long_split_brain_s])
+
+    def first_failure(self) -> FailedRun | None:
+        """Return the first failed run in table order, if any."""
+        names = ("design", "profile", "replication", "status", "error")
+        for rows in iter_batches(self.directory, "runs", names):
+            statuses = rows["status"].to_pylist()
+            if "failed" in statuses:
+                return failed_run(rows.to_pylist()[statuses.index("failed")])
+        return None
+
+
+def read_summaries(
+    directory: Path, long_split_brain_s: float = LONG_SPLIT_BRAIN_S
+) -> list[DesignSummary]:
+    """Return the summary of each point of a study, reading one point at a time.
+
+    Means from incident mode replace the means from whole years. A summary is marked if it has too
+    few years for a rare cause.
+    """
+    stopping = read_stopping_outcome(directory)
+    overrides: dict[tuple[str, str], dict[str, Interval]] = {}
+    excess: dict[tuple[str, str], dict[tuple[str, str], Interval]] = {}
+    if stopping is not None:
+        for mean in stopping.means:
+            numbers = overrides.setdefault((mean.design, mean.profile), {})
+            metric = stopping.metric(mean.metric)
+            numbers[metric.number] = mean.interval
+            if mean.excess is not None:
+                excess[mean.design, mean.profile] = {(metric.number, mean.best): mean.excess}
+            if metric == DOWNTIME:
+                numbers |= uptime_numbers(mean.interval)
+    summaries = (
+        replace(
+            summary,
+            numbers={**summary.numbers, **overrides.get(summary.point, {})},
+            paired_excess=excess.get(summary.point, {}),
+        )
+        for summary in summarise_stored(directory, long_split_brain_s)
+    )
+    return account_for_rare_causes(summaries, read_document(directory))
+
+
+def load_if_complete(directory: Path, study: Study) -> StoredYears | None:
+    """Return the stored years if ``directory`` contains this study in full, else None.
+
+    A study that was ended early, by a time limit or ``--as-is``, does not count as complete,
+    because it may get further this time. Raises StudyRefused if its files are damaged, or this
+    version of sengu gives different results.
+    """
+    failed = count_failed_runs(directory)
+    if failed is None or describe_changes(read_document(directory), study, directory):
+        return None
+    stopping = read_stopping_outcome(directory)
+    if stopping is not None and stopping.limit == "time":
+        return None
+    years = study.replications if stopping is None else stopping.looks[-1].years
+    stored_runs = count_rows(directory, "runs")
+    if stored_runs != years * len(study.points):
+        return None
+    verify_complete_study(directory, study, stored_runs)
+    return StoredYears(directory, failed)
+
+
+def failed_run(row: Mapping[str, object]) -> FailedRun:
+    """Return the name and reason of a failed run from its row of ``runs``."""
+    name = f"{row['design']}/{row['profile']}/{row['replication']}"
+    return FailedRun(name, str(row["error"]).strip().splitlines()[-1])
+
+
+def read_provenance(stored: StoredYears) -> dict[str, Any]:
+    """Return the data that identifies a study, so that a reported number can be traced to it.
+
+    The data consists of sengu's version and source hash, the seed, years, horizon, engine and
+    points. ``spec`` is the SHA-256 of ``spec.json``; studies with the same hash have the same
+    tables. ``years`` is the largest number of years of any point, and ``stopping`` is present if a
+    goal determined that number.
+    """
+    document = read_document(stored.directory)
+    identity: dict[str, Any] = {name: document.get(name) for name in _PROVENANCE}
+    identity["spec"] = digest((stored.directory / SPEC).read_bytes())
+    names = ("design", "profile")
+    identity["points"] = [{name: point[name] for name in names} for point in document["points"]]
+    # For a study that was ended early, 0.1.0 reported the requested years; stay compatible.
+    if stored.stopping is not None or identity["version"] != "0.1.0":
+        identity["years"] = read_json_object(stored.directory / COMPLETE)["years"]
+    if stored.stopping is not None:
+        identity["stopping"] = stored.stopping.to_json()
+    return identity

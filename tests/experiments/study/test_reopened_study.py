@@ -1,0 +1,151 @@
+"""A reopened study says what the new one said, and whole years are simulated at most once."""
+
+import gc
+import json
+import shutil
+
+import pytest
+from pandas.testing import assert_frame_equal
+
+import sengu
+from sengu.experiments.annual import estimator
+from sengu.experiments.api import studies
+from sengu.experiments.cli import main
+from sengu.experiments.figures import tornado
+from sengu.experiments.study import annual_tables, execution
+from sengu.experiments.study.storage import CONTEXT
+
+SHOP = {
+    "hosts": ["a", "b", "web"],
+    "redis": {"shop": ["a", "b"]},
+    "sentinel": {"shop": ["a", "b", "web"]},
+    "applications": {"site": ["web"]},
+}
+PROFILE = {"faults": {"alone": {"fault": "isolate", "on": ["a"], "mtbf": "2y", "mttr": "2min"}}}
+VARY = {"sentinel.shop.down-after-milliseconds": ["5s", "30s"]}
+
+
+@pytest.fixture(scope="module", autouse=True)
+def _small_sample():
+    with pytest.MonkeyPatch.context() as patch:
+        patch.setattr(estimator, "FULL", estimator.Effort(0.5, 500, min_occupancy=0.05))
+        yield
+
+
+def run_sweep(out, **options):
+    return sengu.sweep(SHOP, PROFILE, VARY, long_split_brain="20s", workers=1, out=out, **options)
+
+
+@pytest.fixture(scope="module")
+def by_years(tmp_path_factory):
+    return run_sweep(tmp_path_factory.mktemp("years"), years=4)
+
+
+@pytest.fixture(scope="module")
+def by_model(tmp_path_factory):
+    return run_sweep(tmp_path_factory.mktemp("model"))
+
+
+@pytest.fixture
+def copy(by_years, tmp_path):
+    return shutil.copytree(by_years.directory, tmp_path / "copy")
+
+
+@pytest.mark.parametrize("method", ["by_years", "by_model"])
+def test_a_reopened_sweep_equals_the_new_one(method, request, tmp_path) -> None:
+    """A reopened sweep would forget its current value, its threshold and its outages."""
+    new = request.getfixturevalue(method)
+    reopened = sengu.open_study(new.directory)
+    assert new.conclusion.startswith("From down-after-milliseconds=30s to 5s")
+    assert reopened.conclusion == new.conclusion
+    assert "failover_outage_s" in new.frame
+    assert_frame_equal(reopened.frame, new.frame, check_exact=True)
+    assert reopened.compare().conclusion == new.compare().conclusion != ""
+    metric = "failover-outage,split-brain-risk"
+    expected = new.figure(metric=metric).save(tmp_path / "new.svg").read_text()
+    assert "Sentinel down-after" in expected
+    assert reopened.figure(metric=metric).save(tmp_path / "again.svg").read_text() == expected
+    plotted = tmp_path / "plot.svg"
+    assert (
+        main(["plot", "curve", str(new.directory), "--metric", metric, "--out", str(plotted)]) == 0
+    )
+    assert plotted.read_text() == expected
+
+
+@pytest.mark.parametrize("options", [{"years": 4}, {}])
+def test_a_reopened_tornado_has_the_same_data(options, tmp_path, monkeypatch) -> None:
+    """A slide would have other bars than the table that was printed."""
+    drawn = []
+    monkeypatch.setattr(tornado, "plot_tornado", lambda table, ax, **_: drawn.append(table) or ax)
+    new = sengu.sensitivity(SHOP, PROFILE, VARY, workers=1, out=tmp_path, **options)
+    new.figure()
+    sengu.open_study(tmp_path).figure("tornado")
+    assert drawn[0]["low_less_base"].item() < 0
+    assert_frame_equal(*drawn, check_exact=True)
+
+
+def test_a_resumed_sweep_equals_an_uninterrupted_one(by_years, tmp_path, monkeypatch) -> None:
+    """Ctrl-C would change the conclusion."""
+
+    def interrupt(*_):
+        raise KeyboardInterrupt
+
+    with monkeypatch.context() as patch, pytest.raises(KeyboardInterrupt):
+        patch.setattr(execution, "finish", interrupt)
+        run_sweep(tmp_path, years=4)
+    assert sengu.resume(tmp_path, workers=1).conclusion == by_years.conclusion
+    assert_frame_equal(sengu.open_study(tmp_path).frame, by_years.frame)
+
+
+def test_a_given_threshold_replaces_the_saved_one_only_once(copy) -> None:
+    """`--long-split-brain 60s` would be taken for the default, or would change the study."""
+    assert sengu.resume(copy, long_split_brain="60s").summary().designs[0].long_split_brain_s == 60
+    assert sengu.resume(copy).summary().designs[0].long_split_brain_s == 20
+
+
+def test_a_sweep_without_a_context_opens_with_the_defaults(copy) -> None:
+    """The sweeps of earlier versions would not open, or would be changed by opening them."""
+    (copy / CONTEXT).unlink()
+    reopened = sengu.open_study(copy)
+    assert "failover_outage_s" not in reopened.frame
+    assert reopened.summary().designs[0].long_split_brain_s == 60
+    assert not (copy / CONTEXT).exists()
+
+
+@pytest.mark.parametrize("is_json", [False, True])
+def test_a_damaged_context_is_reported(copy, is_json) -> None:
+    """The conclusion would change silently, or end in a traceback."""
+    edited = json.dumps(json.loads((copy / CONTEXT).read_text()) | {"outages": 3})
+    (copy / CONTEXT).write_text(edited if is_json else edited[:20])
+    with pytest.warns(UserWarning, match=f"{CONTEXT} .* ignoring it"):
+        assert "failover_outage_s" not in sengu.open_study(copy).frame
+
+
+def test_a_forced_study_inherits_no_context(copy) -> None:
+    """A new study would get the threshold of the one that it replaced."""
+    sengu.run(SHOP, PROFILE, years=1, workers=1, out=copy, force=True)
+    assert sengu.open_study(copy).summary().designs[0].long_split_brain_s == 60
+
+
+def test_the_tables_of_a_reopened_study_need_no_model(by_model, monkeypatch) -> None:
+    """Reading a table would wait for the annual estimates."""
+    monkeypatch.delattr(annual_tables, "summarise_table")
+    reopened = sengu.open_study(by_model.directory)
+    assert len(reopened.tables.runs) == sum(point.runs for point in reopened.summary().designs)
+
+
+def test_whole_years_are_simulated_once_and_removed_with_the_results(monkeypatch) -> None:
+    """Each attribute would simulate again, or a reference cycle would keep the directory."""
+    results = sengu.run(SHOP, PROFILE, workers=1)
+    assert str(results) and not results._stored.has_years
+    assert results.failed == 0
+    monkeypatch.delattr(studies, "finish_study")
+    assert len(results.tables.runs) == 100
+    assert not results.incidents().empty
+    directory = results.directory
+    gc.disable()
+    try:
+        del results
+        assert not directory.exists()
+    finally:
+        gc.enable()
