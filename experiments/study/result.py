@@ -10,6 +10,7 @@ from collections.abc import Callable
 from dataclasses import dataclass
 from typing import TYPE_CHECKING
 
+from sengu.experiments.study.analysis.loads import describe_narrow_intervals
 from sengu.experiments.study.analysis.whole_years import WholeYears
 from sengu.experiments.study.spec_json import Document, study_to_document
 from sengu.experiments.study.stored_years import StoredYears
@@ -126,14 +127,15 @@ class StudyResult:
         return [*self.estimates.describe_method(self.stored_years), *self.describe_version()]
 
     def describe_version(self) -> list[str]:
-        """Say which other version of sengu computed the estimates; nothing if this one did."""
+        """Say which other version of sengu computed the estimates, and any known error in them."""
         versions = self.estimates.versions if self.estimates.totals else [self.document["version"]]
         others = {str(version) for version in versions} - {program_version()}
         if not others:
-            return []
+            return describe_narrow_intervals(self)
         return [
             f"These figures were computed by sengu {' and '.join(sorted(others))}, and may differ "
-            "in this version. To compute them again, repeat the study with --out NEW_DIRECTORY."
+            "in this version. To compute them again, repeat the study with --out NEW_DIRECTORY.",
+            *describe_narrow_intervals(self),
         ]
 
     def annual_json(self, **more: object) -> dict[str, object]:

@@ -17,6 +17,7 @@ from sengu.experiments.results.statistics.clustering import widen_for_clustering
 from sengu.experiments.results.statistics.interval import MIN_RELIABLE_EVENTS, Interval
 from sengu.experiments.results.statistics.means import mean
 from sengu.experiments.simulation.world.building import build_world
+from sengu.experiments.spec.phrases import join_words
 from sengu.sim.engine import Kernel
 
 if TYPE_CHECKING:
@@ -78,6 +79,24 @@ def read_balances(result: StudyResult) -> list[Balance]:
             rows = read_rows(directory, "loads", _COLUMNS, row_ranges[summary.point])
             balances += _summarise_load_balance(summary, rows, runs_per_shuffle.get(summary.design))
     return balances
+
+
+def describe_narrow_intervals(result: StudyResult) -> list[str]:
+    """Return a warning if an old study has load intervals that are known to be too narrow."""
+    stored = result.stored_years
+    if stored is None or not _ignores_shuffles(stored):
+        return []
+    shuffled = _count_runs_per_shuffle(stored)
+    if not shuffled:
+        return []
+    measured = read_row_ranges(stored.directory, "loads")
+    names = list(dict.fromkeys(design for design, _ in measured if design in shuffled))
+    if not names:
+        return []
+    return [
+        f"The load intervals of {join_words(names)} may be much too narrow: before 0.9.0, sengu "
+        "did not allow for how few shuffled orders of hosts lines a study tries."
+    ]
 
 
 def _ignores_shuffles(stored: StoredYears) -> bool:

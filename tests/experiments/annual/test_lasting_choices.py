@@ -103,10 +103,12 @@ def test_two_shuffles_give_a_rough_busiest_share():
     share = balance.busiest_percent
     assert share.is_rough
     assert share.low < 200 / 3 < share.high
+    assert "narrow" not in str(results)
     results._stored.document["version"] = "0.8.0"
     (old,) = read_balances(results._stored)
     assert old.busiest_percent.estimate == share.estimate
     assert old.busiest_percent != share  # an older study keeps its interval
+    assert "may be much too narrow" in " ".join(str(results).split())
 
 
 @pytest.mark.parametrize("persists", [False, True])
