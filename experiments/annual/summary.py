@@ -84,17 +84,28 @@ def summarise_year(
         outages=0,
         numbers=numbers,
         harm_by_cause={metric.number: _split_by_cause(year, metric) for metric in _DATA_METRICS},
-        stores={store: _summarise_store(year, store) for store in year.stores},
+        stores=summarise_stores(year, long_split_brain_s),
         unserved_minutes_by_cause=_split_by_cause(year, DOWNTIME),
         long_split_brain_s=long_split_brain_s,
     )
 
 
-def _summarise_store(year: YearlyTotal, store: str) -> StoreHarm:
-    numbers = {
-        metric.number: year.interval_of(f"{metric.column}:{store}") for metric in _DATA_METRICS
-    }
-    return StoreHarm(numbers, {})
+def summarise_stores(
+    year: YearlyTotal, long_split_brain_s: float = LONG_SPLIT_BRAIN_S
+) -> dict[str, StoreHarm]:
+    """Return each data store's split brain and lost writes, and its risk if that is known."""
+    stores = {}
+    for store in year.stores:
+        numbers = {}
+        for metric in _DATA_METRICS:
+            harm = f"{metric.column}:{store}"
+            numbers[metric.number] = year.interval_of(harm)
+            if ranged := year.rate_range_of(harm):
+                numbers[f"{metric.number}_with_unknown_rates"] = ranged
+        if risk := year.store_risk(store, long_split_brain_s):
+            numbers[SPLIT_BRAIN_RISK.number] = risk
+        stores[store] = StoreHarm(numbers, {})
+    return stores
 
 
 def _split_by_cause(year: YearlyTotal, metric: Metric) -> dict[str, Interval]:

@@ -27,6 +27,7 @@ from sengu.experiments.study.analysis.sweep_metrics import (
 if TYPE_CHECKING:
     import pandas as pd
 
+    from sengu.experiments.results.estimates import StoreHarm
     from sengu.experiments.results.summary import DesignSummary
 
 _BOUNDED_COLUMNS: Final = {
@@ -55,6 +56,7 @@ class PointNumbers(NamedTuple):
     design: str
     profile: str
     numbers: Mapping[str, Interval]
+    stores: Mapping[str, StoreHarm]
 
 
 class Estimates(NamedValues[Any, Interval]):
@@ -126,6 +128,30 @@ class AnnualResults(Answer):
         """The mean number of acknowledged writes that are lost in a year."""
         return self._select(WRITES_LOST.number, "writes/year")
 
+    @property
+    def by_store(self) -> pd.DataFrame:
+        """A row for each data store of each design and profile.
+
+        Columns: design, profile, swept settings and store; then, as in `sengu.Results.frame`,
+        split_brain_risk and writes_lost_per_year with their intervals, and split_brain_s_per_year.
+        Lost writes add up to the design's total; split brains can overlap, so they need not. Whole
+        years have no columns for the risk, and studies from before sengu 0.4.0 have no rows.
+        """
+        import pandas as pd
+
+        names: dict[str, list[str]] = {"design": [], "profile": []}
+        stores = []
+        rows = []
+        for point in self._list_points():
+            for store, harm in point.stores.items():
+                names["design"].append(point.design)
+                names["profile"].append(point.profile)
+                stores.append(store)
+                rows.append(_build_store_row(harm.numbers))
+        labels = pd.DataFrame(names | _list_swept_columns(names["design"]) | {"store": stores})
+        columns = None if rows else list(_build_store_row({}))
+        return labels.join(pd.DataFrame(rows, columns=columns, dtype=float))
+
     def _select(self, name: str, unit: str) -> Interval | Estimates:
         points = self._list_points()
         has_profiles = len({point.profile for point in points}) > 1
@@ -165,6 +191,15 @@ def _build_row(numbers: Mapping[str, Interval]) -> dict[str, float | None]:
         if (ranged := f"{name}_with_unknown_rates") in numbers:
             row |= {f"{column}_rates_{end}": read(ranged, end) for end in ("low", "high")}
     return row
+
+
+def _build_store_row(numbers: Mapping[str, Interval]) -> dict[str, float | None]:
+    """Return the columns of `_build_row` that a data store has."""
+    prefixes = ["writes_lost_per_year", "split_brain_s_per_year"]
+    if SPLIT_BRAIN_RISK.number in numbers:
+        prefixes.append("split_brain_risk")
+    row = _build_row(numbers)
+    return {column: value for column, value in row.items() if column.startswith(tuple(prefixes))}
 
 
 def _list_swept_columns(designs: Sequence[str]) -> dict[str, Sequence[Any]]:

@@ -183,7 +183,7 @@ def _draw_lines(
     size = 0.6 * em(ax)
     for number, curve in enumerate(curves):
         colour, dashes = (
-            series_style(number) if len(curves) > 1 else (harm_colour(metric.number), "-")
+            series_style(number) if len(curves) > 1 else (harm_colour(metric.total.number), "-")
         )
         shift = (number - (len(curves) - 1) / 2) * _SHIFT_EMS * em(ax)
         shifted = offset_copy(ax.transData, ax.get_figure(root=True), shift, 0, "points")
@@ -220,7 +220,7 @@ def _label_points(
         return
     labels = []
     for number, curve in enumerate(curves):
-        colour = series_style(number)[0] if len(curves) > 1 else harm_colour(metric.number)
+        colour = series_style(number)[0] if len(curves) > 1 else harm_colour(metric.total.number)
         for x, value in curve.items():
             other = curves[number - 1].get(x, value)
             is_below = (value.estimate, number) < (other.estimate, len(curves) - 1 - number)

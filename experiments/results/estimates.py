@@ -278,6 +278,7 @@ class StoreHarm:
     Attributes:
         numbers: ``split_brain_s_per_year`` and ``writes_lost_per_year``. If the profile gives
             the uncertainty of its rates, each also has a ``..._with_unknown_rates`` variant.
+            The annual model adds ``p_long_split_brain``.
         harm_by_cause: each cause's contribution to these two metrics.
     """
 

@@ -25,6 +25,7 @@ class Metric(NamedTuple):
         word: its name on the command line, if any.
         name: its name in sentences, if any.
         unit: the suffix of a formatted mean; empty for counts.
+        store: the data store that it is restricted to, if any; its column is then in ``stores``.
     """
 
     column: str
@@ -34,6 +35,23 @@ class Metric(NamedTuple):
     word: str = ""
     name: str = ""
     unit: str = ""
+    store: str = ""
+
+    def of_store(self, store: str) -> Metric:
+        """Return one of `STORE_METRICS` for a single data store: ``split-brain:cache``."""
+        return self._replace(
+            number=f"{self.number}:{store}",
+            word=f"{self.word}:{store}",
+            name=f"{self.name} in {store}",
+            store=store,
+        )
+
+    @property
+    def total(self) -> Metric:
+        """The same metric for all data stores together."""
+        if not self.store:
+            return self
+        return next(metric for metric in STORE_METRICS if metric.column == self.column)
 
     @property
     def title(self) -> str:
@@ -152,6 +170,9 @@ DETECTION_TIME: Final = Metric(
 
 HARM: Final = (DOWNTIME, SPLIT_BRAIN, WRITES_LOST)
 """The metrics that measure the impact on users."""
+
+STORE_METRICS: Final = (SPLIT_BRAIN, SPLIT_BRAIN_RISK, WRITES_LOST)
+"""The metrics that each data store has too. Downtime belongs to the whole design."""
 
 HARM_COLUMNS: Final = {metric.word: metric.column for metric in HARM}
 """Column names by command-line name; they are the same in ``runs`` and ``incidents``."""

@@ -29,7 +29,7 @@ class Scale(NamedTuple):
         """Return the scale that gives the largest value three digits, or a percentage two."""
         seen = [value for value in values if value] or [0.0]
         smallest, largest = min(seen), max(seen)
-        factor, unit = 1.0, "%" if metric == SPLIT_BRAIN_RISK else metric.unit.strip()
+        factor, unit = 1.0, "%" if metric.total == SPLIT_BRAIN_RISK else metric.unit.strip()
         if metric.unit_s:
             factor, unit = metric.unit_s, "s"
             for larger, least in _LARGER_UNITS:

@@ -30,12 +30,14 @@ class StudyContext:
     Attributes:
         long_split_brain_s: the threshold of the split-brain risk.
         current: for a sweep, each parameter's unchanged value, if that is among the swept values.
+        metrics: for a sweep, the requested metrics, as ``--metric`` names them.
         needs_outages: whether ``outages`` are still to be measured.
         outages: for a sweep, the outage per failover at each point.
     """
 
     long_split_brain_s: float = LONG_SPLIT_BRAIN_S
     current: Mapping[str, str] = field(default_factory=dict)
+    metrics: tuple[str, ...] = ()
     needs_outages: bool = False
     outages: FailoverOutages | None = None
 
@@ -77,6 +79,7 @@ def read_context(directory: Path) -> StudyContext:
     return StudyContext(
         long_split_brain_s=values["long_split_brain_s"],
         current=values["current"],
+        metrics=tuple(values["metrics"]),
         needs_outages=values["needs_outages"],
         outages=_read_outages(values["outages"]),
     )

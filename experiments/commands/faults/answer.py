@@ -9,6 +9,7 @@ from functools import cached_property
 from typing import TYPE_CHECKING, Any, NamedTuple
 
 from sengu.experiments.annual.estimate import YearlyFault, YearlyTotal
+from sengu.experiments.annual.summary import summarise_stores
 from sengu.experiments.api.annual_results import AnnualResults, PointNumbers
 from sengu.experiments.api.annual_table import describe_year, yearly_row, yearly_table
 from sengu.experiments.api.answer import ExitStatus, Rows
@@ -317,9 +318,9 @@ class YearlyFaults(Rows, AnnualResults):
             SPLIT_BRAIN_RISK.number: self.year.risk(),
             WRITES_LOST.number: self.year.interval_of("writes_lost"),
         }
-        return [
-            PointNumbers(self.design.name, self.profile.name, numbers | uptime_numbers(downtime))
-        ]
+        numbers |= uptime_numbers(downtime)
+        stores = summarise_stores(self.year)
+        return [PointNumbers(self.design.name, self.profile.name, numbers, stores)]
 
     def parts(self) -> Iterable[Table | str]:
         """Yield the most harmful faults, and the totals."""

@@ -19,6 +19,7 @@ if TYPE_CHECKING:
     examples=(
         "sengu plot ccdf results --size document --out downtime.pdf",
         "sengu plot curve results --metric detection-time,false-failovers",
+        "sengu plot curve results --metric split-brain-risk:cache,writes-lost:cache",
     ),
     also=("draw", "graph", "chart"),
     outputs={"out": Output.PICTURE},

@@ -7,6 +7,7 @@ promises.py       SLO compliance
 data_frames.py    tables with plain NumPy types
 callable_risk.py  the split-brain risk, which is both an estimate and a released method
 figures.py        the kinds of figure, by name
+metric_names.py   the metrics of sweeps and curves, by name
 adjusted.py       means adjusted by control variates
 rare_events.py    the rare-event estimators `incident_mode` and `splitting`
 """

@@ -40,6 +40,7 @@ from sengu.experiments.commands.run.data_frames import (
     tabulate_drawn_years,
 )
 from sengu.experiments.commands.run.headline import headline
+from sengu.experiments.commands.run.metric_names import find_swept_metric
 from sengu.experiments.commands.run.promises import (
     Promises,
     SloRequest,
@@ -82,6 +83,7 @@ from sengu.experiments.study.analysis.sweep import swept_values
 from sengu.experiments.study.analysis.sweep_changes import SweptPoints
 from sengu.experiments.study.analysis.sweep_conclusion import conclude
 from sengu.experiments.study.analysis.sweep_metrics import (
+    CONCLUSION_METRICS,
     FALSE_REMOVALS,
     add_sweep_metrics,
     read_sweep_points,
@@ -470,7 +472,8 @@ class Results(AnnualResults):
             profile: the name of the profile to draw; by default all.
             by: for waterfall, "stage" or "cause". For curve, the parameter on the x-axis.
             metric: for curve, heat, paired and convergence: downtime, split-brain, writes-lost, ...
-                A curve takes two for a trade-off: "detection-time,false-failovers".
+                A curve takes two for a trade-off: "detection-time,false-failovers", and
+                those of one data store: "split-brain-risk:cache".
             incident: for timeline and names, as in :meth:`replay`; by default the worst.
             ax: existing matplotlib axes to draw on, as in seaborn; they are cleared first.
             size: "slide", "document" (160 mm wide, with small text), a size such as "120x80mm",
@@ -525,9 +528,17 @@ class Results(AnnualResults):
         return SweptPoints.of(self._stored)
 
     @cached_property
+    def _metrics(self) -> list[Metric]:
+        """The metrics that a sweep was asked for."""
+        return [find_swept_metric(name) for name in self._stored.context.metrics]
+
+    @cached_property
     def conclusion(self) -> str:
-        """One sentence on the significant effects in a sweep; empty if there are none."""
-        return conclude(self._sweep) if self._is_sweep else ""
+        """The significant effects in a sweep, in words; empty if there are none."""
+        if not self._is_sweep:
+            return ""
+        of_stores = [metric for metric in self._metrics if metric.store]
+        return conclude(self._sweep, [*of_stores, *CONCLUSION_METRICS])
 
     def __repr__(self) -> str:
         summaries = self._stored.estimates.summaries

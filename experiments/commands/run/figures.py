@@ -5,12 +5,17 @@ Each function reads the data that its figure needs, and delegates the drawing to
 
 from __future__ import annotations
 
-from collections.abc import Callable, Collection, Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from dataclasses import replace
 from typing import TYPE_CHECKING, Final, NamedTuple, cast
 
 from sengu.experiments.api.arguments import read_choice
 from sengu.experiments.commands.incidents.figure import plot_incident_timeline, plot_names_timeline
+from sengu.experiments.commands.run.metric_names import (
+    find_swept_metric,
+    require_stores,
+    split_metrics,
+)
 from sengu.experiments.figures.picture import NotDrawable, PlotTarget, find_added_panels
 from sengu.experiments.figures.plot_options import PlotOptions
 from sengu.experiments.figures.stored_study import StoredStudy
@@ -173,7 +178,7 @@ def _draw_curve(study: StoredStudy, target: PlotTarget) -> Axes:
     from sengu.experiments.figures.stored_study import describe_subject
     from sengu.experiments.study.analysis.sweep_conclusion import format_conclusion_title
 
-    metric_names = _split_metrics(study.choice.metric or "downtime")
+    metric_names = split_metrics(study.choice.metric or "downtime")
     study = _measure_missing(study, set(metric_names))
     names = _list_swept_parameters(study)
     x_parameter = read_choice("by", study.choice.by or names[0], names)
@@ -182,7 +187,10 @@ def _draw_curve(study: StoredStudy, target: PlotTarget) -> Axes:
     summaries = [summary for summary in sweep.summaries if summary.point in selected]
     sweep = replace(sweep, summaries=summaries)
     numbers = {name for summary in summaries for name in summary.numbers}
-    metrics = [_find_swept_metric(metric_name, numbers) for metric_name in metric_names]
+    metrics = [find_swept_metric(metric_name, numbers) for metric_name in metric_names]
+    stores = [store for summary in summaries for store in summary.stores]
+    stores += [store for point in study.result.points for store in point.design.stores]
+    require_stores(metrics, stores, has_model=bool(study.result.estimates.totals))
     words = name_swept(study.document, names)
     title = reword_title(format_conclusion_title(sweep, metrics, [x_parameter]), words)
     subject = ". ".join(filter(None, (describe_subject(study.document), study.choice.note)))
@@ -214,27 +222,6 @@ def _list_swept_parameters(study: StoredStudy) -> tuple[str, ...]:
     return varied.pop()
 
 
-def read_curve_metrics(text: str) -> list[Metric]:
-    """Parse the one or two metrics of a curve; raises ValueError if they are invalid."""
-    return [_find_swept_metric(name, ()) for name in _split_metrics(text)]
-
-
-def _split_metrics(text: str) -> list[str]:
-    names = list(dict.fromkeys(name.strip() for name in text.split(",")))
-    if len(names) > 2:
-        raise NotDrawable("a curve has one metric, or two for a trade-off")
-    return names
-
-
-def _find_swept_metric(metric_name: str, numbers: Collection[str]) -> Metric:
-    """Look up a metric by its name on the command line, or in JSON and summaries."""
-    known = {metric.word: metric for metric in SWEPT}
-    if metric_name in numbers:
-        other = Metric("", metric_name, number=metric_name, word=metric_name, name=metric_name)
-        return next((metric for metric in SWEPT if metric.number == metric_name), other)
-    return known[read_choice("metric", canonical_spelling(metric_name, known), list(known))]
-
-
 def _draw_heat(study: StoredStudy, target: PlotTarget) -> Axes:
     from sengu.experiments.figures.heat import plot_heat
     from sengu.experiments.figures.parameter_names import name_swept, reword_title
@@ -242,7 +229,7 @@ def _draw_heat(study: StoredStudy, target: PlotTarget) -> Axes:
 
     summaries = study.finished_summaries
     number = _resolve_metric(study, "heat")
-    metric = _find_swept_metric(number, [number])
+    metric = find_swept_metric(number, [number])
     sweep = replace(SweptPoints.of(study.result), summaries=summaries)
     names = name_swept(study.document, swept_values(summaries[0].design))
     title = reword_title(format_conclusion_title(sweep, [metric]), names)

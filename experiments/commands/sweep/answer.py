@@ -16,7 +16,11 @@ from sengu.experiments.api.planning import StudyRequest, build_varied_study, rea
 from sengu.experiments.api.progress import Notes
 from sengu.experiments.api.studies import simulate_study
 from sengu.experiments.commands.run.answer import Results
-from sengu.experiments.commands.run.figures import read_curve_metrics
+from sengu.experiments.commands.run.metric_names import (
+    find_swept_metric,
+    require_stores,
+    split_metrics,
+)
 from sengu.experiments.commands.run.promises import SloRequest
 from sengu.experiments.commands.sweep.tables import (
     choose_columns,
@@ -24,7 +28,7 @@ from sengu.experiments.commands.sweep.tables import (
     render_differences,
     render_levels,
 )
-from sengu.experiments.results.metrics import DOWNTIME, Metric
+from sengu.experiments.results.metrics import DOWNTIME, SPLIT_BRAIN_RISK, Metric
 from sengu.experiments.results.summary_table import replace_infinities, to_json
 from sengu.experiments.spec.catalogue import split_overrides
 from sengu.experiments.spec.phrases import pluralise
@@ -71,7 +75,7 @@ def run_sweep(
     design = Design.of(base)
     variations = read_variations(vary)
     notes = Notes()
-    metrics = [] if metric is None else read_curve_metrics(metric)
+    metrics = [] if metric is None else [find_swept_metric(name) for name in split_metrics(metric)]
     paths = [variation.path for variation in variations]
     for path in (setting.partition("=")[0].strip() for setting in request.settings):
         if path in paths:
@@ -84,6 +88,8 @@ def run_sweep(
         raise ArgumentError("vary", str(error)) from None
     with attribute_errors_to("--vary", paths):
         study = build_varied_study(design, profile, points, request, notes.add)
+    stores = (store for point in study.points for store in point.design.stores)
+    require_stores(metrics, stores, has_model=study.estimator == "annual")
     current = _find_current(design, Profile.of(profile), variations, request.settings)
     first = study.points[0]
     names = zip(swept_values(first.design_name), paths, strict=False)
@@ -91,6 +97,7 @@ def run_sweep(
     context = StudyContext(
         long_split_brain_s=request.long_split_brain_s,
         current={name: current[path] for name, path in names if path in current},
+        metrics=tuple(requested.word for requested in metrics),
         needs_outages=designs_differ or FAILOVER_OUTAGE in metrics,
     )
     result = simulate_study(study, execution, out, context, force=force)
@@ -99,7 +106,7 @@ def run_sweep(
         result = replace(result, short_runs=simulate_study(month, execution).load_runs)
     for warning in describe_missing_operators(study, result):
         notes.add(warning)
-    return Sweep(result, notes, base=design.name, paths=paths, metrics=metrics)
+    return Sweep(result, notes, base=design.name, paths=paths)
 
 
 def _needs_loads(study: Study, metrics: Sequence[Metric]) -> bool:
@@ -145,13 +152,11 @@ class Sweep(Results):
         *,
         base: str = "",
         paths: Sequence[str] = (),
-        metrics: Sequence[Metric] = (),
     ) -> None:
-        """Wrap a study as `Results` does; ``metrics`` are the requested columns."""
+        """Wrap a study as `Results` does."""
         super().__init__(stored, notes, asked, lost)
         self.base = base
         self.paths = paths
-        self._metrics = metrics
 
     def parts(self) -> Iterable[Table | str]:
         """Yield the tables, the conclusion, and explanatory notes."""
@@ -190,6 +195,9 @@ class Sweep(Results):
         if has_effect:
             yield f"Conclusion: {self.conclusion or self._describe_no_effect()}"
         yield from ineffective
+        for metric in self._metrics:
+            if metric.store and metric.total == SPLIT_BRAIN_RISK and not estimates.totals:
+                yield f"The {metric.name} is omitted, because whole years do not record it."
         yield from describe_stuck_clients(stored)
         yield from stored.describe_methods()
 

@@ -57,7 +57,9 @@ def sweep(
         vary: a setting and its values: ``sentinel.foo.quorum=1,2,3``. For a setting of the
             profile, add a prefix: ``profile.people.crew=1,2``.
         metric: the metric to draw, or two as A,B, named as for ``sengu plot curve``. The tables
-            then include them. Default: downtime, and the first other metric that changes.
+            then include them. Default: downtime, and the first other metric that changes. For one
+            data store, add its name to split-brain, split-brain-risk or writes-lost, as in
+            ``split-brain-risk:cache``.
         years: see :func:`run` for this and the remaining arguments, and for the errors.
     """
     from sengu.experiments.api.planning import StudyRequest

@@ -37,13 +37,15 @@ _MAX_OTHERS: Final = 2
 """The number of other columns that fit beside them."""
 
 
-def list_changing_metrics(sweep: SweptPoints) -> list[Metric]:
+def list_changing_metrics(
+    sweep: SweptPoints, metrics: Sequence[Metric] = CONCLUSION_METRICS
+) -> list[Metric]:
     """Return the metrics in which some point differs from the current one enough to matter."""
     reference = sweep.find_reference(sweep.summaries)
     others = [point for point in sweep.summaries if point is not reference]
     return [
         metric
-        for metric in CONCLUSION_METRICS
+        for metric in metrics
         if any((c := sweep.compare(metric, reference, point)) and c.matters for point in others)
     ]
 
@@ -70,10 +72,17 @@ def render_levels(
     columns = [metric for metric in metrics if metric not in unseen]
     notes = define_metrics(sweep, [m for m in columns if m in (FAILOVER_OUTAGE, SPLIT_BRAIN_RISK)])
     if unseen:
-        long = f"split brain over {format_seconds(sweep.summaries[0].long_split_brain_s)}"
-        names = [long if metric == SPLIT_BRAIN_RISK else metric.name for metric in unseen]
+        names = [_name_event(sweep, metric) for metric in unseen]
         notes.append(f"None seen: {join_words(names)}.")
     return _render(sweep, sweep.summaries, columns, _format_level, title, notes, complete)
+
+
+def _name_event(sweep: SweptPoints, metric: Metric) -> str:
+    """Name what a metric counts; the risk counts long split brains."""
+    if metric.total != SPLIT_BRAIN_RISK:
+        return metric.name
+    name = f"split brain over {format_seconds(sweep.summaries[0].long_split_brain_s)}"
+    return f"{name} in {metric.store}" if metric.store else name
 
 
 def render_differences(sweep: SweptPoints, metrics: Sequence[Metric]) -> Table:
@@ -81,7 +90,9 @@ def render_differences(sweep: SweptPoints, metrics: Sequence[Metric]) -> Table:
     reference = sweep.find_reference(sweep.summaries)
     others = [point for point in sweep.summaries if point is not reference]
     columns = [*metrics[:1], *(metric for metric in metrics[1:] if _is_seen(sweep, metric))]
-    notes = ["(!) Significant, and large enough to matter."] if list_changing_metrics(sweep) else []
+    notes = []
+    if list_changing_metrics(sweep, columns):
+        notes.append("(!) Significant, and large enough to matter.")
     for name in swept_values(reference.design):
         if name not in sweep.current:
             notes.append(f"The current {name} is not among the values, so the first is used.")
@@ -125,7 +136,7 @@ def _format_level(point: DesignSummary, metric: Metric, scale: Scale, width: int
         return f"over {limit}" if metric == FAILOVER_OUTAGE else "-"
     value = to_display(value, metric)
     number = scale.refine(value.estimate or value.high or 0.0).number
-    if metric == SPLIT_BRAIN_RISK and not value.events:
+    if metric.total == SPLIT_BRAIN_RISK and not value.events:
         return f"none seen\n(at most {number(value.high or 0.0)})"
     return stacked_cell(value, number, width=width)
 

@@ -37,6 +37,12 @@ _QUANTILES: Final = 1000
 """The number of evenly spaced quantiles that stand for the drawn years in a plot."""
 
 
+def _name_harm(metric: Metric) -> str:
+    """Return the annual model's name for a metric."""
+    harm = HARMS[metric.column]
+    return f"{harm}:{metric.store}" if metric.store else harm
+
+
 class ModelEstimates(AnnualEstimates):
     """The annual model's estimates for each point, computed when they are needed."""
 
@@ -58,23 +64,34 @@ class ModelEstimates(AnnualEstimates):
         year = self.totals[point]
         if metric == WORST_YEAR:
             return year.distribution.quantile(0.95).scaled(1 / 60) if year.distribution else None
+        if metric.store and metric.total == SPLIT_BRAIN_RISK:
+            return year.store_risk(metric.store, self._long_s)
         return year.risk(self._long_s) if metric == SPLIT_BRAIN_RISK else self._mean(point, metric)
 
     def _mean(self, point: Point, metric: Metric) -> Interval:
-        return self.totals[point].interval_of(HARMS[metric.column]).scaled(1 / metric.scale)
+        return self.totals[point].interval_of(_name_harm(metric)).scaled(1 / metric.scale)
 
     def _subtract(
         self, metric: Metric, first: Point, second: Point, confidence: float
     ) -> Interval | None:
-        if metric == SPLIT_BRAIN_RISK:
-            excess = self.totals[second].risk_reduction(self.totals[first], self._long_s)
-        elif metric.column in HARMS:
-            excess = self.totals[second].reduction(HARMS[metric.column], self.totals[first])
-        else:
+        excess = self._estimate_excess(metric, self.totals[first], self.totals[second])
+        if excess is None:
             return None
         is_zero = max(-(excess.low or 0.0), excess.high or 0.0) < 1e-9
         excess = replace(excess.scaled(1 / metric.scale), p_any_high=1.0 if is_zero else None)
         return change_confidence(excess, confidence)
+
+    def _estimate_excess(
+        self, metric: Metric, first: YearlyTotal, second: YearlyTotal
+    ) -> Interval | None:
+        """Return ``first`` minus ``second``, in the unit of the metric's column."""
+        if metric == SPLIT_BRAIN_RISK:
+            return second.risk_reduction(first, self._long_s)
+        if metric.total == SPLIT_BRAIN_RISK:
+            return second.store_risk_reduction(metric.store, first, self._long_s)
+        if metric.column in HARMS:
+            return second.reduction(_name_harm(metric), first)
+        return None
 
     def rank(self, points: Sequence[Point], metric: Metric, confidence: float = 0.95) -> Ranking:
         means = {point: self._mean(point, metric) for point in points}
@@ -94,7 +111,7 @@ class ModelEstimates(AnnualEstimates):
         return np.quantile(years.totals(), (np.arange(_QUANTILES) + 0.5) / _QUANTILES) / 60.0
 
     def mean_with_error(self, point: Point, metric: Metric) -> tuple[float, float]:
-        figure = self.totals[point].figure_of(HARMS[metric.column])
+        figure = self.totals[point].figure_of(_name_harm(metric))
         return figure.value / metric.scale, np.sqrt(np.mean(figure.errors**2)) / metric.scale
 
     def split_downtime(self, by: str) -> pd.DataFrame:
@@ -161,6 +178,7 @@ class ModelEstimates(AnnualEstimates):
                 "incidents": summary.runs,
                 "long_split_brain_s": summary.long_split_brain_s,
                 "numbers": convert(summary.numbers),
+                "stores": {name: convert(harm.numbers) for name, harm in summary.stores.items()},
                 **{f"unserved_minutes_by_{k}": convert(v) for k, v in self._split(summary).items()},
             }
             for summary in self.summaries

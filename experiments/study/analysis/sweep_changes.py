@@ -12,6 +12,7 @@ from sengu.experiments.study.analysis.materiality import NOTABLE_S, is_material,
 from sengu.experiments.study.analysis.sweep import group_into_lines, swept_values
 from sengu.experiments.study.analysis.sweep_metrics import (
     FAILOVER_OUTAGE,
+    add_store_metrics,
     read_sweep_points,
     to_display,
 )
@@ -52,7 +53,7 @@ class Change(NamedTuple):
         new = self.after.estimate
         if self.metric == FAILOVER_OUTAGE:
             return self.is_significant and judge_trials(old, new, NOTABLE_S) != "small"
-        return self.is_significant and is_material(self.metric, new - old, max(old, new))
+        return self.is_significant and is_material(self.metric.total, new - old, max(old, new))
 
 
 @dataclass(frozen=True)
@@ -70,7 +71,7 @@ class SweptPoints:
         """Return all points of a study."""
         return cls(
             result.estimates,
-            read_sweep_points(result),
+            [add_store_metrics(summary) for summary in read_sweep_points(result)],
             current=result.context.current,
             outages=result.context.outages,
         )

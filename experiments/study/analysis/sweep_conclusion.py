@@ -1,6 +1,7 @@
-"""The conclusion of a sweep: one sentence on the effects of a parameter, without a recommendation.
+"""The conclusion of a sweep: the effects of a parameter, without a recommendation.
 
 It compares the current value with the value that changes the most metrics, all else being equal.
+A second value is named if it improves what the first does not, or has the opposite effect.
 """
 
 from __future__ import annotations
@@ -39,20 +40,39 @@ class Step(NamedTuple):
         """The changes that matter."""
         return [change for change in self.changes if change.matters]
 
+    @property
+    def falling(self) -> set[Metric]:
+        """The metrics that improve enough to matter."""
+        return {
+            effect.metric
+            for effect in self.effects
+            if effect.after.estimate < effect.before.estimate
+        }
+
+    @property
+    def rising(self) -> set[Metric]:
+        """The metrics that worsen enough to matter."""
+        return {effect.metric for effect in self.effects} - self.falling
+
 
 def conclude(sweep: SweptPoints, metrics: Sequence[Metric] = CONCLUSION_METRICS) -> str:
     """Return the conclusion for the first parameter that has an effect, or ""."""
     names = list(swept_values(sweep.summaries[0].design))
     steps = list(_list_steps(sweep, metrics, names))
-    if (step := _choose_step(steps)) is None:
+    chosen = _choose_steps(steps)
+    if not chosen:
         bound = _bound_change(sweep, steps, DOWNTIME)
         return bound and f"Over all values of {join_words(names)}, downtime changes by {bound}."
-    first, last, others = _step_values(step)
-    changes = _join_effects(sweep, step, _describe_change)
-    sentence = capitalise_first(f"from {step.name}={first} to {last}{others}, {changes}.")
-    is_named = any(effect.metric == DOWNTIME for effect in step.effects)
-    bound = "" if is_named else _bound_change(sweep, [step], DOWNTIME)
-    return f"{sentence} Between these, downtime changes by {bound}." if bound else sentence
+    sentences = []
+    for step in chosen:
+        first, last, others = _step_values(step)
+        changes = _join_effects(sweep, step, _describe_change)
+        sentences.append(f"From {step.name}={first} to {last}{others}, {changes}.")
+    is_named = any(effect.metric == DOWNTIME for step in chosen for effect in step.effects)
+    bound = "" if is_named else _bound_change(sweep, chosen, DOWNTIME)
+    if bound:
+        sentences.append(f"Between these, downtime changes by {bound}.")
+    return " ".join(sentences)
 
 
 def format_conclusion_title(
@@ -62,11 +82,8 @@ def format_conclusion_title(
     names = names or list(swept_values(sweep.summaries[0].design))
     steps = list(_list_steps(sweep, metrics, names))
     varied = join_words(names, "or")
-    if step := _choose_step(steps):
-        step = _orient(sweep, step)
-        first, last, others = _step_values(step)
-        changes = _join_effects(sweep, step, _describe_ratio)
-        return capitalise_first(f"{changes} as {step.name} goes from {first} to {last}{others}")
+    if chosen := _choose_steps(steps):
+        return _format_steps_title(sweep, _merge_trend(sweep, chosen, metrics))
     if bound := _bound_change(sweep, steps, metrics[0]):
         return capitalise_first(f"{metrics[0].name} changes by {bound} with {varied}")
     verdict = "No significant effect"
@@ -75,6 +92,18 @@ def format_conclusion_title(
     elif sweep.estimates.has_few_years:
         verdict = "Too few years to show an effect"
     return f"{verdict} of {varied} on {join_words([metric.name for metric in metrics], 'or')}"
+
+
+def _format_steps_title(sweep: SweptPoints, steps: Sequence[Step]) -> str:
+    """Describe each step from left to right; only the first names the parameters."""
+    main, *rest = (_orient(sweep, step) for step in steps)
+    first, last, others = _step_values(main)
+    changes = _join_effects(sweep, main, _describe_ratio)
+    title = f"{changes} as {main.name} goes from {first} to {last}{others}"
+    for step in rest:
+        first, last, _ = _step_values(step)
+        title += f"; from {first} to {last}, {_join_effects(sweep, step, _describe_ratio)}"
+    return capitalise_first(title)
 
 
 def has_small_effect(
@@ -91,27 +120,71 @@ def _list_steps(
     for name in names:
         for start, others in sweep.list_lines(name):
             for end in others:
-                changes = (sweep.compare(metric, start, end) for metric in metrics)
-                yield Step(name, start, end, list(filter(None, changes)))
+                yield _measure_step(sweep, metrics, name, start, end)
 
 
-def _choose_step(steps: Sequence[Step]) -> Step | None:
-    """Return the step with the most and the largest effects, on the first line that has any."""
+def _measure_step(
+    sweep: SweptPoints,
+    metrics: Sequence[Metric],
+    name: str,
+    start: DesignSummary,
+    end: DesignSummary,
+) -> Step:
+    changes = (sweep.compare(metric, start, end) for metric in metrics)
+    return Step(name, start, end, list(filter(None, changes)))
 
-    def weigh(step: Step) -> tuple[int, float]:
-        levels = [sorted(map(float, (effect.before, effect.after))) for effect in step.effects]
-        return len(levels), sum(1 - low / high for low, high in levels)
 
-    lines = [(step.name, step.start) for step in steps if step.effects]
-    return max((s for s in steps if (s.name, s.start) in lines[:1]), key=weigh, default=None)
+def _choose_steps(steps: Sequence[Step]) -> list[Step]:
+    """Return up to two steps of the first line that has effects: the main one, and a contrast."""
+    effective = [step for step in steps if step.effects]
+    if not effective:
+        return []
+    first = effective[0]
+    line = [step for step in effective if step.name == first.name and step.start is first.start]
+    main = max(line, key=_weigh)
+    improving = [step for step in line if step.falling - main.falling]
+    opposite = [step for step in line if step.rising & main.falling]
+    if contrasts := improving or opposite:
+        return [main, max(contrasts, key=_weigh)]
+    return [main]
+
+
+def _weigh(step: Step) -> tuple[int, float]:
+    """Return the number of a step's effects, and the sum of their relative sizes."""
+    levels = [sorted((effect.before.estimate, effect.after.estimate)) for effect in step.effects]
+    return len(levels), sum(1 - low / high for low, high in levels)
+
+
+def _merge_trend(
+    sweep: SweptPoints, steps: Sequence[Step], metrics: Sequence[Metric]
+) -> Sequence[Step]:
+    """Join the steps on either side of the current value, unless a metric turns there."""
+    left = [step for step in steps if not _is_rightward(sweep, step)]
+    right = [step for step in steps if _is_rightward(sweep, step)]
+    if not (left and right):
+        return steps
+    (down,) = left
+    (up,) = right
+    whole = _measure_step(sweep, metrics, up.name, down.end, up.end)
+    keeps_rises = whole.rising >= down.falling | up.rising
+    keeps_falls = whole.falling >= down.rising | up.falling
+    return [whole] if keeps_rises and keeps_falls else [down, up]
+
+
+def _is_rightward(sweep: SweptPoints, step: Step) -> bool:
+    """Return whether a step has the direction of a plot's x-axis."""
+    first, last, _ = _step_values(step)
+    if values := parse_numeric_values([first, last]):
+        return values[0] < values[1]
+    return sweep.summaries.index(step.start) < sweep.summaries.index(step.end)
 
 
 def _orient(sweep: SweptPoints, step: Step) -> Step:
     """Return the step in the direction of a plot's x-axis."""
-    ends = step.start, step.end
-    values = parse_numeric_values(_step_values(step)[:2]) or list(map(sweep.summaries.index, ends))
+    if _is_rightward(sweep, step):
+        return step
     changes = [change._replace(before=change.after, after=change.before) for change in step.effects]
-    return step if values[0] < values[1] else Step(step.name, step.end, step.start, changes)
+    return Step(step.name, step.end, step.start, changes)
 
 
 def _bound_change(sweep: SweptPoints, steps: Sequence[Step], metric: Metric) -> str:
@@ -164,7 +237,7 @@ def _describe_change(sweep: SweptPoints, effect: Change) -> str:
         else "none seen"
         for value in (effect.before, effect.after)
     )
-    per_year = " a year" if metric.number.endswith("_per_year") else ""
+    per_year = " a year" if metric.total.number.endswith("_per_year") else ""
     ends = (
         f"{before} to {after}{per_year}"
         if effect.after.estimate
@@ -179,7 +252,7 @@ def _describe_ratio(sweep: SweptPoints, effect: Change) -> str:
     after = effect.after.estimate
     low, high = sorted((before, after))
     # A percentage of a percentage would be ambiguous.
-    is_share = effect.metric == SPLIT_BRAIN_RISK or "%" in effect.metric.unit
+    is_share = effect.metric.total == SPLIT_BRAIN_RISK or "%" in effect.metric.unit
     if is_share or high > _MAX_FACTOR * low or not effect.has_reliable_means:
         return _describe_change(sweep, effect)
     roughly = "roughly " if effect.before.is_rough or effect.after.is_rough else ""

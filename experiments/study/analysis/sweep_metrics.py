@@ -15,6 +15,7 @@ from sengu.experiments.results.metrics import (
     FAILOVERS_TRUE,
     SPLIT_BRAIN,
     SPLIT_BRAIN_RISK,
+    STORE_METRICS,
     WORST_YEAR,
     WRITES_LOST,
     Metric,
@@ -107,9 +108,19 @@ def add_sweep_metrics(
     return [replace(s, numbers=s.numbers | added.get(s.point, {}) | s.numbers) for s in summaries]
 
 
+def add_store_metrics(summary: DesignSummary) -> DesignSummary:
+    """Return the summary with the metrics of each data store among its own."""
+    numbers = dict(summary.numbers)
+    for store, harm in summary.stores.items():
+        for metric in STORE_METRICS:
+            if metric.number in harm.numbers:
+                numbers[metric.of_store(store).number] = harm.numbers[metric.number]
+    return replace(summary, numbers=numbers)
+
+
 def to_display(value: Interval, metric: Metric) -> Interval:
     """Convert the split-brain risk to a percentage; other values are unchanged."""
-    return value.scaled(100) if metric == SPLIT_BRAIN_RISK else value
+    return value.scaled(100) if metric.total == SPLIT_BRAIN_RISK else value
 
 
 def name_with_unit(metric: Metric, unit: str) -> str:
@@ -117,7 +128,10 @@ def name_with_unit(metric: Metric, unit: str) -> str:
     if metric.name == metric.number:
         return metric.title
     name = _SHORT_NAMES.get(metric) or metric.name.removeprefix("the ") or metric.word
-    period = " a year" if metric.number.endswith("_per_year") else ""
+    period = " a year" if metric.total.number.endswith("_per_year") else ""
+    if metric.store:
+        suffix = f", {unit}{period}" if unit else period
+        return f"{metric.total.name}\nin {metric.store}{suffix}"
     if len(unit) == 1 and not period:
         return "\n".join(name.rsplit(" ", 1)) + f", {unit}"
     return f"{name},\n{unit}{period}" if unit else f"{name}\n{period.strip()}".rstrip()
@@ -134,7 +148,8 @@ def define_metrics(sweep: SweptPoints, metrics: Sequence[Metric]) -> list[str]:
         SPLIT_BRAIN: "Split brain: two masters accept writes.",
         SPLIT_BRAIN_RISK: f"Risk: the chance that a {point.period} has a split brain over {limit}.",
     }
-    return [definitions[metric] for metric in metrics if metric in definitions]
+    totals = dict.fromkeys(metric.total for metric in metrics)
+    return [definitions[metric] for metric in totals if metric in definitions]
 
 
 def read_sweep_points(result: StudyResult) -> list[DesignSummary]:

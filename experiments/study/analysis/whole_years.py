@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
+from dataclasses import replace
 from functools import cached_property
 from typing import TYPE_CHECKING
 
@@ -78,27 +79,46 @@ class WholeYears(AnnualEstimates):
         return any(summary.runs < FEW_YEARS for summary in self.summaries)
 
     def estimate(self, point: Point, metric: Metric) -> Interval | None:
-        return self._by_point[point].estimate(metric.number)
+        return self._summarise(point, metric.store).estimate(metric.total.number)
 
     def paired_years(self, points: Sequence[Point], metric: Metric) -> dict[str, Floats] | None:
-        runs = self.runs
+        if not metric.column:
+            return None
+        runs = self._read_store_runs(metric) if metric.store else self.runs
         designs = [design for design, _ in points]
         _, profile = points[0]
         selected = runs[runs["design"].isin(designs) & (runs["profile"] == profile)]
-        values = paired_years(selected, metric) if metric.column else None
+        values = paired_years(selected, metric)
         return values if values and len(values) == len(points) else None
+
+    def _summarise(self, point: Point, store: str) -> DesignSummary:
+        """Return a point's summary; with ``store``, that of the one data store."""
+        summary = self._by_point[point]
+        if not store:
+            return summary
+        harm = summary.stores[store]
+        return replace(
+            summary, numbers=harm.numbers, harm_by_cause=harm.harm_by_cause, paired_excess={}
+        )
+
+    def _read_store_runs(self, metric: Metric) -> pd.DataFrame:
+        """Return the runs with one data store's harm, summed over its causes."""
+        keys = ["design", "profile", "replication"]
+        rows = self.stored.load_columns("stores", [*keys, "store", metric.column])
+        harms = rows[rows["store"] == metric.store].groupby(keys)[metric.column].sum()
+        return self.runs[list(PAIRED_BY)].join(harms, on=keys)
 
     def _subtract(
         self, metric: Metric, first: Point, second: Point, confidence: float
     ) -> Interval | None:
-        pair = self._by_point[first], self._by_point[second]
+        pair = self._summarise(first, metric.store), self._summarise(second, metric.store)
         if metric == SPLIT_BRAIN_RISK:
             more, less = (summary.numbers[metric.number] for summary in pair)
             # Newcombe's interval. It ignores the pairing, which errs towards "not significant".
             difference = difference_of_means(more, less, confidence=confidence)
             return difference if more.events != less.events else None
         values = self.paired_years((first, second), metric)
-        return subtract_years(values, pair, metric, confidence) if values else None
+        return subtract_years(values, pair, metric.total, confidence) if values else None
 
     def rank(
         self, points: Sequence[Point], metric: Metric, confidence: float = 0.95

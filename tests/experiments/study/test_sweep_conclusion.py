@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Sequence
 from dataclasses import replace
 from types import SimpleNamespace
@@ -38,10 +39,10 @@ def words(answer: object) -> str:
     return " ".join(str(answer).split())
 
 
-def conclusion(
+def build_sweep(
     downtimes: Sequence[float], split_brains: Sequence[float], needed: int | None = None
-) -> str:
-    """Return the conclusion for points x=1, 2, ... whose 40 years scatter around these means."""
+) -> SweptPoints:
+    """Return the points x=1, 2, ... whose 40 years scatter around these means."""
     rows, summaries = [], []
     for x, (minutes, seconds) in enumerate(zip(downtimes, split_brains, strict=True), 1):
         scatter = [1 + ((year + x) % 5 - 2) / 10 for year in range(40)]
@@ -55,7 +56,50 @@ def conclusion(
             for year, factor in enumerate(scatter)
         ]
     runs = pd.DataFrame(rows, columns=[*PAIRED_BY, DOWNTIME.column, SPLIT_BRAIN.column])
-    return conclude(SweptPoints(given_years(runs, summaries), summaries), [DOWNTIME, SPLIT_BRAIN])
+    return SweptPoints(given_years(runs, summaries), summaries)
+
+
+def conclusion(
+    downtimes: Sequence[float], split_brains: Sequence[float], needed: int | None = None
+) -> str:
+    return conclude(build_sweep(downtimes, split_brains, needed), [DOWNTIME, SPLIT_BRAIN])
+
+
+@pytest.mark.parametrize(
+    ("downtimes", "sentences", "title"),
+    [
+        (
+            [15, 20, 60],
+            ["to 3, downtime rises", "to 1, downtime falls"],
+            "Downtime rises 4-fold as x goes from 1 to 3",
+        ),
+        (
+            [5, 20, 25],
+            ["to 1, downtime falls", "to 3, downtime rises"],
+            "Downtime rises 5-fold as x goes from 1 to 3",
+        ),
+        (
+            [20, 20, 15, 60],
+            ["to 4, downtime rises", "to 3, downtime falls"],
+            "Downtime rises 3-fold as x goes from 2 to 4; from 2 to 3, downtime falls by 25 %",
+        ),
+        ([20, 20, 60], ["to 3, downtime rises"], "Downtime rises 3-fold as x goes from 2 to 3"),
+    ],
+)
+def test_an_improvement_is_named_beside_a_cost(
+    downtimes: list[int], sentences: list[str], title: str
+) -> None:
+    """If this fails, the value with the largest effect hides the one that helps."""
+    sweep = replace(build_sweep(downtimes, [5] * len(downtimes)), current={"x": "2"})
+    assert re.findall(r"From x=2 (.*?) from", conclude(sweep, [DOWNTIME])) == sentences
+    assert format_conclusion_title(sweep, [DOWNTIME]) == title
+
+
+def test_a_title_does_not_span_a_minimum() -> None:
+    """If this fails, a title compares the two ends, and hides that both are worse."""
+    sweep = replace(build_sweep([40, 20, 60], [100, 400, 800]), current={"x": "2"})
+    title = format_conclusion_title(sweep, [DOWNTIME, SPLIT_BRAIN])
+    assert re.match("Downtime falls .* from 1 to 2; from 2 to 3, downtime rises 3-fold", title)
 
 
 def test_a_trade_off_names_both_sides() -> None:
