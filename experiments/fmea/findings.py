@@ -5,7 +5,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Iterator, Mapping
 from math import isfinite
 from typing import TYPE_CHECKING, Final, NamedTuple
 
@@ -271,9 +271,24 @@ class Finding(NamedTuple):
         """The mechanism in words. It is printed after a label, since it may begin in lower case."""
         if not self.reason:
             return f"{NOT_REPRODUCED}."
-        named = self.reason.root.option
-        labels = (option.label for option in self.blamed if option.key != named)
-        return f"{self.reason.describe(*labels)}."
+        return f"{self.reason.describe(*self._list_settings())}."
+
+    def _list_settings(self) -> list[str]:
+        """Return the blamed options that the cause does not name itself."""
+        return [option.label for option in self.blamed if option.key != self.reason.root.option]
+
+    def _list_causes(self) -> Iterator[tuple[str, str]]:
+        """Yield a label and a sentence for each blocked data store, and each further blocker."""
+        factors = self.reason.describe_factors(*self._list_settings())
+        for number, (stores, text) in enumerate(factors):
+            if stores:
+                yield f"Cause for {stores}", f"{text}."
+            else:
+                yield "Also" if number else "Cause", f"{text}."
+        if not factors:
+            is_named = self.reason and self.outcome.several_stores and len(self.stores) == 1
+            is_specific = is_named and self.harm != "lost redundancy"
+            yield f"Cause for {min(self.stores)}" if is_specific else "Cause", self.cause
 
     @property
     def title(self) -> str:
@@ -291,16 +306,16 @@ class Finding(NamedTuple):
 
     @property
     def details(self) -> list[tuple[str, str]]:
-        """What its trial shows, as pairs of a label and a text: the example and the cause."""
-        cause = self.cause
+        """What its trial shows, as pairs of a label and a text: the example and the causes."""
+        *details, (label, cause) = self._list_causes()
         if self.inherent:
-            reason = "" if self.annual or self.inherent in cause else f": {self.inherent}"
+            reason = "" if self.annual or self.inherent in self.cause else f": {self.inherent}"
             cause += f" Sound designs share this limit{reason}."
         if self.assumed:
             cause += " It affects only assumed hosts."
-        if not (self.annual and self.reason):
-            return [("Cause", cause)]
-        return [self._describe_example(self.annual), ("Cause", cause)]
+        if self.annual and self.reason:
+            details.insert(0, self._describe_example(self.annual))
+        return [*details, (label, cause)]
 
     def _describe_example(self, annual: AnnualShare) -> tuple[str, str]:
         """Return a label and the trial's effect, with its fault unless the heading states that."""

@@ -6,16 +6,17 @@ print that only after they have simulated another value (``fmea/attribution.py``
 
 from __future__ import annotations
 
-from collections import Counter
-from collections.abc import Iterator, Sequence
+from collections import Counter, defaultdict
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from functools import partial
 from itertools import groupby
-from operator import itemgetter
-from typing import Final, Literal, NamedTuple
+from operator import attrgetter, itemgetter
+from typing import Final, Literal, NamedTuple, TypeVar
 
 from sengu.experiments.simulation.trials.rejoining import describe_absent_servers
 from sengu.experiments.simulation.trials.stale_names import (
     describe_halted_agent,
+    describe_lost_naming,
     describe_stale_master_name,
     describe_stale_name,
 )
@@ -24,12 +25,14 @@ from sengu.experiments.simulation.world.outage_stage import Blocker
 from sengu.models.application.pool import Pool
 from sengu.models.base.hosts.process import Process
 from sengu.models.base.network.server import Server
-from sengu.models.base.stores.cause import NO_CAUSE, Cause
+from sengu.models.base.stores.cause import NO_CAUSE, Cause, Factor
 from sengu.models.base.stores.failover import Manager
 from sengu.models.base.stores.stages import Stage
 from sengu.models.haproxy.proxy import CheckedServer
 from sengu.sim.clock import NS_PER_S, to_seconds
 from sengu.sim.metering import StateMeter
+
+T = TypeVar("T")
 
 HarmKind = Literal["split brain", "lost writes", "outage", "lost redundancy"]
 
@@ -58,6 +61,9 @@ _PEER_WORDS: Final = {
 _LONG_NS: Final = 60 * NS_PER_S
 """Heuristic: a second cause is reported if it lasts this long."""
 
+_MAJOR_SHARE: Final = 0.25
+"""Heuristic: a data store that blocks users for this share of a short outage is reported too."""
+
 _SLOWEST_DETECTION_NS: Final = 22 * _LONG_NS
 """mysqlfailover can take this long. A shorter fault does not show that no failover would follow."""
 
@@ -73,6 +79,24 @@ class _OutageCause(NamedTuple):
     with_failover: Cause
     store: str = ""
     is_hang: bool = False
+
+
+class _Outage(NamedTuple):
+    """Everything that blocks users at one moment.
+
+    Attributes:
+        main: the cause that is furthest from recovery.
+        by_store: that of each blocked data store, and under "" that of the applications.
+        naming: why the naming service could not publish a new master, if so.
+    """
+
+    main: _OutageCause
+    by_store: tuple[tuple[str, _OutageCause], ...]
+    naming: Cause
+
+    def cause_for(self, store: str) -> _OutageCause | None:
+        """Return why a data store is blocked, if it is."""
+        return dict(self.by_store).get(store)
 
 
 class _SplitBrain(NamedTuple):
@@ -99,7 +123,10 @@ class CauseRecorder:
     def __init__(self, trial: Trial) -> None:
         self._trial, self._world = trial, trial.world
         kernel = self._world.kernel
-        self._outages = StateMeter[_OutageCause | None](
+        design = trial.config.design
+        # The shards of a cluster wait for each other, so they count as one store.
+        self._names = {part: name for name in design.used_stores for part in design.parts_of(name)}
+        self._outages = StateMeter[_Outage | None](
             kernel, "faults/cause/outage", self._diagnose_outage, None
         )
         self._alone = StateMeter(kernel, "faults/cause/alone", self._is_unreplicated, False)
@@ -117,12 +144,7 @@ class CauseRecorder:
         self._alone.close()
         for meter in self._stores.values():
             meter.close()
-        splits = sorted(self._split_brains(), key=itemgetter(0), reverse=True)
-        (_, split), *others = splits or [(0, NO_CAUSE)]
-        if long := [cause for duration_ns, cause in others if duration_ns >= _LONG_NS]:
-            # A second mechanism says more than the same one in another store.
-            second = min(long, key=lambda cause: cause.mechanism == split.mechanism)
-            split = Cause("{}; {}", (split, second))
+        split = self._split_cause()
         causes: dict[HarmKind, Cause] = {
             "split brain": split,
             "outage": self._outage_cause(trial),
@@ -137,8 +159,14 @@ class CauseRecorder:
     @property
     def blocking_stores(self) -> tuple[str, ...]:
         """The data stores that caused an outage; valid after `causes`."""
-        causes = filter(None, self._outages.totals_ns)
-        return tuple(sorted({cause.store for cause in causes if cause.store}))
+        blocked = self._list_blocked()
+        stores = {
+            cause.store
+            for outage in filter(None, self._outages.totals_ns)
+            for name, cause in outage.by_store
+            if name in blocked
+        }
+        return tuple(sorted(filter(None, stores)))
 
     def failover_s(self, trial: Trial, store: str = "") -> float | None:
         """Return the time from the first fault until a replica accepted writes, if one did.
@@ -157,14 +185,45 @@ class CauseRecorder:
     # Outage ------------------------------------------------------------------------------------
 
     def _outage_cause(self, trial: Trial) -> Cause:
+        """Return the main cause, with a factor for each blocker if there are several."""
+        main = self._summarise(trial, attrgetter("main"))
+        factors = []
+        for store in self._list_blocked():
+            cause = self._summarise(trial, partial(_Outage.cause_for, store=store))
+            words = _PEER_WORDS if store in trial.config.design.galera else {}
+            factors.append(Factor(store, cause.reword(words)))
+        factors.sort(key=lambda factor: (factor.cause != main, not factor.store))
+        for naming in self._select_lasting(lambda outage: filter(None, [outage.naming]))[:1]:
+            # A failover manager that elects through Consul has said so already.
+            if not any(naming in cause.walk() for _, cause in factors):
+                text = "{}, so no new master could be published"
+                factors.append(Factor("", Cause(text, (naming,))))
+        return main._replace(factors=tuple(factors)) if len(factors) > 1 else main
+
+    def _list_blocked(self) -> list[str]:
+        """Return the data stores for which users waited notably, and "" for the applications."""
+        return self._select_lasting(lambda outage: dict(outage.by_store))
+
+    def _select_lasting(self, read: Callable[[_Outage], Iterable[T]]) -> list[T]:
+        """Return the values that hold for a notable part of the outage, the longest first."""
+        durations_ns = Counter[T]()
+        total_ns = 0
+        for outage, lasted_ns in self._outages.totals_ns.items():
+            if outage is not None:
+                total_ns += lasted_ns
+                durations_ns.update(dict.fromkeys(read(outage), lasted_ns))
+        least_ns = min(_LONG_NS, _MAJOR_SHARE * total_ns)
+        return [value for value, lasted_ns in durations_ns.most_common() if lasted_ns >= least_ns]
+
+    def _summarise(self, trial: Trial, read: Callable[[_Outage], _OutageCause | None]) -> Cause:
         """Return the longest-lasting cause, followed by the cause still active at the end."""
         durations_ns = Counter[Cause]()
-        for cause, lasted_ns in self._outages.totals_ns.items():
-            if cause is not None:
+        for outage, lasted_ns in self._outages.totals_ns.items():
+            if outage and (cause := read(outage)):
                 durations_ns[self._resolve(cause, trial)] += lasted_ns
-        if self._outages.value is None:
+        if self._outages.value is None or (active := read(self._outages.value)) is None:
             return max(durations_ns, key=durations_ns.__getitem__, default=NO_CAUSE)
-        final = self._resolve(self._outages.value, trial)
+        final = self._resolve(active, trial)
         del durations_ns[final]
         earlier = [cause for cause, ns in durations_ns.most_common(1) if ns >= _LONG_NS]
         return Cause("{}; then {}", (*earlier, final)) if earlier else final
@@ -193,13 +252,42 @@ class CauseRecorder:
         text = f"{manager.title} stops writes on {{}}, although that server has not failed"
         return Cause(text, (host,))
 
-    def _diagnose_outage(self) -> _OutageCause | None:
-        """Return the current cause of the outage, or None if there is no outage."""
+    def _diagnose_outage(self) -> _Outage | None:
+        """Return the current causes of the outage, or None if there is no outage."""
         if not (blockers := self._trial.recorder.outage.ranked_blockers()):
             return None
-        # A shard that still has its master may only be waiting for another shard.
-        tied = (each for each in blockers if each.stage == blockers[0].stage)
-        blocker = min(tied, key=_reaches_master)
+        groups = defaultdict[str, list[Blocker]](list)
+        for blocker in (*blockers, *self._list_hidden_blockers(blockers)):
+            groups[self._name_store(blocker)].append(blocker)
+        chosen = {store: _choose_blocker(group) for store, group in groups.items()}
+        causes = {store: self._diagnose_blocker(blocker) for store, blocker in chosen.items()}
+        naming = next(filter(None, map(self._diagnose_naming, chosen.values())), NO_CAUSE)
+        main = causes[self._name_store(_choose_blocker(blockers))]
+        return _Outage(main, tuple(causes.items()), naming)
+
+    def _name_store(self, blocker: Blocker) -> str:
+        return self._names[blocker.needs.store] if isinstance(blocker.needs, Pool) else ""
+
+    def _list_hidden_blockers(self, blockers: Iterable[Blocker]) -> Iterator[Blocker]:
+        """Yield the stores of failed instances that cannot fail over, though nobody asks them."""
+        failed = (each.instance for each in blockers if each.needs is None)
+        for instance in {instance.name: instance for instance in failed}.values():
+            for pool in instance.pools:
+                manager = self._world.managers[pool.store]
+                if manager.store.writable_masters:
+                    continue
+                if (stage := manager.current_stage) in ("repair", "no-spare"):
+                    yield Blocker(stage, instance, pool)
+
+    def _diagnose_naming(self, blocker: Blocker) -> Cause:
+        """Return why clients that wait for a new master would not learn its address, if so."""
+        if not isinstance(pool := blocker.needs, Pool):
+            return NO_CAUSE
+        if self._world.stores[pool.store].writable_masters and blocker.stage != "path":
+            return NO_CAUSE
+        return describe_lost_naming(self._world, pool)
+
+    def _diagnose_blocker(self, blocker: Blocker) -> _OutageCause:
         backend = blocker.needs if isinstance(blocker.needs, Process) else blocker.instance.process
         if cause := describe_stale_name(self._world, backend):
             return _OutageCause(cause, cause)
@@ -442,7 +530,18 @@ class CauseRecorder:
         )
         return _StoreState(tuple(map(_host, store.writable_masters)), tuple(hung), split)
 
-    def _split_brains(self) -> Iterator[tuple[int, Cause]]:
+    def _split_cause(self) -> Cause:
+        """Return the cause of the longest split brain, and of the long ones of other stores."""
+        splits = sorted(self._split_brains(), key=itemgetter(0), reverse=True)
+        factors = tuple(factor for lasted_ns, factor in splits if lasted_ns >= _LONG_NS)
+        if len(factors) < 2:
+            return splits[0][1].cause if splits else NO_CAUSE
+        first, *others = (factor.cause for factor in factors)
+        # A second mechanism says more than the same one in another store.
+        second = min(others, key=lambda cause: cause.mechanism == first.mechanism)
+        return Cause("{}; {}", (first, second), factors=factors)
+
+    def _split_brains(self) -> Iterator[tuple[int, Factor]]:
         """Yield each store's longest split brain: its duration in ns, and its initial cause."""
         for name, history in self._histories.items():
             states, episodes = list[_StoreState](), list[tuple[int, Cause]]()
@@ -456,7 +555,8 @@ class CauseRecorder:
                     episodes.append((end_ns - start_ns, cause))
                 states += (state for state, _, _ in episode)
             if episodes:
-                yield max(episodes, key=itemgetter(0))
+                lasted_ns, cause = max(episodes, key=itemgetter(0))
+                yield lasted_ns, Factor(name, cause)
 
     def _is_unreplicated(self) -> bool:
         """Return whether an initial master accepts writes while no replica receives them."""
@@ -569,6 +669,12 @@ def _describe_hung_manager(manager: Manager) -> Cause:
     if not hosts:
         return NO_CAUSE
     return Cause(f"no failover takes place while {manager.title} hangs on {{}}", (tuple(hosts),))
+
+
+def _choose_blocker(ranked: Sequence[Blocker]) -> Blocker:
+    """Return the blocker that is furthest from recovery."""
+    # A shard that still has its master may only be waiting for another shard.
+    return min((each for each in ranked if each.stage == ranked[0].stage), key=_reaches_master)
 
 
 def _reaches_master(blocker: Blocker) -> bool:

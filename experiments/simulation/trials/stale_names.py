@@ -8,6 +8,7 @@ from sengu.models.application.pool import Pool
 from sengu.models.base.hosts.process import Process
 from sengu.models.base.network.connection import End
 from sengu.models.base.stores.cause import NO_CAUSE, Cause
+from sengu.models.base.stores.failover import describe_lost_majority
 
 
 def describe_stale_name(world: World, backend: Process) -> Cause:
@@ -55,6 +56,20 @@ def describe_stale_master_name(world: World, pool: Pool) -> Cause:
     has_hook = group and group.published and world.consul and world.consul.leader is None
     who = "its clients and the scripts that register it" if has_hook else "its clients"
     return Cause(f"{text}, because {who} {{}}", (gap,)) if gap else Cause(text)
+
+
+def describe_lost_naming(world: World, pool: Pool) -> Cause:
+    """Report that Consul has no majority, if a pool needs it to find a new master."""
+    is_needed = pool.spec.resolver in ("consul", "system") and not pool.spec.haproxy
+    if world.consul is None or not is_needed or _uses_static_hosts_file(world, pool):
+        return NO_CAUSE
+    servers = [server.process for server in world.consul.servers.values()]
+    hosts = [server.host.name for server in servers if server.running]
+    for host in hosts:
+        votes = sum(other == host or world.network.route(host, other).open for other in hosts)
+        if 2 * votes > len(servers):
+            return NO_CAUSE
+    return describe_lost_majority(servers, "Consul servers")
 
 
 def describe_halted_agent(world: World, client: Process) -> Cause:

@@ -22,6 +22,9 @@ CauseKind = Literal[
 ]
 """The mechanisms that findings treat specially; empty for all others."""
 
+_MAX_FACTORS: Final = 4
+"""Heuristic: of more causes, those that differ only in their hosts are described once."""
+
 
 class Cause(NamedTuple):
     """Why a harm occurred. A cause without a template is false, and means that none is known.
@@ -35,6 +38,8 @@ class Cause(NamedTuple):
         option: the key of an option that the model suspects. Commands name it only after they have
             simulated another value.
         hint: the words for ``option``, if they are not just its name.
+        factors: if the harm has several independent causes, all of them. The other attributes
+            then describe the main one.
     """
 
     template: str = ""
@@ -43,6 +48,7 @@ class Cause(NamedTuple):
     subject: str = ""
     option: str = ""
     hint: str = ""
+    factors: tuple[Factor, ...] = ()
 
     def __bool__(self) -> bool:
         return bool(self.template)
@@ -54,6 +60,11 @@ class Cause(NamedTuple):
 
     def describe(self, *settings: str) -> str:
         """Return `text`, with some more settings in its final parentheses."""
+        if self.factors:
+            return "; ".join(
+                f"for {stores}, {text}" if stores else text
+                for stores, text in self.describe_factors(*settings)
+            )
         first, *pieces = self.template.split("{}")
         words = [_describe_detail(detail) for detail in self.details]
         hints = ", ".join(filter(None, (self.hint or self.option, *settings)))
@@ -61,6 +72,28 @@ class Cause(NamedTuple):
             words[-1], hints = last.describe(*settings), ""
         clause = first + "".join(word + piece for word, piece in zip(words, pieces, strict=True))
         return f"{clause} ({hints})" if hints else clause
+
+    def describe_factors(self, *settings: str) -> list[tuple[str, str]]:
+        """Return the data stores and the clause of each factor; the first gets the ``settings``.
+
+        Stores with the same cause share a clause. Of many, so do those with the same mechanism.
+        """
+        is_long = len({cause for _, cause in self.factors}) > _MAX_FACTORS
+        groups: dict[object, list[Factor]] = {}
+        for factor in self.factors:
+            key = factor.cause.mechanism if is_long else factor.cause
+            groups.setdefault(key, []).append(factor)
+        clauses: list[tuple[str, str]] = []
+        for group in groups.values():
+            first = group[0].cause
+            stores = _describe_detail(
+                tuple(name for name, cause in group if name and cause == first)
+            )
+            text = first.text if clauses else first.describe(*settings)
+            if others := tuple(name for name, cause in group if name and cause != first):
+                text += f"; likewise for {_describe_detail(others)}"
+            clauses.append((stores, text))
+        return clauses
 
     @property
     def mechanism(self) -> tuple[str, ...]:
@@ -99,7 +132,8 @@ class Cause(NamedTuple):
             detail.keep_options(matters) if isinstance(detail, Cause) else detail
             for detail in self.details
         )
-        cause = self._replace(details=details)
+        factors = tuple(Factor(store, cause.keep_options(matters)) for store, cause in self.factors)
+        cause = self._replace(details=details, factors=factors)
         return cause if self.option and matters(self.option) else cause._replace(option="", hint="")
 
     def reword(self, words: Mapping[str, str]) -> Cause:
@@ -118,7 +152,17 @@ class Cause(NamedTuple):
                 details.append(tuple(hosts.get(host, host) for host in detail))
             else:
                 details.append(hosts.get(detail, detail) if isinstance(detail, str) else detail)
-        return self._replace(details=tuple(details))
+        factors = (
+            Factor(hosts.get(store, store), cause.rename(hosts)) for store, cause in self.factors
+        )
+        return self._replace(details=tuple(details), factors=tuple(factors))
+
+
+class Factor(NamedTuple):
+    """One of several causes of a harm, and the data store that it concerns, if any."""
+
+    store: str
+    cause: Cause
 
 
 NO_CAUSE: Final = Cause()
