@@ -15,7 +15,6 @@ from sengu.experiments.fmea.candidates import (
     join_compatible,
     may_mitigate,
     needs_hardware,
-    proposed_changes,
     select_involved,
 )
 from sengu.experiments.fmea.changes import is_reduced, worsened_harm
@@ -26,7 +25,7 @@ from sengu.experiments.fmea.evaluator import (
 )
 from sengu.experiments.fmea.findings import Finding, weaknesses_of
 from sengu.experiments.fmea.placements import INITIAL
-from sengu.experiments.fmea.violations import count_violations
+from sengu.experiments.fmea.tiebreakers import plan_third_site
 from sengu.experiments.fmea.wording import fault_row
 from sengu.experiments.simulation.maps import count_local_workers
 from sengu.models.base.changes import combine
@@ -44,8 +43,6 @@ TARGETED_HARMS: Final[dict[HarmKind, tuple[Harm, ...]]] = {
     "lost writes": ("writes_lost", "split_brain_s"),
 }
 """The annual harms that a change must reduce to help against each harm, the main one first."""
-
-_MAJORITY_RULE: Final = "majority-at-one-site"
 
 
 def replay_worst(
@@ -130,23 +127,15 @@ def _join_needed(
 
 
 def propose_tiebreakers(finding: Finding, evaluator: FixEvaluator) -> ProposedChange | None:
-    """Return one change for all majorities that are at one site, if there are several.
-
-    Users need all of them, so a tiebreaker for only one may gain nothing. The result is None
-    unless the change has an effect on the finding.
-    """
-    design, moves = evaluator.design.spec, list["ProposedChange"]()
-    left = count_violations(design)[_MAJORITY_RULE]
-    if left < 2 or finding.harm != "outage" or finding.fault.sort != "site":
+    """Return a third site for all that decides a failover, if that affects the loss of a site."""
+    if finding.harm != "outage" or finding.fault.sort != "site":
         return None
-    for move in filter(changes_topology, proposed_changes(design)):
-        changed = evaluator.build(Scenario(join_compatible([*moves, move]).settings))
-        if changed and (count := count_violations(changed)[_MAJORITY_RULE]) < left:
-            moves, left = [*moves, move], count
-    if len(moves) < 2:
-        return None
-    change = join_compatible(moves)._replace(labels=("tiebreakers at a third site",))
-    return change if _has_effect(finding, evaluator, change) else None
+    change = plan_third_site(
+        evaluator.design.spec,
+        finding.fault.target,
+        lambda settings: evaluator.build(Scenario(settings)),
+    )
+    return change if change and _has_effect(finding, evaluator, change) else None
 
 
 def list_regressions(
