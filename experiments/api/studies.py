@@ -135,8 +135,12 @@ def load_estimates(
         assert years.study is not None  # Otherwise no worker is needed.
         tables = len(group_points(years.study.points))
         by_table = tables >= max(2, execution.workers)
-        pool = worker_map(execution.workers, execution.dask, long=by_table, short=not by_table)
-        with show_annual_progress(tables) as progress, pool as map_over:
+        with (
+            show_annual_progress(tables) as progress,
+            worker_map(
+                execution.workers, execution.dask, long=by_table, on_progress=progress
+            ) as map_over,
+        ):
             yield Workers(progress, map_over) if by_table else Workers(progress, map, map_over)
 
     return estimate_study(years, context, start_workers())
