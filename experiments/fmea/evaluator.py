@@ -11,6 +11,7 @@ from __future__ import annotations
 
 import warnings
 from collections.abc import Callable, Container, Iterable, Iterator, Sequence
+from contextlib import suppress
 from dataclasses import replace
 from functools import cached_property, partial
 from itertools import islice
@@ -33,9 +34,8 @@ from sengu.experiments.fmea.failure_modes import (
 )
 from sengu.experiments.fmea.fault import Fault
 from sengu.experiments.fmea.placements import INITIAL, Placement
-from sengu.experiments.fmea.prefetch import Prefetcher
 from sengu.experiments.fmea.rates import FaultRates
-from sengu.experiments.fmea.survey import FaultOutcome, TrialBatch
+from sengu.experiments.fmea.survey import FaultOutcome, survey_with
 from sengu.experiments.fmea.violations import count_violations
 from sengu.experiments.fmea.wording import fault_row
 from sengu.experiments.results.formatting import short_number
@@ -184,7 +184,8 @@ class FixEvaluator:
         self.seeds = outcomes[0].seeds if outcomes else range(seed, seed + TRIALS)
         self._designs: dict[Scenario, DesignSpec | None] = {BASELINE: design.spec}
         self._modes: dict[Scenario, dict[Fault, FailureMode]] = {}
-        self._prefetcher = Prefetcher()
+        self._adapted: dict[tuple[Scenario, FailureMode], FailureMode | None] = {}
+        self._prefetched: dict[tuple[Scenario, tuple[FailureMode, ...], range], FaultOutcome] = {}
         self._outcomes = {(BASELINE, outcome.mode, self.seeds): outcome for outcome in outcomes}
 
     @cached_property
@@ -267,6 +268,11 @@ class FixEvaluator:
 
     def _adapt(self, scenario: Scenario, mode: FailureMode) -> FailureMode | None:
         """Return a fault as a scenario has it; None if the scenario lacks its target."""
+        if (scenario, mode) not in self._adapted:
+            self._adapted[scenario, mode] = self._find_counterpart(scenario, mode)
+        return self._adapted[scenario, mode]
+
+    def _find_counterpart(self, scenario: Scenario, mode: FailureMode) -> FailureMode | None:
         if mode.fault.kind in OPERATIONS:
             return self.faults(scenario).get(mode.fault)
         if (design := self.build(scenario)) is None:
@@ -295,7 +301,10 @@ class FixEvaluator:
             same = [mode for mode in missing if untouched.issuperset(mode.faults)]
             known = self.replay(origin, same, seeds)
             others = [mode for mode in missing if mode not in known]
-            simulated = self._prefetcher.survey(self.map_over, design, others, seeds)
+            if prefetched := self._prefetched.pop((scenario, tuple(others), seeds), None):
+                simulated = [prefetched]
+            else:
+                simulated = survey_with(self.map_over, design, others, seeds)
             for outcome in (*known.values(), *simulated):
                 cache[scenario, outcome.mode, seeds] = outcome
         return {mode: cache[scenario, adapted, seeds] for mode, adapted in own.items()}
@@ -306,19 +315,23 @@ class FixEvaluator:
         """Simulate one fault; return None if the scenario cannot have it."""
         return self.replay(scenario, [mode], seeds).get(mode)
 
-    def prefetch(self, trials: Iterable[tuple[Scenario, FailureMode]], seeds: range) -> None:
-        """Let several workers simulate at once what `replay_one` will probably be asked for."""
-        if count_local_workers(self.map_over) == 1:
+    def prefetch(self, scenarios: Iterable[Scenario], mode: FailureMode, seeds: range) -> None:
+        """Speculative execution: run in parallel what `replay_one` will probably be asked for.
+
+        An outcome replaces only the very same survey, so a wrong guess changes no result.
+        """
+        # A worker lacks the files of --script, and an operation differs between scenarios.
+        is_portable = not self.design.spec.scripts and mode.fault.kind not in OPERATIONS
+        if count_local_workers(self.map_over) == 1 or not is_portable:
             return
-        batches = []
-        for scenario, mode in dict.fromkeys(trials):
-            design = self.build(scenario)
-            adapted = self._adapt(scenario, mode)
-            if design is None or adapted is None:
-                continue
-            if all((scenario, adapted, each) not in self._outcomes for each in (seeds, self.seeds)):
-                batches.append(TrialBatch(design, seeds, adapted))
-        self._prefetcher.prefetch(self.map_over, batches)
+        new = [each for each in dict.fromkeys(scenarios) if (each, mode) not in self._adapted]
+        results = self.map_over(partial(_try_scenario, self.design, mode, seeds), new)
+        for scenario, result in zip(new, results, strict=True):
+            if result is not None:
+                changed, outcome = result
+                self._designs.setdefault(scenario, changed)
+                self._adapted[scenario, mode] = mode
+                self._prefetched[scenario, (mode,), seeds] = outcome
 
     def cures_violation(self, change: ProposedChange) -> bool:
         """Return whether a change removes an error or a warning of `sengu check`."""
@@ -450,6 +463,20 @@ class FixEvaluator:
             for mode, before in self.replay(BASELINE, fatal).items()
             if fault_row(before).down.is_brief
         ]
+
+
+def _try_scenario(
+    design: Design, mode: FailureMode, seeds: range, scenario: Scenario
+) -> tuple[DesignSpec, FaultOutcome] | None:
+    """Load a scenario in a worker, and simulate a fault in it; None if either is invalid."""
+    evaluator = FixEvaluator(design, map)
+    # If the search does need a trial that fails, it runs again and raises there.
+    with suppress(Exception):
+        changed = evaluator.build(scenario)
+        if changed is not None and evaluator._adapt(scenario, mode):
+            (outcome,) = survey_with(map, changed, [mode], seeds)
+            return changed, outcome
+    return None
 
 
 def _propose_restorers(design: DesignSpec, losses: Sequence[Fault]) -> Iterator[ProposedChange]:

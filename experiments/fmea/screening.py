@@ -56,14 +56,14 @@ def replay_worst(
 def prefetch_worst(
     finding: Finding, evaluator: FixEvaluator, changes: Iterable[ProposedChange]
 ) -> Iterator[ProposedChange]:
-    """Yield some changes, and prefetch `replay_worst` for as many as there are workers."""
+    """Yield some changes, and prefetch `replay_worst` for two of them per worker."""
     changes = list(changes)
     seeds = range(finding.seed, finding.seed + 1)
-    workers = count_local_workers(evaluator.map_over)
-    for first in range(0, len(changes), workers):
-        group = changes[first : first + workers]
+    size = 2 * count_local_workers(evaluator.map_over)
+    for first in range(0, len(changes), size):
+        group = changes[first : first + size]
         scenarios = [Scenario(change.settings, finding.placement) for change in group]
-        evaluator.prefetch([(scenario, finding.outcome.mode) for scenario in scenarios], seeds)
+        evaluator.prefetch(scenarios, finding.outcome.mode, seeds)
         yield from group
 
 
