@@ -20,6 +20,7 @@ from sengu.models.base.changes import merge_settings
 from tests.support import claim_audit
 from tests.support.generated_designs import to_yaml
 from tests.validation.campaign.cases import Case, Disagreement, Figures
+from tests.validation.campaign.findings import check_causes
 
 _TARGET: Final = r"(?:the \w+'s (?:host|pod) \(|host |pod |the site )?([\w@.-]+)\)?"
 _LASTING: Final = "at {at}s for 30min"
@@ -55,6 +56,7 @@ def check_claims(case: Case) -> Figures:
         path.write_text(to_yaml(case.document))
         faults, counts = sengu.faults(path, workers=1), {"claims": 0, "skipped": 0}
         for finding in faults.findings[:SHOWN]:
+            check_causes(finding, faults.design)
             for when, effect, variants in _list_claims(finding, faults.design):
                 if not (orders := _read_fault(when)):
                     counts["skipped"] += 1
@@ -78,8 +80,10 @@ def _list_claims(
         placed = finding.placement.settings(sengu.Design.of(design, changed).spec)
         moved = merge_settings(*changed, *placed)
         yield when, remedy.result, [moved]
-        for cost in filter(None, [remedy.worst_cost]):
+        for cost in remedy.main_costs:
             yield cost.when, cost.effect, [*dict.fromkeys((changed, moved))]
+            if now := re.search(r"\(now (.*)\)$", cost.text):
+                yield cost.when, f"users wait {now[1]}", [*dict.fromkeys(((), finding.settings))]
 
 
 def _read_fault(clause: str) -> list[str]:

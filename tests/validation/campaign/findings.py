@@ -15,14 +15,16 @@ from sengu.experiments.annual.distribution import DrawnYears
 from sengu.experiments.annual.harm import MEASURED, NEGLIGIBLE
 from sengu.experiments.commands.board.year import describe_yearly_change
 from sengu.experiments.fmea.findings import SHOWN
-from sengu.experiments.fmea.harm_groups import ANNUAL_HARMS, SEVERE, group_incidents
+from sengu.experiments.fmea.harm_groups import ANNUAL_HARMS, SEVERE, HarmGroup
 from sengu.experiments.fmea.source_table import list_share_rows
 from sengu.experiments.fmea.table import finding_command
+from sengu.experiments.study.analysis.materiality import WEIGHTS_S
 from sengu.experiments.study.annual_study import estimate_year
 from tests.support.claim_audit import replay_command
 from tests.support.generated_designs import to_yaml
 from tests.support.generated_profiles import generate_profile
 from tests.support.single_faults import analyse_under
+from tests.support.store_causes import list_false_causes
 from tests.validation.campaign.cases import Case, Disagreement, Figures
 from tests.validation.campaign.paired import choose_alternative
 
@@ -46,6 +48,8 @@ def check_findings(case: Case) -> Figures:
     rated = [finding for finding in analysis.findings if finding.annual]
     for finding in rated:
         _check_frequency(finding, year)
+    for finding in analysis.findings:
+        check_causes(finding, design)
     with TemporaryDirectory() as directory:
         path = Path(directory, "design.yaml")
         path.write_text(to_yaml(case.document))
@@ -57,24 +61,37 @@ def check_findings(case: Case) -> Figures:
                 raise Disagreement("an example does not replay", f"{command}: {harms}")
     _check_renamed(case, profile, analysis)
     unexplained = sum(not finding.reason for finding in analysis.findings[:SHOWN])
-    return {"findings": len(rated), "unexplained": unexplained}
+    several = sum(bool(finding.reason.factors) for finding in analysis.findings)
+    return {"findings": len(rated), "unexplained": unexplained, "several causes": several}
+
+
+def check_causes(finding: Finding, design: sengu.Design) -> None:
+    """Check that each store that fails has its own cause, and that no other store has one."""
+    if problems := [*list_false_causes(finding, design)]:
+        raise Disagreement(
+            "a store's cause is wrong", f"{finding.title} {finding.details} {problems}"
+        )
 
 
 def _check_main_sources(analysis: Analysis, year: YearlyTotal) -> None:
-    shown = {
-        (f"{annual.group.source.cause} {target}", annual.group.harm)
-        for finding in analysis.findings[:SHOWN]
-        if (annual := finding.annual)
-        for target in annual.group.targets
-    }
-    for harm in ("outage", "split brain"):
-        name = ANNUAL_HARMS[harm]
-        groups = [group for group in group_incidents(year) if group.harm == harm]
-        means = {group.source.name: group.amount for group in reversed(groups)}
-        largest = {source for source, mean in means.items() if mean == max(means.values())}
-        is_notable = year.mean_of(name) >= NEGLIGIBLE[name]
-        if is_notable and not any((source, harm) in shown for source in largest):
-            raise Disagreement(f"the largest source of {name} is not shown", f"{largest}")
+    """For each harm, a printed finding must name faults that cost as much as the costliest."""
+    shown = [finding.annual for finding in analysis.findings[:SHOWN] if finding.annual]
+    total_s = sum(weight * year.mean_of(name) for name, weight in WEIGHTS_S.items())
+    for harm, name in ANNUAL_HARMS.items():
+        if year.mean_of(name) < NEGLIGIBLE[name]:
+            continue
+        means = {fault.name: fault.mean_of(name) for fault in year.faults}
+        largest = max(means, key=means.__getitem__)
+        if harm == "lost writes" and WEIGHTS_S[name] * means[largest] < 0.1 * total_s:
+            continue
+        named = (
+            sum(means[f"{annual.group.source.cause} {target}"] for target in annual.targets)
+            for annual in shown
+            if annual.share_of(harm)
+        )
+        # The share of overlaps can decide a close race.
+        if max(named, default=0.0) < 0.8 * means[largest]:
+            raise Disagreement(f"the largest source of {name} is not shown", largest)
 
 
 def _check_shares(analysis: Analysis, year: YearlyTotal) -> None:
@@ -84,15 +101,23 @@ def _check_shares(analysis: Analysis, year: YearlyTotal) -> None:
         if abs(total - 100) > 0.5 * len(cells):  # Each share is rounded by itself.
             raise Disagreement("the shares do not add up", f"{heading}: {cells}")
     for finding in analysis.findings:
-        if finding.annual is None:
-            continue
-        group = finding.annual.group
-        names = {f"{group.source.cause} {target}" for target in group.targets}
-        faults = [fault for fault in year.faults if fault.name in names]
-        if group.amount > 1.001 * sum(fault.mean_of(ANNUAL_HARMS[group.harm]) for fault in faults):
-            raise Disagreement("a share exceeds that of its fault", finding.heading)
-        if group.per_year > 1.001 * (rate := sum(fault.source.per_year for fault in faults)):
-            raise Disagreement("a frequency exceeds the rate", f"{finding.heading} {rate}")
+        if finding.annual:
+            for group in finding.annual.groups:
+                _check_group(group, year, finding.heading)
+
+
+def _check_group(group: HarmGroup, year: YearlyTotal, heading: str) -> None:
+    names = {f"{group.source.cause} {target}" for target in group.targets}
+    faults = [fault for fault in year.faults if fault.name in names]
+    if group.amount > 1.001 * sum(fault.mean_of(ANNUAL_HARMS[group.harm]) for fault in faults):
+        raise Disagreement("a share exceeds that of its fault", heading)
+    rate = sum(fault.source.per_year for fault in faults)
+    tolerance = 0.001 * rate
+    if not isinstance(year.distribution, DrawnYears):  # four standard errors of a Poisson count
+        tolerance = 4 * np.sqrt(rate * group.rows[0].per_year)
+    # `HarmGroup.per_year` is capped at the rate, so the incidents are added up again.
+    if (counted := sum(row.per_year for row in group.rows)) > rate + tolerance:
+        raise Disagreement("a frequency exceeds the rate", f"{heading} {counted} > {rate}")
 
 
 def _check_frequency(finding: Finding, year: YearlyTotal) -> None:
@@ -102,13 +127,13 @@ def _check_frequency(finding: Finding, year: YearlyTotal) -> None:
     model, first = year.distribution.model, finding.annual.group
     singles = sum(cell.size for cell in model.table.cells)
     amounts = model.harms[:singles, MEASURED.index(ANNUAL_HARMS[first.harm])]
-    own = first.source.name, first.is_severe
+    own = {(f"{first.source.cause} {target}", first.is_severe) for target in finding.annual.targets}
     expected = sum(
         frequency
         for frequency, origin, amount in zip(
             model.frequencies, model.origins, amounts, strict=False
         )
-        if amount >= 0.5 and (model.sources[origin].name, amount >= SEVERE[first.harm]) == own
+        if amount >= 0.5 and (model.sources[origin].name, amount >= SEVERE[first.harm]) in own
     )
     if not np.isclose(finding.per_year or 0.0, expected):
         raise Disagreement("a frequency differs", f"{finding.title} {finding.per_year}, {expected}")

@@ -1,0 +1,85 @@
+"""Check the printed causes of an outage against meters of their own in the replayed trial."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Callable, Iterator
+from functools import partial
+from typing import Final
+
+import sengu
+from sengu.experiments.fmea.findings import Finding
+from sengu.experiments.simulation.trials.trial import Trial, TrialConfig, parse_script, run_trial
+from sengu.experiments.simulation.world.world import World
+from sengu.sim.clock import parse_duration, to_seconds
+from sengu.sim.metering import StateMeter
+
+_LONG_S: Final = 90.0
+"""A store that fails for this long during an outage must have a cause."""
+
+
+def list_false_causes(finding: Finding, design: sengu.Design) -> Iterator[str]:
+    """Yield what is wrong or missing in the causes of a finding in a design with several stores."""
+    spec = sengu.Design.of(design, finding.settings).spec
+    if len(spec.used_stores) < 2 or not finding.reason or finding.harm == "lost redundancy":
+        return
+    named = {
+        store: text
+        for label, text in finding.details
+        if label.startswith("Cause for ")
+        for store in re.split(", | and ", label.removeprefix("Cause for "))
+    }
+    for store, text in named.items():
+        hosts = {each.host for each in spec.programs() if each.group in spec.parts_of(store)}
+        for host in re.findall(r"(?:the master on|promotes) ([\w-]+)", text):
+            if host in spec.hosts and host not in hosts:
+                yield f"{host} is no server of {store}"
+    if finding.harm != "outage":
+        return
+    script = parse_script(spec, finding.outcome.orders)
+    config = TrialConfig(spec, script, parse_duration(finding.outcome.until), finding.seed)
+    conditions = {name: partial(_fails, spec.parts_of(name)) for name in spec.used_stores}
+    seconds = _measure(config, {**conditions, "": _lacks_consul_leader})
+    for store in spec.used_stores:
+        is_named = not named.keys().isdisjoint((store, *spec.parts_of(store)))
+        if is_named and not seconds[store]:
+            yield f"{store} has a cause, but works"
+        if not is_named and seconds[store] >= _LONG_S:
+            yield f"{store} fails for {seconds[store]:.0f} s without a cause"
+    if "could be published" in finding.cause and not seconds[""]:
+        yield "Consul has a leader"
+
+
+def _fails(parts: tuple[str, ...], world: World) -> bool:
+    """Return whether a store has no master, or fails the requests of an instance that is used."""
+    return any(
+        not world.stores[pool.store].writable_masters
+        or (pool.success_share < 0.999 and (instance.is_in_rotation or instance.is_withheld))
+        for instance in world.instances
+        for pool in instance.pools
+        if pool.store in parts
+    )
+
+
+def _lacks_consul_leader(world: World) -> bool:
+    return world.consul is not None and world.consul.leader is None
+
+
+def _measure(
+    config: TrialConfig, conditions: dict[str, Callable[[World], bool]]
+) -> dict[str, float]:
+    """Return the seconds of a trial's outage for which each condition holds."""
+    meters = {}
+
+    def holds(world: World, name: str) -> bool:
+        return bool(world.service.failing_applications) and conditions[name](world)
+
+    def attach(trial: Trial) -> None:
+        for name in conditions:
+            read = partial(holds, trial.world, name)
+            meters[name] = StateMeter(trial.world.kernel, f"audit/{name}", read, initial=False)
+
+    run_trial(config, attach)
+    for meter in meters.values():
+        meter.close()
+    return {name: to_seconds(meter.totals_ns.get(True, 0)) for name, meter in meters.items()}
