@@ -111,7 +111,10 @@ def describe_any(faults: Sequence[Fault], *, is_partial: bool = False) -> str:
     ``is_partial``: the fault of a site may spare some of its hosts. No clause begins with a name.
     """
     kind, sort, _ = faults[0]
-    names = compress_names([fault.target for fault in faults])
+    if sort == "pair":
+        names = [f"between {join_words(fault.names)}" for fault in faults]
+    else:
+        names = compress_names([fault.target for fault in faults])
     targets = join_words(names, "or") if len(names) <= _MAX_NAMES else join_first(names)
     template = _CLAUSES.get(kind, f"{kind} affects {{}}")
     if kind in ("cut", "flap", *POD_KINDS):  # Their clauses have a noun.

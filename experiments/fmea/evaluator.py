@@ -94,6 +94,7 @@ class Regression(NamedTuple):
         is_serious: its harm has become lasting or total, or it loses much more data.
         harm: the harm that has grown.
         is_rare: the fault is rare under the evaluator's profile.
+        before: its trials in the unchanged design, if that has the fault.
     """
 
     outcome: FaultOutcome
@@ -103,6 +104,7 @@ class Regression(NamedTuple):
     is_serious: bool
     harm: HarmKind
     is_rare: bool
+    before: FaultOutcome | None = None
 
     @property
     def mode(self) -> FailureMode:
@@ -122,7 +124,18 @@ class Regression(NamedTuple):
     @property
     def text(self) -> str:
         """The fault and its effect, as one clause."""
-        return f"when {self.when}{' (a rare fault)' if self.is_rare else ''}, {self.effect}"
+        text = f"when {self.when}{' (a rare fault)' if self.is_rare else ''}, {self.effect}"
+        if self.is_slower_failover:
+            text += f" (now {fault_row(self.before).downtime_cell})"
+        return text
+
+    @property
+    def is_slower_failover(self) -> bool:
+        """Whether users wait for the loss of a host with and without the change, but longer."""
+        fault = self.mode.fault
+        is_wait = self.harm == "outage" and fault_row(self.outcome).worst.is_brief
+        was_wait = bool(fault_row(self.before).downtime_cell)
+        return fault.is_loss and fault.sort == "host" and is_wait and was_wait
 
 
 Settings = tuple[str, ...]
@@ -510,4 +523,6 @@ def _find_regression(
         return None
     when, effect = describe_fault(after, design), describe_effect(after, harm)
     is_rare = rates.is_rare(after.mode.fault)
-    return Regression(after, placement, when, effect, is_serious(before, after), harm, is_rare)
+    return Regression(
+        after, placement, when, effect, is_serious(before, after), harm, is_rare, before
+    )

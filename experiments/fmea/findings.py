@@ -100,6 +100,14 @@ class Remedy(NamedTuple):
         return summarise_costs(self.change, self.regressions)
 
     @property
+    def main_costs(self) -> list[Regression]:
+        """The fault that gets worst, and the loss of a host if its failover gets slower."""
+        costs = [*filter(None, [self.worst_cost])]
+        if not any(cost.is_slower_failover for cost in costs):
+            costs += [cost for cost in self.regressions if cost.is_slower_failover][:1]
+        return costs
+
+    @property
     def warning(self) -> str:
         """The warnings that must be printed with the change, as sentences."""
         return describe_risks(self.steps)
@@ -127,6 +135,7 @@ class Remedy(NamedTuple):
             "" if self.annual and self.annual.balance else self.gain,
             self.annual.text if self.annual else "",
             self.cost and f"Cost: {self.cost}.",
+            self.change.requires and f"Requires {self.change.requires}.",
             self.change.note and f"Note: {self.change.note}.",
             self.warning,
         )
@@ -286,9 +295,11 @@ class Finding(NamedTuple):
             else:
                 yield "Also" if number else "Cause", f"{text}."
         if not factors:
-            is_named = self.reason and self.outcome.several_stores and len(self.stores) == 1
-            is_specific = is_named and self.harm != "lost redundancy"
-            yield f"Cause for {min(self.stores)}" if is_specific else "Cause", self.cause
+            trial = self.outcome.trials[self.seed - self.outcome.first_seed]
+            harmed = [*trial.stores_of(self.harm)]
+            is_specific = self.reason and self.harm != "lost redundancy" and len(harmed) == 1
+            is_named = is_specific and self.outcome.several_stores
+            yield f"Cause for {harmed[0]}" if is_named else "Cause", self.cause
 
     @property
     def title(self) -> str:

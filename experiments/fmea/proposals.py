@@ -39,13 +39,15 @@ class Proposal(NamedTuple):
         return [annual.format_ratio(harm) if annual else "-" for harm in HEADLINE]
 
     def list_remarks(self) -> Iterator[str]:
-        """Yield what the annual figures omit: unrated gains, the worst cost, and the warnings."""
+        """Yield what the annual figures omit: unrated gains, the main costs, and the warnings."""
         for number, finding in self.findings.items():
             if finding.remedy and not finding.annual:
                 verb = "Removes" if finding.remedy.is_complete else "Mitigates"
                 yield f"{verb} finding {number}."
         remedy = self.remedy
-        costs = list_costs(remedy.change, filter(None, [remedy.worst_cost]))
+        if remedy.change.requires:
+            yield f"Requires {remedy.change.requires}."
+        costs = list_costs(remedy.change, remedy.main_costs)
         counts = {"more host": remedy.added_hosts, "more site": remedy.added_sites}
         if added := [pluralise(count, noun) for noun, count in counts.items() if count > 0]:
             costs = join_words(added), *costs

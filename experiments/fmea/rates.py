@@ -3,13 +3,14 @@
 from __future__ import annotations
 
 from collections import defaultdict
-from collections.abc import Iterator
+from collections.abc import Collection, Iterator
 from statistics import fmean
-from typing import TYPE_CHECKING, Final
+from typing import TYPE_CHECKING, Final, NamedTuple
 
 from sengu.experiments.fmea.consequences import LONG_S
 from sengu.experiments.fmea.failure_modes import resolve_faults
 from sengu.experiments.fmea.fault import Fault, lose_site
+from sengu.experiments.spec.phrases import join_words
 from sengu.sim.clock import YEAR_S
 
 if TYPE_CHECKING:
@@ -26,16 +27,49 @@ _ALWAYS_COUNTED: Final = ("down", "kill", "restart", "reboot", "shutdown")
 """Fault kinds that stop a process, however short they are."""
 
 
+_NEARLY_ALL: Final = 0.95
+"""Heuristic: the share of a rate that passes for all of it."""
+
+
+class _Origin(NamedTuple):
+    """The rate that one fault of the profile gives a row, and which of its incidents count."""
+
+    name: str
+    per_year: float
+    omits_short: bool
+    includes_partial: bool
+
+
 class FaultRates:
     """The rates of the faults of a design under a profile."""
 
     def __init__(self, design: DesignSpec, profile: ProfileSpec) -> None:
         self._per_year = defaultdict[Fault, float](float)
-        for spec in profile.faults.values():
-            if spec.every is not None:
-                per_year = YEAR_S / spec.every.mean_s * _share_of_long_faults(spec, profile)
-                for fault, probability in _list_rows(spec, design):
-                    self._per_year[fault] += probability * per_year
+        self._origins = defaultdict[Fault, list[_Origin]](list)
+        for name, spec in profile.faults.items():
+            if spec.every is None:
+                continue
+            p_long = _share_of_long_faults(spec, profile)
+            for fault, probability in _list_rows(spec, design):
+                per_year = probability * (YEAR_S / spec.every.mean_s * p_long)
+                self._per_year[fault] += per_year
+                if per_year and (fault.sort != "site" or fault.kind == spec.fault):
+                    is_partial = fault.sort == "site" and (spec.options.share or 1.0) < 1.0
+                    origin = _Origin(name, per_year, p_long < _NEARLY_ALL, is_partial)
+                    self._origins[fault].append(origin)
+
+    def explain(self, faults: Collection[Fault]) -> tuple[float, str]:
+        """Return the rate to print for some faults together, and what it counts.
+
+        Unlike in `per_year`, a site's other faults do not count as its loss.
+        """
+        origins = [origin for fault in faults for origin in self._origins.get(fault, ())]
+        notes = [join_words([*dict.fromkeys(origin.name for origin in origins)])]
+        if any(origin.omits_short for origin in origins):
+            notes.append("lasting 1 min or more")
+        if any(origin.includes_partial for origin in origins):
+            notes.append("on two or more hosts")
+        return sum(origin.per_year for origin in origins), ", ".join(notes)
 
     def per_year(self, fault: Fault) -> float:
         """Return the rate of a fault; a pause or a partition counts from one minute on."""

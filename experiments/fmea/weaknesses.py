@@ -119,8 +119,10 @@ def explain_inherent(finding: Finding, design: DesignSpec, *, is_frequent: bool)
         is_minor = row.two_masters < LONG and outcome.writes_lost < MANY_WRITES
         return "an old master must be reached before it is demoted" if is_minor else ""
     if finding.harm == "lost writes":
-        is_lag = outcome.writes_lost < MANY_WRITES and "partitioned-master" in kinds
-        is_minor = is_lag or not (finding.loses_all_data or "lost writes" in weaknesses_of(outcome))
+        if outcome.writes_lost > MANY_WRITES:
+            return ""
+        is_weakness = finding.loses_all_data or "lost writes" in weaknesses_of(outcome)
+        is_minor = "partitioned-master" in kinds or not is_weakness
         return "replication is asynchronous" if is_minor else ""
     if row.worst < (LONG if is_frequent else TWO_DETECTIONS):
         return "a failure must be detected before it is handled"

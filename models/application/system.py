@@ -144,6 +144,7 @@ def propose_readiness_check(design: DesignSpec, system: System) -> Iterator[Prop
             struck=(*struck, *design.sites),
             note="in a split brain, it can send more writes to the master that loses them",
             labels=("a readiness check that writes",),
+            requires=f"a load balancer in front of {' and '.join(names)}, which sengu assumes",
         )
 
 

@@ -41,6 +41,7 @@ def combine(first: ProposedChange, second: ProposedChange) -> ProposedChange:
         price="; ".join(filter(None, dict.fromkeys((first.price, second.price)))),
         note="; ".join(filter(None, dict.fromkeys((first.note, second.note)))),
         labels=(*first.edits, *second.edits),
+        requires="; ".join(filter(None, dict.fromkeys((first.requires, second.requires)))),
     )
 
 

@@ -106,6 +106,7 @@ class ProposedChange(NamedTuple):
         price: a description of any cost that simulating single faults does not reveal.
         note: what else an operator must do to apply it.
         labels: a few words for each of its edits; by default, the key of its first setting.
+        requires: a part of the real system that it needs, and that the design does not state.
     """
 
     text: str
@@ -116,6 +117,7 @@ class ProposedChange(NamedTuple):
     price: str = ""
     note: str = ""
     labels: tuple[str, ...] = ()
+    requires: str = ""
 
     @property
     def edits(self) -> tuple[str, ...]:

@@ -13,6 +13,7 @@ from itertools import groupby
 from operator import attrgetter, itemgetter
 from typing import Final, Literal, NamedTuple, TypeVar
 
+from sengu.experiments.simulation.trials.harm import harm_of
 from sengu.experiments.simulation.trials.rejoining import describe_absent_servers
 from sengu.experiments.simulation.trials.stale_names import (
     describe_halted_agent,
@@ -568,8 +569,16 @@ class CauseRecorder:
         )
 
     def _loss_cause(self, trial: Trial, split: Cause) -> Cause:
-        has_failed_over = self.failover_s(trial) is not None
-        stores = self._world.stores.values()
+        """Return why writes are lost, in the data store that loses the most."""
+        names = [*self._world.stores]
+        if len(trial.config.design.used_stores) > 1:
+            worst = max(harm_of(trial), key=attrgetter("lost")).store
+            names = [name for name in names if self._names[name] == self._names[worst]]
+            if not any(factor.store in names for factor in split.factors):
+                own = (factor.cause for _, factor in self._split_brains() if factor.store in names)
+                split = next(own, NO_CAUSE)
+        has_failed_over = any(self.failover_s(trial, name) is not None for name in names)
+        stores = [self._world.stores[name] for name in names]
         if has_failed_over and all(
             store.writable_masters == (store.first_master,) for store in stores
         ):
@@ -587,7 +596,7 @@ class CauseRecorder:
         if has_failed_over:
             text = "the promoted replica had not received the last writes"
             return Cause(text, kind="replication-lag")
-        for manager in self._world.managers.values():
+        for manager in (self._world.managers[name] for name in names):
             if manager.needs_bootstrap:
                 text = "members diverge, and one side's writes are dropped: {}"
                 return Cause(text, (manager.fencing_gap,))
