@@ -112,6 +112,8 @@ class Ha:
             self.cluster = self.cluster._replace(leader=failsafe.leader)
         if self.cluster.leader or not self.last_healthy.members:
             self.last_healthy = self.cluster
+        if self.cluster.leader:
+            self.patroni.exceeds_lag = False
         if not self.has_lock:
             self.patroni.lose_lock()
 
@@ -388,6 +390,10 @@ class Ha:
             on_safepoint=patroni.watchdog.on_safepoint,
             on_shutdown=hand_over,
         )
+        if not released and patroni.is_leader and patroni.dcs.is_available:
+            # ``delete_leader`` first publishes the position of the shutdown checkpoint.
+            server = patroni.server
+            patroni.dcs.keys.put_implicitly("status", Status(server.position(), server.timeline))
         return released
 
     def shut_down(self) -> Work[None]:
@@ -675,9 +681,11 @@ class Race:
         return [name for name in names if not self.patroni.members[name].tags.is_unpromotable]
 
     def _is_lagging(self, position: float) -> bool:
-        spec, server = self.patroni.spec, self.patroni.server
-        behind = self.patroni.ha.cluster.status.position - position
-        return behind * server.bytes_per_write > spec.maximum_lag_on_failover
+        patroni = self.patroni
+        status = patroni.dcs.keys.implicit_values.get("status", patroni.ha.cluster.status)
+        assert isinstance(status, Status)
+        behind = int(status.position) - int(position)
+        return behind * patroni.server.bytes_per_write > patroni.spec.maximum_lag_on_failover
 
     # The race ----------------------------------------------------------------------------------
 
@@ -719,6 +727,9 @@ class Race:
         patroni = self.patroni
         own_position = int(patroni.server.position())
         if not any_lag and self._is_lagging(own_position):
+            if not patroni.exceeds_lag:
+                patroni.record("My wal position exceeds maximum replication lag")
+            patroni.exceeds_lag = True
             return False
         statuses = yield from self.poll(self._promotable_members(sorted(names)))
         in_sync_mode = patroni.spec.synchronous_mode and bool(cluster.sync.leader)

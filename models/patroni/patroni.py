@@ -1,9 +1,9 @@
 """The Patroni process. Idle cycles of its HA loop are skipped; the others run in full.
 
-Model card: ``docs/models/patroni.md``. In a healthy cluster a cycle only renews the leader key.
-Such cycles are skipped: the DCS is given their schedule, and renews the lease implicitly. From the
-first tick at which something is unusual, the loop runs step by step in simulated time (``ha.py``)
-until it is idle again.
+Model card: ``docs/models/patroni.md``. In a healthy cluster a cycle only renews the leader key and
+publishes the WAL position (``skipped_status.py``). Such cycles are skipped: the DCS is given their
+schedule, and renews the lease implicitly. From the first tick at which something is unusual, the
+loop runs step by step in simulated time (``ha.py``) until it is idle again.
 
 A replica wakes when the leader writes its status, so its cycles follow the leader's (``KVCache`` in
 ``dcs/etcd3.py``).
@@ -25,6 +25,7 @@ from sengu.models.patroni.ha import Failsafe, Ha, Requests
 from sengu.models.patroni.rest_api import RestApi
 from sengu.models.patroni.rewind import Rewind
 from sengu.models.patroni.server_control import ServerControl
+from sengu.models.patroni.skipped_status import SkippedStatus
 from sengu.models.patroni.spec import PatroniSpec, TagsSpec
 from sengu.models.patroni.synchronous_mode import SynchronousMode, create_synchronous_mode
 from sengu.models.patroni.versions import WAITS_FOR_LEADER
@@ -55,6 +56,7 @@ class Patroni(Entity):
         woken: whether it has been woken, so that the next cycle starts immediately.
         holds_lock: whether it has renewed the leader key within the last ttl.
         last_dcs_read_ok: whether its last read of the DCS succeeded.
+        exceeds_lag: whether it stays out of the current leader race because of its lag.
     """
 
     name: Final[str]
@@ -70,6 +72,7 @@ class Patroni(Entity):
     synchronous: Final[SynchronousMode]
     failsafe: Final[Failsafe]
     watchdog: Final[Watchdog]
+    skipped_status: Final[SkippedStatus]
     ha: Final[Ha]
     api: Final[RestApi]
     executor: Final[AsyncExecutor]
@@ -84,6 +87,7 @@ class Patroni(Entity):
     woken: bool = state(False)
     holds_lock: bool = state(False)
     last_dcs_read_ok: bool = state(True)
+    exceeds_lag: bool = state(False)
     grid: Regular | None = hidden(None)
     next_run_ns: int = hidden(0)
     settled_ns: int = hidden(-1)
@@ -108,6 +112,7 @@ class Patroni(Entity):
         self.rewind = Rewind(spec.postgresql, self.control, self._reaches_server)
         self.synchronous, self.failsafe = create_synchronous_mode(self), Failsafe(self)
         self.watchdog = Watchdog(f"{path}/watchdog", process.host, spec, self.record)
+        self.skipped_status = SkippedStatus(f"{path}/status", server, dcs.keys)
         self.ha, self.api, self.requests = Ha(self), RestApi(self), Requests(self)
         self.executor = AsyncExecutor(f"{path}/executor", process, self.wake_up)
         self.thread = Thread(f"{path}/loop", process, lambda reason: None)
@@ -335,7 +340,10 @@ class Patroni(Entity):
             self.dcs.renew_at(self.grid)
             self.lock_expiry.disarm()
             self.watchdog.pause()
+            if self.cached_cluster.leader == self.name:
+                self.skipped_status.begin(self.grid)
             return
+        self.skipped_status.end()
         self.dcs.stop_renewing()
         last_ns = self.grid.last_tick_at_or_before(self.kernel.now)
         if self.holds_lock and last_ns is not None:

@@ -78,14 +78,27 @@ class PatroniCluster(ManagerOf[PostgresqlStore]):
             return "promote"
         if not self.dcs_cluster.keys.can_commit():
             return "repair"
-        leader_key = self.dcs_cluster.keys.get("leader")
-        return "elect" if leader_key is None else "detect"
+        if self.dcs_cluster.keys.get("leader") is not None:
+            return "detect"
+        return "repair" if self._all_candidates_lag else "elect"
+
+    @property
+    def _all_candidates_lag(self) -> bool:
+        """Whether each member that could take the leader key is too far behind to do so."""
+        candidates = [
+            patroni
+            for patroni in self.patronis.values()
+            if patroni.dcs.is_available and not patroni.tags.is_unpromotable
+        ]
+        return bool(candidates) and all(patroni.exceeds_lag for patroni in candidates)
 
     @property
     def obstacle(self) -> Cause:
-        """The reason why no failover happens: no Patroni is running, or the DCS has no quorum."""
+        """The reason why no failover happens: no Patroni, too much lag, or no DCS quorum."""
         if not any(patroni.process.running for patroni in self.patronis.values()):
             return Cause("no Patroni is running")
+        if self._all_candidates_lag:
+            return Cause("all remaining replicas lag by more than maximum_lag_on_failover")
         if self.dcs_cluster.keys.can_commit():
             return NO_CAUSE
         lost = describe_lost_majority(

@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING, Final, TypeVar
 
 from sengu.models.base.network.server import Server
 from sengu.sim.network import Network
-from sengu.sim.state import Entity, state
+from sengu.sim.state import Entity, hidden
 
 if TYPE_CHECKING:
     from sengu.models.application.pool import Pool
@@ -22,7 +22,7 @@ class ClientAccess(Entity):
     """
 
     network: Final[Network]
-    pools: tuple[Pool, ...] = state(())
+    pools: tuple[Pool, ...] = hidden(())
 
     def __init__(self, network: Network, store: str) -> None:
         super().__init__(network.kernel, f"access/{store}")

@@ -8,8 +8,9 @@ not know when the old leader last saw a renewal. This holds for etcd (``Promote`
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Mapping
 from dataclasses import dataclass
+from types import MappingProxyType
 from typing import Final, NamedTuple
 
 from sengu.models.base.stores.dcs import Item, Items, find
@@ -60,6 +61,7 @@ class LeasedKeys(Entity):
     times: Final[LeaseTimes]
     leases: Final[dict[int, Lease]]
     items: Items = state(())
+    implicit_values: Mapping[str, object] = hidden(MappingProxyType({}))
     revision: int = hidden(1)
     last_lease_id: int = hidden(0)
     leader_since_ns: int = hidden(0)
@@ -108,7 +110,13 @@ class LeasedKeys(Entity):
         item = Item(key, value, session, self.revision)
         others = (other for other in self.items if other.key != key)
         self.items = tuple(sorted((*others, item), key=lambda entry: entry.key))
+        if key in self.implicit_values:
+            self.put_implicitly(key, value)
         return item
+
+    def put_implicitly(self, key: str, value: object) -> None:
+        """Record a write that is not simulated in ``implicit_values``. It wakes no watcher."""
+        self.implicit_values = MappingProxyType({**self.implicit_values, key: value})
 
     def delete(self, key: str) -> None:
         """Delete a key if it exists."""

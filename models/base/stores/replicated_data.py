@@ -11,6 +11,7 @@ from collections.abc import Callable
 from sengu.models.base.network.server import Server
 from sengu.models.base.stores.branches import EMPTY, Head
 from sengu.sim.clock import to_seconds
+from sengu.sim.engine import do_nothing
 from sengu.sim.state import hidden
 from sengu.sim.watch import Watch
 
@@ -30,6 +31,7 @@ class ReplicatedData(Server):
     head_since_ns: int = hidden(0)
     follows: bool = hidden(False)
     offered_per_s: Callable[[], float] = hidden(lambda: 0.0)
+    on_rate_change: Callable[[], object] = hidden(do_nothing)
 
     def replication_source(self) -> ReplicatedData | None:
         """Return this server's replication source, or None if none is configured."""
@@ -75,6 +77,7 @@ class ReplicatedData(Server):
         self.snapshot_position()
         self.rate_before_per_s, self.rate_since_ns = self.write_rate_per_s, self.kernel.now
         self.write_rate_per_s = rate_per_s
+        self.on_rate_change()
 
     def peak_accepted_per_s(self, at_ns: int) -> float:
         """Return the highest write rate that the server has accepted since ``at_ns``."""
