@@ -6,11 +6,12 @@ Source: "Semisynchronous Replication" in the MySQL manual, and ``semisync_master
 commit until the timeout, then replicates asynchronously until a replica has caught up.
 
 Transactions that a replica applies and logs count as commits too, because
-``repl_semi_report_commit`` does not check the thread. Nothing acknowledges them, so a replica times
-out long before its promotion, and its first commit as master does not wait. Replicas log applied
-transactions if they use GTIDs, for which MySQL 5.6 requires ``log-slave-updates``. The SQL thread's
-wait is modelled only if it never times out: the replica then applies nothing, and STOP SLAVE and
-other commits wait behind it (``tests/fidelity/data/mysqlfailover-failovers``).
+``repl_semi_report_commit`` does not check the thread. Nothing acknowledges them, so the SQL thread
+of a replica stalls once after each start, until the timeout turns semi-sync off (``commitTrx``).
+STOP SLAVE and other commits wait behind it (``tests/fidelity/data/mysqlfailover-failovers``). The
+replicas of the steady state timed out long ago, so their first commit as master does not wait.
+Replicas log applied transactions if they use GTIDs, for which MySQL 5.6 requires
+``log-slave-updates``.
 """
 
 from __future__ import annotations
@@ -21,7 +22,8 @@ from typing import TYPE_CHECKING, Final
 from sengu.models.base.stores.cause import Cause
 from sengu.sim.alarm import Alarm
 from sengu.sim.clock import to_seconds
-from sengu.sim.state import Entity, state
+from sengu.sim.state import Entity, hidden, state
+from sengu.sim.timer import Timer
 from sengu.sim.watch import Watch
 
 if TYPE_CHECKING:
@@ -33,6 +35,11 @@ def describe_blocked_replica(servers: Iterable[MySqlServer]) -> Cause:
     for server in servers:
         if server.is_sql_thread_blocked and server.has_stalled_disk:
             return Cause("the failover waits for the stalled disk of {}", (server.blocking_disk,))
+        if server.semisync.stalls_after_start:
+            return Cause(
+                "the replica cannot be promoted: with rpl_semi_sync_master_enabled, it applies "
+                "nothing for rpl_semi_sync_master_timeout after a restart"
+            )
     return Cause(
         "the replica cannot be promoted: with rpl_semi_sync_master_enabled and no timeout, it "
         "waits forever for a replica of its own"
@@ -43,10 +50,14 @@ class SemiSync(Entity):
     """The master's side of semi-sync.
 
     ``enabled`` is ``rpl_semi_sync_master_enabled``, and ``on`` is ``Rpl_semi_sync_master_status``.
+    ``has_restarted`` is whether a replica with a finite timeout has restarted in that role.
     """
 
     server: Final[MySqlServer]
     timeout: Final[Alarm]
+    stall: Final[Timer]
+    has_restarted: bool = state(False)
+    stall_end_ns: int = hidden(0)
     enabled: bool = state(False)
     on: bool = state(False)
     waits_since_ns: int = state(-1)
@@ -56,6 +67,7 @@ class SemiSync(Entity):
         super().__init__(kernel, f"{server.address}/semi-sync")
         self.server = server
         self.timeout = Alarm(kernel, f"{self.path}/timeout")
+        self.stall = Timer(kernel, f"{self.path}/stall")
         spec = server.spec
         is_used = spec.semi_sync != "off"
         is_exempt = spec.is_semi_sync_on_master_only and server.process.host.name != spec.master
@@ -83,6 +95,8 @@ class SemiSync(Entity):
                 self._on_applying,
                 False,
             )
+            path = f"{self.path}/stalls"
+            Watch(kernel, path, lambda: self.stalls_after_start, self._on_stall, initial=False)
         if is_used and not spec.rpl_semi_sync_master_wait_no_slave:
             Watch(
                 kernel,
@@ -121,10 +135,21 @@ class SemiSync(Entity):
 
     @property
     def blocks_sql_thread(self) -> bool:
-        """Whether the server is a replica whose SQL thread waits for an acknowledgement forever."""
+        """Whether the server is a replica whose SQL thread waits for an acknowledgement."""
+        if self.server.spec.semi_sync_never_times_out:
+            return self._applies_without_acks
+        return self.stalls_after_start
+
+    @property
+    def stalls_after_start(self) -> bool:
+        """Whether the SQL thread of a restarted replica waits, which it does until the timeout."""
+        return self.has_restarted and self.server.listening and self._applies_without_acks
+
+    @property
+    def _applies_without_acks(self) -> bool:
         server = self.server
         is_applying = self.blocks_commits and server.master is not None and server.sql_running
-        return is_applying and server.spec.gtid_mode and server.spec.semi_sync_never_times_out
+        return is_applying and server.spec.gtid_mode
 
     @property
     def withholds_acks(self) -> bool:
@@ -157,12 +182,22 @@ class SemiSync(Entity):
         return is_slave and spec.gtid_mode and not (waits_forever or self.has_enough_acks)
 
     def _on_applying(self, applies: bool) -> None:
+        self.has_restarted = False
         if applies:
             self.on = False
 
+    def _on_stall(self, stalls: bool) -> None:
+        limit_ns = self.server.spec.rpl_semi_sync_master_timeout
+        self.stall.clear()
+        if stalls and limit_ns != "infinite":
+            self.stall_end_ns = self.kernel.now + limit_ns
+            self.stall.set(self.stall_end_ns, lambda: self._fall_back(due=True))
+
     def on_start(self) -> None:
-        """Turn semi-sync on after a start, except on a replica, where it would time out."""
-        self.on = self.enabled and not self._logs_replicated_writes
+        """Turn semi-sync on, except at a replica's first start, which was long before the run."""
+        is_replica = self._logs_replicated_writes
+        self.has_restarted = is_replica and self.server.process.incarnation > 1
+        self.on = self.enabled and (self.has_restarted or not is_replica)
 
     def settle(self) -> None:
         """Initialise the steady state, in which any initial wait timed out long ago."""

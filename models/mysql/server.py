@@ -281,6 +281,8 @@ class MySqlServer(Transactions):
         """Return the time to apply the relay log in ns, or None if the SQL thread is stopped."""
         if not self.sql_thread.running:
             return None
+        if self.semisync.stall.is_pending and not self.has_stalled_disk:
+            return self.semisync.stall_end_ns - self.kernel.now
         if self.is_sql_thread_blocked:
             return NEVER_NS
         waits_ns = self.sql_thread.wait_ns(self.kernel.now)

@@ -240,8 +240,7 @@ class Orchestrator(Entity):
             return
         probes = self._replicas
         if not is_manual and self.cluster.has_blocked_replica:
-            yield Wait(self.kernel.now + _STATEMENT_TIMEOUT_NS)
-            probes = [probe for probe in probes if not probe.server.is_sql_thread_blocked]
+            probes = yield from self._await_sql_threads(probes)
         if self.probes[dead].outcome in ("silent", "hung"):
             yield Wait(self.kernel.now + _STOP_REPLICA_NS)
         if len(probes) > 1:
@@ -269,6 +268,12 @@ class Orchestrator(Entity):
         if applies:
             self.demotion.run(self._demote_old_source(dead))
         yield from self._run_hook(list_actions(self.spec.post_failover_processes), dead, chosen)
+
+    def _await_sql_threads(self, replicas: Sequence[Probe]) -> Work[list[Probe]]:
+        """Wait until STOP REPLICA returns or times out; return the replicas where it returned."""
+        timeout_ns = self.kernel.now + _STATEMENT_TIMEOUT_NS
+        yield Wait(timeout_ns, lambda: not self.cluster.has_blocked_replica)
+        return [probe for probe in replicas if not probe.server.is_sql_thread_blocked]
 
     def _run_pre_failover_hook(self, old: MySqlServer, *, fences: bool) -> Work[bool]:
         """Run ``PreFailoverProcesses``, and return whether the recovery continues."""
@@ -404,6 +409,8 @@ class Orchestrator(Entity):
         yield from self._run_hook(
             [name for name in after if fences or name not in FENCING_ACTIONS], old, chosen
         )
+        self.cluster.acknowledge_recoveries()
+        self.process.record("takeover-acknowledged", by="operator")
 
     # Process lifecycle -------------------------------------------------------------------------
 

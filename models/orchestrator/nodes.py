@@ -329,6 +329,10 @@ class Orchestrators(ManagerOf[MySqlStore]):
 
     def restart(self, master: Server) -> None:
         """Acknowledge the last recovery, as the operator does after repairing the topology."""
+        self.acknowledge_recoveries()
+
+    def acknowledge_recoveries(self) -> None:
+        """Run ``ack-cluster-recoveries``, so that earlier recoveries block no failover."""
         self.unblocked.arm(0)
 
     def assign_operators(self, infra: Infrastructure, on_call: OnCall | None) -> Iterable[Operator]:

@@ -333,3 +333,12 @@ def test_a_lone_server_behind_proxysql_serves_or_is_refused() -> None:
     sengu.Design.of(lone).require_service()
     with pytest.raises(sengu.SpecError, match="db"):
         sengu.Design.of(lone, ["mysql.db.read-only=yes"]).require_service()
+
+
+def test_a_takeover_is_acknowledged_visibly() -> None:
+    """If this fails, the trace hides the step without which the next failover would be blocked."""
+    trial = run_faults("switchover db at 10s; down mysql@b at 60s")
+    events = [record.event for record in trial.world.trace.records]
+    assert events.index("promoted") < events.index("takeover-acknowledged")
+    assert events.count("promoted") == 2
+    assert events.count("takeover-acknowledged") == 1
