@@ -71,7 +71,8 @@ def conclude(sweep: SweptPoints, metrics: Sequence[Metric] = CONCLUSION_METRICS)
     is_named = any(effect.metric == DOWNTIME for step in chosen for effect in step.effects)
     bound = "" if is_named else _bound_change(sweep, chosen, DOWNTIME)
     if bound:
-        sentences.append(f"Between these, downtime changes by {bound}.")
+        scope = "Between these" if len(chosen) == 1 else "In each case"
+        sentences.append(f"{scope}, downtime changes by {bound}.")
     return " ".join(sentences)
 
 
