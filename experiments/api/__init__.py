@@ -3,7 +3,7 @@
 question.py        the decorator that makes a function both public and a command
 argument_types.py  argument types, from which the command line derives its options
 arguments.py       argument parsing and validation
-annual_table.py    an annual estimate as text
+annual_table.py    an annual estimate as text; year_table.py: the table of an average year
 answer.py          base classes of results; annual_results.py: of those with annual figures
 outputs.py         output files and directories, and the overwrite guard
 display.py         tables for a terminal, and as HTML for Jupyter

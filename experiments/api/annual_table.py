@@ -1,4 +1,4 @@
-"""The annual estimate as text: the headline, the table of faults, and rows for JSON."""
+"""The annual estimate as text: its figures, the table of faults, and rows for JSON."""
 
 from __future__ import annotations
 
@@ -6,17 +6,14 @@ from collections.abc import Iterator
 from typing import TYPE_CHECKING, Final
 
 from sengu.experiments.annual.estimate import YearlyFault, YearlyTotal
-from sengu.experiments.api.display import Verbatim
 from sengu.experiments.results.formatting import (
     Formatter,
-    format_percent,
     format_rate,
     format_seconds,
     short_number,
 )
-from sengu.experiments.results.metrics import LONG_SPLIT_BRAIN_S
 from sengu.experiments.results.number_table import number_table
-from sengu.experiments.results.wording import cause_label, format_probability, is_informative
+from sengu.experiments.results.wording import is_informative
 from sengu.experiments.simulation.recording.driven_world import SERVICE_LIFE_YEARS
 from sengu.experiments.study.analysis.first_year import (
     describe_data_loss,
@@ -27,6 +24,8 @@ from sengu.experiments.study.analysis.first_year import (
 if TYPE_CHECKING:
     from rich.table import Table
 
+    from sengu.experiments.results.statistics.interval import Interval
+
 
 HEADLINE: Final = {
     "down_s": "downtime",
@@ -34,6 +33,9 @@ HEADLINE: Final = {
     "writes_lost": "lost writes",
 }
 """The harms of the headline, with their labels."""
+
+MAX_STORES: Final = 3
+"""Heuristic: of more data stores, only the worst are named."""
 
 _MAX_ROWS: Final = 8
 """Heuristic: the table lists this many faults, and the others in one row."""
@@ -71,12 +73,16 @@ def format_estimate(year: YearlyTotal, harm: str, separator: str = " ") -> str:
 
 def format_rate_range(year: YearlyTotal, harm: str) -> str:
     """Format the range that allows for uncertain failure rates; empty if there is none."""
-    interval = year.rate_range_of(harm)
-    if interval is None or interval.high is None:
+    return format_wide_range(year.rate_range_of(harm), formatter_for(harm))
+
+
+def format_wide_range(interval: Interval | None, number: Formatter) -> str:
+    """Format the bounds of an interval, or only the upper one if they are very far apart."""
+    if interval is None or interval.high is None or not interval.estimate:
         return ""
     if not is_informative(interval.low, interval.high):
-        return f"up to {formatter_for(harm)(interval.high)}"
-    return interval.ci(formatter_for(harm), brief=True)
+        return f"up to {number(interval.high)}"
+    return interval.ci(number, brief=True)
 
 
 def describe_method(year: YearlyTotal) -> str:
@@ -97,28 +103,8 @@ def describe_spread(year: YearlyTotal) -> str:
     return f"{text}, 1 year in 20 over {format_seconds(bad_s)}." if is_worse else f"{text}."
 
 
-def describe_year(year: YearlyTotal, profile_name: str, *, brief: bool = False) -> Iterator[str]:
-    """Yield the headline: the harms with their CIs, the split-brain risk and the main cause.
-
-    ``brief`` omits the main cause, which findings then give, and all remarks but a warning.
-    """
-    yield f"An average year under {profile_name} (95 % CI in brackets):"
-    cells = {harm: format_estimate(year, harm) for harm in HEADLINE}
-    width = max(map(len, cells.values()))
-    rows = {}
-    for harm, label in HEADLINE.items():
-        rates = format_rate_range(year, harm)
-        rows[label] = f"{cells[harm]:<{width}}"
-        if rates:
-            rows[label] += f"   with uncertain rates: {rates}"
-        if harm == "split_brain_s" and (risk := year.risk()).estimate:
-            length = f"of one over {LONG_SPLIT_BRAIN_S:g} s"
-            rows["split-brain risk"] = f"{format_probability(risk)} {length}"
-    if year.downtime_by_cause and not brief:
-        cause, down_s = next(iter(year.downtime_by_cause.items()))
-        share = format_percent(round(down_s / year.mean_of("down_s"), 2))
-        rows["main cause"] = f"{cause_label(cause)}, with {share} of the downtime"
-    yield from (Verbatim(f"  {label:<17} {text}".rstrip()) for label, text in rows.items())
+def remark_on_year(year: YearlyTotal, *, brief: bool = False) -> Iterator[str]:
+    """Yield a paragraph on the spread, the method and the caveats; if ``brief``, only caveats."""
     details = () if brief else (describe_spread, describe_method, describe_first_year)
     caveats = describe_escalation, describe_data_loss
     if remarks := [*filter(None, (describe(year) for describe in (*details, *caveats)))]:

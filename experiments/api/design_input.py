@@ -10,11 +10,12 @@ from sengu.experiments.api.argument_types import DesignLike, ProfileLike
 from sengu.experiments.api.arguments import ArgumentError, as_list
 from sengu.experiments.api.configs import read_deployment, reject_unused_options
 from sengu.experiments.api.designs import Design, Profile, draft_document
+from sengu.experiments.api.progress import print_status_once
 from sengu.experiments.api.provenance import report_provenance
 from sengu.experiments.spec.catalogue import split_overrides
 from sengu.experiments.spec.configs.file_set import list_input_files
 from sengu.experiments.spec.shipped import shipped
-from sengu.experiments.study.analysis.assumed_rates import infer_site_kind
+from sengu.experiments.study.analysis.assumed_rates import describe_profile_guess, infer_site_kind
 from sengu.models.assembly.configs.deployment import Deployment
 from sengu.models.assembly.configs.reading import read_configs
 from sengu.models.base.files.contents import is_stream
@@ -91,3 +92,10 @@ def choose_profile(
     return Profile.of(
         infer_site_kind(design.spec).profile if profile is None else profile, settings
     )
+
+
+def report_guessed_profile(design: Design, profile: ProfileLike | None) -> None:
+    """Say on the command line that `choose_profile` guesses, if it does."""
+    if profile is None:
+        for text in describe_profile_guess([design.spec]):
+            print_status_once(text)

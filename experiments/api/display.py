@@ -143,6 +143,11 @@ def _narrow_table(table: Table, width: int) -> Iterator[Table | str]:
     """Yield the table without its title and caption, rearranged if it is wider than ``width``."""
     from rich.console import Console
 
+    from sengu.experiments.results.compact_table import CompactTable
+
+    if isinstance(table, CompactTable) and (text := table.format(width)):
+        yield Verbatim(text)
+        return
     labels, *columns = (
         [_get_cell_text(column.header), *map(_get_cell_text, column.cells)]
         for column in table.columns

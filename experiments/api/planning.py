@@ -31,6 +31,7 @@ from sengu.experiments.api.designs import Design, Profile, format_yaml_value
 from sengu.experiments.api.profile_targets import fit_profile
 from sengu.experiments.results.statistics.stopping import FIRST_CHECK_SIZE
 from sengu.experiments.simulation.recording.driven_world import SERVICE_LIFE_YEARS
+from sengu.experiments.simulation.trials.trial import list_targets
 from sengu.experiments.simulation.world.building import build_world
 from sengu.experiments.simulation.world.faults import (
     find_unkilled_stores,
@@ -38,6 +39,7 @@ from sengu.experiments.simulation.world.faults import (
 )
 from sengu.experiments.simulation.world.unmodelled import describe_unmodelled_faults
 from sengu.experiments.spec.catalogue import restore_profile_prefix, split_overrides
+from sengu.experiments.spec.phrases import join_words
 from sengu.experiments.study.analysis.sweep import Variation, read_variation
 from sengu.experiments.study.decision import DECIDABLE, DEFAULT_MARGIN, MIN_YEARS, Decision, Goal
 from sengu.experiments.study.frequent_faults import describe_frequent_faults
@@ -164,6 +166,7 @@ def build_study(
         for profile in loaded_profiles
         for design in loaded
     )
+    _note_unmodelled_faults(points, note)
     if goal is not None:
         # Incident mode estimates annual means between quiescent states. It does not apply to other
         # horizons, or to user scripts, for which quiescence cannot be detected.
@@ -285,13 +288,22 @@ def _build_point(
         recovery = "its host boots" + (" or an outage pages an operator" if is_on_call else "")
         killed = f"in {design.name}, {cause} kills {', '.join(names)}"
         note(f"{killed}, and no restart is set: each stays dead until {recovery}")
-    if unmodelled := describe_unmodelled_faults(fitted, (design.spec, world.targets.names)):
-        note(f"in {design.name}, {unmodelled}")
     for system in find_unkilled_stores(design.spec, fitted):
         note(
             f"{system.singular} never crashes in {design.name}: no fault of {profile.name} kills it"
         )
     return point
+
+
+def _note_unmodelled_faults(points: Sequence[StudyPoint], note: Note) -> None:
+    """Report each omission once, with all the designs that it concerns."""
+    designs: dict[str, list[str]] = {}
+    for point in points:
+        targets = list_targets(point.design)
+        if text := describe_unmodelled_faults(point.profile, (point.design, targets)):
+            designs.setdefault(text, []).append(point.design_name)
+    for text, names in designs.items():
+        note(f"in {join_words([*dict.fromkeys(names)])}, {text}")
 
 
 def _is_inapplicable(point: StudyPoint, cause: str) -> bool:

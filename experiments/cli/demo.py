@@ -35,9 +35,6 @@ MIN_YEARS: Final = 5
 SAVED_YEARS: Final = 10
 """The whole years that are saved for ``sengu incidents``: one service life."""
 
-_WIDTH: Final = 80
-"""The answer fits on one screen of a terminal of this width."""
-
 _INTRODUCTION: Final = "Redis in two regions: the master in east, a replica in west, 3 Sentinels."
 
 _Years = Annotated[
@@ -123,16 +120,15 @@ def _print_answer(
 ) -> None:
     """Print the figures without and with the fix, the cause, the fix and the next commands."""
     from sengu.experiments.api.display import Verbatim
-    from sengu.experiments.results.metrics import DOWNTIME, SPLIT_BRAIN_RISK, WRITES_LOST
-    from sengu.experiments.study.analysis.metric_table import render_metrics
+    from sengu.experiments.api.year_table import read_summary, year_table
 
-    metrics = DOWNTIME, SPLIT_BRAIN_RISK, WRITES_LOST
-    title = f"With the failure rates of {PROFILE}"
-    names = ["", *(summary.design for summary in summaries)]
+    designs = {summary.design: read_summary(summary) for summary in summaries}
     out, arguments = file.parent, f"{quote(str(file))} --profile {PROFILE}"
     show(
         [
-            render_metrics(summaries, metrics, title, names, max_width=_WIDTH),
+            year_table(PROFILE, designs),
+            "In brackets: 95 % confidence interval. Operator mistakes are excluded.",
+            "",
             f"Why it fails: {finding.title} {finding.cause}",
             f"The fix: {fix.text}",
             "",

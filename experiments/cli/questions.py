@@ -179,7 +179,7 @@ def _print_answer(answer: Answer, view: str, printed: Sequence[Part]) -> None:
     """Print a view of the answer, omitting the parts that were already printed."""
     if printed:
         parts = [*getattr(answer, view)()]
-        rest = [part for part in parts if not (isinstance(part, str) and part in printed)]
+        rest = [part for part in parts if part not in printed]
         # Put a blank line after the early output, unless the remaining parts continue it.
         show(["", *rest] if rest and len(rest) == len(parts) else rest)
     else:

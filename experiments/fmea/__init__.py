@@ -11,6 +11,7 @@ analysis.py          chooses and ranks the findings; findings.py: one finding
 harm_groups.py       the annual incidents by source and harm; examples.py: a trial for each group
 weaknesses.py        the findings of the table, whatever their rates
 verdict.py           what the design survives, and its worst fault; violations.py: its rules
+verdict_table.py     the faults that support the verdict; harm_cells.py: their cells
 safeguards.py        what the verdict owes to assumed safeguards
 clauses.py           describes a fault and its effect
 placements.py        where the master runs after a failover

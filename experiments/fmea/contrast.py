@@ -1,4 +1,4 @@
-"""Contrast designs by their single faults, in the sentences that open a comparison.
+"""Contrast designs by their single faults, as rows of a table and as sentences.
 
 This needs no failure rates; ``changes.py`` decides what differs. Lasting harm comes first, then the
 faults with the widest scope. If the first sentence favours one design, the second favours another
@@ -16,6 +16,8 @@ from sengu.experiments.fmea.changes import Change, is_serious, worsened_harm
 from sengu.experiments.fmea.clauses import FaultClause, build_clause, describe_effect
 from sengu.experiments.fmea.counterparts import MatchedFault, match_faults
 from sengu.experiments.fmea.findings import harms_of
+from sengu.experiments.fmea.harm_cells import summarise_harms
+from sengu.experiments.fmea.verdict_table import list_stores_by_master
 from sengu.experiments.fmea.wording import LONG, fault_row
 from sengu.experiments.spec.phrases import join_words
 from sengu.experiments.study.analysis.materiality import MANY_WRITES
@@ -64,7 +66,7 @@ def contrast_designs(
 ) -> list[Contrast]:
     """Contrast two or more designs by their single faults, in a few sentences."""
     rows = match_faults([(design, outcomes[name]) for name, design in designs.items()])
-    quoted = {QUOTED.format(name): design for name, design in designs.items()}
+    quoted = _quote_names(designs)
     major = (_find_difference(row, quoted) for row in rows if not _is_minor(row))
     differences = sorted(filter(None, major), key=lambda difference: difference.order)
     sentences = [*map(_join_differences, _select_differences(differences))]
@@ -78,6 +80,38 @@ def contrast_designs(
         each for each in _describe_shared_weakness(rows, quoted) if each.outcomes not in shown
     )
     return [*sentences, *shared, *_warn_of_threshold(rows, quoted)]
+
+
+def list_contrast_rows(
+    designs: Designs, outcomes: Mapping[str, Sequence[FaultOutcome]], contrasts: Sequence[Contrast]
+) -> list[tuple[str, tuple[FaultOutcome | None, ...]]]:
+    """Return the contrasts' faults and the deaths of masters that differ, with their outcomes."""
+    rows = [(each.fault, each.outcomes) for each in contrasts if each.outcomes]
+    masters = list_stores_by_master(next(iter(designs.values())))
+    deaths = [
+        row
+        for row in match_faults([(design, outcomes[name]) for name, design in designs.items()])
+        if (first := row.found[0])
+        and first.mode.fault.is_loss
+        and first.mode.fault.host in masters
+        and any(Change("", *pair).direction for pair in permutations(row.found, 2))
+    ]
+    for death in deaths[:MAX_SENTENCES]:
+        if all(death.found[0] is not shown[0] for _, shown in rows):
+            _, clause, aliases = _name_fault(death, _quote_names(designs))
+            rows.append((_name_targets([clause], aliases), death.found))
+    return [(label_fault(fault, designs), found) for fault, found in rows]
+
+
+def label_fault(clause: str, designs: Designs) -> str:
+    """Turn the clause of a fault into the label of a row: ``host a dies``."""
+    subject = clause.partition(" ")[0].rstrip(",")
+    is_host = any(subject in design.hosts for design in designs.values())
+    return f"host {clause}" if is_host else clause.removeprefix("the ")
+
+
+def _quote_names(designs: Designs) -> Designs:
+    return {QUOTED.format(name): design for name, design in designs.items()}
 
 
 def _is_minor(row: MatchedFault) -> bool:
@@ -129,7 +163,9 @@ def _describe_shared_weakness(rows: Sequence[MatchedFault], designs: Designs) ->
         yield _join_differences([difference])._replace(differ=False)
     elif harms:
         effect = describe_effect(outcomes[0], max(harms))
-        yield Contrast(f"In all designs: when {clause.text}, {effect}.")
+        yield Contrast(
+            f"In all designs: when {clause.text}, {effect}.", fault=clause.text, outcomes=row.found
+        )
 
 
 def _name_fault(row: MatchedFault, designs: Designs) -> tuple[int, FaultClause, list[str]]:
@@ -185,16 +221,31 @@ def _select_differences(differences: Sequence[_Difference]) -> list[list[_Differ
 
 def _join_differences(differences: Sequence[_Difference]) -> Contrast:
     """Join faults with the same effects into one sentence."""
-    first, *others = differences
-    targets = [difference.clause.target for difference in differences]
+    first = differences[0]
+    faults = _name_targets([each.clause for each in differences], first.aliases)
+    # A row shows more harms than the sentence, so it may stand for fewer faults.
+    cells = [*map(summarise_harms, first.row.found)]
+    equal = [
+        each.clause for each in differences if [*map(summarise_harms, each.row.found)] == cells
+    ]
+    return Contrast(
+        f"When {faults}: {first.effects}.",
+        differ=True,
+        fault=_name_targets(equal, first.aliases),
+        outcomes=first.row.found,
+    )
+
+
+def _name_targets(clauses: Sequence[FaultClause], aliases: Sequence[str]) -> str:
+    """Join clauses that differ only in their targets; a single one also names its aliases."""
+    targets = [clause.target for clause in clauses]
     short = compress_names(targets, min_length=MAX_SENTENCES + 1)
     subject = join_words(short, "or")
     if len(short) < len(targets):
         subject = f"one of {subject}"
-    if first.aliases and not others:
-        subject += f" ({', '.join(first.aliases)})"
-    fault = first.clause.template.format(subject)
-    return Contrast(f"When {fault}: {first.effects}.", True, fault, first.row.found)
+    if aliases and len(clauses) == 1:
+        subject += f" ({', '.join(aliases)})"
+    return clauses[0].template.format(subject)
 
 
 def _find_difference(row: MatchedFault, designs: Designs) -> _Difference | None:

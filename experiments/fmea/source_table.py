@@ -3,18 +3,23 @@
 from __future__ import annotations
 
 from collections import defaultdict
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from typing import TYPE_CHECKING, Final
 
+from sengu.experiments.annual.estimate import HARM_OF
 from sengu.experiments.annual.harm import NEGLIGIBLE
-from sengu.experiments.api.annual_table import HEADLINE, format_mean, formatter_for
+from sengu.experiments.api.annual_table import HEADLINE, formatter_for
+from sengu.experiments.results.metrics import HARM
 from sengu.experiments.results.number_table import compact_table
+from sengu.experiments.results.summary import DesignSummary
 from sengu.experiments.results.wording import cause_label
+from sengu.experiments.study.analysis.assumed_rates import describe_frequency
 
 if TYPE_CHECKING:
     from rich.table import Table
 
     from sengu.experiments.annual.estimate import YearlyTotal
+    from sengu.experiments.spec.profile import ProfileSpec
 
 MAX_SOURCES: Final = 4
 MIN_SHARE: Final = 0.01
@@ -24,17 +29,19 @@ OTHERS: Final = "all other faults"
 
 
 def split_by_source(
-    years: Sequence[YearlyTotal],
+    years: Sequence[YearlyTotal | DesignSummary],
+    harms: Iterable[str] = HEADLINE,
 ) -> tuple[list[str], dict[str, list[list[float]]]]:
     """Return the labels of the rows, and for each harm a column of amounts for each estimate.
 
     The main source of each harm has a row. Overlapping faults count towards one of them.
     """
-    sums = {
-        harm: [_sum_by_cause(year, harm) for year in years]
-        for harm in HEADLINE
-        if any(format_mean(year, harm) != formatter_for(harm)(0.0) for year in years)
-    }
+    sums = {}
+    for harm in harms:
+        columns = [_sum_by_cause(year, harm) for year in years]
+        number = formatter_for(harm)
+        if any(number(sum(column.values())) != number(0.0) for column in columns):
+            sums[harm] = columns
     ranks = defaultdict[str, float](float)
     for harm, columns in sums.items():
         total = max(sum(column.values()) for column in columns)
@@ -46,7 +53,8 @@ def split_by_source(
                 ranks[cause] = max(ranks[cause], 1.0 if amount == largest else share)
     ranked = sorted(ranks, key=lambda cause: -ranks[cause])
     named = [cause for cause in ranked[:MAX_SOURCES] if ranks[cause] >= MIN_SHARE]
-    named.sort(key=lambda cause: -max(year.downtime_by_cause.get(cause, 0.0) for year in years))
+    downtimes = sums.get("down_s", [{}])
+    named.sort(key=lambda cause: -max(column.get(cause, 0.0) for column in downtimes))
     rows = [(cause_label(cause), [cause]) for cause in named]
     if others := ranked[len(named) :]:
         rows.append((OTHERS, others))
@@ -60,7 +68,11 @@ def split_by_source(
     return [label for label, _ in rows], amounts
 
 
-def _sum_by_cause(year: YearlyTotal, harm: str) -> dict[str, float]:
+def _sum_by_cause(year: YearlyTotal | DesignSummary, harm: str) -> dict[str, float]:
+    if isinstance(year, DesignSummary):
+        metric = next(metric for metric in HARM if HARM_OF[metric] == harm)
+        parts = year.by_cause(metric.number).items()
+        return {cause: metric.scale * part.estimate for cause, part in parts if part.estimate}
     return {cause: part.estimate for cause, part in year.intervals_by_cause(harm).items()}
 
 
@@ -73,15 +85,44 @@ def _format_share(share: float) -> str:
     return f"{round(100 * share) or '< 1'} %"
 
 
-def list_share_rows(year: YearlyTotal) -> list[tuple[str, ...]]:
+def list_share_rows(year: YearlyTotal | DesignSummary) -> list[tuple[str, ...]]:
     """Return the headings and the rows of one estimate's table; nothing if it has no harm."""
     labels, amounts = split_by_source([year])
     columns = ([HEADLINE[harm], *format_shares(column)] for harm, (column,) in amounts.items())
     return [*zip(["Where it comes from", *labels], *columns, strict=True)] if labels else []
 
 
-def format_sources(year: YearlyTotal) -> Iterator[Table | str]:
+def format_sources(
+    year: YearlyTotal | DesignSummary, profile: ProfileSpec | None
+) -> Iterator[Table | str]:
     """Yield the table for a terminal, with a blank line after it."""
     if rows := list_share_rows(year):
-        yield compact_table(*rows)
+        yield _add_frequencies(rows, profile)
         yield ""
+
+
+def format_study_sources(
+    summaries: Sequence[DesignSummary], profile: ProfileSpec | None
+) -> Iterator[Table | str]:
+    """Like `format_sources` for the designs of one profile; several have their downtime only."""
+    if len(summaries) == 1:
+        yield from format_sources(summaries[0], profile)
+        return
+    labels, amounts = split_by_source(summaries, ["down_s"])
+    if not labels:
+        return
+    columns = [["Where downtime comes from", *labels]]
+    for summary, times_s in zip(summaries, amounts["down_s"], strict=True):
+        cells = (formatter_for("down_s")(time_s) if time_s else "-" for time_s in times_s)
+        columns.append([summary.design, *cells])
+    yield _add_frequencies([*zip(*columns, strict=True)], profile)
+    yield ""
+
+
+def _add_frequencies(rows: Sequence[Sequence[str]], profile: ProfileSpec | None) -> Table:
+    """Build the table, with each fault's MTBF unless the profile is unknown."""
+    if profile is None:
+        return compact_table(*rows)
+    (title, *heads), *faults = rows
+    rated = ([cause, describe_frequency(cause, profile), *cells] for cause, *cells in faults)
+    return compact_table([title, "how often (MTBF)", *heads], *rated, text_columns=2)

@@ -10,5 +10,6 @@ summary               all estimates for a design; summary_table formats them
 downtime_breakdown    downtime by stage of the outage and by cause
 formatting            durations, rates and rounded numbers
 wording               labels shared by tables, figures and the review page
+compact_table         a table without rules, wrapped to the terminal
 atomic_write          atomic file replacement
 """

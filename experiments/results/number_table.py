@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import re
 from collections.abc import Callable, Iterable, Sequence
-from textwrap import indent
 from typing import TYPE_CHECKING, Final
 
 from sengu.experiments.results.formatting import Formatter, short_number
@@ -45,16 +44,13 @@ def number_table(title: str, heads: Iterable[str], caption: str | None = None) -
     return table
 
 
-def compact_table(heads: Sequence[str], *rows: Sequence[str]) -> Table:
-    """Return a table without rules or blank lines; the first heading serves as its title."""
-    from rich.table import Table
+def compact_table(
+    heads: Sequence[str], *rows: Sequence[str], text_columns: int | None = 1
+) -> Table:
+    """Return a `CompactTable`. It is imported only here, because rich is slow to import."""
+    from sengu.experiments.results.compact_table import CompactTable
 
-    table = Table(heads[0], box=None, pad_edge=False)
-    for head in heads[1:]:
-        table.add_column(head, justify="right")
-    for label, *cells in rows:
-        table.add_row(indent(label, "  "), *cells)
-    return table
+    return CompactTable(heads, rows, text_columns)
 
 
 def fit_number_table(
@@ -65,7 +61,6 @@ def fit_number_table(
     notes: Sequence[str],
     *,
     complete: bool = False,
-    max_width: int = TABLE_WIDTH,
 ) -> Table:
     """Return a table of `stacked_cell` rows, built for the widest cells that fit.
 
@@ -79,7 +74,7 @@ def fit_number_table(
             rows = [[*map(_drop_interval, row)] for row in rows]
         columns = [names, *zip(headings, *rows, strict=True)]
         lines = ("\n".join(column).split("\n") for column in columns)
-        if 1 + sum(max(map(len, column)) + _PADDING for column in lines) <= max_width:
+        if 1 + sum(max(map(len, column)) + _PADDING for column in lines) <= TABLE_WIDTH:
             break
     is_rough = any("rough" in cell for row in rows for cell in row)
     caption = ["In brackets: 95 % CI." if has_intervals else "", *notes]

@@ -15,7 +15,7 @@ def one_trial_each() -> Iterator[None]:
     The annual estimate uses its smallest sample size.
     """
     from sengu.experiments.annual import estimator
-    from sengu.experiments.commands.compare import answer as comparison
+    from sengu.experiments.commands.compare import single_faults as comparison
     from sengu.experiments.commands.faults import answer as faults
     from sengu.experiments.commands.faults.search import preview
     from sengu.experiments.commands.review import review

@@ -16,6 +16,7 @@ from sengu.experiments.fmea.evaluator import BASELINE, FixEvaluator
 from sengu.experiments.fmea.failure_modes import REPAIRED_NS, FailureMode, possible_faults
 from sengu.experiments.fmea.fault import Fault
 from sengu.experiments.fmea.survey import FaultOutcome, sort_worst_first, survey_faults
+from sengu.experiments.fmea.verdict import DesignVerdict
 from sengu.experiments.fmea.weaknesses import list_weaknesses
 from sengu.experiments.spec.profile import ProfileSpec
 
@@ -64,3 +65,8 @@ def year_with(**means: float) -> YearlyTotal:
     return YearlyTotal(
         (YearlyFault(IncidentSource("crash", "a", 1.0), (), mean, errors, 0 * mean),)
     )
+
+
+def verdict_rows(verdict: DesignVerdict) -> dict[str, tuple[str, str, str]]:
+    """Return the outage, split brain and lost writes of each row of a verdict, by its label."""
+    return {row.label: row.cells for row in verdict.table.rows}

@@ -40,7 +40,6 @@ from sengu.experiments.fmea.proposals import Proposal
 from sengu.experiments.fmea.remedies import complete_findings
 from sengu.experiments.fmea.source_table import list_share_rows
 from sengu.experiments.fmea.survey import FaultOutcome, survey_with
-from sengu.experiments.fmea.verdict import describe_master_losses
 from sengu.experiments.simulation.trials.quiet_minute import splits_without_faults
 from sengu.experiments.spec.catalogue import PROFILE_PREFIX
 from sengu.experiments.study.analysis.assumed_rates import KINDS
@@ -159,11 +158,10 @@ def _analyse(
 
 def _handle_findings(board: BoardState, body: Body, send: Send) -> None:
     """Send the verdict, the sources and the first findings, as `sengu FILE` prints them."""
-    evaluator, outcomes, year, (verdict, findings) = _analyse(board, body)
-    losses = describe_master_losses(evaluator.design.spec, outcomes)
+    _, _, year, (verdict, findings) = _analyse(board, body)
     send(
         {
-            "verdict": " ".join((verdict.text, *losses)),
+            "verdict": verdict.summary,
             "sources": list_share_rows(year) if year else [],
             "findings": [serialise_finding(each, is_rated=bool(year)) for each in findings[:SHOWN]],
         }

@@ -28,7 +28,7 @@ from sengu.experiments.fmea.findings import (
     build_finding,
 )
 from sengu.experiments.fmea.survey import FaultOutcome, survey_with
-from sengu.experiments.fmea.verdict import describe_master_losses, design_verdict
+from sengu.experiments.fmea.verdict import design_verdict
 from sengu.experiments.fmea.weaknesses import list_weaknesses
 from sengu.experiments.fmea.wording import fault_row
 from sengu.experiments.results.formatting import short_number
@@ -95,8 +95,7 @@ class FaultTable:
         evaluator = FixEvaluator(self._subject, map_over, outcomes, profile=profile)
         weaknesses, files = find_weaknesses(evaluator, outcomes), self._subject.deployment
         verdict = design_verdict(self._designs[0], outcomes, weaknesses, files=files)
-        text = " ".join((verdict.text, *describe_master_losses(self._designs[0], outcomes)))
-        self._send_table(findings=self._rank(profile), verdict=text, complete=True)
+        self._send_table(findings=self._rank(profile), verdict=verdict.summary, complete=True)
 
     def _simulate_faults(
         self, side: int, map_over: MapInOrder, seeds: range, faults: Sequence[FailureMode]

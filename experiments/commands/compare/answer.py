@@ -9,30 +9,33 @@ from typing import TYPE_CHECKING, Any, Final
 from sengu.experiments.api.annual_results import AnnualResults
 from sengu.experiments.api.arguments import expose_to_python, read_choice
 from sengu.experiments.api.display import format_notes, format_paragraph
-from sengu.experiments.api.progress import emit
 from sengu.experiments.api.studies import derive_exit_status
-from sengu.experiments.commands.compare.commits import describe_commit_latency
-from sengu.experiments.commands.faults.answer import TRIALS, single_faults
+from sengu.experiments.commands.compare.headline import format_comparison
+from sengu.experiments.commands.compare.single_faults import FaultContrast
 from sengu.experiments.figures.stored_study import count_hosts
-from sengu.experiments.fmea.contrast import contrast_designs
+from sengu.experiments.fmea.source_table import format_study_sources
 from sengu.experiments.results.metrics import HARM, SPLIT_BRAIN_RISK
 from sengu.experiments.results.summary_table import replace_infinities
 from sengu.experiments.spec.phrases import join_words
-from sengu.experiments.study.analysis.assumed_rates import describe_study_rates
+from sengu.experiments.study.analysis.assumed_rates import (
+    describe_mistakes,
+    describe_profile_guess,
+    describe_profile_mismatch,
+    describe_study_rates,
+    merge_faults,
+)
 from sengu.experiments.study.analysis.comparison_table import (
     confidence_levels,
     describe_decisions,
     describe_flips,
     describe_gaps,
     rankings_to_json,
-    render_comparison,
     render_rankings,
 )
 from sengu.experiments.study.analysis.difference_sources import explain_differences
 from sengu.experiments.study.analysis.paired_comparison import Ranking, rankings
 from sengu.experiments.study.analysis.recommendation import Recommendation, recommend
-from sengu.experiments.study.execution import Execution
-from sengu.experiments.study.plan import Study
+from sengu.experiments.study.plan import StudyPoint
 from sengu.experiments.study.result import StudyResult
 from sengu.experiments.study.stored_years import read_provenance
 from sengu.models.base.aliases import unlisted
@@ -54,28 +57,6 @@ _STANDARD_COLUMNS: Final = {
 }
 """The columns of `Comparison.frame` that repeat a released column under its standard name."""
 
-_SINGLE_FAULTS = "Single faults, not weighted by how often they occur:"
-"""The heading of the single faults. These and the annual metrics may favour different designs."""
-
-
-def _format_single_faults(sentences: Sequence[str]) -> Iterable[str]:
-    return format_paragraph([_SINGLE_FAULTS, *sentences] if sentences else [])
-
-
-def print_fault_contrast(sentences: list[str], study: Study, execution: Execution) -> None:
-    """Print how the designs differ under single faults, and append the text to ``sentences``."""
-    designs = {point.design_name: point.design for point in study.points}
-    outcomes = {
-        name: single_faults(design, TRIALS, study.seed, execution)
-        for name, design in designs.items()
-    }
-    sentences += [
-        *(contrast.text for contrast in contrast_designs(designs, outcomes)),
-        *describe_commit_latency(designs),
-    ]
-    for sentence in _format_single_faults(sentences):
-        emit(sentence)
-
 
 @unlisted("of", "ranges", "rates", "said")
 class Comparison(AnnualResults):
@@ -95,6 +76,8 @@ class Comparison(AnnualResults):
     """
 
     _stored: StudyResult | None = None
+    _fault_parts: Sequence[Table | str] = ()
+    _is_profile_guessed = False
 
     def __init__(
         self,
@@ -291,7 +274,9 @@ class Comparison(AnnualResults):
         return self._build_parts(complete=True)
 
     def _build_parts(self, *, complete: bool) -> Iterable[Table | str]:
-        yield from _format_single_faults(self.faults)
+        if self.faults:
+            yield from self._fault_parts or self.faults
+            yield ""
         yield from format_paragraph(self.decisions)
         for profile in dict.fromkeys(ranking.profile for ranking in self._shown):
             summaries, advice = self._select_summaries(profile), self.recommendations.get(profile)
@@ -305,20 +290,44 @@ class Comparison(AnnualResults):
                         *self._explain(advice, profile),
                     ]
                 )
+            yield from self._describe_profile(profile)
             if complete or advice is None:
                 yield render_rankings(self._shown, profile, summaries)
             else:
                 first = next(ranking for ranking in self._shown if ranking.profile == profile)
-                yield render_comparison(first, summaries, advice)
+                yield from format_comparison(first, summaries, advice)
         if flips := describe_flips(self._shown):
             yield flips
-        yield from self.rates
+        yield from self._describe_sources()
         if complete:
             yield from (
                 summary.range_told for summary in self._shown_summaries if summary.range_told
             )
         yield from self._stored.describe_methods() if self._stored else ()
         yield from format_notes(self.notes)
+
+    def _describe_profile(self, name: str) -> Iterable[str]:
+        """Say that a profile was guessed, or that it does not fit the sites."""
+        points = [point for point in self._points if point.profile_name == name]
+        if not points:
+            return ()
+        widest = max(points, key=lambda point: len(point.design.sites))
+        if self._is_profile_guessed:
+            return describe_profile_guess([widest.design])
+        return describe_profile_mismatch(widest.design, name, widest.profile)
+
+    def _describe_sources(self) -> Iterable[Table | str]:
+        """Yield the table of sources under one profile; under several, only the main rates."""
+        if self._points and len(self.recommendations) == 1:
+            yield ""
+            yield from format_study_sources(self._shown_summaries, merge_faults(self._points))
+        else:
+            yield from self.rates
+        yield from describe_mistakes(point.profile for point in self._points)
+
+    @property
+    def _points(self) -> Sequence[StudyPoint]:
+        return self._stored.points if self._stored else ()
 
     def _explain(self, advice: Recommendation, profile: str) -> list[str]:
         """Name the main source of each design's disadvantage; whole years have no such estimate."""
@@ -374,3 +383,13 @@ class _StudyComparison(Comparison):
         document, ranked = super().json(), rankings_to_json(self._shown, self.hosts)["rankings"]
         advice = document["recommendations"]
         return document | self._stored.annual_json(rankings=ranked, recommendations=advice)
+
+
+def build_comparison(
+    stored: StudyResult, notes: Sequence[str], faults: FaultContrast, *, is_profile_guessed: bool
+) -> Comparison:
+    """Return the comparison of a study, which opens with its table of single faults."""
+    comparison = Comparison.of(stored, notes, faults.sentences)
+    comparison._fault_parts = faults.parts
+    comparison._is_profile_guessed = is_profile_guessed
+    return comparison

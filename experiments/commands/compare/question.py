@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from dataclasses import replace
-from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING
 
@@ -63,20 +62,19 @@ def compare(
     from sengu.experiments.api.design_input import choose_profile_name
     from sengu.experiments.api.planning import StudyRequest
     from sengu.experiments.api.studies import build_execution, simulate_designs
-    from sengu.experiments.commands.compare.answer import Comparison, print_fault_contrast
+    from sengu.experiments.commands.compare.answer import build_comparison
+    from sengu.experiments.commands.compare.single_faults import FaultContrast
 
     if len(as_list(designs)) < 2:
         raise ArgumentError("", "a comparison needs two designs; use sengu run for a single one")
+    is_guessed = profile is None
     if profile is None:
         profile = choose_profile_name(designs, settings)
-    sentences: list[str] = []
-    execution, contrast = (
-        build_execution(workers, dask, max_time),
-        partial(print_fault_contrast, sentences),
-    )
+    execution = build_execution(workers, dask, max_time)
+    faults = FaultContrast()
     request = StudyRequest(years, seed, horizon, settings, fresh_start, long_split_brain)
     request = replace(request, decide=decide, worth=worth, max_years=max_years).choose_method()
     result, notes = simulate_designs(
-        designs, profile, request, execution, out, force=force, before_start=contrast
+        designs, profile, request, execution, out, force=force, before_start=faults.simulate
     )
-    return Comparison.of(result, notes, sentences)
+    return build_comparison(result, notes, faults, is_profile_guessed=is_guessed)

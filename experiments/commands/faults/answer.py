@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 from sengu.experiments.annual.estimate import YearlyFault, YearlyTotal
 from sengu.experiments.annual.summary import summarise_stores
 from sengu.experiments.api.annual_results import AnnualResults, PointNumbers
-from sengu.experiments.api.annual_table import describe_year, yearly_row, yearly_table
+from sengu.experiments.api.annual_table import remark_on_year, yearly_row, yearly_table
 from sengu.experiments.api.answer import ExitStatus, Rows
 from sengu.experiments.api.argument_types import DesignLike, ProfileLike
 from sengu.experiments.api.arguments import read_duration, read_integer, read_workers
@@ -26,6 +26,7 @@ from sengu.experiments.api.progress import (
     show_annual_progress,
     show_progress,
 )
+from sengu.experiments.api.year_table import read_year, year_table
 from sengu.experiments.fmea.analysis import Analysis, analyse, estimate_baseline, find_weaknesses
 from sengu.experiments.fmea.changes import OUTAGE, Change, change_headline, find_changes
 from sengu.experiments.fmea.clauses import affects_only, hosts_of_masters
@@ -66,13 +67,13 @@ from sengu.experiments.fmea.table import (
     row_of,
     short_table,
 )
-from sengu.experiments.fmea.verdict import describe_master_losses
 from sengu.experiments.fmea.weaknesses import list_weaknesses
 from sengu.experiments.fmea.wording import headline
 from sengu.experiments.results.estimates import uptime_numbers
 from sengu.experiments.results.metrics import DOWNTIME, SPLIT_BRAIN_RISK, WRITES_LOST
 from sengu.experiments.spec.catalogue import split_overrides
 from sengu.experiments.spec.phrases import join_first, join_words
+from sengu.experiments.study.analysis.assumed_rates import describe_mistakes, describe_profile_guess
 from sengu.experiments.study.analysis.sweep import label
 from sengu.experiments.study.annual_study import estimate_year
 from sengu.experiments.study.frequent_faults import describe_frequent_faults
@@ -325,7 +326,9 @@ class YearlyFaults(Rows, AnnualResults):
     def parts(self) -> Iterable[Table | str]:
         """Yield the most harmful faults, and the totals."""
         yield yearly_table(self.year, f"Annual cost of each fault of {self.design.name}")
-        yield from describe_year(self.year, self.profile.name)
+        yield year_table(self.profile.name, {self.design.name: read_year(self.year)})
+        yield from remark_on_year(self.year)
+        yield from describe_mistakes([self.profile.spec])
 
     def everything(self) -> Iterable[Table | str]:
         """Return the output of ``--all``, which is the same as the default output."""
@@ -511,11 +514,15 @@ class Faults(Rows):
 
     def _finding_parts(self, *, everything: bool) -> Iterable[Table | str]:
         verdict, findings = self._analysis
-        losses = describe_master_losses(self.design.spec, self.outcomes)
-        yield from format_paragraph([verdict.text, *losses, *describe_safeguards(self._evaluator)])
+        yield verdict.text
+        yield from verdict.table.parts()
+        yield from describe_safeguards(self._evaluator)
+        yield ""
         if self._year:
-            yield f"An average year under {choose_profile(self.design, None).name}:"
-            yield from format_sources(self._year)
+            profile = choose_profile(self.design, None)
+            yield from describe_profile_guess([self.design.spec])
+            yield f"An average year under {profile.name}, without operator mistakes:"
+            yield from format_sources(self._year, profile.spec)
         yield from format_findings(findings, is_rated=bool(self._year), everything=everything)
 
     def table_parts(self) -> Iterable[Table | str]:
@@ -641,7 +648,7 @@ class FaultChanges(Rows):
                 yield change_table(group, title)
 
     def _describe_contrast(self) -> list[str]:
-        """Return the opening sentences of `sengu compare` if single-fault results differ."""
+        """Return sentences on the single faults whose results differ most."""
         tables = {table.design.name: table for table in (self.before, self.now)}
         if len(tables) < 2 or any(table.tried != len(table.outcomes) for table in tables.values()):
             return []

@@ -45,7 +45,7 @@ from sengu.experiments.fmea.remedies import RemedySearch, complete_findings
 from sengu.experiments.fmea.survey import sort_worst_first
 from sengu.experiments.fmea.table import indent_steps
 from sengu.experiments.results.atomic_write import atomic_write
-from sengu.experiments.study.analysis.assumed_rates import describe_rates
+from sengu.experiments.study.analysis.assumed_rates import describe_mistakes, describe_rates
 from sengu.experiments.study.size_limit import refuse_large_design
 from sengu.experiments.study.worker_map import worker_map
 from sengu.models.assembly.instructions import list_steps
@@ -189,7 +189,10 @@ class Improvements(Rows):
     def rates(self) -> list[str]:
         """The kind of sites and links that the rates assume, and the dominant rate."""
         costly = self.found.baseline.downtime_by_cause
-        return [*describe_rates(self.design.spec, self.profile.name, self.profile.spec, costly)]
+        return [
+            *describe_rates(self.design.spec, self.profile.name, self.profile.spec, costly),
+            *describe_mistakes([self.profile.spec]),
+        ]
 
     @property
     def rows(self) -> list[dict[str, Any]]:

@@ -57,7 +57,7 @@ def improve(
 
     Raises SpecError for an invalid design, and ValueError for any other invalid argument.
     """
-    from sengu.experiments.api.design_input import choose_profile
+    from sengu.experiments.api.design_input import choose_profile, report_guessed_profile
     from sengu.experiments.api.designs import Design
     from sengu.experiments.api.prices import read_prices
     from sengu.experiments.commands.improve.answer import find_improvements
@@ -66,6 +66,7 @@ def improve(
     prices = read_prices(host_costs, minute_costs)
     for_design, for_profile = split_overrides(settings)
     loaded = Design.of(design, for_design)
+    report_guessed_profile(loaded, profile)
     return find_improvements(
         loaded, choose_profile(loaded, profile, for_profile), prices, seed, workers
     )

@@ -11,6 +11,7 @@ from sengu.experiments.api.design_input import choose_profile
 from sengu.experiments.api.display import Verbatim, format_notes
 from sengu.experiments.api.evidence import describe_unmeasured
 from sengu.experiments.api.progress import emit, show_annual_progress
+from sengu.experiments.api.year_table import read_year, year_table
 from sengu.experiments.commands.faults.answer import Faults, analyse_design
 from sengu.experiments.fmea.analysis import analyse, find_weaknesses
 from sengu.experiments.fmea.evaluator import FixEvaluator
@@ -19,9 +20,13 @@ from sengu.experiments.fmea.phases import find_causes, find_fixes
 from sengu.experiments.fmea.safeguards import describe_safeguards
 from sengu.experiments.fmea.source_table import format_sources
 from sengu.experiments.fmea.table import format_changes, format_findings
-from sengu.experiments.fmea.verdict import describe_master_losses
 from sengu.experiments.results.formatting import (
     format_percent,
+)
+from sengu.experiments.study.analysis.assumed_rates import (
+    describe_mistakes,
+    describe_profile_guess,
+    describe_profile_mismatch,
 )
 from sengu.experiments.study.analysis.materiality import ANNUAL_SHARE
 from sengu.experiments.study.annual_study import estimate_year
@@ -56,6 +61,7 @@ class FirstLook:
     ) -> None:
         self._design, self._sources, self._workers = design, sources, read_workers(workers)
         self._profile = choose_profile(design, profile)
+        self._is_guessed = profile is None
         self._called = [word, *format_script_args(available_files())]
 
     def run(self, *, everything: bool, no_fixes: bool) -> None:
@@ -104,7 +110,7 @@ class FirstLook:
         verdict, findings = analyse(evaluator, outcomes, weaknesses, None)
         # The annual estimate may still find a flaw; it changes no other verdict.
         if is_early := verdict.worst_flaw is not None:
-            emit(verdict.text, *describe_master_losses(spec, outcomes))
+            emit(verdict.text, *verdict.table.parts())
         try:
             with show_annual_progress() as progress:
                 year = estimate_year(
@@ -112,9 +118,9 @@ class FirstLook:
                 )
             if not is_early:
                 verdict, findings = find_causes(evaluator, outcomes, weaknesses, year)
-                emit(verdict.text, *describe_master_losses(spec, outcomes))
+                emit(verdict.text, *verdict.table.parts())
             emit(*describe_safeguards(evaluator), "")
-            emit(*self._describe_year(year, everything), "", *format_sources(year))
+            emit(*self._describe_year(year, everything), "", *format_sources(year, profile))
             if is_early:
                 _, findings = find_causes(evaluator, outcomes, weaknesses, year)
         except BaseException:
@@ -136,14 +142,21 @@ class FirstLook:
         return chains.search
 
     def _describe_year(self, year: YearlyTotal, everything: bool) -> Iterator[Table | str]:
-        from sengu.experiments.api.annual_table import describe_year, yearly_table
+        from sengu.experiments.api.annual_table import remark_on_year, yearly_table
         from sengu.experiments.api.planning import StudyRequest, build_study
 
         notes: list[str] = []
         build_study(self._design, self._profile, StudyRequest(years=1), notes.append)
         if everything:
             yield yearly_table(year, "Annual cost of each fault")
-        yield from describe_year(year, self._profile.name, brief=not everything)
+        design, profile = self._design.spec, self._profile
+        if self._is_guessed:
+            yield from describe_profile_guess([design])
+        else:
+            yield from describe_profile_mismatch(design, profile.name, profile.spec)
+        yield year_table(profile.name, {self._design.name: read_year(year)})
+        yield from remark_on_year(year, brief=not everything)
+        yield from describe_mistakes([profile.spec])
         yield from format_notes(notes)
         if (share := year.assumed_share(self._design.spec)) >= ANNUAL_SHARE:
             yield f"{format_percent(share)} of the downtime comes from assumed parts."

@@ -8,16 +8,14 @@ from sengu.experiments.annual.estimate import HARM_OF
 from sengu.experiments.annual.harm import NEGLIGIBLE
 from sengu.experiments.api.annual_table import (
     HEADLINE,
-    format_mean,
-    format_rate_range,
     formatter_for,
 )
+from sengu.experiments.api.year_table import list_year_rows, read_year
 from sengu.experiments.fmea.annual_effect import BAD_YEAR, measure_year
 from sengu.experiments.fmea.changes import FEW_WRITES
 from sengu.experiments.results.formatting import format_percent, format_seconds
-from sengu.experiments.results.metrics import SPLIT_BRAIN_RISK, WORST_YEAR, Metric
+from sengu.experiments.results.metrics import SPLIT_BRAIN_RISK, WORST_YEAR, WRITES_LOST, Metric
 from sengu.experiments.spec.phrases import join_words
-from sengu.sim.clock import YEAR_S
 
 if TYPE_CHECKING:
     from sengu.experiments.annual.estimate import YearlyTotal
@@ -42,22 +40,27 @@ def format_risk(risk: float) -> str:
 
 
 def list_headline_numbers(review: Review, year: YearlyTotal) -> list[HeadlineNumber]:
-    """Return the availability, downtime, split-brain risk and lost writes of a design."""
+    """Return the downtime, split-brain risk and lost writes of a design, with its worst stores."""
     downtime, lost = (_build_mean(year, harm) for harm in ("down_s", "writes_lost"))
     risks = year.risk(review.plan.long_split_brain_s)
     risk = build_number("split-brain risk", risks, format_percent)
     risk = risk._replace(estimate=format_risk(risks.estimate))
     if not risks.estimate:
         risk = risk._replace(estimate=f"none over {format_seconds(review.plan.long_split_brain_s)}")
-    if (split_s := year.mean_of("split_brain_s")) >= NEGLIGIBLE["split_brain_s"]:
-        remark = f"two masters for {format_mean(year, 'split_brain_s')} a year"
-        if risks.estimate and (written_s := year.mean_of("split_written_s")) < split_s / 2:
-            used = f"both used for {format_seconds(written_s)}"
-            remark += f", {used if written_s >= 1 else 'both used for under 1 s'}"
-        risk = risk._replace(remark=remark)
-    elif unrated := find_unrated_split_brain(review):
-        risk = risk._replace(remark=f"excludes finding {unrated}, which has no rate")
-    return [_build_availability(year), downtime, risk, lost]
+    figures = read_year(year, review.plan.long_split_brain_s)
+    risk = risk._replace(remark=figures.describe_stores(SPLIT_BRAIN_RISK))
+    lost = lost._replace(remark=figures.describe_stores(WRITES_LOST))
+    return [downtime, risk, lost]
+
+
+def list_annual_rows(review: Review) -> list[list[str]]:
+    """Return the table of an average year, for a page about one design under one profile."""
+    (((_, profile), year),) = review.annual.items()
+    rows = list_year_rows(profile, read_year(year, review.plan.long_split_brain_s))
+    is_negligible = year.mean_of("split_brain_s") < NEGLIGIBLE["split_brain_s"]
+    if is_negligible and (unrated := find_unrated_split_brain(review)):
+        rows.append([f"The figures exclude finding {unrated}, a split brain that has no rate."])
+    return rows
 
 
 def find_unrated_split_brain(review: Review) -> int | None:
@@ -81,9 +84,7 @@ def measure(review: Review, year: YearlyTotal, metric: Metric) -> float:
 
 
 def _build_mean(year: YearlyTotal, harm: str) -> HeadlineNumber:
-    number = build_number(f"{HEADLINE[harm]} a year", year.interval_of(harm), formatter_for(harm))
-    rates = format_rate_range(year, harm)
-    return number._replace(remark=rates and f"with uncertain rates: {rates}")
+    return build_number(f"{HEADLINE[harm]} a year", year.interval_of(harm), formatter_for(harm))
 
 
 def build_number(label: str, value: Interval, formatter: Formatter) -> HeadlineNumber:
@@ -95,17 +96,6 @@ def build_number(label: str, value: Interval, formatter: Formatter) -> HeadlineN
     if interval == "rough":
         interval += f", {value.ci(formatter, brief=True)}"
     return HeadlineNumber(label, estimate, interval)
-
-
-def _build_availability(year: YearlyTotal) -> HeadlineNumber:
-    downtime = year.interval_of("down_s")
-    if not downtime.estimate:
-        return HeadlineNumber("availability", "100 %", "no downtime seen")
-    at_least, at_most = (
-        format_percent(1 - (bound or 0.0) / YEAR_S) for bound in (downtime.high, downtime.low)
-    )
-    interval = f"{at_least.removesuffix(' %')} to {at_most}" if at_least != at_most else ""
-    return HeadlineNumber("availability", format_percent(year.availability), interval)
 
 
 def build_bad_year(year: YearlyTotal) -> HeadlineNumber:

@@ -15,7 +15,10 @@ from sengu.experiments.commands.review.page import render_page
 from sengu.experiments.commands.review.review import Review, add_changes
 from sengu.experiments.results.atomic_write import atomic_write, is_special_file
 from sengu.experiments.spec.phrases import pluralise
-from sengu.experiments.study.analysis.assumed_rates import describe_rates
+from sengu.experiments.study.analysis.assumed_rates import (
+    describe_profile_guess,
+    describe_profile_mismatch,
+)
 
 if TYPE_CHECKING:
     from rich.table import Table
@@ -37,15 +40,16 @@ class Page(Answer):
         self.ending = next((status for status in failures if status.exit_code), self.results.ending)
 
     def parts(self) -> Iterable[Table | str]:
-        """Yield the SLO and ``--decide`` verdicts, the assumed rates, and the file name."""
+        """Yield the SLO and ``--decide`` verdicts, a note on the profile, and the file name."""
         review = self._review
         verdicts = [*(slo.text for slo in self.results.slo_results), *self.results.decisions]
         yield from format_paragraph(verdicts)
-        design = review.designs[review.subject].spec
-        subject = review.subject if len(review.designs) > 1 else ""
-        for name, profile in review.profiles.items():
-            causes = review.annual[review.subject, name].downtime_by_cause
-            yield from format_paragraph([*describe_rates(design, name, profile, causes, subject)])
+        if review.plan.is_profile_guessed:
+            yield from describe_profile_guess(review.specs.values())
+        else:
+            design = review.designs[review.subject].spec
+            for name, profile in review.profiles.items():
+                yield from describe_profile_mismatch(design, name, profile)
         years = f", {review.years} years each" if review.stored.has_years else ""
         yield f"{self.path}: {pluralise(len(review.designs), 'design')}{years}"
 

@@ -23,7 +23,12 @@ from sengu.experiments.simulation.trials.trial import list_targets
 from sengu.experiments.simulation.world.faults import resolve_targets
 from sengu.experiments.simulation.world.unmodelled import describe_unmodelled_faults
 from sengu.experiments.spec.phrases import capitalise_first, join_words, pluralise
-from sengu.experiments.study.analysis.assumed_rates import TARGET_LABELS, describe_assumed_sites
+from sengu.experiments.study.analysis.assumed_rates import (
+    TARGET_LABELS,
+    describe_assumed_sites,
+    describe_mistakes,
+    is_guessed_rate,
+)
 from sengu.experiments.study.analysis.first_year import (
     describe_data_loss,
     describe_escalation,
@@ -96,12 +101,10 @@ def list_caveats(review: Review) -> Iterator[tuple[str, str]]:
         )
         if subject and (downtime := format_rate_range(year, "down_s")):
             sites += f" Their uncertainty puts the downtime of “{review.subject}” at {downtime}."
-        statuses = [entry.status for entry in list_profile_entries(profile, review)]
-        count = sum("assumed" in status for status in statuses)
-        assumed = f", with assumed values in {count} of {len(statuses)} entries" if count else ""
-        yield "Failure rates", f"Profile {name}{assumed}. {sites}"
-        # Under the first profile, the chart of causes has the share.
-        if (cause := main_cause(year, profile)) and (number or cause.endswith("assumed.")):
+        mistakes = "".join(describe_mistakes([profile]))
+        yield "Failure rates", f"Profile {name}. {sites} {mistakes}"
+        # Under the first profile, the table of sources has the share and the rate.
+        if number and (cause := main_cause(year, profile)):
             yield "Main cause", capitalise_first(subject + cause)
         if len(review.annual) == 1:
             notes = (
@@ -176,7 +179,8 @@ def main_cause(year: YearlyTotal, profile: ProfileSpec) -> str:
         return ""
     entry = max(entries, key=lambda entry: seconds[entry.name])
     share = format_percent(round(seconds[entry.name] / year.mean_of("down_s"), 2))
-    doubt = f" Its rate is {entry.status}." if "assumed" in entry.status else ""
+    fault = profile.faults.get(entry.name)
+    doubt = " Its rate is a guess." if fault and is_guessed_rate(entry.name, fault) else ""
     return f"{cause_label(entry.name)}, with {share} of the downtime.{doubt}"
 
 

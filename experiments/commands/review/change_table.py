@@ -41,7 +41,7 @@ def list_change_rows(review: Review, profile: str) -> Iterator[tuple[Proposal | 
 def _list_cells(
     review: Review, design: DesignSpec, year: YearlyTotal, marks: dict[str, str]
 ) -> Cells:
-    _, downtime, risk, lost = list_headline_numbers(review, year)
+    downtime, risk, lost = list_headline_numbers(review, year)
     numbers = downtime, build_bad_year(year), risk, lost
     cells = [(number, marks.get(harm, "")) for number, harm in zip(numbers, _HARMS, strict=True)]
     if (prices := review.plan.prices).host or prices.minute:

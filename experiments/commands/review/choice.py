@@ -52,6 +52,8 @@ def choose_design(review: Review) -> Verdict:
         return Verdict(_summarise_profiles(review), lines)
     differences = explain_differences(advice, _name_years(review))
     reasons = [("Why", f"{source.describe(name, rival)}.") for name, rival, source in differences]
+    if reasons and advice.cost:
+        reasons.append(("Cost", f"{advice.cost}."))
     if advice.design:
         title, lines = _recommend_design(review, advice)
         return Verdict(title, (reasons or [("Why", capitalise_first(advice.reason))]) + lines)

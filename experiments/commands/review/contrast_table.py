@@ -6,13 +6,18 @@ from collections.abc import Sequence
 from itertools import product
 from typing import TYPE_CHECKING, NamedTuple
 
-from sengu.experiments.commands.review.fault_table import Cell, build_row
-from sengu.experiments.fmea.clauses import build_clause, describe_relapse
-from sengu.experiments.fmea.contrast import QUOTED, contrast_designs
+from sengu.experiments.commands.review.fault_table import Cell
+from sengu.experiments.fmea.clauses import build_clause
+from sengu.experiments.fmea.contrast import (
+    QUOTED,
+    contrast_designs,
+    label_fault,
+    list_contrast_rows,
+)
 from sengu.experiments.fmea.counterparts import match_faults
 from sengu.experiments.fmea.findings import Finding
+from sengu.experiments.fmea.harm_cells import summarise_harms
 from sengu.experiments.fmea.wording import fault_row
-from sengu.experiments.results.formatting import short_number
 
 if TYPE_CHECKING:
     from sengu.experiments.commands.review.review import Review
@@ -35,15 +40,11 @@ def build_contrast(review: Review) -> tuple[list[list[Cell]], list[str]]:
     specs = review.specs
     outcomes = {name: design.outcomes for name, design in review.designs.items()}
     contrasts = contrast_designs(specs, outcomes)
-    hosts = {host for spec in specs.values() for host in spec.hosts}
-
-    def name_host(fault: str) -> str:
-        return f"host {fault}" if fault.partition(" ")[0] in hosts else fault
-
-    rows = [(each.fault, each.outcomes) for each in contrasts if each.outcomes]
+    rows = list_contrast_rows(specs, outcomes, contrasts)
     for finding, found, _ in list_avoided_findings(review):
         if not any(finding.outcome is outcome for _, shown in rows for outcome in shown):
-            rows.append((build_clause(finding.fault, specs[review.subject]).text, found))
+            clause = build_clause(finding.fault, specs[review.subject])
+            rows.append((label_fault(clause.text, specs), found))
     table, explained, seen = [], set[int](), list[list[str]]()
     for fault, found in rows:
         cells = [*map(_summarise, found)]
@@ -57,7 +58,7 @@ def build_contrast(review: Review) -> tuple[list[list[Cell]], list[str]]:
                 explained.add(index)
             else:
                 cells[index] = cell._replace(note="")
-        table.append([Cell(name_host(fault)), *cells])
+        table.append([Cell(fault), *cells])
     return table, [each.text for each in contrasts if not each.outcomes]
 
 
@@ -100,17 +101,10 @@ def _avoids(finding: Finding, outcome: FaultOutcome, own: Sequence[Finding]) -> 
 
 def _summarise(outcome: FaultOutcome | None) -> Cell:
     """Return the harms of a fault in one cell, with the cause of a lasting one."""
+    text = summarise_harms(outcome)
     if outcome is None:
-        return Cell("does not apply")
-    row = build_row(outcome)
-    users = f" ({row.affected_users})" if row.share else ""
-    harms = (
-        row.worst.text and f"down {describe_relapse(outcome)}{row.worst.text}{users}",
-        not row.two_masters.is_brief and f"two masters {row.two_masters.text}",
-        row.writes_lost and f"{short_number(row.writes_lost)} writes lost",
-        row.unprotected and not row.is_lasting and "an operator must restore redundancy",
-    )
+        return Cell(text)
+    row = fault_row(outcome)
     colour = "split" if not row.two_masters.is_brief else "" if row.worst.is_brief else "down"
     cause = colour and outcome.cause_of("split brain" if colour == "split" else "outage")
-    text = "\n".join(harm for harm in harms if harm) or "no outage"
     return Cell(text, colour, cause and f"Why: {cause}")

@@ -65,7 +65,7 @@ def has_heavy_tail(rows: list[Row]) -> bool:
 def _list_cells(
     review: Review, name: str, profile: str, design: DesignSpec, year: YearlyTotal
 ) -> Iterator[tuple[float, HeadlineNumber]]:
-    _, downtime, risk, lost = list_headline_numbers(review, year)
+    downtime, risk, lost = list_headline_numbers(review, year)
     yield measure(review, year, DOWNTIME), downtime
     yield measure(review, year, WORST_YEAR) if year.distribution else math.inf, build_bad_year(year)
     yield measure(review, year, SPLIT_BRAIN_RISK), risk

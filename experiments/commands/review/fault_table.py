@@ -16,6 +16,7 @@ from sengu.experiments.spec.phrases import join_words
 if TYPE_CHECKING:
     from sengu.experiments.commands.review.review import Review
     from sengu.experiments.fmea.survey import FaultOutcome
+    from sengu.experiments.fmea.verdict_table import VerdictTable
     from sengu.models.assembly.design.design import DesignSpec
 
 MAX_TARGETS: Final = 3
@@ -51,7 +52,7 @@ def build_fault_rows(review: Review, name: str, limit: int | None = None) -> Ite
     groups = group_equal_outcomes(outcome for outcome in outcomes if not outcome.harmless)
     groups = sorted(groups, key=rank, reverse=True)[:limit]
     for group in sorted(groups, key=lambda group: -_sum_rates(group, rates)):
-        row = build_row(group[0])
+        row = _build_row(group[0])
         outage = row.downtime_cell + (f" ({row.affected_users})" if row.share_suffix else "")
         yield [
             Cell(_describe_group(group, design)),
@@ -66,7 +67,20 @@ def build_fault_rows(review: Review, name: str, limit: int | None = None) -> Ite
         ]
 
 
-def build_row(outcome: FaultOutcome) -> FaultRow:
+def build_verdict_rows(table: VerdictTable) -> Iterator[list[Cell]]:
+    """Yield the rows of a verdict's table, with the lasting harms in colour."""
+    for row in table.rows:
+        harms = fault_row(row.outcome)
+        outage, split_brain, lost = row.cells
+        yield [
+            Cell(row.label, "detail" if row.label.startswith(" ") else "", row.remark),
+            Cell(outage, "" if harms.worst.is_brief else "down"),
+            Cell(split_brain, "" if harms.two_masters.is_brief else "split"),
+            Cell(lost),
+        ]
+
+
+def _build_row(outcome: FaultOutcome) -> FaultRow:
     """Return a fault's row, without a restart of a few minutes after the repair."""
     row = fault_row(outcome)
     down, worst = (

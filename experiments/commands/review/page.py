@@ -27,7 +27,7 @@ from sengu.experiments.commands.review.differences import (
     group_by_drawing,
     list_own_options,
 )
-from sengu.experiments.commands.review.fault_table import build_fault_rows
+from sengu.experiments.commands.review.fault_table import build_fault_rows, build_verdict_rows
 from sengu.experiments.figures.drawings.drawing import draw
 from sengu.experiments.figures.drawings.html import make_environment
 from sengu.experiments.figures.palette import css_variables
@@ -35,6 +35,10 @@ from sengu.experiments.fmea.proposals import describe_unfixed, list_proposals
 from sengu.experiments.fmea.table import finding_command
 from sengu.experiments.results.formatting import format_odds, format_seconds
 from sengu.experiments.results.wrapping import keep_units_attached
+from sengu.experiments.study.analysis.assumed_rates import (
+    describe_frequency,
+    describe_profile_guess,
+)
 from sengu.experiments.study.version import program_version, source_digest
 
 if TYPE_CHECKING:
@@ -56,6 +60,9 @@ _HELPERS: Final = {
     "group_by_drawing": group_by_drawing,
     "build_contrast": build_contrast,
     "build_fault_rows": build_fault_rows,
+    "build_verdict_rows": build_verdict_rows,
+    "describe_frequency": describe_frequency,
+    "describe_profile_guess": describe_profile_guess,
     "design_table": design_table,
     "format_odds": format_odds,
     "format_seconds": format_seconds,

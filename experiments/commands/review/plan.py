@@ -50,6 +50,7 @@ class PagePlan:
         incidents: the number of incidents to show for each design.
         slo: the availability to check, if any.
         no_fixes: skip the search for changes.
+        is_profile_guessed: the caller named no profile.
     """
 
     study: Study
@@ -62,6 +63,7 @@ class PagePlan:
     prices: Prices
     long_split_brain_s: float
     no_fixes: bool = False
+    is_profile_guessed: bool = False
 
 
 def plan_page(
@@ -78,6 +80,7 @@ def plan_page(
 
     The arguments are those of `sengu.review`, whose ``sensitivity`` is called ``varied`` here.
     """
+    is_profile_guessed = profiles is None
     if profiles is None:
         profiles = choose_profile_name(designs, request.settings)
     sources, profile_sources = as_list(designs), as_list(profiles)
@@ -99,9 +102,8 @@ def plan_page(
     words += _format_run_options(request)
     for path, (low, high) in ranges.items():
         words += ["--sensitivity", f"{path}={low},{high}"]
-    words += _format_slo_options(slo) + _format_decision_options(
-        request.decide, request.worth, request.max_years
-    )
+    words += _format_slo_options(slo)
+    words += _format_decision_options(request.decide, request.worth, request.max_years)
     words += _format_cost_options(prices)
     words += ["--no-fixes"] if no_fixes else []
 
@@ -122,6 +124,7 @@ def plan_page(
         prices=prices,
         long_split_brain_s=long_s,
         no_fixes=no_fixes,
+        is_profile_guessed=is_profile_guessed,
     )
 
 

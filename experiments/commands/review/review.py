@@ -200,7 +200,7 @@ def _tabulate_faults(plan: PagePlan, name: str, execution: Execution) -> _Table:
     table = _Table(evaluator, outcomes, find_weaknesses(evaluator, outcomes))
     verdict = analyse(*table, None).verdict
     if not verdict.is_sound:  # The annual estimate may still find a flaw.
-        print_status(f"{name}: {verdict.text}")
+        print_status(f"{name}: {verdict.summary}")
     return table
 
 
@@ -210,7 +210,7 @@ def _review_design(
     spec = plan.designs[name].spec
     verdict, findings = find_causes(*table, year, verified=SHOWN if name == subject else 0)
     if verdict.is_sound:
-        print_status(f"{name}: {verdict.text}")
+        print_status(f"{name}: {verdict.summary}")
     chains = preview(spec, plan.design_arguments[name], plan.study.seed)
     safeguards = [*describe_safeguards(table.evaluator, with_minor=False)]
     return DesignReview(spec, table.outcomes, findings, verdict, chains, safeguards)

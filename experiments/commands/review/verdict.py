@@ -8,7 +8,7 @@ from sengu.experiments.api.annual_table import format_mean
 from sengu.experiments.commands.compare.commits import describe_commit_latency
 from sengu.experiments.commands.review.choice import Verdict, choose_design
 from sengu.experiments.fmea.fault import lose_host
-from sengu.experiments.fmea.verdict import MAX_NAMED, describe_master_losses
+from sengu.experiments.fmea.verdict_table import MAX_NAMED
 from sengu.experiments.fmea.wording import fault_row
 from sengu.experiments.results.formatting import (
     format_elapsed,
@@ -35,9 +35,7 @@ def build_verdict(review: Review) -> Verdict:
     if len(review.designs) == 1:
         return _judge_design(review)
     title, lines = choose_design(review)
-    for name, design in review.designs.items():
-        losses = describe_master_losses(design.spec, design.outcomes)
-        lines += ((name, text) for text in (design.verdict.survives, *losses))
+    lines += ((name, design.verdict.text) for name, design in review.designs.items())
     return Verdict(title, lines)
 
 
@@ -87,10 +85,6 @@ def _judge_design(review: Review) -> Verdict:
         verb = "are single points" if len(hosts) > 1 else "is a single point"
         title = f"{named} {verb} of failure. {title}"
     lines = [("SLO", describe_slo(slo)) for slo in review.results.slo_results if len(years) == 1]
-    lines.append(("Redundancy", design.verdict.survives))
-    lines += (("Redundancy", text) for text in describe_master_losses(design.spec, design.outcomes))
-    if not design.verdict.is_sound:
-        lines.append(("Weakness", design.verdict.worst))
     return Verdict(title, lines)
 
 

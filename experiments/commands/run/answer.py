@@ -66,7 +66,6 @@ from sengu.experiments.results.summary import DesignSummary, summarise_stored
 from sengu.experiments.results.summary_table import render_summary, to_json
 from sengu.experiments.results.tables import Tables
 from sengu.experiments.results.wording import STAGES, cause_label
-from sengu.experiments.study.analysis.assumed_rates import describe_study_rates
 from sengu.experiments.study.analysis.loads import read_balances, render_balances
 from sengu.experiments.study.analysis.metric_table import render_metrics
 from sengu.experiments.study.analysis.periods import (
@@ -549,13 +548,6 @@ class Results(AnnualResults):
         failed = f", {self.failed} failed" if self.failed else ""
         return f"<results of {names}: {runs} runs{failed}>"
 
-    @property
-    def _stores(self) -> list[str] | None:
-        """The data stores of all designs, or None if this version cannot read the designs."""
-        points = self._stored.points
-        names = dict.fromkeys(name for point in points for name in point.design.stores)
-        return list(names) if points else None
-
     def parts(self) -> Iterable[Table | str]:
         """Return the main metrics; `summary` has the rest."""
         stored = self._stored
@@ -566,9 +558,7 @@ class Results(AnnualResults):
                 [*(verdict.text for verdict in self.slo_results), *self._site_losses]
             ),
             *format_paragraph(self.decisions),
-            *headline(
-                estimates.summaries, describe_study_rates(stored), self._stores, estimates.advice
-            ),
+            *headline(estimates.summaries, stored.points, estimates.advice),
             *estimates.describe_years(),
             *describe_stuck_clients(stored),
             *render_balances(balances, stored.points),
@@ -590,7 +580,7 @@ class Results(AnnualResults):
         )
         yield from format_paragraph(self.decisions)
         if self._stored.estimates.totals:
-            yield from headline(self._stored.estimates.summaries, (), self._stores)
+            yield from headline(self._stored.estimates.summaries, self._stored.points)
             yield "\nFrom whole years, which have more metrics but wider intervals:"
         yield from self.summary().parts()
         yield from self._stored.describe_methods()

@@ -1,144 +1,74 @@
-"""The headline table: the main metrics, with the designs side by side."""
+"""The headline of `sengu run`: an average year, and where its harm comes from."""
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator, Sequence
-from functools import partial
-from typing import TYPE_CHECKING, Final
+from collections.abc import Iterator, Sequence
+from typing import TYPE_CHECKING
 
 from sengu.experiments.api.display import format_paragraph
-from sengu.experiments.results.metrics import (
-    DOWNTIME,
-    SPLIT_BRAIN,
-    SPLIT_BRAIN_RISK,
-    WORST_YEAR,
-    WRITES_LOST,
-)
-from sengu.experiments.results.number_table import ROUGH_NOTE, number_cell, stacked_cell
+from sengu.experiments.api.year_table import describe_intervals, read_summary, year_table
+from sengu.experiments.fmea.source_table import format_study_sources
 from sengu.experiments.results.statistics.interval import INCIDENT
 from sengu.experiments.results.summary_table import (
     incident_mode_note,
-    metric_by_store,
     small_sample_note,
 )
-from sengu.experiments.results.wording import format_probability
-from sengu.experiments.spec.phrases import join_words
+from sengu.experiments.study.analysis.assumed_rates import (
+    describe_mistakes,
+    describe_profile_mismatch,
+    merge_faults,
+    suggest_own_rate,
+)
 
 if TYPE_CHECKING:
     from rich.table import Table
 
     from sengu.experiments.results.summary import DesignSummary
-
-ROWS: Final = {SPLIT_BRAIN: "split brain", WRITES_LOST: "lost writes"}
-"""The rows below the downtime."""
-
-_PERCENTILE_ROWS: Final = {
-    "  in a typical year": "unserved_minutes_p50",
-    "  1 year in 20, over": "unserved_minutes_p95",
-}
-
-_CELL_COLUMNS: Final = 56
-
-MISTAKES_PROFILE: Final = "mistakes"
-"""The only shipped profile that includes operator mistakes."""
-
-_MISTAKES_HINT: Final = (
-    f"\nOperator mistakes are not included; to add them: --profile {MISTAKES_PROFILE}."
-)
+    from sengu.experiments.study.plan import StudyPoint
 
 
 def headline(
-    summaries: Sequence[DesignSummary],
-    rates: Sequence[str] = (),
-    stores: Sequence[str] | None = None,
-    advice: str = "",
+    summaries: Sequence[DesignSummary], points: Sequence[StudyPoint] = (), advice: str = ""
 ) -> Iterator[Table | str]:
-    """Yield any warning about too few years with ``advice``, a table per profile, and the legend.
+    """Yield any warning about too few years with ``advice``, and the tables of each profile.
 
-    ``rates`` describe the failure rates and the main cause. ``stores`` are the data stores of the
-    designs, or None if unknown. The impact on each store is reported separately, except in studies
-    from earlier versions. Designs without a data store get no rows for split brain or lost writes.
+    ``points`` is empty if this version cannot read the study's designs and profiles.
     """
     if warnings := dict.fromkeys(f"{summary.too_few}." for summary in summaries if summary.too_few):
         yield from format_paragraph([*warnings, *filter(None, [advice])])
     for profile in dict.fromkeys(summary.profile for summary in summaries):
-        yield _build_profile_table(
-            profile, [summary for summary in summaries if summary.profile == profile], stores
+        yield from _format_profile(
+            [summary for summary in summaries if summary.profile == profile],
+            [point for point in points if point.profile_name == profile],
         )
-    yield from rates
-    omits_mistakes = any(
-        summary.rate_range(DOWNTIME.number) and summary.profile != MISTAKES_PROFILE
-        for summary in summaries
-    )
-    notes = _MISTAKES_HINT if omits_mistakes else ""
-    notes += small_sample_note(summaries) + incident_mode_note(summaries)
-    means = (
-        summary.estimate(metric.number) for summary in summaries for metric in (DOWNTIME, *ROWS)
-    )
-    rough = f" {ROUGH_NOTE}" if any(mean is not None and mean.is_rough for mean in means) else ""
-    yield f"In brackets: 95 % confidence interval (CI) of the sampling error.{rough}{notes}"
+    yield from _suggest_own_rate(summaries, points)
+    yield from describe_mistakes(point.profile for point in points)
 
 
-def _build_profile_table(
-    profile: str, summaries: Sequence[DesignSummary], stores: Sequence[str] | None
-) -> Table:
-    from rich import box
-    from rich.table import Table
-
-    table = Table(
-        box=box.SIMPLE_HEAD,
-        title=f"An average year under {profile}, from {_describe_sample(summaries)}",
-    )
-    table.add_column("")
-    for summary in summaries:
-        table.add_column(summary.design)
-    # The designs share the width that the labels leave of 100 columns.
-    width = _CELL_COLUMNS // len(summaries)
-    format_cell: Callable[..., str] = (
-        partial(stacked_cell, width=width) if len(summaries) > 1 else number_cell
-    )
-    downtimes = (summary.estimate(DOWNTIME.number) for summary in summaries)
-    table.add_row(
-        "downtime", *(format_cell(downtime, number=DOWNTIME.format) for downtime in downtimes)
-    )
-    if any(ranges := [_format_rate_range(summary) for summary in summaries]):
-        table.add_row("  with uncertain rates", *(text or "-" for text in ranges))
-    bad_years = (summary.estimate(WORST_YEAR.number) for summary in summaries)
-    if all(year and year.high is not None and year.period != "run" for year in bad_years):
-        for label, name in _PERCENTILE_ROWS.items():
-            years = (summary.estimate(name) for summary in summaries)
-            table.add_row(label, *(format_cell(year, number=DOWNTIME.format) for year in years))
-    if stores is not None and not stores:
-        return table
-    total_label = f"\n  {join_words(stores)} together" if stores and len(stores) > 1 else ""
-    for metric, label in ROWS.items():
-        name, cell = metric.number, partial(format_cell, number=metric.format)
-        # Name the stores, or readers will assume that the row is about the most important one.
-        per_store = [*metric_by_store(summaries, name)]
-        suffix = "" if per_store else total_label
-        table.add_row(label + suffix, *(cell(summary.estimate(name)) for summary in summaries))
-        for store, values in per_store:
-            table.add_row(f"  of {store}", *map(cell, values))
-        if name == SPLIT_BRAIN.number:
-            table.add_row(*build_risk_row(summaries))
-    return table
+def _format_profile(
+    summaries: Sequence[DesignSummary], points: Sequence[StudyPoint]
+) -> Iterator[Table | str]:
+    """Yield the annual table of one profile, its legend, and the table of sources."""
+    name = summaries[0].profile
+    if points:
+        widest = max(points, key=lambda point: len(point.design.sites))
+        yield from describe_profile_mismatch(widest.design, name, widest.profile)
+    has_stores = not points or any(point.design.stores for point in points)
+    designs = {each.design: read_summary(each, has_stores=has_stores) for each in summaries}
+    yield year_table(name, designs)
+    lead = f"{summaries[0].design}, from" if len(summaries) == 1 else "From"
+    legend = f"{lead} {_describe_sample(summaries)}. {describe_intervals(summaries)}".rstrip()
+    yield legend + small_sample_note(summaries) + incident_mode_note(summaries)
+    yield ""
+    yield from format_study_sources(summaries, merge_faults(points))
 
 
-def _format_rate_range(summary: DesignSummary) -> str:
-    """Format the downtime interval under uncertain rates; a very wide one by its upper bound."""
-    interval = summary.rate_range(DOWNTIME.number)
-    if interval is None or not interval.estimate:
-        return ""
-    if interval.is_too_wide:
-        return f"up to {DOWNTIME.format(interval.high or 0.0)}"
-    return interval.ci(DOWNTIME.format, brief=True)
-
-
-def build_risk_row(summaries: Sequence[DesignSummary]) -> list[str]:
-    """Return the row of the split-brain risk: its label, then a cell per summary."""
-    name = SPLIT_BRAIN_RISK.number
-    label = max(summaries, key=lambda summary: summary.runs).label_of(name)
-    return [label, *(format_probability(summary.numbers.get(name)) for summary in summaries)]
+def _suggest_own_rate(
+    summaries: Sequence[DesignSummary], points: Sequence[StudyPoint]
+) -> Iterator[str]:
+    """Yield the override of the rate that causes the most downtime in the first design."""
+    if points and (cause := next(iter(summaries[0].unserved_minutes_by_cause), "")):
+        yield from suggest_own_rate(cause, points[0].profile_name, points[0].profile)
 
 
 def _describe_sample(summaries: Sequence[DesignSummary]) -> str:
@@ -147,7 +77,8 @@ def _describe_sample(summaries: Sequence[DesignSummary]) -> str:
     periods = {summary.observation for summary in summaries}
     if periods == {INCIDENT}:
         return f"{sum(summary.runs for summary in summaries):,} simulated incidents"
+    each = " of each design" if len(summaries) > 1 else ""
     if periods == {"year"}:
-        return f"{runs} simulated years of each design"
+        return f"{runs} simulated years{each}"
     length = max(summaries, key=lambda summary: summary.runs).period_length
-    return f"{runs} simulated runs of each design, {length} long"
+    return f"{runs} simulated runs{each}, {length} long"

@@ -32,6 +32,7 @@ from sengu.experiments.results.number_table import (
     number_cell,
     number_table,
 )
+from sengu.experiments.study.analysis.assumed_rates import describe_mistakes
 from sengu.experiments.study.analysis.global_sensitivity import (
     MIN_BLOCKS,
     Method,
@@ -89,6 +90,7 @@ class Sensitivity(Answer):
         return [
             *warnings,
             self._table,
+            *describe_mistakes(point.profile for point in result.points),
             *result.describe_methods(),
             *format_notes(self.results.notes),
         ]

@@ -32,6 +32,7 @@ from sengu.experiments.results.metrics import DOWNTIME, SPLIT_BRAIN_RISK, Metric
 from sengu.experiments.results.summary_table import replace_infinities, to_json
 from sengu.experiments.spec.catalogue import split_overrides
 from sengu.experiments.spec.phrases import pluralise
+from sengu.experiments.study.analysis.assumed_rates import describe_mistakes
 from sengu.experiments.study.analysis.loads import (
     has_uneven_loads,
     is_load_notable,
@@ -199,6 +200,7 @@ class Sweep(Results):
             if metric.store and metric.total == SPLIT_BRAIN_RISK and not estimates.totals:
                 yield f"The {metric.name} is omitted, because whole years do not record it."
         yield from describe_stuck_clients(stored)
+        yield from describe_mistakes(point.profile for point in stored.points)
         yield from stored.describe_methods()
 
     def _describe_no_effect(self) -> str:

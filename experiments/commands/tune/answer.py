@@ -55,7 +55,7 @@ from sengu.experiments.commands.tune.wording import (
     describe_result,
 )
 from sengu.experiments.fmea.table import indent_steps
-from sengu.experiments.study.analysis.assumed_rates import describe_rates
+from sengu.experiments.study.analysis.assumed_rates import describe_mistakes, describe_rates
 from sengu.experiments.study.analysis.sweep import read_variation
 from sengu.experiments.study.size_limit import refuse_large_design
 from sengu.experiments.study.worker_map import worker_map
@@ -123,6 +123,7 @@ def tune_timeouts(
         unreachable_rate = estimate_unreachable_rate(design.spec, evaluator, choices, goal)
     causes = [unreachable_rate.cause] if unreachable_rate else []
     rates = [*describe_rates(design.spec, profile.name, profile.spec, causes)]
+    rates += describe_mistakes([profile.spec])
     within_bounds = not goal.excess(best)
     return Tuning(
         design_input,

@@ -78,11 +78,16 @@ def tune(
     Raises SpecError for an unreadable file or an invalid design, and ValueError for any other
     invalid argument.
     """
-    from sengu.experiments.api.design_input import DesignInput, choose_profile
+    from sengu.experiments.api.design_input import (
+        DesignInput,
+        choose_profile,
+        report_guessed_profile,
+    )
     from sengu.experiments.commands.tune.answer import tune_timeouts
     from sengu.experiments.spec.catalogue import split_overrides
 
     for_design, for_profile = split_overrides(settings)
     design_input = DesignInput.of(files, sites, versions, for_design, clients, places=places)
+    report_guessed_profile(design_input.design, profile)
     chosen_profile = choose_profile(design_input.design, profile, for_profile)
     return tune_timeouts(design_input, chosen_profile, vary, keep, at_most, seed, workers)

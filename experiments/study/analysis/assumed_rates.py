@@ -9,10 +9,11 @@ from __future__ import annotations
 import re
 from collections import Counter
 from collections.abc import Iterable, Iterator, Mapping, Sequence
+from functools import cache
 from itertools import combinations
 from typing import TYPE_CHECKING, Final, NamedTuple
 
-from sengu.experiments.results.formatting import format_seconds
+from sengu.experiments.results.formatting import format_percent, format_seconds
 from sengu.experiments.simulation.world.faults import resolve_targets
 from sengu.experiments.spec.catalogue import find, load_profile
 from sengu.experiments.spec.shipped import shipped
@@ -23,6 +24,7 @@ from sengu.sim.distributions import Fixed
 
 if TYPE_CHECKING:
     from sengu.experiments.spec.profile import FaultSpec, ProfileSpec
+    from sengu.experiments.study.plan import StudyPoint
     from sengu.experiments.study.result import StudyResult
     from sengu.models.assembly.design.design import DesignSpec
 
@@ -46,6 +48,13 @@ KINDS: Final[Mapping[str, Sites]] = {
     "offices": Sites("offices with an ordinary internet connection", "office-line"),
 }
 """The kinds of site, by the value of a design's ``network.sites``."""
+
+_SHORT_KINDS: Final = {
+    "zones": "cloud zones",
+    "rooms": "server rooms",
+    "regions": "separate regions",
+    "offices": "offices",
+}
 
 _KIND_BY_WORD: Final = {
     **dict.fromkeys(("room", "rooms", "serverroom"), "rooms"),
@@ -76,18 +85,31 @@ TARGET_LABELS: Final = {
 }
 """Descriptions of fault targets, by their selector in a profile."""
 
+_SHORT_TARGETS: Final = {
+    "site-paths": "each link",
+    "stores": "each data server",
+    "busy-hosts": "each busy host",
+}
+
+_MISTAKES: Final = "mistakes"
+"""The only shipped profile that includes operator mistakes."""
+
+_ASSUMED_RATE: Final = re.compile(
+    r"^assumed|assumed: \w+ (a year|in \d+ years)|% is assumed", re.IGNORECASE
+)
+"""Matches a shipped source that assumes the rate, and not only the duration."""
+
 
 class SiteKindGuess(NamedTuple):
     """The inferred kind of a design's sites, and the reason, if there is one.
 
     ``is_stated`` is true if the design or a site's name states the kind. Latency is weaker
-    evidence, especially if the design merely has the default latency (``is_assumed``).
+    evidence, especially if the design merely has the default latency.
     """
 
     kind: str
     why: str
     is_stated: bool = False
-    is_assumed: bool = False
 
     @property
     def profile(self) -> str:
@@ -99,7 +121,7 @@ def infer_site_kind(design: DesignSpec) -> SiteKindGuess:
     """Return the declared kind of a design's sites, or infer it from their names or latency."""
     network = design.network
     if network.sites is not None:
-        return SiteKindGuess(network.sites, "the design specifies that", is_stated=True)
+        return SiteKindGuess(network.sites, "", is_stated=True)
     data_sites = {
         design.hosts[program.host].site
         for program in design.programs()
@@ -118,9 +140,7 @@ def infer_site_kind(design: DesignSpec) -> SiteKindGuess:
         if network.between_sites == parse_duration(NETWORK["between-sites"]):
             if _are_zones(design.sites):
                 return SiteKindGuess("zones", f"a site is called {design.sites[0]}", is_stated=True)
-            return SiteKindGuess(
-                kind, f"a latency of {delay_ms:g} ms between sites is assumed", is_assumed=True
-            )
+            return SiteKindGuess(kind, f"a latency of {delay_ms:g} ms between sites is assumed")
         return SiteKindGuess(kind, f"the sites are {delay_ms:g} ms apart")
     return SiteKindGuess("zones", "")
 
@@ -128,6 +148,102 @@ def infer_site_kind(design: DesignSpec) -> SiteKindGuess:
 def _are_zones(sites: Sequence[str]) -> bool:
     """Return whether the names look like zones and differ only in the last character."""
     return all(map(_ZONE.fullmatch, sites)) and len({site[:-1] for site in sites}) == 1
+
+
+def describe_profile_guess(designs: Iterable[DesignSpec]) -> Iterator[str]:
+    """Say which profile was guessed, and name the other likely one, unless a design states it."""
+    design = max(designs, key=lambda design: len(design.sites))
+    if design.network.sites is not None:
+        return
+    kind = infer_site_kind(design).kind
+    if kind == "zones":
+        is_far = len(design.sites) > 1 and (design.network.between_sites or 0) > _NEAR_NS
+        other = "regions" if is_far else "rooms"
+    else:
+        other = "rooms" if kind == "offices" else "zones"
+    hint = f"For {_SHORT_KINDS[other]}: --profile {KINDS[other].profile}."
+    yield f"Profile guessed for {_SHORT_KINDS[kind]}. {hint}"
+
+
+def describe_profile_mismatch(design: DesignSpec, name: str, profile: ProfileSpec) -> Iterator[str]:
+    """Yield a sentence if a chosen profile is for other sites than the design seems to have."""
+    guess = infer_site_kind(design)
+    profile_kind = profile_site_kind(name, profile)
+    if profile_kind in (None, KINDS[guess.kind]):
+        return
+    if guess.is_stated or profile_kind == KINDS["zones"]:
+        yield _describe_sites(guess, name, profile)
+
+
+def describe_mistakes(profiles: Iterable[ProfileSpec]) -> Iterator[str]:
+    """Say that operator mistakes are excluded, unless a profile has the shipped ones."""
+    causes = {cause for profile in profiles for cause in profile.faults}
+    holders = [_list_shipped_profiles(cause) for cause in causes]
+    if not causes or any(_MISTAKES in names for names in holders):
+        return
+    if all(holders):
+        yield f"Operator mistakes are excluded; --profile {_MISTAKES} estimates them separately."
+    else:
+        yield "Operator mistakes are excluded, unless your profile lists them."
+
+
+@cache
+def _list_shipped_profiles(cause: str) -> tuple[str, ...]:
+    """Return the shipped profiles that define a fault. Parsing them all would slow each answer."""
+    line = f"  {cause}:"
+    return tuple(
+        name for name in shipped("profile") if line in find("profile", name).text.splitlines()
+    )
+
+
+@cache
+def _load_shipped_faults(name: str) -> Mapping[str, FaultSpec]:
+    return load_profile(name)[1].faults
+
+
+def is_guessed_rate(cause: str, fault: FaultSpec) -> bool:
+    """Return whether a fault has an unchanged shipped rate that its source calls assumed."""
+    if not _ASSUMED_RATE.search(fault.source):
+        return False
+    originals = (_load_shipped_faults(name).get(cause) for name in _list_shipped_profiles(cause))
+    return any(
+        (original.every, original.at_boot, original.source)
+        == (fault.every, fault.at_boot, fault.source)
+        for original in filter(None, originals)
+    )
+
+
+def merge_faults(points: Sequence[StudyPoint]) -> ProfileSpec | None:
+    """Return the profile of some points, with the faults that only some of their designs have.
+
+    A fault whose rate differs between the points, as in a sweep, is left out.
+    """
+    if not points:
+        return None
+    entries = [entry for point in points for entry in point.profile.faults.items()]
+    faults = dict(entries)
+    varied = {cause for cause, fault in entries if fault.every != faults[cause].every}
+    shared = {cause: fault for cause, fault in faults.items() if cause not in varied}
+    return points[0].profile.model_copy(update={"faults": shared})
+
+
+def describe_frequency(cause: str, profile: ProfileSpec) -> str:
+    """Describe a cause's targets and MTBF for a table: ``each host, 180 days (guess)``."""
+    if planned := profile.planned.get(cause):
+        return f"planned, {format_seconds(planned.every / NS_PER_S)}"
+    if (fault := profile.faults.get(cause)) is None:
+        return ""
+    if isinstance(fault.on, str):
+        targets = _SHORT_TARGETS.get(fault.on, TARGET_LABELS[fault.on])
+    else:
+        targets = fault.on[0] if len(fault.on) == 1 else f"each of {len(fault.on)} targets"
+    if fault.together:
+        targets += " at once"
+    if fault.every is None:
+        text = f"{format_percent(fault.at_boot or 0.0)} of boots"
+    else:
+        text = f"{targets}, {format_seconds(fault.every.mean_s)}"
+    return f"{text} (guess)" if is_guessed_rate(cause, fault) else text
 
 
 def describe_rates(
@@ -203,18 +319,16 @@ def _describe_sites(guess: SiteKindGuess, name: str, profile: ProfileSpec) -> st
         return ""
     rates = f"The failure rates are for {profile_kind.words} ({name})"
     design_kind = KINDS[guess.kind]
-    if design_kind == profile_kind and (guess.is_stated or guess.kind != "zones"):
-        zones_hint = f" {KINDS['zones'].hint}" if guess.is_assumed else ""
-        # The user may have named the profile, so the guess is not given as the reason.
-        return f"{rates}; {guess.why}.{zones_hint}"
+    if design_kind == profile_kind:
+        return f"{rates}."
     if guess.is_stated:
-        actual = f"Your sites are {design_kind.words}, because {guess.why}"
+        actual = f"Your sites are {design_kind.words}"
+        if guess.why:
+            actual += f", because {guess.why}"
         return f"{rates}. {actual}: --profile {design_kind.profile}."
-    if profile_kind == KINDS["zones"] and design_kind != profile_kind:
+    if profile_kind == KINDS["zones"]:
         return f"{rates}, but {guess.why}. {design_kind.hint}"
-    # A user who chose a non-cloud profile did so on purpose. Latency cannot distinguish server
-    # rooms from zones, so mention the profile for rooms.
-    return f"{rates}. {KINDS['rooms'].hint}" if design_kind == profile_kind else f"{rates}."
+    return f"{rates}."  # A user who chose a non-cloud profile did so on purpose.
 
 
 def _describe_links(design: DesignSpec, profile: ProfileSpec) -> str:
@@ -244,24 +358,22 @@ def _describe_main_cause(cause: str, name: str, profile: ProfileSpec) -> str:
     fault = profile.faults.get(cause)
     if fault is None or fault.every is None:
         return ""
-    mean_s = fault.every.mean_s
-    example = next((text for text, least_s in _EXAMPLE_MTBFS.items() if mean_s > least_s), "1h")
-    rate = f"MTBF {format_seconds(mean_s)} for {describe_targets(fault)}"
-    if not _is_shipped_rate(cause, name, profile):
-        return f"{cause} ({rate})."
-    return (
-        f"{cause} ({rate}).\n"
-        f"To use your own rate: --set profile.{mtbf_path(cause, fault)}={example}"
-    )
+    rate = f"MTBF {format_seconds(fault.every.mean_s)} for {describe_targets(fault)}"
+    if is_guessed_rate(cause, fault):
+        rate += ", a guess"
+    return "\n".join([f"{cause} ({rate}).", *suggest_own_rate(cause, name, profile)])
 
 
-def _is_shipped_rate(cause: str, name: str, profile: ProfileSpec) -> bool:
-    """Return whether a cause's rate comes from a shipped profile rather than from the user."""
-    base = name if name in shipped("profile") else profile.extends
-    if base is None or base not in shipped("profile"):
-        return False
-    faults = load_profile(base)[1].faults
-    return cause in faults and faults[cause].every == profile.faults[cause].every
+def suggest_own_rate(cause: str, name: str, profile: ProfileSpec) -> Iterator[str]:
+    """Yield the override of a cause's rate, unless the user has chosen it or has a profile file."""
+    fault = profile.faults.get(cause)
+    if fault is None or fault.every is None or name not in shipped("profile"):
+        return
+    original = _load_shipped_faults(name).get(cause)
+    if original and original.every == fault.every:
+        mean_s = fault.every.mean_s
+        example = next((text for text, least_s in _EXAMPLE_MTBFS.items() if mean_s > least_s), "1h")
+        yield f"To use your own rate: --set profile.{mtbf_path(cause, fault)}={example}"
 
 
 def mtbf_path(cause: str, fault: FaultSpec) -> str:

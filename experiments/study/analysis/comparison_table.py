@@ -25,14 +25,12 @@ from sengu.experiments.results.statistics.decision import CONFIDENCE, RISK
 from sengu.experiments.results.statistics.interval import INCIDENT, UNKNOWN_RATES
 from sengu.experiments.results.summary_table import replace_infinities, small_sample_note
 from sengu.experiments.results.wording import choose_formatter, format_probability, strip_time_unit
-from sengu.experiments.study.analysis.metric_table import render_metrics
 from sengu.experiments.study.analysis.paired_comparison import (
     Ranking,
     Standing,
     describe_ranking_changes,
 )
 from sengu.experiments.study.analysis.pareto import pareto_front
-from sengu.experiments.study.analysis.recommendation import HEADLINE, Recommendation
 from sengu.experiments.study.analysis.verdict import Verdict, verdicts
 from sengu.experiments.study.decision import Decision
 
@@ -138,23 +136,6 @@ def _describe_undecided(verdict: Verdict, profile: str) -> str:
             f"and +{number(high)} a year."
         )
     return f"{verdict.undecided_text} under {profile}. {limits}".rstrip()
-
-
-def render_comparison(
-    ranking: Ranking, summaries: Sequence[DesignSummary], advice: Recommendation
-) -> Table:
-    """Return the headline metrics in the order of a ranking, with the recommended design first."""
-    worse = {(other, m.word) for (_, other), metrics in advice.better.items() for m in metrics}
-    by_design = {summary.design: summary for summary in summaries}
-    designs = sorted((row.design for row in ranking.standings), key=advice.design.__ne__)
-    return render_metrics(
-        [by_design[design] for design in designs],
-        HEADLINE,
-        _format_title(ranking),
-        ["", *designs],
-        note="(!) Significantly above another design." if worse else "",
-        mark=lambda summary, metric: " (!)" if (summary.design, metric.word) in worse else "",
-    )
 
 
 def _format_title(ranking: Ranking) -> str:

@@ -1,13 +1,13 @@
-"""The compact table of `compare`: designs as rows, and metrics as columns."""
+"""The overview of a study: designs as rows, and metrics as columns."""
 
 from __future__ import annotations
 
 import re
-from collections.abc import Callable, Sequence
+from collections.abc import Sequence
 from typing import TYPE_CHECKING
 
 from sengu.experiments.results.metrics import SPLIT_BRAIN_RISK, Metric
-from sengu.experiments.results.number_table import TABLE_WIDTH, fit_number_table, stacked_cell
+from sengu.experiments.results.number_table import fit_number_table, stacked_cell
 from sengu.experiments.results.wording import format_probability
 from sengu.experiments.spec.phrases import join_words
 
@@ -22,10 +22,6 @@ def render_metrics(
     metrics: Sequence[Metric],
     title: str,
     names: Sequence[str],
-    *,
-    note: str = "",
-    mark: Callable[[DesignSummary, Metric], str] = lambda summary, metric: "",
-    max_width: int = TABLE_WIDTH,
 ) -> Table:
     """Return the table, without the metrics that are zero in every row.
 
@@ -34,21 +30,18 @@ def render_metrics(
         metrics: one for each column; the first is always shown.
         title: the line above the table.
         names: the heading of the first column, followed by the name of each row.
-        note: a sentence for the caption.
-        mark: returns the text that follows an estimate.
-        max_width: intervals are wrapped until the table has at most this many characters a line.
     """
     unseen = [m for m in metrics[1:] if not any(_is_seen(s, m) for s in summaries)]
     columns = [metric for metric in metrics if metric not in unseen]
     headings = [_heading(summaries[0], metric) for metric in columns]
-    notes = [note]
+    notes = []
     if unseen:
         notes.append(f"None seen: {join_words([_name(summaries[0], m) for m in unseen])}.")
 
     def build_rows(width: int) -> list[list[str]]:
-        return [[_cell(s, m, mark(s, m), width) for m in columns] for s in summaries]
+        return [[_cell(s, m, width) for m in columns] for s in summaries]
 
-    return fit_number_table(title, names, headings, build_rows, notes, max_width=max_width)
+    return fit_number_table(title, names, headings, build_rows, notes)
 
 
 def _is_seen(summary: DesignSummary, metric: Metric) -> bool:
@@ -70,8 +63,8 @@ def _heading(summary: DesignSummary, metric: Metric) -> str:
     return metric.name.replace(" ", "\n", 1)
 
 
-def _cell(summary: DesignSummary, metric: Metric, mark: str, width: int) -> str:
+def _cell(summary: DesignSummary, metric: Metric, width: int) -> str:
     value = summary.estimate(metric.number)
     if metric == SPLIT_BRAIN_RISK:
-        return format_probability(value, f"{mark}\n")
-    return stacked_cell(value, metric.format, mark, width)
+        return format_probability(value, "\n")
+    return stacked_cell(value, metric.format, width=width)

@@ -11,7 +11,8 @@ small to compare a metric.
 Time with two masters is only potential harm: an old master that reboots is writable for some
 seconds even in a good design, and no client may be connected to it. So a difference in split brain
 is decisive only if the same design also loses more writes or has more long split brains, or if the
-difference exceeds both a minute a year and the downtime that this design saves.
+difference exceeds both a minute a year and the downtime that this design saves. Otherwise a large
+difference is printed as a cost, beside the time in which clients write to both masters.
 """
 
 from __future__ import annotations
@@ -20,9 +21,9 @@ from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from functools import cache
 from itertools import permutations, product
-from typing import TYPE_CHECKING, Final
+from typing import TYPE_CHECKING, Final, NamedTuple
 
-from sengu.experiments.results.formatting import format_percent, short_number
+from sengu.experiments.results.formatting import format_percent, format_seconds, short_number
 from sengu.experiments.results.metrics import (
     CLASS_DOWN,
     DOWNTIME,
@@ -47,6 +48,11 @@ if TYPE_CHECKING:
 HEADLINE: Final = (DOWNTIME, WORST_YEAR, SPLIT_BRAIN, SPLIT_BRAIN_RISK, WRITES_LOST)
 """The metrics of the default table."""
 
+BOTH_WRITTEN: Final = Metric(
+    "split_brain_written_s", "both written to, s/year", number="split_brain_written_s_per_year"
+)
+"""The part of the split brain in which clients write to both masters."""
+
 MeanOf = Callable[[Metric, str], float]
 """``mean_of(metric, design)``: the design's yearly mean, in the unit of the metric."""
 
@@ -66,6 +72,7 @@ class Recommendation:
         undecided: the metrics in which designs differ, but not significantly.
         decisive: the part of ``better`` that is large enough to matter.
         possible: the advantages that are large enough to matter, but not significant.
+        cost: the part of ``reason`` about much more split brain that does not decide; or empty.
     """
 
     design: str
@@ -75,6 +82,7 @@ class Recommendation:
     undecided: tuple[Metric, ...] = ()
     decisive: Mapping[tuple[str, str], tuple[Metric, ...]] = field(default_factory=dict)
     possible: Mapping[tuple[str, str], tuple[Metric, ...]] = field(default_factory=dict)
+    cost: str = ""
 
     def list_dominating(self, design: str) -> list[str]:
         """Return the designs that dominate this one; only those rule it out."""
@@ -157,9 +165,12 @@ def recommend(
     if outcome == "take" and decided:
         costs = [*evidence.describe_advantages(designs, contenders, metrics)]
         reason += f" But {'; '.join(costs)}." if costs else ""
-    if minor := [
-        *evidence.describe_minor_costs(contenders, designs if outcome == "take" else contenders)
-    ]:
+    rivals = designs if outcome == "take" else contenders
+    excesses = [*evidence.list_undecisive_excesses(contenders, rivals)]
+    large = (excess for excess in excesses if excess.is_large)
+    if cost := "; ".join(_describe_split_cost(excess, figures, by_name) for excess in large):
+        reason += f" Cost: {cost}."
+    if minor := [excess.text for excess in excesses if not excess.is_large]:
         reason += f" Too small to matter: {'; '.join(minor)}."
     design = contenders[0] if outcome == "take" else ""
     undecided = evidence.undecided_metrics(contenders if len(contenders) > 1 else designs)
@@ -167,7 +178,44 @@ def recommend(
         bounds = [evidence.describe_bound(design, metric) for metric in undecided]
         reason += f" Not significant, but it may have {join_words(bounds, 'or')}."
     return Recommendation(
-        design, outcome, reason, evidence.better, undecided, evidence.decisive, evidence.possible
+        design,
+        outcome,
+        reason,
+        evidence.better,
+        undecided,
+        evidence.decisive,
+        evidence.possible,
+        cost,
+    )
+
+
+class _Excess(NamedTuple):
+    """How much more of a metric a design has than another, and whether that is material."""
+
+    design: str
+    other: str
+    metric: Metric
+    amount: float
+    is_large: bool
+
+    @property
+    def text(self) -> str:
+        return (
+            f"{self.design} has {describe_difference(self.metric, self.amount)} than {self.other}"
+        )
+
+
+def _describe_split_cost(
+    excess: _Excess, estimates: AnnualEstimates, points: Mapping[str, Point]
+) -> str:
+    """Describe more split brain and, if it is known, how long clients write to both masters."""
+    own = estimates.estimate(points[excess.design], BOTH_WRITTEN)
+    others = estimates.estimate(points[excess.other], BOTH_WRITTEN)
+    if own is None or others is None:
+        return excess.text
+    return (
+        f"{excess.text}; clients write to both masters for {format_seconds(float(own))} a year, "
+        f"against {format_seconds(float(others))} with {excess.other}"
     )
 
 
@@ -196,8 +244,8 @@ def _choose_outcome(
         conflicts += evidence.describe_advantages(contenders, contenders, counted, possible=True)
         return "trade-off", f"{'; '.join(conflicts)}.{losers}"
     subject = f"{decided.name} does not differ" if decided else "no headline metric differs"
-    has_minor = not decided and any(evidence.describe_minor_costs(contenders, contenders))
-    degree = "significantly and by enough to matter" if has_minor else "significantly"
+    has_minor = not decided and any(evidence.list_undecisive_excesses(contenders, contenders))
+    degree = "significantly and by enough to decide" if has_minor else "significantly"
     reason = f"{subject} {degree} between {join_words(contenders)}.{losers}"
     return "no significant difference", reason
 
@@ -246,8 +294,10 @@ class _Evidence:
         is_long = gain > max(LONG_SPLIT_BRAIN_S, extra_downtime_s)
         return is_long or any(self._matters(pair, harm, evidence) for harm in harms)
 
-    def describe_minor_costs(self, designs: Sequence[str], others: Sequence[str]) -> Iterator[str]:
-        """Describe each disadvantage that is significant, but too small to matter."""
+    def list_undecisive_excesses(
+        self, designs: Sequence[str], others: Sequence[str]
+    ) -> Iterator[_Excess]:
+        """Yield each disadvantage that is significant, but not decisive."""
         for design, metric in product(designs, self.metrics):
             excesses = {
                 other: self.differences[other, design][metric].estimate
@@ -257,7 +307,8 @@ class _Evidence:
             }
             if excesses:
                 other = max(excesses, key=excesses.__getitem__)
-                yield f"{design} has {describe_difference(metric, excesses[other])} than {other}"
+                is_large = is_material(metric, excesses[other], self._mean_of(metric, design))
+                yield _Excess(design, other, metric, excesses[other], is_large)
 
     def describe_bound(self, design: str, metric: Metric) -> str:
         """State how much more of a metric a design may have than any other."""

@@ -25,7 +25,7 @@ def test_the_demo_fits_one_screen(
     monkeypatch.setenv("COLUMNS", "80")
     assert main(["demo", "--workers", "1"]) == 0
     printed = capsys.readouterr().out
-    assert re.search(r"(?s)split-brain risk.*original.*fixed.*Why it fails: .*The fix: ", printed)
+    assert re.search(r"(?s)original.*fixed.*split-brain risk.*Why it fails: .*The fix: ", printed)
     assert "on these faults" not in " ".join(printed.split()), "the table has the annual gain"
     assert len(printed.splitlines()) <= 30 and max(map(len, printed.splitlines())) <= 80
     assert {"downtime.png", "incident.png", "demo-design.yaml"} <= {

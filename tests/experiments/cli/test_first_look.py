@@ -98,7 +98,7 @@ def test_a_design_is_simulated_as_it_is(
     out = capsys.readouterr().out
     assert out.startswith("design sentinel-2-hosts, ")
     assert "error: No failover once one host is lost" in out
-    parts = "The design ", "Outage when", "Where it comes from", "\n1. ", "\n3. ", "Changes, "
+    parts = "The design ", "One fault of", "Where it comes from", "\n1. ", "\n3. ", "Changes, "
     assert sorted(parts, key=out.index) == [*parts]
     assert out.count("Cause: ") == 3
     assert "Next: sengu review sentinel-2-hosts" in out

@@ -226,7 +226,7 @@ applications: {web: [a, b]}
     assert re.fullmatch(r"On average .+ of downtime a year, and a split brain .*year.*", title)
     assert len(title) < 75, "one line"
     assert re.search(
-        r"split-brain risk \d+ %.* SLO: (Met|Not met|Undecided) "
+        r"split-brain risk \(over 60 s\) \d+ %.* SLO: (Met|Not met|Undecided) "
         r"The monthly SLO of 99.99 % .* is missed in \d+ months? in \d+",
         front,
     )
@@ -248,8 +248,10 @@ applications: {web: [a, b]}
     assert "Cost a year: 300 EUR for hosts." in front
     assert "(better)" in front and "--set " not in front
     assert "--set " in read(text).words("details") and "`" not in front
+    top = front.partition("An average year")[0]
+    assert "east and west partitioned" in top and "lasting" in top
     # It is printed before the annual figures are estimated.
-    (redundancy,) = re.findall(r"Redundancy: (The design survives .*?\.)", front)
+    (redundancy,) = re.findall(r"(The design survives .*?\.) One fault of 30 min", front)
     assert redundancy in " ".join(capsys.readouterr().err.split())
 
 

@@ -24,12 +24,12 @@ from sengu.experiments.fmea.harm_groups import HarmGroup
 from sengu.experiments.fmea.rates import FaultRates
 from sengu.experiments.fmea.remedies import find_remedy
 from sengu.experiments.fmea.table import finding_command, format_findings
-from sengu.experiments.fmea.verdict import describe_master_losses, design_verdict
+from sengu.experiments.fmea.verdict import design_verdict
 from sengu.experiments.fmea.weaknesses import list_weaknesses
 from sengu.experiments.simulation.trials.trial import list_targets
 from sengu.experiments.study.annual_study import estimate_year
 from tests.support.claim_audit import replay_command
-from tests.support.single_faults import HOST_CRASHES, analyse_under, survey
+from tests.support.single_faults import HOST_CRASHES, analyse_under, survey, verdict_rows
 
 pytestmark = pytest.mark.usefixtures("few_trials")
 
@@ -103,10 +103,11 @@ def test_the_verdict_has_the_outage_of_each_store():
     design = Design.of(
         SHOP, ["hosts.d={site: east}", "redis.lone=[d]", "applications.web.stores=[shop, lone]"]
     )
-    (text,) = describe_master_losses(design.spec, survey(design, "down a", "down b", "down d"))
-    assert re.fullmatch(
-        r"Outage when a master's host dies: lone until repaired.*; shop 3\d s.", text
-    )
+    outcomes = survey(design, "down a", "down b", "down d")
+    rows = verdict_rows(design_verdict(design.spec, outcomes, []))
+    assert [*rows] == ["host d (lone) dies", "host a (shop) dies"]
+    assert rows["host d (lone) dies"][0] == "until repaired"
+    assert re.fullmatch(r"3\d s", rows["host a (shop) dies"][0])
 
 
 def test_a_harm_that_needs_a_long_fault_does_not_get_the_rate_of_short_ones():
@@ -121,7 +122,7 @@ def test_a_harm_that_needs_a_long_fault_does_not_get_the_rate_of_short_ones():
     assert (split.per_year, split.frequency) == (None, "")
     assert wait.when == "When east and west are partitioned for 10 s"
     assert wait.per_year == pytest.approx(12.2, rel=0.01)
-    assert "a lasting split brain when east and west are partitioned" in analysis.verdict.text
+    assert verdict_rows(analysis.verdict)["east and west partitioned"][1] == "lasting"
 
 
 def test_a_site_that_is_fatal_only_after_a_failover_leads(tmp_path: Path):
@@ -160,7 +161,7 @@ def test_a_stalled_disk_has_a_row_and_a_finding():
     assert first.cause.startswith("commits wait for the stalled disk of g")
     assert first.per_year == pytest.approx(3, rel=0.01)
     assert first.is_flaw and first.annual.targets == ["g1", "g2", "g3"]
-    assert not analysis.verdict.is_sound and "stalls" in analysis.verdict.worst
+    assert not analysis.verdict.is_sound and "stalls" in analysis.verdict.table.rows[-1].label
     assert "100 % of the downtime" in " ".join(" ".join(format_findings([first])).split())
 
 
@@ -278,4 +279,4 @@ def test_a_design_with_invented_parts_is_not_sound(provenance, words):
     """A design that sengu made up would be called sound."""
     assert design_verdict(GALERA.spec, [], []).is_sound
     verdict = design_verdict(Design.of(GALERA, [f"provenance={provenance}"]).spec, [], [])
-    assert not verdict.is_sound and words in verdict.worst
+    assert not verdict.is_sound and words in verdict.text

@@ -18,7 +18,13 @@ from sengu.experiments.fmea.verdict import design_verdict
 from sengu.models.assembly.instructions import list_steps
 from sengu.models.base.instructions import format_steps
 from sengu.models.base.system import ProposedChange
-from tests.support.single_faults import HOST_CRASHES, rank_weaknesses, survey, year_with
+from tests.support.single_faults import (
+    HOST_CRASHES,
+    rank_weaknesses,
+    survey,
+    verdict_rows,
+    year_with,
+)
 
 pytestmark = pytest.mark.usefixtures("few_trials")
 
@@ -162,7 +168,9 @@ def test_a_fatal_site_with_one_host_is_named():
     """The verdict would imply that the other of two sites may be lost."""
     design = Design.of(GALERA, ["hosts.app2=east"])
     outcomes = survey(design, "down east", "down g1", "down g2")
-    assert "loss of the site east or west." in design_verdict(design.spec, outcomes, []).text
+    verdict = design_verdict(design.spec, outcomes, [])
+    assert verdict.fatal.sites == ["east", "west"]
+    assert {"site east is lost", "host g2 (site west) dies"} <= {*verdict_rows(verdict)}
 
 
 @pytest.mark.slow

@@ -18,7 +18,13 @@ from sengu.experiments.fmea.survey import survey_faults
 from sengu.experiments.fmea.verdict import design_verdict
 from sengu.experiments.fmea.weaknesses import survey_placements
 from sengu.models.base.system import ProposedChange
-from tests.support.single_faults import HOST_CRASHES, analyse_under, rank_weaknesses, survey
+from tests.support.single_faults import (
+    HOST_CRASHES,
+    analyse_under,
+    rank_weaknesses,
+    survey,
+    verdict_rows,
+)
 from tests.support.site_designs import TWO_ROOMS
 
 pytestmark = pytest.mark.usefixtures("few_trials")
@@ -222,9 +228,14 @@ def test_normal_failovers_and_hung_instances_are_not_findings():
     outcomes = survey(design, *(modes & {*faults}), "hang web1")
     findings = ranked(design, outcomes)
     assert [finding.outcome.fault for finding in findings[:SHOWN]] == ["hang patroni@db1"]
-    survives, worst, *_ = design_verdict(design.spec, outcomes, findings)
-    assert survives.startswith("The design survives the loss of any host or site within 3")
-    assert worst == "The worst case is a lasting split brain when patroni on db1 hangs."
+    verdict = design_verdict(design.spec, outcomes, findings)
+    assert (
+        verdict.text
+        == "The design survives the loss of any host or site, but not every single fault."
+    )
+    death, hang = verdict.table.rows
+    assert death.label.startswith("host db1 (primary") and death.cells[0].startswith("3")
+    assert (hang.label, hang.cells[1]) == ("patroni on db1 hangs", "lasting")
 
 
 def test_the_only_application_instance_is_a_weakness():
@@ -249,7 +260,11 @@ def test_findings_cover_the_master_after_a_failover():
     finding = next(finding for finding in findings if finding.outcome.fault == "down west")
     assert finding.when == "After a failover to b, when the site west is lost"
     assert Design.of(REDIS, finding.settings).spec.redis == MASTER_WITH_MAJORITY.spec.redis
-    assert "site west after a failover" in design_verdict(REDIS.spec, outcomes, findings).survives
+    verdict = design_verdict(REDIS.spec, outcomes, findings)
+    assert verdict.text == "The design survives the loss of any host, but not of every site."
+    rows = verdict_rows(verdict)
+    assert [*rows][1:] == ["site west is lost", "  with b as master"]
+    assert rows["  with b as master"][0] == "until repaired" != rows["site west is lost"][0]
 
 
 @pytest.mark.parametrize("name", ["own-rooms", "evidence-2026"])
@@ -283,7 +298,8 @@ def test_the_verdict_names_a_split_brain_of_an_assumed_host(monkeypatch):
     )
     findings = ranked(design, outcomes)
     assert [finding.assumed for finding in findings if finding.harm == "split brain"] == [True]
-    assert "also a lasting split brain" in design_verdict(design.spec, outcomes, findings).worst
+    _, also = design_verdict(design.spec, outcomes, findings).table.rows
+    assert also.cells[1] == "lasting"
 
 
 def test_the_costliest_outage_is_printed():
@@ -305,7 +321,9 @@ def test_the_verdict_says_if_a_loss_ends_in_a_split_brain():
     design = Design.of(ORCHESTRATED, ["mysql.db.read-only=replicas"])
     outcomes = survey(design, "down a", "down b")
     verdict = design_verdict(design.spec, outcomes, ranked(design, outcomes))
-    assert "any host except a (split brain)." in verdict.survives
+    (row,) = verdict.table.rows
+    assert verdict.fatal.hosts == ["a"]
+    assert row.cells[1] == "lasting" and "until" not in row.cells[0]
 
 
 def test_the_worst_case_is_the_largest_loss_whatever_its_rate():
@@ -315,7 +333,7 @@ def test_the_worst_case_is_the_largest_loss_whatever_its_rate():
     (trial,) = finding.outcome.trials
     mild = replace(finding.outcome, trials=(replace(trial, writes_lost=5000.0),))
     verdict = design_verdict(REDIS.spec, outcomes, [finding._replace(outcome=mild)])
-    assert verdict.worst.endswith("(a) is partitioned from all other hosts.")
+    assert [*verdict_rows(verdict)] == ["host a is partitioned from all other hosts"]
 
 
 def test_a_partial_fix_is_completed_by_a_second_change():
@@ -401,7 +419,8 @@ applications: {web: {instances: [app1], stores: [db]}}
     assert proxy.cause == "haproxy on lb1 is down, and has no redundant instance."
     assert proxy.advice.startswith("Run HAProxy on each host of the application.")
     verdict = design_verdict(design.spec, outcomes, [proxy])
-    assert verdict.survives.endswith("any host except lb1. All hosts are at one site.")
+    assert verdict.text.endswith("not survive every single fault. All hosts are at one site.")
+    assert [*verdict_rows(verdict)] == ["host lb1 dies"]
 
 
 @pytest.mark.parametrize(
@@ -434,10 +453,10 @@ def test_the_loss_of_all_data_is_the_worst_case():
     """If this fails, an erased data set is reported as the few writes of one trial."""
     outcomes = survey(VOLATILE, "kill redis@a", "cut east-west")
     verdict = design_verdict(VOLATILE.spec, outcomes, ranked(VOLATILE, outcomes))
-    assert verdict.worst == (
-        "The worst case is the loss of all data when redis on a crashes. "
-        "There is also a lasting split brain when east and west are partitioned."
-    )
+    assert verdict.text.endswith("It can lose all data.")
+    crash, cut = verdict.table.rows
+    assert (crash.label, crash.cells[2]) == ("redis on a crashes", "all data")
+    assert (cut.label, cut.cells[1]) == ("east and west partitioned", "lasting")
 
 
 def test_the_worst_case_is_among_the_printed_findings():
@@ -458,7 +477,9 @@ def test_a_planned_stop_is_not_the_worst_case():
         "hang haproxy@lb1",
         "stop-all orders",
     ]
-    assert "haproxy on lb1 hangs" in design_verdict(PROXY_PAIR.spec, outcomes, findings).worst
+    assert "haproxy on lb1 hangs" in verdict_rows(
+        design_verdict(PROXY_PAIR.spec, outcomes, findings)
+    )
 
 
 def test_one_obstacle_is_one_finding():

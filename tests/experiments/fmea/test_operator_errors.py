@@ -186,9 +186,9 @@ def test_a_rated_flaw_precedes_a_generic_weakness() -> None:
     design = design_with(PATRONI, "resolver: hosts, client: psycopg")
     outcomes = survey(design, "down a", "logins postgresql@a")
     findings = rank_weaknesses(design.spec, EVIDENCE, outcomes)
-    worst = design_verdict(design.spec, outcomes, findings).worst
-    assert worst.startswith("Its worst flaw is an outage of")
-    assert worst.endswith("when the primary's host (a) dies.")
+    worst = design_verdict(design.spec, outcomes, findings).worst_flaw
+    assert worst is not None and not worst.is_lasting
+    assert (worst.harm, worst.when) == ("outage", "When the primary's host (a) dies")
 
 
 @pytest.mark.parametrize(
@@ -248,10 +248,8 @@ def test_a_normal_failover_is_not_called_the_worst_flaw() -> None:
     )
     outcomes = survey(design, "kill mysql@a", "stop-all db", "cut east-west")
     findings = rank_weaknesses(design.spec, EVIDENCE, outcomes)
-    assert (
-        "worst flaw is a lasting split brain"
-        in design_verdict(design.spec, outcomes, findings).worst
-    )
+    worst = design_verdict(design.spec, outcomes, findings).worst_flaw
+    assert worst is not None and worst.is_lasting and worst.harm == "split brain"
 
 
 @pytest.mark.parametrize("enabled", ["yes", "no"])

@@ -15,6 +15,7 @@ from pyarrow import compute as pc
 from rich.console import Console
 
 from sengu.experiments.api.display import render_text
+from sengu.experiments.api.year_table import read_summary, year_table
 from sengu.experiments.commands.run.headline import headline
 from sengu.experiments.results.estimates import unserved_minutes
 from sengu.experiments.results.outages import Outages
@@ -385,8 +386,10 @@ def test_json_has_no_infinity_and_no_nan() -> None:
 def test_the_headline_omits_uninformative_rows() -> None:
     """If this fails, the main cause would be repeated, or a stateless design list split brain."""
     weak = summarise(study())[0]
-    full = render_text([*headline([weak], ["Main cause: power."], ["db"])]).lower()
-    assert [full.count(row) for row in ("main cause", "split-brain risk", "lost writes")] == [1] * 3
-    short = render_text([*headline([weak], (), [])])
+    full = render_text([*headline([weak])]).lower()
+    assert [full.count(row) for row in ("comes from", "split-brain risk", "\n  lost writes")] == [
+        1
+    ] * 3
+    short = render_text([year_table("p", {"weak": read_summary(weak, has_stores=False)})])
     assert "downtime" in short
     assert not any(row in short for row in ("split brain", "lost writes"))

@@ -107,5 +107,5 @@ def test_split_brain_risk_counts_years_with_a_long_one(study: Path) -> None:
         (risk,) = results.split_brain_risk(f"{threshold_s}s").itertuples()
         assert risk.chance == (longest_s > threshold_s).sum() / YEARS > 0
     printed = render_text(sengu.resume(study, long_split_brain="1d").parts())
-    assert "split-brain risk (> 86,400 s in a year)" in printed
+    assert "split-brain risk (over 86,400 s)" in printed
     assert f"none seen (at most {100 * (1 - 0.025 ** (1 / YEARS)):.0f} %)" in printed

@@ -10,7 +10,12 @@ from sengu.experiments.spec.catalogue import load_profile, split_overrides
 from sengu.experiments.study.analysis.assumed_rates import (
     KINDS,
     TARGET_LABELS,
+    describe_frequency,
+    describe_mistakes,
+    describe_profile_guess,
+    describe_profile_mismatch,
     describe_rates,
+    describe_study_rates,
     infer_site_kind,
     profile_site_kind,
 )
@@ -62,8 +67,8 @@ def test_a_profile_that_does_not_fit_is_reported() -> None:
     (sentence,) = describe_rates(design, name, profile, [])
     assert "is assumed. For regions connected by a WAN: --profile two-regions" in sentence
     assert "fails once in 230 years" in sentence
-    (sentence,) = describe_rates(design, *load_profile("two-regions"), [])
-    assert "5 ms between sites is assumed. For zones of one cloud region: --profile" in sentence
+    assert [*describe_profile_mismatch(design, name, profile)] == [sentence.partition(" Each")[0]]
+    assert not [*describe_profile_mismatch(design, *load_profile("two-regions"))]
     near = two_databases("east west", "{between-sites: 0.5ms}")
     (sentence,) = describe_rates(near, *load_profile("own-rooms"), [])
     assert sentence.startswith(
@@ -95,7 +100,7 @@ def test_a_rate_that_the_user_chose_gets_no_hint() -> None:
         assert sentence.startswith("Main cause: path-outage (MTBF ") and "--set" not in sentence
     derived = shipped.model_copy(update={"extends": name})
     *_, sentence = describe_rates(design, "mine", derived, ["path-outage"])
-    assert "To use your own rate" in sentence
+    assert "--set" not in sentence, "whoever has a profile file edits that"
 
 
 def test_the_rate_of_a_link_is_marked_as_a_sum_of_causes() -> None:
@@ -120,7 +125,7 @@ def test_the_main_cause_names_its_design_if_designs_differ(tmp_path) -> None:
     def describe(*designs: str) -> str:
         paths = [tmp_path / f"{design}.yaml" for design in designs]
         results = sengu.run(paths, profile=tmp_path / "rates.yaml", years=5, workers=1)
-        return str(results)
+        return " ".join(describe_study_rates(results._stored))
 
     assert "Main cause for far: link (" in describe("near", "far")
     assert "Main cause: crash (" in describe("near")
@@ -138,3 +143,46 @@ def test_a_shared_selector_is_not_named_after_one_system() -> None:
     """If this fails, a plain MySQL server is called a Galera node."""
     assert TARGET_LABELS["mysql"] == "each MySQL"
     assert TARGET_LABELS["consul-agents"] == "each Consul agent"
+
+
+@pytest.mark.parametrize(
+    ("sites", "guess", "other"),
+    [
+        ("a b", "regions", "evidence-2026"),
+        ("az1 az2", "zones", "two-regions"),
+        ("fra fra", "zones", "own-rooms"),
+        ("room1 room2", "rooms", "evidence-2026"),
+    ],
+)
+def test_a_guessed_profile_comes_with_the_other_likely_one(
+    sites: str, guess: str, other: str
+) -> None:
+    """If this fails, renaming the sites changes the downtime 80-fold without a word."""
+    (text,) = describe_profile_guess([two_databases(sites)])
+    assert text.startswith("Profile guessed for ") and f" {guess}. For " in text
+    assert text.endswith(f"--profile {other}.")
+    assert not [*describe_profile_guess([two_databases(sites, "{sites: rooms}")])]
+
+
+def test_only_an_unchanged_assumed_rate_is_a_guess() -> None:
+    """If this fails, a measured rate or the user's own is called sengu's guess."""
+    own = {"fault": "down", "on": "hosts", "mtbf": "1y", "mttr": "1h", "source": "assumed"}
+    profile = sengu.profile({"extends": "own-rooms", "faults": {"host-crash": own}})
+    assert describe_frequency("pause", profile.spec) == "each host, 180 days (guess)"
+    assert describe_frequency("zone-outage", profile.spec) == "each site, 3 years"
+    assert describe_frequency("host-crash", profile.spec) == "each host, 1 year"
+    changed = profile.set("faults.pause.every.mean", "30d")
+    assert describe_frequency("pause", changed.spec) == "each host, 30 days"
+    cloud = load_profile("cloud-2026")[1]
+    assert "guess" not in describe_frequency("host-crash", cloud), "only its duration is assumed"
+    assert "guess" in describe_frequency("zone-outage", cloud)
+
+
+def test_operator_mistakes_are_said_to_be_excluded_unless_a_profile_has_them() -> None:
+    """If this fails, a profile that only has mistakes is offered as a way to add them."""
+    (text,) = describe_mistakes([load_profile("cloud-2015")[1]])
+    assert text.endswith("--profile mistakes estimates them separately.")
+    assert not [*describe_mistakes([sengu.profile({"extends": "mistakes"}).spec])]
+    typo = {"fault": "down", "on": "hosts", "mtbf": "1y", "mttr": "1h"}
+    (text,) = describe_mistakes([sengu.profile({"faults": {"typo": typo}}).spec])
+    assert text.endswith("unless your profile lists them.")

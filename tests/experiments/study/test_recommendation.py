@@ -13,6 +13,7 @@ from sengu.experiments.results.metrics import DOWNTIME, SPLIT_BRAIN, WORST_YEAR,
 from sengu.experiments.results.statistics.interval import Interval
 from sengu.experiments.results.summary import DesignSummary, Point
 from sengu.experiments.study.analysis.recommendation import (
+    BOTH_WRITTEN,
     Recommendation,
     describe_leaders,
     recommend,
@@ -26,10 +27,12 @@ MARGIN = 5.0
 def apply_rule(
     means: Mapping[str, tuple[float, ...]], decided: Metric | None = None, needed: int | None = None
 ) -> Recommendation:
-    """Apply the rule to designs with these means of `METRICS`, and optionally a bad year."""
+    """Apply the rule to designs with these means of `METRICS`, a bad year and `BOTH_WRITTEN`."""
 
     def estimate(point: Point, metric: Metric) -> float:
-        return dict(zip((*METRICS, WORST_YEAR), means[point[0]], strict=False)).get(metric, 0.0)
+        return dict(zip((*METRICS, WORST_YEAR, BOTH_WRITTEN), means[point[0]], strict=False)).get(
+            metric, 0.0
+        )
 
     def difference(metric: Metric, first: Point, second: Point, _: float) -> Interval | None:
         more = estimate(first, metric) - estimate(second, metric)
@@ -103,10 +106,23 @@ def test_an_idle_second_master_is_not_a_trade_off() -> None:
     advice = apply_rule({"stuck": (145, 0, 5300), "third-site": (0.15, 132, 0.3)})
     assert advice.text == (
         "Take third-site: it has significantly less downtime and fewer writes lost than stuck. "
-        "Too small to matter: third-site has 2.2 min more split brain a year than stuck."
+        "Cost: third-site has 2.2 min more split brain a year than stuck; clients write to both "
+        "masters for 0 s a year, against 0 s with stuck."
     )
     assert advice.better["stuck", "third-site"] == (SPLIT_BRAIN,)
     assert advice.decisive["stuck", "third-site"] == ()
+
+
+def test_much_more_split_brain_is_a_cost() -> None:
+    """If this fails, 56 % more split brain is called too small to matter."""
+    advice = apply_rule({"two": (100, 3060, 0, 0, 660), "three": (50, 4800, 0, 0, 114)})
+    assert advice.text == (
+        "Take three: it has significantly less downtime than two. Cost: three has 29 min more "
+        "split brain a year than two; clients write to both masters for 1.9 min a year, against "
+        "11 min with two."
+    )
+    slight = apply_rule({"two": (100, 3060, 0), "three": (50, 3090, 0)})
+    assert "Too small to matter: three has 30 s more" in slight.text and not slight.cost
 
 
 def test_a_short_split_brain_that_loses_writes_is_a_trade_off() -> None:

@@ -224,7 +224,7 @@ def test_the_verdict_names_a_decisive_guess(
 ) -> None:
     """If this fails, a design survives a failover only because sengu assumed that it does."""
     design = design_of(write(tmp_path, fill(MYSQL | orchestrator("*") | files)))
-    survives = design_verdict(design, (), ()).survives
+    survives = design_verdict(design, (), ()).text
     assert guess in survives
     assert ("survives" in survives) == design.provenance.as_json()["conclusive"] == (not guess)
 

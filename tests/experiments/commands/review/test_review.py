@@ -28,9 +28,8 @@ def test_the_page_names_the_rate_that_matters_most() -> None:
     _, profile = load_profile("cloud-2026", [])
     design = parse_design("{hosts: [a], redis: {cache: [a]}, applications: {web: [a]}}").spec
     sources = [source for source in list_sources(design, profile) if source.cause == "host-crash"]
-    assert main_cause(estimate_year(design, profile, sources=sources), profile).startswith(
-        "host-crash, with 100 % of the downtime. Its rate is "
-    )
+    year = estimate_year(design, profile, sources=sources)
+    assert main_cause(year, profile) == "host-crash, with 100 % of the downtime."
     _, zones = load_profile("evidence-2026", [])
     texts = {entry.name: entry.text for entry in list_profile_entries(zones)}
     assert "once in 39 years, affecting 24 % of its hosts" in texts["zone-outage"]

@@ -8,7 +8,7 @@ from typing import Any
 import pytest
 
 import sengu
-from sengu.experiments.api.annual_table import HEADLINE, format_estimate, format_mean
+from sengu.experiments.api.annual_table import HEADLINE, format_estimate
 from sengu.experiments.cli import main
 from sengu.experiments.commands.board.routes import ROUTES
 from sengu.experiments.commands.board.simulator import Simulator
@@ -49,6 +49,7 @@ def test_every_output_prints_the_same_annual_figures(
 
     main([str(design), "--profile", str(profile), "--workers", "1"])
     terminal = " ".join(capsys.readouterr().out.split())
+    terminal = re.sub(r" \([\d.]+ % available\)", "", terminal)
     assert all(f"{label} {text}" in terminal for label, text in expected.items()), terminal
 
     other = sengu.design(design).set("sentinel.shop.quorum", 3, name="other")
@@ -66,12 +67,10 @@ def test_every_output_prints_the_same_annual_figures(
     options: dict[str, Any] = {"workers": 1}
     html = sengu.review(design, profile, out=tmp_path / "page.html", **options).read_text()
     page = " ".join(unescape(html).split())
-    tiles = re.findall(r"<p>([\w ]+) a year <b>(.*?)</b> <small>(.*?)</small>", page)
-    shown = {label: format_with_interval(mean, bounds) for label, mean, bounds in tiles}
-    assert shown == {label: expected[label] for label in ("downtime", "lost writes")}
-    assert f"two masters for {format_mean(year, 'split_brain_s')} a year" in page
+    cells = re.findall(r'"row">([\w ]+?)(?: \([^<]*)?</th><td><b>(.*?)</b>(.*?)</td>', page)
+    assert {label: mean + bounds for label, mean, bounds in cells} == expected
     assert "under <b>crashes</b>" in page
-    availability = re.findall(r"availability <b>([\d.]+) %", page)
+    availability = re.findall(r"([\d.]+) % available", page)
     assert 1 - float(*availability) / 100 == pytest.approx(1 - year.availability, rel=0.06)
 
     simulator = Simulator(1, lambda *count, **options: InlineExecutor())

@@ -15,7 +15,7 @@ from sengu.experiments.annual.estimate import REPLICATES, YearlyFault, YearlyTot
 from sengu.experiments.annual.harm import coefficients_of
 from sengu.experiments.annual.sources import IncidentSource
 from sengu.experiments.commands.review import contrast_table
-from sengu.experiments.commands.review.annual_figures import list_headline_numbers
+from sengu.experiments.commands.review.annual_figures import list_annual_rows
 from sengu.experiments.commands.review.review import DesignReview
 from sengu.experiments.commands.review.verdict import build_verdict
 from sengu.experiments.fmea.counterparts import MatchedFault
@@ -43,7 +43,7 @@ def make_review() -> Any:
     years = {"fast": make_year(100, 500), "safe": make_year(300, 50)}
     spec, verdict = (
         sengu.design("deck-redis").spec,
-        DesignVerdict("It survives.", "It has a flaw.", None),
+        DesignVerdict("It survives.", None, None),
     )
     return SimpleNamespace(
         subject="fast",
@@ -135,7 +135,8 @@ def test_a_trade_off_is_named_with_both_figures() -> None:
 
 
 @pytest.mark.parametrize(("frequency", "remark"), [
-    ("", "excludes finding 2, which has no rate"), ("about once a year", ""),
+    ("", "The figures exclude finding 2, a split brain that has no rate."),
+    ("about once a year", ""),
 ])  # fmt: skip
 def test_the_risk_names_a_split_brain_that_it_omits(frequency: str, remark: str) -> None:
     """If this fails, the page would report no split brain above a finding that shows one."""
@@ -143,8 +144,8 @@ def test_the_risk_names_a_split_brain_that_it_omits(frequency: str, remark: str)
     review.findings = [
         SimpleNamespace(harm=harm, frequency=frequency) for harm in ("outage", "split brain")
     ]
-    _, _, risk, _ = list_headline_numbers(review, YearlyTotal((), sample_size=100))
-    assert risk.remark == remark
+    review.annual = {("own", "any"): YearlyTotal((), sample_size=100)}
+    assert "".join(row[0] for row in list_annual_rows(review) if len(row) == 1) == remark
 
 
 @pytest.mark.usefixtures("few_trials")
@@ -206,14 +207,3 @@ def test_a_difference_is_explained_by_its_finding(tmp_path: Path) -> None:
     assert reason in " ".join(page.split())
     comparison = " ".join(str(sengu.run(designs, profile, workers=1).compare()).split())
     assert "more downtime a year than three, all of it from site-loss (west)." in comparison
-
-
-def test_the_summary_names_the_worst_case() -> None:
-    """If this fails, a split brain without a rate would be missing from the top of the page."""
-    review = make_review()
-    review.results.slo_results = []
-    del review.annual["safe", "any"], review.designs["safe"]
-    assert build_verdict(review).lines == [
-        ("Redundancy", "It survives."),
-        ("Weakness", "It has a flaw."),
-    ]

@@ -1,0 +1,223 @@
+"""The table of an average year, with each data store, for every command and the review page."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping, Sequence
+from typing import TYPE_CHECKING, Final, NamedTuple
+
+from sengu.experiments.annual.estimate import HARM_OF
+from sengu.experiments.api.annual_table import (
+    HEADLINE,
+    MAX_STORES,
+    format_estimate,
+    format_rate_range,
+    format_wide_range,
+    formatter_for,
+)
+from sengu.experiments.results.formatting import format_percent, format_seconds
+from sengu.experiments.results.metrics import (
+    DOWNTIME,
+    HARM,
+    LONG_SPLIT_BRAIN_S,
+    SPLIT_BRAIN,
+    SPLIT_BRAIN_RISK,
+    WORST_YEAR,
+    WRITES_LOST,
+    Metric,
+)
+from sengu.experiments.results.number_table import ROUGH_NOTE, compact_table, number_cell
+from sengu.experiments.results.wording import format_probability
+from sengu.experiments.study.analysis.recommendation import BOTH_WRITTEN
+from sengu.sim.clock import YEAR_S
+
+if TYPE_CHECKING:
+    from rich.table import Table
+
+    from sengu.experiments.annual.estimate import YearlyTotal
+    from sengu.experiments.results.summary import DesignSummary
+
+_STORE_METRICS: Final = (SPLIT_BRAIN, SPLIT_BRAIN_RISK, WRITES_LOST)
+
+_TYPICAL_YEAR: Final = WORST_YEAR._replace(number="unserved_minutes_p50", word="typical-year")
+_PERCENTILES: Final = {_TYPICAL_YEAR: "  in a typical year", WORST_YEAR: "  1 year in 20, over"}
+
+_RATE_RANGE: Final = "with uncertain rates"
+
+
+class YearFigures(NamedTuple):
+    """What the table shows of one design.
+
+    Attributes:
+        estimates: the text of each row's estimate, with its confidence interval.
+        ranges: the text of each range under uncertain rates; empty if there is none.
+        by_store: each store's part of a metric; empty for a design with one store.
+        risk_label: the label of the split-brain risk, with its threshold.
+        down_s: the annual downtime; 0 if it is unknown.
+        written_s: the annual time in which clients write to both masters, if that is known.
+    """
+
+    estimates: Mapping[Metric, str]
+    ranges: Mapping[Metric, str]
+    by_store: Mapping[Metric, Mapping[str, float]]
+    risk_label: str
+    down_s: float
+    written_s: float | None
+
+    def get_label(self, metric: Metric) -> str:
+        """Return the label of a metric's row."""
+        if metric in _PERCENTILES:
+            return _PERCENTILES[metric]
+        return self.risk_label if metric == SPLIT_BRAIN_RISK else HEADLINE[HARM_OF[metric]]
+
+    def describe_stores(self, metric: Metric) -> str:
+        """List the worst stores in a metric: ``orders 41 min, sessions 11 min``."""
+        amounts = self.by_store.get(metric, {})
+        worst = _select_stores([amounts])
+        text = ", ".join(f"{store} {_format_part(metric, amounts[store])}" for store in worst)
+        if worst and len(amounts) > len(worst):
+            text += f" (the worst of {len(amounts)} stores)"
+        return text
+
+
+def read_year(year: YearlyTotal, long_split_brain_s: float = LONG_SPLIT_BRAIN_S) -> YearFigures:
+    """Return the figures of an annual estimate; a risk that was never seen has no row."""
+    estimates = {metric: format_estimate(year, HARM_OF[metric]) for metric in HARM}
+    if (risk := year.risk(long_split_brain_s)).estimate:
+        estimates[SPLIT_BRAIN_RISK] = format_probability(risk)
+    by_store: dict[Metric, dict[str, float]] = {}
+    if len(year.stores) > 1:
+        for metric in (SPLIT_BRAIN, WRITES_LOST):
+            by_store[metric] = {
+                name: year.mean_of(f"{HARM_OF[metric]}:{name}") for name in year.stores
+            }
+        risks = {store: year.store_risk(store, long_split_brain_s) for store in year.stores}
+        by_store[SPLIT_BRAIN_RISK] = {
+            name: p.estimate for name, p in risks.items() if p is not None
+        }
+    return YearFigures(
+        estimates=estimates,
+        ranges={metric: format_rate_range(year, HARM_OF[metric]) for metric in HARM},
+        by_store=by_store,
+        risk_label=_label_risk(long_split_brain_s),
+        down_s=year.mean_of("down_s"),
+        written_s=year.mean_of("split_written_s") if year.mean_of("split_brain_s") else None,
+    )
+
+
+def read_summary(summary: DesignSummary, *, has_stores: bool = True) -> YearFigures:
+    """Return the figures of a design in a study; without a data store, only its downtime."""
+    estimates, ranges, means = {}, {}, {}
+    for metric in HARM:
+        mean = summary.estimate(metric.number)
+        estimates[metric] = number_cell(mean, number=metric.format)
+        ranges[metric] = format_wide_range(summary.rate_range(metric.number), metric.format)
+        means[metric] = 0.0 if mean is None or mean.needed else mean.estimate
+    estimates[SPLIT_BRAIN_RISK] = format_probability(summary.estimate(SPLIT_BRAIN_RISK.number))
+    if not has_stores:
+        estimates = {DOWNTIME: estimates[DOWNTIME]}
+    written = summary.estimate(BOTH_WRITTEN.number)
+    return YearFigures(
+        estimates=estimates | _read_percentiles(summary),
+        ranges=ranges,
+        by_store={metric: _read_stores(summary, metric) for metric in _STORE_METRICS},
+        risk_label=_label_risk(summary.long_split_brain_s, summary.period_length),
+        down_s=DOWNTIME.scale * means[DOWNTIME],
+        written_s=written.estimate if written is not None and means[SPLIT_BRAIN] else None,
+    )
+
+
+def _read_stores(summary: DesignSummary, metric: Metric) -> dict[str, float]:
+    if len(summary.stores) < 2:
+        return {}
+    parts = {store: harm.numbers.get(metric.number) for store, harm in summary.stores.items()}
+    return {store: part.estimate for store, part in parts.items() if part and not part.needed}
+
+
+def _read_percentiles(summary: DesignSummary) -> dict[Metric, str]:
+    years = {metric: summary.estimate(metric.number) for metric in _PERCENTILES}
+    if any(year is None or year.high is None or year.period == "run" for year in years.values()):
+        return {}
+    return {metric: number_cell(year, number=metric.format) for metric, year in years.items()}
+
+
+def _label_risk(longer_than_s: float, period: str = "a year") -> str:
+    within = "" if period == "a year" else f", in {period}"
+    return f"split-brain risk (over {longer_than_s:,.10g} s{within})"
+
+
+def year_table(profile_name: str, designs: Mapping[str, YearFigures]) -> Table:
+    """Return the table for a terminal; several designs have a column each."""
+    first, *others = designs.values()
+    if others:
+        heads = [f"An average year under {profile_name}", *designs]
+        return compact_table(heads, *_compare_rows([first, *others]), text_columns=None)
+    return compact_table(*list_year_rows(profile_name, first), text_columns=None)
+
+
+def describe_intervals(summaries: Sequence[DesignSummary]) -> str:
+    """Return the legend of what the table's headings do not explain; it may be empty."""
+    sentences = ["In brackets: 95 % CI."] if len(summaries) > 1 else []
+    means = (summary.estimate(metric.number) for summary in summaries for metric in HARM)
+    if any(mean is not None and mean.is_rough for mean in means):
+        sentences.append(ROUGH_NOTE)
+    return " ".join(sentences)
+
+
+def list_year_rows(profile_name: str, figures: YearFigures) -> list[list[str]]:
+    """Return the headings and rows of one design. A row of one cell details the row above it."""
+    rows = [[f"An average year under {profile_name}", "estimate (95 % CI)", _RATE_RANGE]]
+    label = figures.get_label(DOWNTIME)
+    if figures.down_s:
+        label += f" ({format_percent(1 - figures.down_s / YEAR_S)} available)"
+    rows.append([label, figures.estimates[DOWNTIME], figures.ranges[DOWNTIME]])
+    for metric in (*_PERCENTILES, *_STORE_METRICS):
+        if metric not in figures.estimates:
+            continue
+        rows.append(
+            [figures.get_label(metric), figures.estimates[metric], figures.ranges.get(metric, "")]
+        )
+        details = [figures.describe_stores(metric)]
+        if metric == SPLIT_BRAIN and figures.written_s is not None:
+            details.append(f"clients write to both masters for {format_seconds(figures.written_s)}")
+        if any(details):
+            rows.append([f"  {'; '.join(filter(None, details))}"])
+    return rows if any(figures.ranges.values()) else [row[:2] for row in rows]
+
+
+def _compare_rows(designs: Sequence[YearFigures]) -> Iterator[list[str]]:
+    first = designs[0]
+    yield [first.get_label(DOWNTIME), *(design.estimates[DOWNTIME] for design in designs)]
+    if any(design.ranges[DOWNTIME] for design in designs):
+        yield [f"  {_RATE_RANGE}", *(design.ranges[DOWNTIME] or "-" for design in designs)]
+    for metric in (*_PERCENTILES, *_STORE_METRICS):
+        if any(metric not in design.estimates for design in designs):
+            continue
+        yield [first.get_label(metric), *(design.estimates[metric] for design in designs)]
+        amounts = [design.by_store.get(metric, {}) for design in designs]
+        for store in _select_stores(amounts):
+            yield [f"  {store}", *(_format_part(metric, own.get(store)) for own in amounts)]
+        if metric == SPLIT_BRAIN and any(design.written_s is not None for design in designs):
+            times = (_format_part(metric, design.written_s) for design in designs)
+            yield ["  with writes to both", *times]
+
+
+def _select_stores(designs: Sequence[Mapping[str, float]]) -> list[str]:
+    """Return the worst stores, by their largest amount in any design; none if all are unharmed."""
+    largest = {
+        store: max(each.get(store, 0.0) for each in designs) for own in designs for store in own
+    }
+    if not any(largest.values()):
+        return []
+    return sorted(largest, key=lambda store: -largest[store])[:MAX_STORES]
+
+
+def _format_part(metric: Metric, amount: float | None) -> str:
+    if amount is None:
+        return "-"
+    if not amount:
+        return "none seen"
+    return (
+        format_percent(amount)
+        if metric == SPLIT_BRAIN_RISK
+        else formatter_for(HARM_OF[metric])(amount)
+    )

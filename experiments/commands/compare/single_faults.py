@@ -1,0 +1,46 @@
+"""The table of faults and designs that opens a comparison."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass, field
+from typing import TYPE_CHECKING
+
+from sengu.experiments.api.progress import emit
+from sengu.experiments.commands.compare.commits import describe_commit_latency
+from sengu.experiments.commands.faults.answer import TRIALS, single_faults
+from sengu.experiments.fmea.contrast import contrast_designs, list_contrast_rows
+from sengu.experiments.fmea.failure_modes import REPAIRED_NS
+from sengu.experiments.fmea.harm_cells import describe_trials, summarise_harms
+from sengu.experiments.results.number_table import compact_table
+
+if TYPE_CHECKING:
+    from rich.table import Table
+
+    from sengu.experiments.study.execution import Execution
+    from sengu.experiments.study.plan import Study
+
+
+@dataclass
+class FaultContrast:
+    """How designs differ under single faults: as sentences for JSON, and as printed parts."""
+
+    sentences: list[str] = field(default_factory=list)
+    parts: list[Table | str] = field(default_factory=list)
+
+    def simulate(self, study: Study, execution: Execution) -> None:
+        """Simulate the single faults of a study's designs, and print the result at once."""
+        designs = {point.design_name: point.design for point in study.points}
+        outcomes = {
+            name: single_faults(design, TRIALS, study.seed, execution)
+            for name, design in designs.items()
+        }
+        contrasts = contrast_designs(designs, outcomes)
+        commits = [*describe_commit_latency(designs)]
+        self.sentences = [contrast.text for contrast in contrasts] + commits
+        if rows := list_contrast_rows(designs, outcomes, contrasts):
+            heads = [describe_trials([*designs.values()], REPAIRED_NS), *designs]
+            cells = ([fault, *map(summarise_harms, found)] for fault, found in rows)
+            self.parts.append(compact_table(heads, *cells, text_columns=None))
+        self.parts += (contrast.text for contrast in contrasts if not contrast.outcomes)
+        self.parts += commits
+        emit(*self.parts)
