@@ -13,7 +13,7 @@ from sengu.experiments.spec.symmetry import HostSymmetry
 from sengu.models.assembly.faults import effects
 from tests.support.generated_designs import SYSTEMS, generate_design, generate_document
 from tests.support.shrinking import shrink_document
-from tests.validation.campaign.annual import CAP_S, cap_durations
+from tests.validation.campaign.annual import CAP_S, Contrast, cap_durations, format_accuracy
 from tests.validation.campaign.cases import Case
 from tests.validation.campaign.rows import ROWS, describe_failure, run_check
 
@@ -94,3 +94,17 @@ def test_a_sentence_about_another_fault_is_caught(monkeypatch: pytest.MonkeyPatc
     monkeypatch.setitem(clauses._CLAUSES, "down", "the disk of {} is slow")
     design = {"hosts": ["a", "b"], "redis": {"db": ["a"]}, "applications": {"web": ["b"]}}
     assert run_check("claims", Case(1, design)).problem == "a claim does not replay"
+
+
+def test_a_reference_with_too_few_events_is_undecided() -> None:
+    """Years that expect no loss would count as a miss, or a refuted model as undecided."""
+    rare = Contrast(model=49, low=22, high=176, reference=0, error=0, unseen=900, implied_error=119)
+    lucky = rare._replace(reference=100, error=100)
+    refuted = rare._replace(reference=5000, error=400)
+    confirmed = rare._replace(reference=50, error=5, implied_error=5)
+    results = [{"lost writes": list(each)} for each in (rare, lucky, refuted, confirmed)]
+    assert list(format_accuracy(results))[2:5] == [
+        "| undecided: too few events in the reference | 0 | 0 | 2 | 0 |",
+        "| compared | 0 | 0 | 2 | 0 |",
+        "| the 95 % interval contains the reference | 0 | 0 | 1 | 0 |",
+    ]

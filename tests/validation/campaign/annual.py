@@ -19,6 +19,8 @@ import numpy as np
 import numpy.typing as npt
 
 import sengu
+from sengu.experiments.annual import integration
+from sengu.experiments.annual.ageing import PastSampler
 from sengu.experiments.annual.distribution import DrawnYears
 from sengu.experiments.annual.estimate import YearlyTotal
 from sengu.experiments.annual.harm import LOST, MEASURED
@@ -49,6 +51,9 @@ _Z: Final = 3.0
 
 _UNSEEN: Final = 3.0
 """The rule of three: a sample can miss an event that it should contain this many times."""
+
+_MIN_EVENTS: Final = 5
+"""The usual rule for the normal approximation of a count. Fewer events decide nothing."""
 
 _HARMS: Final = {"downtime": "down_s", "split brain": "split_brain_s", "lost writes": "writes_lost"}
 _COLUMNS: Final = dict(zip(_HARMS, ("unserved_s", "split_brain_s", "writes_lost"), strict=True))
@@ -83,19 +88,52 @@ class Contrast(NamedTuple):
         most = self.reference + hypot(_Z * self.error, self.unseen)
         return self.low <= most and self.high >= self.reference - _Z * self.error
 
+    @property
+    def is_undecided(self) -> bool:
+        """Whether the reference has too few events to confirm the model, and does not refute it.
+
+        These are the events that the model expects, or those of a reference that found more harm.
+        """
+        events = _count_events(self.model, self.implied_error)
+        if self.reference > self.model:
+            events = max(events, _count_events(self.reference, self.error))
+        return self.agrees and events < _MIN_EVENTS
+
+    @property
+    def is_close(self) -> bool:
+        """Whether the model is within `_CLOSE` of the reference."""
+        return abs(self.model - self.reference) <= _CLOSE * self.reference
+
+    def covers(self, error: float = 0.0) -> bool:
+        """Return whether the interval contains the reference, if widened by a standard error."""
+        reach = self.high - self.model if self.reference > self.model else self.model - self.low
+        return abs(self.reference - self.model) <= hypot(reach, 1.96 * error)
+
+
+def _count_events(mean: float, error: float) -> float:
+    """Return the effective number of events: the Poisson count with the same relative error."""
+    if not mean:
+        return 0.0
+    return (mean / error) ** 2 if error else np.inf
+
 
 def check_annual(case: Case) -> Figures:
     """Compare the model with whole years. Times are in seconds a year."""
     design, profile = case.load(_shorten_lags(case.document)), _choose_profile(case)
     years = _load_reference(case, design, profile)
-    began_s, divide = process_time(), DesignParts.with_couplings
-    with mock.patch.object(DesignParts, "with_couplings", autospec=True, side_effect=divide) as spy:
+    began_s = process_time()
+    divide = DesignParts.with_couplings
+    with (
+        mock.patch.object(DesignParts, "with_couplings", autospec=True, side_effect=divide) as spy,
+        mock.patch.object(integration, "PastSampler", wraps=PastSampler) as ageing,
+    ):
         estimate = estimate_year(design.spec, profile.spec, case.seed)
     reasons = {coupling.reason for call in spy.call_args_list for coupling in call.args[1]}
     figures: Figures = {
         "years": len(years[_RISK]),
         "model_cpu_s": round(process_time() - began_s, 1),
         "recoveries": sorted(reasons | {estimate.fallback} - {""}),
+        "uses_aged_worlds": ageing.called,
     }
     contrasts = dict(_contrast(estimate, years, profile))
     figures |= {name: [float(f"{x:.4g}") for x in values] for name, values in contrasts.items()}
@@ -113,34 +151,36 @@ def check_annual(case: Case) -> Figures:
 
 def format_accuracy(results: Sequence[Figures]) -> Iterator[str]:
     """Yield a Markdown table of the headline figures; one that neither method saw is left out."""
-    columns = (
-        "| figure | designs | interval contains the reference | the same, widened by its error"
-    )
-    precise_columns = "references good to 7.5 % | of those, within 15 %"
-    yield f"{columns} | or by its implied error | within 15 % | {precise_columns} |"
-    yield "| --- " * 8 + "|"
-    for name in HEADLINES:
-        contrasts = (Contrast(*figures[name]) for figures in results if name in figures)
-        seen = [each for each in contrasts if each.model or each.reference]
-        close = [
-            each for each in seen if abs(each.model - each.reference) <= _CLOSE * each.reference
-        ]
-        precise = [each for each in seen if each.error < _CLOSE / 2 * each.reference]
-        counts = (
-            len(seen),
-            sum(each.low <= each.reference <= each.high for each in seen),
-            sum(_covers_widened(each, each.error) for each in seen),
-            sum(_covers_widened(each, max(each.error, each.implied_error)) for each in seen),
-            len(close),
-            len(precise),
-            sum(each in close for each in precise),
-        )
-        yield f"| {name} | {' | '.join(map(str, counts))} |"
+    tallies = [
+        _tally([Contrast(*figures[name]) for figures in results if name in figures])
+        for name in HEADLINES
+    ]
+    yield f"| number of designs | {' | '.join(HEADLINES)} |"
+    yield "| --- " * (1 + len(HEADLINES)) + "|"
+    for label in tallies[0]:
+        counts = " | ".join(str(tally[label]) for tally in tallies)
+        yield f"| {label} | {counts} |"
+    aged = sum(figures.get("uses_aged_worlds", False) for figures in results)
+    yield ""
+    yield f"Aged worlds were used for {aged} of {len(results)} designs."
 
 
-def _covers_widened(each: Contrast, error: float) -> bool:
-    reach = each.high - each.model if each.reference > each.model else each.model - each.low
-    return abs(each.reference - each.model) <= hypot(reach, 1.96 * error)
+def _tally(contrasts: Sequence[Contrast]) -> dict[str, int]:
+    """Count the designs in each row of the table; an undecided one counts only in the first."""
+    seen = [each for each in contrasts if each.model or each.reference]
+    decided = [each for each in seen if not each.is_undecided]
+    precise = [each for each in decided if each.error < _CLOSE / 2 * each.reference]
+    return {
+        "undecided: too few events in the reference": len(seen) - len(decided),
+        "compared": len(decided),
+        "the 95 % interval contains the reference": sum(each.covers() for each in decided),
+        "the same, widened by the reference's error": sum(
+            each.covers(each.error) for each in decided
+        ),
+        "within 15 % of the reference": sum(each.is_close for each in decided),
+        "references good to 7.5 %": len(precise),
+        "of those, within 15 %": sum(each.is_close for each in precise),
+    }
 
 
 def _shorten_lags(document: Block) -> Block:
