@@ -97,16 +97,25 @@ def test_a_dominated_design_is_not_on_the_pareto_front() -> None:
 
 
 @pytest.mark.slow
-def test_similar_designs_share_most_of_their_variance() -> None:
+@pytest.mark.parametrize("seed", range(4))
+def test_similar_designs_share_most_of_their_variance(seed: int) -> None:
     """If this fails, comparing similar designs takes as many years as comparing different ones."""
-    designs = [sengu.design("deck-redis-never-moved")]
-    # A larger change lets other short outages move the master, and the designs then diverge.
-    designs += [designs[0].set("sentinel.foo.down-after-milliseconds", "5050ms", name="later")]
-    months = sengu.run(designs, "cloud-2015", years=25, horizon="60d", workers=1)
+    baseline = sengu.design("deck-redis-never-moved")
+    later = baseline.set("sentinel.foo.down-after-milliseconds", "6s", name="6 s")
+    months = sengu.run(
+        [baseline, later], "cloud-2015", years=25, horizon="60d", seed=seed, workers=1
+    )
+    down_s = months.tables.runs.set_index(["design", "replication"])["unserved_s"]
+    differences_s = down_s["6 s"] - down_s["deck-redis-never-moved"]
+    # Most runs differ only by the second itself. Unpaired, the spread would be 790 to 1,680 s;
+    # a forced failover that is half an hour late by chance raises it to between 640 and 1,150 s.
+    assert differences_s.abs().quantile(0.75) < 2
+    assert differences_s.std() < 500
     ranking = months.compare().rankings[0]
     assert ranking.metric.column == "unserved_s"
+    # The factor also depends on how long the shared outages are, and ranges from 8 to 200.
     pairing = ranking.standings[1].pairing_factor
-    assert pairing is not None and pairing > 20
+    assert pairing is not None and pairing > 5
 
 
 @pytest.mark.slow
