@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections import Counter, defaultdict
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from dataclasses import replace
 from typing import TYPE_CHECKING, Final
 
@@ -55,6 +55,8 @@ _COLUMNS: Final = {"down_s": "unserved_s"} | {
 }
 """The column of ``incidents`` for each harm that has one."""
 
+_STORE_COLUMNS: Final = ("split_brain_s", "writes_lost")
+
 
 class SimulatedYears(HarmDistribution):
     """Whole years, with the intervals of their summary; each incident is its own row."""
@@ -71,13 +73,9 @@ class SimulatedYears(HarmDistribution):
         self.causes = [row["cause"] for row in incidents]
         times = np.array([row["replication"] + row["start_s"] / YEAR_S for row in incidents])
         self._lives = Lives(summary.runs, times, np.arange(times.size), np.zeros(0))
-        self.means, self.rate_ranges = (
-            {
-                HARMS[metric.column]: value.scaled(metric.scale)
-                for metric in (*ESTIMATED, CLASS_DOWN)
-                if (value := read(metric.number))
-            }
-            for read in (summary.estimate, summary.rate_range)
+        self.means = _read_totals(summary.estimate) | _read_stores(summary)
+        self.rate_ranges = _read_totals(summary.rate_range) | _read_stores(
+            summary, "_with_unknown_rates"
         )
 
     @property
@@ -118,12 +116,9 @@ def read_total(estimates: WholeYears, sources: list[IncidentSource]) -> YearlyTo
         _read_rows(stored, name) for name in ("runs", "incidents", "stores")
     )
     stores, years = tuple(point.design.stores), len(runs)
-    parts = defaultdict[tuple[int, str], list[Row]](list)
-    for part in by_store:
-        parts[part["replication"], part["cause"]].append(part)
     vectors = [
-        _read_harm(row, runs[row["replication"]], parts[row["replication"], row["cause"]], stores)
-        for row in incidents
+        _read_harm(row, runs[row["replication"]], store_harms, stores)
+        for row, store_harms in zip(incidents, _spread_stores(incidents, by_store), strict=True)
     ]
     harms = np.array(vectors).reshape(-1, len(harm_names(stores)))
     initial = build_world(point.design, point.profile, Kernel(), traced=False)
@@ -144,7 +139,48 @@ def _read_rows(stored: StoredYears, table: str) -> list[Row]:
     return [row for batch in batches for row in batch.to_pylist()]
 
 
-def _read_harm(row: Row, run: Row, by_store: list[Row], stores: tuple[str, ...]) -> Floats:
+def _read_totals(read: Callable[[str], Interval | None]) -> dict[str, Interval]:
+    """Return the intervals of a summary, by harm."""
+    return {
+        HARMS[metric.column]: value.scaled(metric.scale)
+        for metric in (*ESTIMATED, CLASS_DOWN)
+        if (value := read(metric.number))
+    }
+
+
+def _read_stores(summary: DesignSummary, suffix: str = "") -> dict[str, Interval]:
+    """Return the intervals of a summary's data stores, by harm."""
+    return {
+        f"{column}:{name}": value
+        for name, store in summary.stores.items()
+        for column in _STORE_COLUMNS
+        if (value := store.estimate(f"{column}_per_year{suffix}"))
+    }
+
+
+def _spread_stores(incidents: list[Row], by_store: list[Row]) -> list[dict[str, float]]:
+    """Return the harms of the stores in each incident.
+
+    A store's harm is known for each year and cause, and is spread over those incidents. Its sum is
+    preserved, so stores that are split at the same time have more than the total between them.
+    """
+    groups = defaultdict[tuple[int, str], list[int]](list)
+    for index, row in enumerate(incidents):
+        groups[row["replication"], row["cause"]].append(index)
+    harms: list[dict[str, float]] = [{} for _ in incidents]
+    for part in by_store:
+        group = groups[part["replication"], part["cause"]]
+        for column in _STORE_COLUMNS:
+            total = sum(incidents[index][column] for index in group) or 1.0
+            for index in group:
+                share = max(0.0, incidents[index][column]) / total
+                harms[index][f"{column}:{part['store']}"] = share * part[column]
+    return harms
+
+
+def _read_harm(
+    row: Row, run: Row, store_harms: dict[str, float], stores: tuple[str, ...]
+) -> Floats:
     """Return the harm vector of an incident. Harms known only for the year are shared pro rata."""
     harms = {name: max(0.0, row[column]) for name, column in _COLUMNS.items()}
     harms["split_unserved_s"] = row["unserved_s"] - row["downtime_s"]
@@ -152,10 +188,7 @@ def _read_harm(row: Row, run: Row, by_store: list[Row], stores: tuple[str, ...])
     harms["split_written_s"] = split_share * run["split_brain_written_s"]
     own, total = (part["failovers_true"] + part["failovers_false"] for part in (row, run))
     harms["needless_failovers"] = own / (total or 1) * run["failovers_needless"]
-    for name in ("writes_lost", "split_brain_s"):
-        total = sum(part[name] for part in by_store) or 1.0
-        harms |= {f"{name}:{part['store']}": harms[name] * part[name] / total for part in by_store}
-    vector = to_vector(harms, stores)
+    vector = to_vector(harms | store_harms, stores)
     vector[LONG] = count_long_split_brains(vector)
     return vector
 
