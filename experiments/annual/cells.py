@@ -296,8 +296,10 @@ class Cell:
         outcomes = [point.outcome for point in self.points]
         harms = np.array([outcome.harm for outcome in outcomes]).reshape(-1, self.probe.harm.size)
         hidden_harms, hidden_counts = self._hidden_outcomes(harms, columns)
+        probe_harm = self.probe.harm
         if self.moves_only:
             harms = np.zeros_like(harms)
+            probe_harm = np.zeros_like(probe_harm)
             hidden_harms = np.zeros_like(hidden_harms)
         return CellSample(
             state=numbering(self.stratum.state),
@@ -309,6 +311,7 @@ class Cell:
             targets=np.array([numbering(outcome.state) for outcome in outcomes], dtype=np.int64),
             hidden_harms=hidden_harms,
             hidden_counts=hidden_counts,
+            probe_harm=columns.widen(probe_harm),
         )
 
     def _hidden_outcomes(self, harms: Floats, columns: Columns) -> tuple[Floats, Floats]:

@@ -7,6 +7,7 @@ from collections import Counter
 from collections.abc import Callable, Mapping, Sequence
 from copy import copy
 from functools import cached_property, partial
+from math import hypot
 from types import MappingProxyType
 from typing import Final, NamedTuple
 
@@ -136,12 +137,22 @@ class DrawnYears(HarmDistribution):
         years.lives = self.lives
         return years
 
+    def risk(self, longer_than_s: float = LONG_SPLIT_BRAIN_S) -> Interval:
+        return self.estimate_risk(longer_than_s).interval(self._size, largest=1.0)
+
     def estimate_risk(self, longer_than_s: float, store: str | None = None) -> Estimate:
         """Return the probability that a year has a long split brain, in one data store or any."""
         harm = "split_brain_s" if store is None else f"split_brain_s:{store}"
         column = index_of(harm, self.model.table.stores)
         count = partial(count_long_split_brains, longer_than_s=longer_than_s, column=column)
-        return self.probability(_AT_LEAST_ONE, per_year=1, measure=count)
+        risk = self.probability(_AT_LEAST_ONE, per_year=1, measure=count)
+        tails_per_year = [
+            self.model.frequency_of(cell) * cell.tail_error(column, longer_than_s)
+            for cell in self.model.table.cells
+        ]
+        # A missed split brain adds to the risk only in a year that has no other.
+        missed = (1 - risk.value) * hypot(*tails_per_year)
+        return risk._replace(hidden=hypot(risk.hidden, missed))
 
     def exceedance(
         self, amount: float, per_year: int = 1, measure: Measure = downtime_of

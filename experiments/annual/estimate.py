@@ -172,14 +172,28 @@ class YearlyTotal:
         return YearlyTotal(tuple(faults), sample_size=self.sample_size, fallback=self.fallback)
 
     def interval_of(self, harm: str) -> Interval:
-        """Return the mean of a harm with its 95 % confidence interval: sampling error only.
+        """Return the mean of a harm with its 95 % confidence interval, at the profile's rates.
 
-        The harms of one data store are ``split_brain_s:STORE`` and ``writes_lost:STORE``.
+        The harms of one data store are ``split_brain_s:STORE`` and ``writes_lost:STORE``. The lower
+        bound of lost writes excludes losses of all data, whose size is only an upper estimate.
         """
+        return self._widen_for_data_loss(harm, self._sampling_interval(harm))
+
+    def _sampling_interval(self, harm: str) -> Interval:
         if self.distribution is not None and harm in self.distribution.means:
             return self.distribution.means[harm]
         estimate = self.estimate_of(harm)
         return estimate.interval(self.sample_size, self._period, largest=_largest(harm))
+
+    def _widen_for_data_loss(self, harm: str, interval: Interval) -> Interval:
+        """Remove the share of total losses from the lower bound of lost writes."""
+        kind, _, store = harm.partition(":")
+        if kind != "writes_lost" or not interval.low:
+            return interval
+        stores = (store,) if store else self.stores
+        in_total_losses = sum(self.mean_of(f"data_lost:{name}") for name in stores)
+        other_share = max(0.0, 1 - in_total_losses / interval.estimate)
+        return replace(interval, low=interval.low * other_share)
 
     def estimate_of(self, harm: str) -> Estimate:
         """Return the mean of a harm with its errors."""
@@ -221,22 +235,25 @@ class YearlyTotal:
         """
         if self.distribution is not None and harm in self.distribution.rate_ranges:
             return self.distribution.rate_ranges[harm]
-        parts = self.intervals_by_cause(harm)
-        uncertainty = self.rate_uncertainty(parts)
+        by_cause = self._split_by_cause(harm)
+        uncertainty = self.rate_uncertainty(by_cause)
         if uncertainty is None:
             return None
-        interval = add_rate_uncertainty(self.interval_of(harm), parts, uncertainty)
-        return replace(interval, high=min(interval.high or 0.0, _largest(harm)))
+        parts = {cause: part._sampling_interval(harm) for cause, part in by_cause.items()}
+        interval = add_rate_uncertainty(self._sampling_interval(harm), parts, uncertainty)
+        interval = replace(interval, high=min(interval.high or 0.0, _largest(harm)))
+        return self._widen_for_data_loss(harm, interval)
 
     def intervals_by_cause(self, harm: str) -> dict[str, Interval]:
         """Return the part of a harm from each profile entry that causes any."""
+        return {cause: part.interval_of(harm) for cause, part in self._split_by_cause(harm).items()}
+
+    def _split_by_cause(self, harm: str) -> dict[str, YearlyTotal]:
         by_cause = defaultdict[str, list[YearlyFault]](list)
         for fault in self.faults:
             if fault.mean_of(harm):
                 by_cause[fault.source.cause].append(fault)
-        return {
-            cause: self.restrict_to(faults).interval_of(harm) for cause, faults in by_cause.items()
-        }
+        return {cause: self.restrict_to(faults) for cause, faults in by_cause.items()}
 
     def rate_uncertainty(self, causes: Container[str]) -> RateUncertainty | None:
         """Return what the profile states about the rates of some causes; None if they are exact."""
@@ -335,6 +352,8 @@ class YearlyTotal:
             own = coefficients_of(f"writes_lost:{store}", fault.stores)
             # This matrix copies the store's entry of a harm vector over the total.
             swap = np.eye(len(total)) + np.outer(own - total, total)
+            for other in set(fault.stores) - {store}:
+                swap -= np.diag(coefficients_of(f"data_lost:{other}", fault.stores))
             return fault._replace(
                 mean=fault.mean @ swap, errors=fault.errors @ swap, unseen=fault.unseen @ swap
             )

@@ -42,6 +42,7 @@ from sengu.experiments.annual.setup import Setup
 from sengu.experiments.annual.sources import IncidentSource
 from sengu.experiments.annual.strata import Ageing, Stratum
 from sengu.experiments.annual.table import CellSample, IncidentTable, OverlapSample
+from sengu.experiments.results.metrics import LONG_SPLIT_BRAIN_S
 from sengu.experiments.simulation.recording.driven_world import SERVICE_LIFE_YEARS
 from sengu.experiments.simulation.recording.weights import MAX_UNDECIDED, Undecided
 from sengu.experiments.spec.parts import Coupling, DesignParts
@@ -409,8 +410,10 @@ class Integration:
         shifts = model.gradient @ model.state_rewards()[:, _TARGETED]
         for cell, sample in zip(self._cells(), model.table.cells, strict=True):
             variances = _cell_variances(model, sample, shifts[sample.state])
+            per_year = model.frequency_of(sample)
             for error in (cell.duration_error, cell.agreement_error):
-                variances += (model.frequency_of(sample) * error[_TARGETED]) ** 2
+                variances += (per_year * error[_TARGETED]) ** 2
+            variances[LONG] += (per_year * sample.tail_error(SPLIT, LONG_SPLIT_BRAIN_S)) ** 2
             yield _Candidate(variances, cell.refinement_cost, cell.refine)
         overlaps = self._overlaps
         if overlaps is not None:

@@ -28,6 +28,8 @@ class CellSample:
         hidden_harms: the harm vectors of outcomes that the sample may have missed. The last one
             is a move to another state.
         hidden_counts: how often each of them would occur in a sample of any size.
+        probe_harm: the harm vector of one severe incident, which is not part of the sample; None
+            in a stored table that lacks it.
     """
 
     state: int
@@ -39,6 +41,7 @@ class CellSample:
     targets: Ints
     hidden_harms: Floats
     hidden_counts: Floats
+    probe_harm: Floats | None = None
 
     @property
     def size(self) -> int:
@@ -59,6 +62,18 @@ class CellSample:
     def can_fail_over(self) -> bool:
         """Whether an incident or the probe had a failover."""
         return bool(self.hidden_counts[-1])
+
+    def tail_error(self, column: int, limit: float) -> float:
+        """Return the error of the probability that a harm exceeds a limit, if only the probe did.
+
+        The sample then has no variance, but an unknown part of its last stratum, that of the
+        longest faults, exceeds the limit. A Bernoulli trial has a standard error of at most 1/2.
+        """
+        if self.probe_harm is None or self.probe_harm[column] <= limit:
+            return 0.0
+        if not self.size or self.harms[:, column].max() > limit:
+            return 0.0
+        return float(self.weights[-1]) / 2
 
     def error_terms(self, values: Floats) -> Floats:
         """Return terms whose squares add up to the variance of ``weights @ values``.

@@ -288,6 +288,7 @@ def _read_table(document: dict[str, Any]) -> IncidentTable:
             targets=np.array(cell["targets"], np.int64),
             hidden_harms=read_harms(cell["hidden_harms"]),
             hidden_counts=np.array(cell["hidden_counts"]),
+            probe_harm=read_harms([cell["probe_harm"]])[0] if cell.get("probe_harm") else None,
         )
         for cell in document["cells"]
     )
