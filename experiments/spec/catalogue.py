@@ -14,15 +14,16 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Final, TypeVar, cast
 
 from sengu.experiments.spec.draft_location import find_moved_draft
+from sengu.experiments.spec.inheritance import merge_profiles
 from sengu.experiments.spec.load import read_spec
-from sengu.experiments.spec.nodes import Entry, MappingNode, Node, ScalarNode, to_node, to_plain
+from sengu.experiments.spec.nodes import Entry, MappingNode, ScalarNode, to_node, to_plain
 from sengu.experiments.spec.profile import ProfileSpec
 from sengu.experiments.spec.shipped import Kind, shipped, shipped_directory
 from sengu.experiments.spec.yaml_document import decode, parse_document, read_text
 from sengu.models.assembly.design.design import DesignSpec
 from sengu.models.base.files.errors import Mark, SpecError
 from sengu.models.base.spec.base import StrictModel
-from sengu.models.base.spec.quantities import did_you_mean, file_key, format_value
+from sengu.models.base.spec.quantities import did_you_mean, format_value
 
 if TYPE_CHECKING:
     from sengu.models.assembly.configs.deployment import Deployment
@@ -99,33 +100,15 @@ class Document:
 def _merge(base: MappingNode, derived: MappingNode) -> MappingNode:
     """Merge a profile with its base, from which it inherits faults, planned work and people.
 
-    A fault replaces the base's fault of the same name entirely; its keys are never merged. A path
-    in ``extends`` is replaced by the base's own ``extends``, so the result does not depend on the
-    working directory.
+    A path in ``extends`` is replaced by the base's own ``extends``, so the result does not depend
+    on the working directory.
     """
-    entries = {**base.entries, **derived.entries}
-    for key in ("faults", "planned"):
-        sections = [profile.entries[key] for profile in (base, derived) if key in profile.entries]
-        tables = [section.node for section in sections if isinstance(section.node, MappingNode)]
-        if len(tables) == len(sections) > 1:
-            rows = {name: entry for table in tables for name, entry in table.entries.items()}
-            entries[key] = Entry(sections[-1].mark, MappingNode(rows, tables[-1].mark))
-    if "people" in base.entries and "people" in derived.entries:
-        entries["people"] = _merge_people(base.entries["people"].node, entries["people"])
+    entries = merge_profiles(base, derived)
     if is_path(str(to_plain(derived.entries[EXTENDS].node))):
         entries[EXTENDS] = base.entries.get(
             EXTENDS, Entry(derived.mark, ScalarNode(None, derived.mark))
         )
     return MappingNode(entries, derived.mark)
-
-
-def _merge_people(base: Node, own: Entry) -> Entry:
-    """Inherit the values that a profile's own ``people`` omit, unless they have a default."""
-    if not isinstance(base, MappingNode) or not isinstance(own.node, MappingNode):
-        return own
-    skipped = {*map(file_key, own.node.entries), "escalation", "source"}
-    inherited = {key: entry for key, entry in base.entries.items() if file_key(key) not in skipped}
-    return Entry(own.mark, MappingNode({**inherited, **own.node.entries}, own.node.mark))
 
 
 def is_path(reference: str) -> bool:

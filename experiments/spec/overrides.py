@@ -59,7 +59,7 @@ def apply_override(document: MappingNode, model: type[StrictModel], text: str) -
         raise mark.error("expected path=value, such as sentinel.foo.quorum=2")
     top = root_place(document, model)
     if known_key(parts[0], top.shape) not in {*document.entries, *known_keys(top.shape)}:
-        _reject_misplaced_key(top, parts[0], mark)
+        _reject_misplaced_path(top, parts, mark)
     node = _parse_override_value(value, mark)
     for expanded in _expand_path(path.strip(), mark):
         document = set_value(document, model, *resolve_aliases(document, expanded.split("."), node))
@@ -132,9 +132,10 @@ def _replace_in_mapping(
         # A missing group or table is created; a missing entry of a table is a mistyped name.
         shape = child_shape(place.shape, key)
         if rest and (is_table(place.shape) or not (spec_classes(shape) or is_table(shape))):
+            _reject_misplaced_path(place, parts, mark)
             raise _unknown_key_error(place, key, [*node.entries, *known_keys(place.shape)], mark)
-        if not rest and isinstance(value, ScalarNode) and _has_blocks(place):
-            _reject_misplaced_key(place, key, mark)
+        if not rest and isinstance(value, ScalarNode) and _cannot_take(place, key):
+            _reject_misplaced_path(place, parts, mark)
         empty = MappingNode({}, mark)
         child = Place(empty, shape, key, mark, place)
     # If the whole value is replaced, its key no longer has a position in the file either.
@@ -204,18 +205,31 @@ def _match_key(known: Mapping[str, object], parts: list[str]) -> tuple[str, list
     return parts[0], parts[1:]
 
 
-def _has_blocks(place: Place) -> bool:
-    """Return whether the place is a table of blocks with user-defined names."""
-    return is_table(place.shape) and bool(spec_classes(child_shape(place.shape, "")))
+def _cannot_take(place: Place, key: str) -> bool:
+    """Return whether a scalar has no place under this key, and no spec has a hint for it."""
+    if is_table(place.shape):
+        return bool(spec_classes(child_shape(place.shape, "")))
+    terms = [name for model in spec_classes(place.shape) for name in model.other_names]
+    return key not in (*known_keys(place.shape), *terms)
 
 
-def _reject_misplaced_key(place: Place, key: str, mark: Mark) -> None:
-    """Raise SpecError with a suggested path if this key belongs to a nested block."""
-    candidates = [
-        f"{path_text(block)}.{key}"
-        for block in _walk_blocks(place)
-        if key in known_keys(block.shape)
-    ]
+def _has_path(place: Place, parts: Sequence[str]) -> bool:
+    """Return whether a path exists below a place, in the document or as a default."""
+    if not parts:
+        return True
+    key = known_key(parts[0], place.shape)
+    child = place.child(key)
+    if child is None and key in known_keys(place.shape):
+        empty = MappingNode({}, place.mark)
+        child = Place(empty, child_shape(place.shape, key), key, place.mark, place)
+    return child is not None and _has_path(child, parts[1:])
+
+
+def _reject_misplaced_path(place: Place, parts: Sequence[str], mark: Mark) -> None:
+    """Raise SpecError with a suggestion if this path belongs to a nested block."""
+    key = parts[0]
+    blocks = (block for block in _walk_blocks(place) if _has_path(block, parts))
+    candidates = [".".join((path_text(block), *parts)) for block in blocks]
     if candidates:
         parent = path_text(place)
         location = f"under '{parent}'" if parent else "at the top level"

@@ -350,7 +350,8 @@ class ProfileSpec(StrictModel):
     """Free-form notes on the profile."""
     extends: str | None = Field(default=None, examples=["evidence-2026"])
     """The base profile, as a name from `sengu list` or a YAML file. Its faults, planned work and
-    people are inherited; an entry with the same name in this profile replaces the inherited one.
+    people are inherited. A fault that lacks `fault` or `on` changes the inherited fault of that
+    name, as `--set` would; any other entry replaces the inherited one.
     """
     faults: dict[Name, FaultSpec] = Field(default={})
     """The faults, by name. Results report this name as the *cause*."""

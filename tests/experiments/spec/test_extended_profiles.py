@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 from pathlib import Path
 
 import pytest
@@ -9,6 +10,7 @@ import pytest
 from sengu.experiments.api.designs import Profile, parse_profile
 from sengu.experiments.commands.check.documents import describe_document
 from sengu.experiments.spec.catalogue import load_profile
+from sengu.experiments.spec.shipped import shipped
 from sengu.models.base.files.errors import SpecError
 
 OWN = """\
@@ -82,3 +84,59 @@ def test_omitted_people_values_are_inherited() -> None:
     base = Profile.of("cloud-2015").spec.people
     assert (people.fix, people.source) == (base.fix, "assumed")
     assert people.manual_failover.mean_s == 3600
+
+
+@pytest.mark.parametrize(
+    ("name", "key", "value"),
+    [
+        ("host-crash", "mtbf", "2y"),
+        ("host-crash", "mtbf", "{distribution: weibull, shape: 1.5, mean: 2y}"),
+        ("host-crash", "mttr", "20min"),
+        ("host-crash", "on", "[db1]"),
+        ("host-crash", "at_boot", "0.1"),
+        ("zone-outage", "mttr", "20min"),
+        ("zone-outage", "repaired_by", "crew"),
+        ("zone-outage", "fault", "isolate"),
+    ],
+)
+def test_a_partial_fault_is_applied_like_an_override(name: str, key: str, value: str) -> None:
+    """If this fails, a new rate needs the whole fault, or keeps the source of the old rate."""
+    spec = parse_profile(f"extends: own-rooms\nfaults: {{{name}: {{{key}: {value}}}}}").spec
+    overrides = [f"faults.{name}.{key}={value}"]
+    if key in ("mtbf", "at_boot"):
+        overrides.append(f"faults.{name}.source=assumed")
+    assert spec.faults == load_profile("own-rooms", overrides)[1].faults
+
+
+@pytest.mark.parametrize("base", shipped("profile"))
+def test_every_inherited_fault_takes_new_means(base: str) -> None:
+    """If this fails, the form of a shipped distribution decides whether a user can change it."""
+    faults = load_profile(base)[1].faults
+    changes = {name: {"mtbf": "2d", "source": "ours"} for name in faults}
+    for name in (name for name, fault in faults.items() if fault.lasts):
+        changes[name]["mttr"] = "3s"
+    for fault in parse_profile(
+        json.dumps({"extends": base, "faults": changes})
+    ).spec.faults.values():
+        assert fault.every.mean_s == pytest.approx(172_800)
+        assert "low" not in fault.model_dump(mode="json")["every"]
+        assert fault.lasts is None or fault.lasts.mean_s == pytest.approx(3)
+        assert fault.source == "ours"
+
+
+@pytest.mark.parametrize(
+    ("fault", "message"),
+    [
+        ("host-crash: {mtbf: 1y, every: 2y}", "named twice"),
+        ("host-crash: {mttr: 1h, repaired-by: crew}", "not both"),
+        ("host-crash: {mtbf: often}", "often"),
+        ("host-crash: {mean: 1y}", "unknown key"),
+        ("host-crsh: {mtbf: 1y}", "did you mean 'host-crash'"),
+        ("host-crash: {fault: down, on: hosts, mttr: 1h}", "needs either every"),
+    ],
+)
+def test_a_wrong_change_is_reported_at_its_line(fault: str, message: str) -> None:
+    """If this fails, one of two conflicting keys wins silently, or the base profile is blamed."""
+    with pytest.raises(SpecError, match=message) as raised:
+        parse_profile(f"extends: own-rooms\nfaults:\n  {fault}")
+    assert raised.value.line == 3
