@@ -290,7 +290,9 @@ class Trials(Answer):
     def remarks(self) -> Iterator[str]:
         """Return notes on unsimulated settings and, for one trial, on likely mistakes."""
         design_notes = dict.fromkeys(self.design.spec.fixed_failover_notes)
-        trial_notes = list_remarks(self._report.trial) if self._prints_events else ()
+        trial_notes = (
+            list_remarks(self._report.trial, self._report.outlook) if self._prints_events else ()
+        )
         return (f"note: {text}" for text in (*design_notes, *trial_notes))
 
     def __repr__(self) -> str:

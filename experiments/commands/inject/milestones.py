@@ -61,14 +61,14 @@ def list_columns(design: DesignSpec) -> list[str]:
     if any(store not in design.redis for store in design.stores):
         columns += [*_LOGGED_EVENTS, "db_name_gone", "db_name_back", "db_promoted"]
         columns += ["db_first_write", "db_failover", "db_final_master", "db_lost"]
-    return [*columns, "unserved_s", "unserved_at_end", "swap_back"]
+    return [*columns, "unserved_s", "unserved_at_end", "swap_back", "split_brain_at_end"]
 
 
 def outcome(trial: Trial) -> Milestones:
     """Return the impact of a trial together with its milestones.
 
     ``unserved_s`` is the downtime, and ``down_s`` the part of it outside a split brain.
-    ``unserved_at_end`` and ``down_at_end`` are present if that state outlasted the trial.
+    A column that ends in ``_at_end`` is present if that state outlasted the trial.
     ``lost_in_the_end`` counts the acknowledged writes that are lost, or will inevitably be lost.
     """
     seconds = trial.class_seconds()
@@ -84,6 +84,8 @@ def outcome(trial: Trial) -> Milestones:
         row["unserved_at_end"] = 1
     if rollback := EventLog(trial.world.trace.records, trial.fault_ns).first("swap-back"):
         row["swap_back"] = rollback.at_s
+    if trial.classes[-1][0] == "split-brain":
+        row["split_brain_at_end"] = 1
     return row
 
 

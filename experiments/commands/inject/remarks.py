@@ -9,11 +9,11 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import replace
 
+from sengu.experiments.commands.inject.outlook import Outlook
 from sengu.experiments.simulation.trials.fault_script import FaultCommand
 from sengu.experiments.simulation.trials.name_events import trace_names
 from sengu.experiments.simulation.trials.still_failing import describe_failures
 from sengu.experiments.simulation.trials.trial import Trial, run_trial
-from sengu.experiments.spec.phrases import join_words
 from sengu.models.assembly.faults.kinds import resolve_target
 from sengu.models.base.hosts.process import GracefulProgram
 from sengu.models.patroni.patronis import PatroniCluster
@@ -24,14 +24,14 @@ from sengu.sim.trace import Record
 _FAULT_ENTITY = "faults"
 """The entity that logs the beginning and end of a fault."""
 _LINK_FAULTS = ("cut", "partition", "flap", "loss", "delay", "detour")
-_HOUR_NS = 3600 * NS_PER_S
 
 
-def list_remarks(trial: Trial) -> Iterator[str]:
+def list_remarks(trial: Trial, outlook: Outlook | None = None) -> Iterator[str]:
     """Yield remarks on each fault of a finished trial, and on its final state.
 
-    This runs additional trials.
+    This runs additional trials; ``outlook`` may already have run one of them.
     """
+    outlook = outlook or Outlook(trial)
     for index, fault in enumerate(trial.config.faults):
         label = f"{fault.kind} {fault.target} at {format_duration(fault.at_ns)}"
         if trial.world.targets.names.find_leader_alias(fault.target):
@@ -63,28 +63,8 @@ def list_remarks(trial: Trial) -> Iterator[str]:
         yield (
             f"not recovered when the trial ends: {trial.world.service.availability_class} "
             f"({label}). "
-            f"{_describe_outlook(trial)}"
+            f"{outlook.describe()}"
         )
-
-
-def _describe_outlook(trial: Trial) -> str:
-    """Run a longer trial, and describe whether the design recovers on its own."""
-    until_ns = trial.config.until_ns
-    longer_ns = _HOUR_NS if until_ns < _HOUR_NS else 10 * until_ns
-    later = run_trial(replace(trial.config, until_ns=longer_ns)).world
-    if not describe_failures(later):
-        return f"To see more: --until {format_duration(longer_ns)}"
-    targets = sorted({fault.target for fault in later.board.faults})
-    outlook = f"the outage lasts until {join_words(targets)} {'are' if targets[1:] else 'is'} back"
-    if later.escalation is not None:
-        return (
-            f"Operators cannot help: {outlook}"
-            if targets
-            else f"The incident escalates. To see more: --until {format_duration(24 * longer_ns)}"
-        )
-    outlook = outlook if targets else "the outage lasts until an operator acts"
-    remedy = "--profile evidence-2026" if trial.config.people is None else "operator.on-call: yes"
-    return f"No operator is on call: {outlook}. To add one: {remedy}"
 
 
 def _explain_no_effect(trial: Trial, fault: FaultCommand) -> str:

@@ -8,7 +8,7 @@ from functools import partial
 from itertools import pairwise
 from typing import Final
 
-from sengu.experiments.results.formatting import format_elapsed
+from sengu.experiments.commands.inject.outlook import Outlook, has_split_brain, is_degraded, is_down
 from sengu.experiments.simulation.timeline.marks import is_marked
 from sengu.experiments.simulation.trials.harm import (
     AffectedApplications,
@@ -42,20 +42,19 @@ class TrialReport:
         self._affected = AffectedApplications()
         self._changes: list[Record] = []
         self.trial = run_trial(config, self._affected.attach, self._watch_users, trace_names)
+        self.outlook = Outlook(self.trial)
 
     def _watch_users(self, trial: Trial) -> None:
-        kernel, service = trial.world.kernel, trial.world.service
+        kernel = trial.world.kernel
 
         def record(events: tuple[str, str], is_active: bool) -> None:
             self._changes.append(Record(kernel.now, _SERVICE, events[is_active], ()))
 
-        for events, read in (
-            (("up", "down"), lambda: bool(service.failing_applications)),
-            (
-                ("split-brain-ends", "split-brain"),
-                lambda: service.availability_class == "split-brain",
-            ),
+        for events, is_harmed in (
+            (("up", "down"), is_down),
+            (("split-brain-ends", "split-brain"), has_split_brain),
         ):
+            read = partial(is_harmed, trial.world)
             Watch(kernel, f"inject/{events[1]}", read, partial(record, events), initial=False)
 
     @property
@@ -69,17 +68,19 @@ class TrialReport:
         trial, harms = self.trial, harm_of(self.trial)
         seconds = trial.class_seconds()
         users = f"Users of {join_words(names)}" if (names := self._affected.names) else "Users"
+        describe = self.outlook.describe_duration
+        verb = "are" if is_down(trial.world) else "were"
         sentences = [
-            f"{users} were down for {format_elapsed(trial.unserved_s)}."
+            f"{users} {verb} down {describe(trial.unserved_s, is_down)}."
             if trial.unserved_s
             else "Users were never down."
         ]
         if degraded_s := seconds.get("degraded"):
-            sentences.append(f"Service was degraded for {format_elapsed(degraded_s)}.")
+            sentences.append(f"Service was degraded {describe(degraded_s, is_degraded)}.")
         if split_s := seconds.get("split-brain"):
             stores = [harm.store for harm in harms if harm.two_masters_s]
             where = f" in {join_words(stores)}" if len(harms) > 1 else ""
-            sentences.append(f"Split brain{where} for {format_elapsed(split_s)}.")
+            sentences.append(f"Split brain{where} {describe(split_s, has_split_brain)}.")
         if trial.world.service.availability_class == "unprotected":
             sentences.append("No redundancy at the end.")
         if any(record.event == "swap-back" for record in self.events):

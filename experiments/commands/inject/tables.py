@@ -68,6 +68,14 @@ def columns(rows: Sequence[Milestones]) -> list[str]:
 
 
 def describe_user_impact(rows: Sequence[Milestones]) -> str:
+    """Describe the downtime, and the split brains whose duration the trials cut short."""
+    downtime = _describe_downtime(rows)
+    if lasting := sum("split_brain_at_end" in row for row in rows):
+        return f"{downtime} A split brain outlasted {lasting} of {len(rows)} trials."
+    return downtime
+
+
+def _describe_downtime(rows: Sequence[Milestones]) -> str:
     """Describe the downtime of the median and the worst trial."""
     downtimes_s = [float(row["unserved_s"]) for row in rows]
     if not any(downtimes_s):

@@ -1,0 +1,81 @@
+"""What becomes of a harm that outlasts its trial, according to a longer run of the same trial."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from dataclasses import replace
+from functools import cached_property
+from typing import Final
+
+from sengu.experiments.results.formatting import format_elapsed
+from sengu.experiments.simulation.trials.still_failing import describe_failures
+from sengu.experiments.simulation.trials.trial import Trial, run_trial
+from sengu.experiments.simulation.world.world import World
+from sengu.experiments.spec.phrases import join_words
+from sengu.sim.clock import NS_PER_S, format_duration
+
+_HOUR_NS: Final = 3600 * NS_PER_S
+
+
+def is_down(world: World) -> bool:
+    """Return whether the users of some application are not served."""
+    return bool(world.service.failing_applications)
+
+
+def is_degraded(world: World) -> bool:
+    """Return whether the service is degraded."""
+    return world.service.availability_class == "degraded"
+
+
+def has_split_brain(world: World) -> bool:
+    """Return whether some store has a split brain."""
+    return world.service.availability_class == "split-brain"
+
+
+class Outlook:
+    """The future of a finished trial. The longer trial runs once, and only if it is needed."""
+
+    def __init__(self, trial: Trial) -> None:
+        self._trial = trial
+        until_ns = trial.config.until_ns
+        self._until_ns = max(_HOUR_NS, 2 * until_ns) if until_ns < _HOUR_NS else 10 * until_ns
+
+    @cached_property
+    def _later(self) -> World:
+        return run_trial(replace(self._trial.config, until_ns=self._until_ns)).world
+
+    def describe_duration(self, seconds: float, is_harmed: Callable[[World], bool]) -> str:
+        """Describe how long a harm lasts, of which the trial saw ``seconds``."""
+        elapsed = format_elapsed(seconds)
+        if not is_harmed(self._trial.world):
+            return f"for {elapsed}"
+        if is_harmed(self._later) and (end := self._describe_end(is_harmed)):
+            return f"{end} ({elapsed} by the end of the trial)"
+        return f"for more than {elapsed} (the trial ends first)"
+
+    def _describe_end(self, is_harmed: Callable[[World], bool]) -> str:
+        """Describe what ends a lasting harm; empty if operators are still working on it."""
+        targets = sorted({fault.target for fault in self._later.board.faults})
+        if not targets:
+            return "until an operator acts" if self._later.escalation is None else ""
+        end = f"until {join_words(targets)} {'are' if targets[1:] else 'is'} back"
+        # A repair does not always demote the second master.
+        return f"at least {end}" if is_harmed is has_split_brain else end
+
+    def describe(self) -> str:
+        """Describe whether the design recovers on its own, and how to see more."""
+        later = self._later
+        if not describe_failures(later):
+            return f"To see more: --until {format_duration(self._until_ns)}"
+        if later.escalation is not None and not later.board.faults:
+            until = format_duration(24 * self._until_ns)
+            return f"The incident escalates. To see more: --until {until}"
+        if has_split_brain(later) and not is_down(later):
+            outlook = f"the split brain lasts {self._describe_end(has_split_brain)}"
+        else:
+            outlook = f"the outage lasts {self._describe_end(is_down)}"
+        if later.escalation is not None:
+            return f"Operators cannot help: {outlook}"
+        has_people = self._trial.config.people is not None
+        remedy = "operator.on-call: yes" if has_people else "--profile evidence-2026"
+        return f"No operator is on call: {outlook}. To add one: {remedy}"
