@@ -24,6 +24,7 @@ from sengu.sim.clock import NS_PER_S, parse_duration
 
 if TYPE_CHECKING:
     from sengu.models.assembly.configs.deployment import Deployment
+    from sengu.models.base.files.differences import Difference
     from sengu.models.base.files.directives import Directive
     from sengu.models.base.files.programs import ConfiguredProgram
 
@@ -131,6 +132,7 @@ class Renderer:
         has_fractions: whether a duration may have decimals.
         activation: when a changed file takes effect, or why editing it is not enough. Each has its
             evidence in ``tests/validation/fixes/README.md``.
+        overrides_file: whether editing the file and restarting the program is not enough.
         saves_commands: whether the effect of its `commands` survives a restart.
         members: the keys that list its hosts, for which ``joining`` and ``leaving`` are the text.
         joining, leaving: what is true once programs are added or removed on ``{hosts}``.
@@ -152,6 +154,7 @@ class Renderer:
     units: ClassVar[Mapping[str, str]] = {}
     has_fractions: ClassVar[bool] = False
     activation: ClassVar[str] = "applies at the next start"
+    overrides_file: ClassVar[bool] = False
     saves_commands: ClassVar[bool] = False
     members: ClassVar[tuple[str, ...]] = ("hosts",)
     joining: ClassVar[str] = "it runs on {hosts}, with the same configuration"
@@ -221,6 +224,19 @@ class Renderer:
             key = next(key for key in reversed(path) if key in self.advice)
             word = ("off", "on")[value] if isinstance(value, bool) else value
             yield require(self.advice[key].format(value=word))
+
+    def list_drift_warnings(self, difference: Difference, deployment: Deployment) -> Iterator[str]:
+        """Yield the warnings for giving all servers one of the values that an option has now."""
+        key = difference.key
+        if key in self.warnings:
+            yield self.warnings[key]
+        timeouts = {
+            each.value: each.text for each in difference.settings if isinstance(each.value, int)
+        }
+        if key in self.risks and timeouts:
+            yield self.risks[key].format(value=timeouts[min(timeouts)])
+        if self.overrides_file and key != "restart":
+            yield self.activation
 
     def change_members(self, change: BlockChange) -> Iterator[Step]:
         """Yield what is true once programs are added and removed."""

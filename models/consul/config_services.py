@@ -315,7 +315,8 @@ def _build_redis_master_service(
         text = f"{script.kind} (a replica is {'warning' if script.exit_code == 1 else 'critical'})"
         settings.append(Setting(draft.server_settings(copy.config, ()), text, text, script.command))
     name, consequence = f"the check of {registration.name}", Consequence(is_decisive=True)
-    _, check, script = known[settings.index(draft.choose("script", settings, name, consequence))]
+    chosen = draft.choose("script", settings, name, consequence, package="consul")
+    _, check, script = known[settings.index(chosen)]
     options = _check_options(draft, [entry[:2] for entry in checks]) | _describe_script(
         draft, script
     )

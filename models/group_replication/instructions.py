@@ -15,6 +15,7 @@ READ_ONLY_WARNING: Final = "never set super_read_only on the running primary"
 
 class _GroupRenderer(MySqlRenderer):
     activation = "applies at the next start, unless mysqld-auto.cnf has another value"
+    overrides_file = True
     saves_commands = True
     members = ("members",)
     joining = "a server on {hosts} is a member of the group, and in every member's seeds"

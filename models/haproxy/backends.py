@@ -163,12 +163,14 @@ class Backend:
     Attributes:
         store: the kind of data store behind it, if any.
         proxy: the proxy or pooler behind it, if it routes to one instead of a data store.
+        is_other_cluster: whether its servers are a second cluster, which no file configures.
     """
 
     section: Directive
     defaults: Directive | None
     store: str | None = None
     proxy: str = ""
+    is_other_cluster: bool = False
 
     @property
     def name(self) -> str:

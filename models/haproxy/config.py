@@ -53,6 +53,7 @@ from sengu.models.haproxy.config_sections import (
     proxy_timeouts,
     route_clients,
 )
+from sengu.models.haproxy.other_clusters import STORE_PORTS, find_other_clusters, is_database
 from sengu.models.mysql.config import is_managed
 from sengu.models.patroni.config import PATRONI_FILES, rest_api_ports
 from sengu.sim.clock import to_seconds
@@ -115,17 +116,22 @@ def _backends(deployment: Deployment) -> Iterator[Backend]:
         check_ports = {port for backend in candidates for port in backend.separate_check_ports}
         if deployment.of(PATRONI_FILES):
             apis |= {port for port in check_ports if is_placeholder(port)}
+        detected = []
         for backend in candidates:
             ports = {server.address.port for server in backend.servers}
             is_interface = backend.check.kind == "httpchk" and ports <= apis | check_ports
             proxy = detect_proxy(backend, deployment)
             store = None if is_interface or proxy else detect_store(backend, apis, deployment)
-            yield replace(backend, store=store, proxy=proxy)
+            detected.append(replace(backend, store=store, proxy=proxy))
+        others = [*find_other_clusters(detected, deployment)]
+        yield from (replace(backend, is_other_cluster=backend in others) for backend in detected)
 
 
 def _server_lists(deployment: Deployment, store: str) -> Iterator[Iterator[Server]]:
     """Yield the servers of each section for this kind of data store, except disabled ones."""
     for backend in backends(deployment):
+        if backend.is_other_cluster:
+            continue
         if backend.store == store and not _relies_on_failover_manager(deployment, backend):
             spare = [server.line for server in backend.servers if server.is_disabled]
             yield (server for server in iter_servers(backend) if server.lines[0] not in spare)
@@ -185,8 +191,9 @@ def _add(draft: Draft) -> None:
     for name, _, backend, options in sections:
         listen[name] = options
         limits = limits or proxy_timeouts(draft, backend)
+    remaining = _leave_out_other_clusters(draft)
     if not listen:
-        for backend in backends(draft.deployment):
+        for backend in remaining:
             name = as_name(backend.section.words[1])
             if draft.stores and _is_internal(draft.deployment, backend):
                 place = draft.place(backend.section)
@@ -204,13 +211,34 @@ def _add(draft: Draft) -> None:
         draft.blocks["haproxy"] = {"proxy": {**proxy, **draft.restart_option("haproxy")}}
 
 
+def _leave_out_other_clusters(draft: Draft) -> list[Backend]:
+    """Report the database sections that match no store of the design, and return the rest."""
+    deployment = draft.deployment
+    if not draft.stores:
+        return [*backends(deployment)]
+    databases = (backend for backend in backends(deployment) if is_database(backend, deployment))
+    others = [backend.section for backend in databases if _find_store(draft, backend) is None]
+    for config in deployment.of(HAPROXY_FILES):
+        sections = [section for section in config.root.inside if section in others]
+        draft.ignore(config, sections, "not matched to a simulated data store")
+    return [backend for backend in backends(deployment) if backend.section not in others]
+
+
+def _find_store(draft: Draft, backend: Backend) -> str | None:
+    """Return the design's store behind a section: of several, the one whose servers it lists."""
+    if backend.store is None or backend.is_other_cluster:
+        return None
+    blocks = (draft.blocks.get(key, {}) for key in _BLOCKS.get(backend.store, (backend.store,)))
+    stores = [name for block in blocks for name in block]
+    listed = {as_name(draft.machine(server.aliases)) for server in iter_servers(backend)}
+    return max(stores, key=lambda store: len(listed & {*draft.servers_of(store)}), default=None)
+
+
 def _store_sections(draft: Draft) -> Iterable[Section]:
     """Return the sections that route to data stores. For a repeated name, the first is used."""
     sections: dict[str, Section] = {}
     for backend in backends(draft.deployment):
-        kind = backend.store or ""
-        blocks = (draft.blocks.get(key, {}) for key in _BLOCKS.get(kind, (kind,)))
-        store = next((name for block in blocks for name in block), None)
+        store = _find_store(draft, backend)
         if store is None:
             continue
         place = draft.place(backend.section)
@@ -283,12 +311,9 @@ def _build_server_edit(backend: Backend, server: ServerLine, key: str, value: st
     return Edit(backend.servers[0].line.mark, insert_line_before(wanted), wanted)
 
 
-_PORTS: Final = {"redis": "6379", "postgresql": "5432", "mysql": "3306"}
-
-
 def _to_configs(writer: DesignFileBuilder, store: str) -> Iterator[Config]:
     """Yield the files that a design implies, with the sections for this data store."""
-    block = next((key for key in _PORTS if store in getattr(writer.design, key)), "")
+    block = next((key for key in STORE_PORTS if store in getattr(writer.design, key)), "")
     if store and not block:
         return
     for name, proxy in writer.design.haproxy.items():
@@ -331,7 +356,7 @@ def _build_listen_section(
     if listen.expect:
         lines.append(writer.line([*path, "expect"], "tcp-check", "expect", "string", listen.expect))
     lines.append(writer.line(path, "default-server", "check", *port, *options))
-    lines += [writer.line(path, "server", host, f"{host}:{_PORTS[block]}") for host in hosts]
+    lines += [writer.line(path, "server", host, f"{host}:{STORE_PORTS[block]}") for host in hosts]
     return writer.line(path, "listen", name, inside=lines)
 
 

@@ -69,8 +69,10 @@ def _timer(server: ServerLine, name: str, default_s: float) -> TimeSetting:
 def proxy_slower_than_lease(deployment: Deployment) -> Iterator[Breach]:
     """Find health checks that take longer than ``ttl`` to mark a server down."""
     for config in deployment.of(PATRONI_FILES)[:1]:
-        ttl = timer(config, "ttl")
+        ttl = timer(deployment, config, "ttl")
         for backend in _leader_backends(deployment):
+            if backend.is_other_cluster:
+                continue
             server = backend.checked_servers[0]
             times = (*map(server.option, _TIMES), backend.setting("timeout", "connect"))
             if backend.store != "postgresql" or not (

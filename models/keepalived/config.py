@@ -243,7 +243,9 @@ def _track_scripts(
         Setting(peer, len(lines), str(len(lines)), next(iter(lines), None))
         for peer, lines in tracked
     ]
-    chosen = draft.choose("track-script", counts, "the number of tracked scripts")
+    chosen = draft.choose(
+        "track-script", counts, "the number of tracked scripts", package="keepalived"
+    )
     scripts = tracked[counts.index(chosen)][1]
     for script in scripts:
         copies = [

@@ -18,11 +18,13 @@ from sengu.models.keepalived.config import KEEPALIVED_FILES, instances_of_first_
 
 if TYPE_CHECKING:
     from sengu.models.assembly.configs.deployment import Deployment
+    from sengu.models.base.files.differences import Difference
     from sengu.models.base.files.directives import Directive
 
 HAPROXY_IS_ALIVE: Final = "/usr/bin/pgrep -x haproxy"
 """The check of a process. ``killall -0`` would fail on every host if the user may not signal it."""
 
+_INTERVAL_WARNING: Final = "with VRRP 2, hosts whose advert_int differs all claim the address"
 SCRIPT_WARNING: Final = "if the script fails on every host, none keeps the address"
 
 _HAPROXY_ANSWERS: Final = "/usr/bin/curl -fs http://127.0.0.1:8405/alive"
@@ -81,9 +83,16 @@ class _KeepalivedRenderer(Renderer):
         own = [script for script in scripts if path[1:2] == (as_name(script.value),)]
         return own or [instance.line for instance in instances_of_first_address(deployment)]
 
+    def list_drift_warnings(self, difference: Difference, deployment: Deployment) -> Iterator[str]:
+        yield from super().list_drift_warnings(difference, deployment)
+        if difference.key == "advert-int":
+            yield _INTERVAL_WARNING
+        if difference.key == "track-script":
+            yield SCRIPT_WARNING
+
     def write(self, change: BlockChange) -> Iterator[Step]:
         if ("advert-int",) in change.values and not change.with_commands:
-            yield warn("with VRRP 2, hosts whose advert_int differs all claim the address")
+            yield warn(_INTERVAL_WARNING)
         scripts, instance = change.split("track-script")
         nopreempt, instance = instance.split("nopreempt")
         lines = self.format_lines(instance)

@@ -43,6 +43,12 @@ _NO_SPARE_REPLICA: Final = Consequence(
 )
 """MySQL 5.7's ``repl_semi_binlog_dump_start`` registers only replicas that enable semi-sync."""
 
+_MIXED_GTIDS: Final = Consequence(
+    harm="Replication does not start between a server with ON and one with OFF",
+    level="warning",
+    source="https://dev.mysql.com/doc/refman/8.4/en/replication-mode-change-online-concepts.html",
+)
+
 
 def list_settings(
     draft: Draft,
@@ -106,7 +112,7 @@ def merge_replication_options(
             unused.append(_WAITS)
         decides = [_ACKNOWLEDGES] if server in (acknowledging or replicas) else []
         compared.append(server._replace(exempt=unused, decides=decides))
-    consequences = {}
+    consequences = {"gtid-mode": _MIXED_GTIDS}
     if waiting and len(acknowledging) <= read_int(_find_line(waiting[0], _COUNT), 1):
         has_timeout = _find_line(waiting[0], _TIMEOUT) is not None  # the default is only 10 s
         consequences[_ACKNOWLEDGES] = _NO_SPARE_REPLICA._replace(is_decisive=has_timeout)

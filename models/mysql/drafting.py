@@ -7,6 +7,7 @@ from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from typing import TYPE_CHECKING, Any, Final
 
+from sengu.models.base.files.chains import describe_chain
 from sengu.models.base.files.directives import Directive
 from sengu.models.base.files.edits import Edit
 from sengu.models.base.files.groups import Group, Member
@@ -70,13 +71,40 @@ def _locate(inventory: Inventory) -> None:
     sources = [
         Server(host_aliases([line.value]), [line], first=True) for line in source_lines if line
     ]
-    for listed in (sources[:1], *inventory.before("mysql")):
+    others = [[source] for source in sources[1:] if _is_other_host(inventory, source, sources[0])]
+    for listed in (sources[:1], *others, *inventory.before("mysql")):
         roster.add(listed)
+    _report_chain(roster)
     _drop_unrelated_servers(roster)
     members = [*roster.members("db")]
     if len(members) > 1:
         _report_sources(roster, members[0].host)
     inventory.add(Group("mysql", inventory.pad(members, "db", 2), STORE))
+
+
+def _is_other_host(inventory: Inventory, source: Server, first: Server) -> bool:
+    names = (inventory.machine(server.aliases) for server in (source, first))
+    return inventory.machines.same(*names) is False
+
+
+def _report_chain(roster: Roster) -> None:
+    """Report the sources that are replicas themselves, and count them as replicas."""
+    inventory = roster.inventory
+    lines = topology_lines(inventory.deployment, "chained")
+    sources = [server for server in roster.servers if server.first]
+    relays = [server for server in sources if _has_source(server)]
+    if len(sources) - len(relays) == 1:
+        for relay in relays:
+            relay.first = False
+            lines += (line for line in relay.lines if {"source", "master-host"} & {*line.words[:2]})
+    if lines:
+        inventory.decisive.append(describe_chain(inventory, lines[0]))
+
+
+def _has_source(server: Server) -> bool:
+    if server.settings and server.settings.last("master-host"):
+        return True
+    return any(line.words[:2] == ("server", "replica") for line in server.lines)
 
 
 def _report_sources(roster: Roster, source: str) -> None:
@@ -86,16 +114,13 @@ def _report_sources(roster: Roster, source: str) -> None:
     """
     inventory = roster.inventory
     sources = [server for server in roster.servers if server.first]
-    roots = [root for root in sources if all("replica" not in line.words for line in root.lines)]
     unknown = sum(server.first is None for server in roster.servers)
     increments = (
         server_options.text("auto-increment-increment")
         for server_options in mysql_servers(inventory.deployment)
     )
     interleaves = any(increment.isdecimal() and increment != "1" for increment in increments)
-    if len(sources) > 1 and len(roots) == 1:
-        inventory.guesses.append(f"that all replicas replicate from {source}, not in a chain")
-    elif len(sources) > 1 or (interleaves and not sources and unknown > 1):
+    if len(sources) > 1 or (interleaves and not sources and unknown > 1):
         simulated = f"simulated with {source} as the only source"
         inventory.uncertain.append(f"how several MySQL sources fail over ({simulated})")
         inventory.has_co_primaries = not is_managed(inventory.deployment)

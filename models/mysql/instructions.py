@@ -11,6 +11,7 @@ from sengu.models.mysql.versions import command_for_version
 
 if TYPE_CHECKING:
     from sengu.models.assembly.configs.deployment import Deployment
+    from sengu.models.base.files.differences import Difference
     from sengu.models.base.files.directives import Directive
 
 MANUAL: Final = "https://dev.mysql.com/doc/refman"
@@ -80,6 +81,13 @@ class MySqlRenderer(Renderer):
     ) -> Iterable[Directive]:
         """Return the servers' options, unless the change is for only some of the servers."""
         return mysql_servers(deployment) if {*change.hosts} >= {*change.new.hosts} else ()
+
+    def list_drift_warnings(self, difference: Difference, deployment: Deployment) -> Iterator[str]:
+        yield from super().list_drift_warnings(difference, deployment)
+        if difference.key == "gtid-mode":
+            yield format_gtid_warning(deployment)
+        if difference.key in _SWITCHES:
+            yield SEMI_SYNC_WARNING
 
     def commands(self, change: BlockChange) -> Iterator[Step]:
         """Yield the statements for the network timeout: for all servers, and for the replicas."""

@@ -66,6 +66,14 @@ def _read(text: str, name: str) -> Directive:
             if "version" in parts:
                 program = "mariadb" if re.match(r"1\d\.", parts["version"]) else "mysql"
                 directives.append(line(entry.start(), "version", program, parts["version"]))
+    # Orchestrator indents each replica below its source.
+    replicas = [
+        entry
+        for entry in re.finditer(_TOOL_OUTPUT["watched"], text, re.MULTILINE)
+        if entry["role"].strip()
+    ]
+    chained = (entry for entry in replicas if len(entry["role"]) > len(replicas[0]["role"]))
+    directives += (line(entry.start(), "chained") for entry in chained)
     mark = Mark(name, 1, 1)
     return Directive((), mark, (*directives, *read_sql(lines_at(text, mark, numbered=True))))
 

@@ -165,7 +165,8 @@ def _choose_file(draft: Draft, files: Sequence[Config]) -> Directive:
             Setting(draft.server_settings(file, ()), text, text, file.root.last(FILTERS))
         )
     name, consequence = "RecoverMasterClusterFilters", Consequence(is_decisive=True)
-    return provided[settings.index(draft.choose(FILTERS, settings, name, consequence))].root
+    chosen = draft.choose(FILTERS, settings, name, consequence, package="orchestrator")
+    return provided[settings.index(chosen)].root
 
 
 def _option_lines(root: Directive) -> Iterator[Directive]:

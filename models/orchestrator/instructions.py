@@ -4,7 +4,11 @@ from __future__ import annotations
 
 import json
 from collections.abc import Iterator
-from typing import ClassVar, Final
+from typing import TYPE_CHECKING, ClassVar, Final
+
+if TYPE_CHECKING:
+    from sengu.models.assembly.configs.deployment import Deployment
+    from sengu.models.base.files.differences import Difference
 
 from sengu.models.base.fencing.instructions import (
     describe_power_control,
@@ -66,6 +70,11 @@ class _OrchestratorRenderer(Renderer):
         if path == _FILTERS:
             return json.dumps(["*"] if value else [])
         return super().value(path, value)
+
+    def list_drift_warnings(self, difference: Difference, deployment: Deployment) -> Iterator[str]:
+        yield from super().list_drift_warnings(difference, deployment)
+        if (difference.key,) == _FILTERS:
+            yield WILDCARD_WARNING
 
     def steps(self, change: BlockChange) -> Iterator[Step]:
         if change.is_new:  # The filters are empty by default, and nothing fails over.

@@ -1,6 +1,7 @@
 """Read PostgreSQL and Patroni from ``patroni.yml`` or ``patronictl show-config``.
 
-``config_hosts.py`` finds the hosts, and ``config_variables.py`` reads environment variables.
+``config_hosts.py`` finds the hosts, ``config_dynamic.py`` the cluster-wide settings, and
+``config_variables.py`` reads environment variables.
 """
 
 from __future__ import annotations
@@ -9,6 +10,7 @@ from collections.abc import Iterable, Iterator, Sequence
 from typing import TYPE_CHECKING, Any, Final
 
 from sengu.models.base.files.addresses import Address, address_of
+from sengu.models.base.files.chains import describe_chain
 from sengu.models.base.files.differences import ServerSettings
 from sengu.models.base.files.directives import Directive
 from sengu.models.base.files.edits import (
@@ -25,6 +27,12 @@ from sengu.models.base.files.sourced import ASSUMED, Sourced
 from sengu.models.base.files.values import TimeSetting, is_enabled, read_int, time_setting
 from sengu.models.etcd.config import merge_etcd_options
 from sengu.models.kubernetes.config import add_control_plane, add_service
+from sengu.models.patroni.config_dynamic import (
+    is_member_file,
+    is_show_config,
+    list_dynamic_sections,
+    report_ignored_lines,
+)
 from sengu.models.patroni.config_hosts import (
     SIMULATED_AS_ETCD,
     first_cluster,
@@ -67,25 +75,18 @@ TAGS: Final = Options("patroni.TagsSpec", separator="_")
 TUNED: Final = ("ttl", "loop-wait", "retry-timeout")
 """The timers that ``patronictl edit-config`` can set, by their keys in a design."""
 
-_MEMBER_SECTIONS: Final = ("scope", "name", "restapi", "bootstrap", "watchdog")
-"""Keys that the output of ``patronictl show-config`` does not have."""
 
-_UNSUPPORTED: Final = (
-    (("citus",), "Citus"),
-    (("standby_cluster",), "a standby cluster"),
-    (("bootstrap", "dcs", "standby_cluster"), "a standby cluster"),
-)
-"""Modes of Patroni that are not simulated, as pairs of a section path and a display name."""
+def dynamic_setting(deployment: Deployment, config: Config, name: str) -> Directive | None:
+    """Return a setting of a file's cluster, from ``show-config`` or else ``bootstrap.dcs``."""
+    scopes = ("", config.root.text("scope"))
+    cluster = [file for file in deployment.of(PATRONI_FILES) if file.root.text("scope") in scopes]
+    lines = (section.last(name) for section in reversed(list_dynamic_sections(cluster, config)))
+    return next(filter(None, lines), None)
 
 
-def dynamic_setting(config: Config, name: str) -> Directive | None:
-    """Return a cluster-wide setting, from ``patronictl show-config`` or ``bootstrap.dcs``."""
-    return config.root.at(name) or config.root.at("bootstrap", "dcs", name)
-
-
-def timer(config: Config, name: str) -> TimeSetting:
+def timer(deployment: Deployment, config: Config, name: str) -> TimeSetting:
     """Return a timer of the cluster, or its default."""
-    return time_setting(name, dynamic_setting(config, name), DEFAULTS_S[name])
+    return time_setting(name, dynamic_setting(deployment, config, name), DEFAULTS_S[name])
 
 
 def has_nofailover(config: Config) -> bool:
@@ -97,10 +98,12 @@ def has_nofailover(config: Config) -> bool:
     return is_enabled(tag) if tag is not None else read_int(priority, 1) <= 0
 
 
-def format_setting_advice(config: Config, text: str) -> str:
+def format_setting_advice(deployment: Deployment, config: Config, text: str) -> str:
     """Format the advice to change a setting; ``bootstrap.dcs`` applies only to a new cluster."""
-    has_bootstrap = config.root.at("bootstrap", "dcs") is not None
-    return f"{text} (in a running cluster: patronictl edit-config)" if has_bootstrap else text
+    if deployment.is_design or not is_member_file(config):
+        return text
+    place = "" if config.root.at("bootstrap", "dcs") else " under bootstrap.dcs"
+    return f"{text}{place} (in a running cluster: patronictl edit-config)"
 
 
 def _locate(inventory: Inventory) -> None:
@@ -114,7 +117,9 @@ def _add(draft: Draft) -> None:
         return
     configs = first_cluster(draft, draft.deployment.of(PATRONI_FILES))
     files = [config.root for config in configs]
-    _refuse_unsupported(files)
+    _refuse_unsupported(draft.deployment, configs)
+    report_ignored_lines(draft, configs)
+    _report_chain(draft, files)
     server = draft.role_options(group.hosts, "primary", "replicas")
     parameters = _list_settings(draft, configs, group.hosts[0], "postgresql", "parameters")
     server |= draft.merge_options(SERVER, parameters)
@@ -135,30 +140,37 @@ def _add(draft: Draft) -> None:
         draft.pods = dict.fromkeys(group.hosts, "") | draft.pods
 
 
-def _refuse_unsupported(files: Iterable[Directive]) -> None:
-    for root in files:
-        for path, mode in _UNSUPPORTED:
-            if section := root.at(*path):
-                raise section.mark.error(f"Patroni with {mode} is not simulated")
+def _refuse_unsupported(deployment: Deployment, configs: Iterable[Config]) -> None:
+    for config in configs:
+        if section := config.root.at("citus"):
+            raise section.mark.error("Patroni with Citus is not simulated")
+        if section := dynamic_setting(deployment, config, "standby_cluster"):
+            raise section.mark.error("Patroni with a standby cluster is not simulated")
+
+
+def _report_chain(draft: Draft, files: Iterable[Directive]) -> None:
+    """Report a ``replicatefrom`` tag, which makes a chain whenever its member is a replica."""
+    tags = (root.section("tags", "replicatefrom") for root in files)
+    if tag := next((tag for tag in tags if tag.value not in ("", "false", "null")), None):
+        draft.uncertain.append(describe_chain(draft, tag))
 
 
 def _list_settings(
     draft: Draft, configs: Sequence[Config], primary: str, *path: str
 ) -> list[ServerSettings]:
-    """Return each member's lines in a section: the cluster-wide ones, then its own.
-
-    ``patronictl show-config`` overrides ``bootstrap.dcs``, which a member's file may omit.
-    """
-    members = [config for config in configs if any(map(config.root.at, _MEMBER_SECTIONS))]
-    live = [config.root for config in configs if config not in members and config.root.inside]
-    initial = [dcs for config in members if (dcs := config.root.at("bootstrap", "dcs"))]
+    """Return each member's lines in a section: the cluster-wide ones, then its own."""
+    members = [config for config in configs if is_member_file(config)]
+    fragments = [
+        file.root for file in configs if not (is_member_file(file) or is_show_config(file))
+    ]
     servers = []
     for config in members or configs:
-        own = config.root.at("bootstrap", "dcs")
-        roots = [own] if own and not live else [*initial[::-1], *live]
-        if path == ("watchdog",):  # a local setting
-            roots = []
-        lines = (line for root in (*roots, config.root) for line in root.section(*path).inside)
+        roots = []
+        if path != ("watchdog",):  # only local
+            roots += list_dynamic_sections(configs, config)
+        if path:  # the top level is only cluster-wide
+            roots += (*fragments, config.root)
+        lines = (line for root in roots for line in root.section(*path).inside)
         is_main = bool(config.hosts) or not any(member.hosts for member in members)
         server = draft.server_settings(config, lines, is_main=is_main)
         servers.append(server._replace(is_master=server.host == primary))
@@ -236,8 +248,8 @@ def _iter_edits(
 ) -> Iterator[Edit]:
     """Yield edits of ``bootstrap.dcs``, or of the output of ``patronictl show-config``."""
     for config in deployment.of(PATRONI_FILES):
-        section = config.root.at("bootstrap", "dcs") or config.root
-        if section is config.root and not section.last("ttl"):
+        section = config.root if is_show_config(config) else config.root.at("bootstrap", "dcs")
+        if section is None:
             continue
         line = section.last(name)
         wanted = f"{name}: {value}"
@@ -261,7 +273,8 @@ def _to_configs(writer: DesignFileBuilder, store: str) -> Iterator[Config]:
         return
     servers = writer.design.postgresql[store]
     spec, path = writer.design.patroni[store], ("patroni", store)
-    common = [writer.line(path, "scope", store), *writer.options(spec, path, DYNAMIC)]
+    dcs = writer.line(path, "dcs", inside=writer.options(spec, path, DYNAMIC))
+    common = [writer.line(path, "scope", store), writer.line(path, "bootstrap", inside=[dcs])]
     rest = writer.line(path, "listen", "0.0.0.0:8008")
     common.append(writer.line(path, "restapi", inside=[rest]))
     if "watchdog" in spec.model_fields_set:

@@ -22,11 +22,14 @@ from sengu.models.base.instructions import (
 )
 from sengu.models.base.places import Place
 from sengu.models.patroni.config import PATRONI_FILES
+from sengu.models.patroni.config_dynamic import CLUSTER_WIDE, is_member_file
 from sengu.models.patroni.system import PATRONICTL
 from sengu.models.patroni.versions import RELOADS_WATCHDOG
 from sengu.models.postgresql.instructions import PostgresqlRenderer
 
 if TYPE_CHECKING:
+    from sengu.models.assembly.configs.deployment import Deployment
+    from sengu.models.base.files.differences import Difference
     from sengu.models.base.files.directives import Directive
 
 DYNAMIC_FILE: Final = "the dynamic configuration"
@@ -42,8 +45,7 @@ _MANUAL: Final = "https://github.com/patroni/patroni/blob/master/docs"
 def _list_local_files(change: BlockChange) -> list[Directive]:
     """Return the members' own files, without the output of ``patronictl show-config``."""
     configs = change.deployment.of(PATRONI_FILES) if change.deployment else []
-    keys = ("scope", "name", "restapi", "bootstrap")
-    return [config.root for config in configs if any(map(config.root.last, keys))]
+    return [config.root for config in configs if is_member_file(config)]
 
 
 class _YamlRenderer(Renderer):
@@ -98,6 +100,15 @@ class _PatroniRenderer(_YamlRenderer):
 
     def name(self, path: Path, version: str = "") -> str:
         return ".".join(path[::2] if path[0] == "tags" else path).replace("-", "_")
+
+    def list_drift_warnings(self, difference: Difference, deployment: Deployment) -> Iterator[str]:
+        yield from super().list_drift_warnings(difference, deployment)
+        if any(setting.value == "required" for setting in difference.settings):
+            yield f"in mode required, {DEVICE_WARNING}"
+        if difference.key in ("mode", "safety-margin"):
+            yield RELOAD_WARNING
+        if self.name((difference.key,)) in CLUSTER_WIDE:
+            yield "a running cluster ignores bootstrap.dcs, so use patronictl edit-config"
 
     def change_members(self, change: BlockChange) -> Iterator[Step]:
         """Yield only a new version: the members are those of the PostgreSQL block."""

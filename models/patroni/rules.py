@@ -31,7 +31,8 @@ _MINIMUM_S: Final = {
 def _minimum_ttl(deployment: Deployment, config: Config, **changed_s: float) -> str:
     """Format the shortest ``ttl`` that passes all rules; ``changed_s`` overrides other timers."""
     loop_s, retry_s = (
-        changed_s.get(name, timer(config, name).value_s) for name in ("loop_wait", "retry_timeout")
+        changed_s.get(name, timer(deployment, config, name).value_s)
+        for name in ("loop_wait", "retry_timeout")
     )
     minimum_s = max(loop_s + 2 * retry_s, _MINIMUM_S["ttl"])
     if config.root.at("consul"):
@@ -63,11 +64,13 @@ def _first_mark(config: Config, *times: TimeSetting) -> Mark:
 def lease_shorter_than_loop(deployment: Deployment) -> Iterator[Breach]:
     """Find ``ttl < loop_wait + 2 * retry_timeout``."""
     for config in deployment.of(PATRONI_FILES):
-        ttl, loop, retry = (timer(config, name) for name in ("ttl", "loop_wait", "retry_timeout"))
+        ttl, loop, retry = (
+            timer(deployment, config, name) for name in ("ttl", "loop_wait", "retry_timeout")
+        )
         needed_s = loop.value_s + 2 * retry.value_s
         if ttl.value_s < needed_s and ttl.is_valid and loop.is_valid and retry.is_valid:
             values = f"{ttl} < {loop} + 2 × {retry} = {format_seconds(needed_s)}"
-            instead = format_setting_advice(config, _minimum_ttl(deployment, config))
+            instead = format_setting_advice(deployment, config, _minimum_ttl(deployment, config))
             yield Breach(_first_mark(config, ttl, loop, retry), values, instead)
 
 
@@ -82,14 +85,18 @@ def time_below_least(deployment: Deployment) -> Iterator[Breach]:
     """Find ``ttl < 20``, ``retry_timeout < 3`` or ``loop_wait < 1``."""
     for config in deployment.of(PATRONI_FILES):
         for name, minimum_s in _MINIMUM_S.items():
-            configured = timer(config, name)
+            configured = timer(deployment, config, name)
             if configured.mark and configured.value_s < minimum_s:
                 instead = _minimum_ttl(deployment, config, **{name: minimum_s})
                 if name != "ttl":
-                    is_enough = timer(config, "ttl").value_s >= float(instead.split()[1])
+                    is_enough = timer(deployment, config, "ttl").value_s >= float(
+                        instead.split()[1]
+                    )
                     instead = f"{name}: {minimum_s}" + ("" if is_enough else f" and {instead}")
                 values = f"{configured} < {format_seconds(minimum_s)}"
-                yield Breach(configured.mark, values, format_setting_advice(config, instead))
+                yield Breach(
+                    configured.mark, values, format_setting_advice(deployment, config, instead)
+                )
 
 
 @rule(
@@ -103,10 +110,10 @@ def session_too_short_for_consul(deployment: Deployment) -> Iterator[Breach]:
     """Find ``ttl / 2 < session_ttl_min``, which is 10 s by default."""
     minimum = _minimum_session(deployment)
     for config in deployment.of(PATRONI_FILES):
-        ttl = timer(config, "ttl")
+        ttl = timer(deployment, config, "ttl")
         if config.root.at("consul") and ttl.is_valid and ttl.value_s / 2 < minimum.value_s:
             values = f"{ttl} / 2 = {format_seconds(ttl.value_s / 2)} < {minimum}"
-            instead = format_setting_advice(config, _minimum_ttl(deployment, config))
+            instead = format_setting_advice(deployment, config, _minimum_ttl(deployment, config))
             yield Breach(_first_mark(config, ttl), values, instead)
 
 
@@ -122,14 +129,13 @@ def session_too_short_for_consul(deployment: Deployment) -> Iterator[Breach]:
 def no_watchdog(deployment: Deployment) -> Iterator[Breach]:
     """Find clusters with neither a ``required`` watchdog nor ``synchronous_mode``."""
     for config in deployment.of(PATRONI_FILES):
-        watchdog, synchronous = (
-            config.root.at("watchdog"),
-            dynamic_setting(config, "synchronous_mode"),
-        )
+        watchdog = config.root.at("watchdog")
+        synchronous = dynamic_setting(deployment, config, "synchronous_mode")
         is_single_pod = config.pod_set is not None and len(config.pod_set.pods) == 1
         if is_single_pod or (synchronous and synchronous.value not in ("off", "false")):
             continue
-        instead = f"{format_setting_advice(config, 'synchronous_mode: true')}; {_OR_WATCHDOG}"
+        setting = format_setting_advice(deployment, config, "synchronous_mode: true")
+        instead = f"{setting}; {_OR_WATCHDOG}"
         warnings: tuple[str, ...] = DEVICE_WARNING, RELOAD_WARNING
         if config.pod_set is not None:  # pods have no watchdog device
             instead, warnings = "synchronous_mode: true in the Patroni settings of the manifest", ()
@@ -173,15 +179,18 @@ def crashed_primary_keeps_role(deployment: Deployment) -> Iterator[Breach]:
     old, new = "master_start_timeout", "primary_start_timeout"
     names = (old,) if deployment.older("patroni", "3") else (new, old)
     for config in deployment.of(PATRONI_FILES):
-        line = next(filter(None, (dynamic_setting(config, word) for word in names)), None)
+        line = next(
+            filter(None, (dynamic_setting(deployment, config, word) for word in names)), None
+        )
         name = line.words[0] if line else names[0]
-        start, loop = time_setting(name, line, default_s), timer(config, "loop_wait")
+        start = time_setting(name, line, default_s)
+        loop = timer(deployment, config, "loop_wait")
         longest_s = start.value_s + 2 * loop.value_s
         if start.value_s and longest_s > limit_s:
             values = (
                 f"{start} + 2 × {loop} = {format_seconds(longest_s)} > {format_seconds(limit_s)}"
             )
-            instead = format_setting_advice(config, f"{name}: 60")
+            instead = format_setting_advice(deployment, config, f"{name}: 60")
             risk = RENDERER.risks["primary-start-timeout"].format(value="60s")
             yield Breach(_first_mark(config, start, loop), values, instead, warnings=(risk,))
 
@@ -196,7 +205,7 @@ def crashed_primary_keeps_role(deployment: Deployment) -> Iterator[Breach]:
 def failover_paused(deployment: Deployment) -> Iterator[Breach]:
     """Find ``pause: true``, which ``patronictl pause`` sets."""
     for config in deployment.of(PATRONI_FILES):
-        line = dynamic_setting(config, "pause")
+        line = dynamic_setting(deployment, config, "pause")
         if line is not None and is_enabled(line):
             yield Breach(line.mark, "pause: true", "patronictl resume")
 
@@ -211,9 +220,10 @@ def failover_paused(deployment: Deployment) -> Iterator[Breach]:
 def api_server_stops_writes(deployment: Deployment) -> Iterator[Breach]:
     """Find Kubernetes as the DCS without ``failsafe_mode`` (Patroni 3.0)."""
     for config in deployment.of(PATRONI_FILES):
-        store, failsafe = config.root.at("kubernetes"), dynamic_setting(config, "failsafe_mode")
+        store = config.root.at("kubernetes")
+        failsafe = dynamic_setting(deployment, config, "failsafe_mode")
         if store and not is_enabled(failsafe) and is_filled_in(failsafe):
-            instead = format_setting_advice(config, "failsafe_mode: true")
+            instead = format_setting_advice(deployment, config, "failsafe_mode: true")
             if deployment.older("patroni", "3"):
                 instead = f"an upgrade to Patroni 3.0 or later, and then {instead}"
             elif deployment.older("patroni", "3") is None:

@@ -8,11 +8,12 @@ manual.
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from pathlib import Path
 from typing import TYPE_CHECKING, Final
 
 from sengu.models.base.files.addresses import Address
+from sengu.models.base.files.chains import describe_chain
 from sengu.models.base.files.directives import Directive
 from sengu.models.base.files.errors import Mark
 from sengu.models.base.files.formats.lines import numbered_lines
@@ -69,7 +70,7 @@ def _unmanaged_files(deployment: Deployment) -> list[Config]:
 
 
 def _locate(inventory: Inventory) -> None:
-    """Add the primary that most replicas follow, then the replicas, delayed ones last."""
+    """Add the primary, then the replicas, delayed ones last."""
     files = _unmanaged_files(inventory.deployment)
     if not files:
         return
@@ -81,8 +82,7 @@ def _locate(inventory: Inventory) -> None:
         )
         raise files[0].root.mark.error(reason)
     lines = [line for config in standbys if (line := config.root.last("primary_conninfo"))]
-    upstreams = [primary_conninfo(config)["host"].partition(",")[0] for config in standbys]
-    primary = Server(host_aliases([max(upstreams, key=upstreams.count)]), lines[:1], first=True)
+    primary = Server(host_aliases([_choose_primary(inventory, standbys)]), lines[:1], first=True)
     replicas = (
         Server(host_aliases((), _get_host(inventory, file)), [line], first=False)
         for file, line in zip(standbys, lines, strict=True)
@@ -101,6 +101,25 @@ def _locate(inventory: Inventory) -> None:
     inventory.add(
         Group("postgresql", [first, *others], "postgresql", origin=inventory.origin(*lines))
     )
+
+
+def _choose_primary(inventory: Inventory, standbys: Sequence[Config]) -> str:
+    """Return the most followed host, if possible not a replica; report those who follow others."""
+
+    def is_among(host: str, others: Sequence[str]) -> bool:
+        return any(host == other or inventory.machines.same(host, other) for other in others)
+
+    upstreams = [primary_conninfo(config)["host"].split(",") for config in standbys]
+    replicas = [host for config in standbys for host in _get_host(inventory, config)]
+    followed = [hosts[0] for hosts in upstreams]
+    roots = [host for host in followed if not is_among(host, replicas)]
+    primary = max(roots or followed, key=followed.count)
+    for config, hosts in zip(standbys, upstreams, strict=True):
+        if not is_among(primary, [*hosts, *_get_host(inventory, config)]):
+            line = config.root.section("primary_conninfo")
+            inventory.uncertain.append(describe_chain(inventory, line))
+            break
+    return primary
 
 
 def _add(draft: Draft) -> None:

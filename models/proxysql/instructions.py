@@ -23,6 +23,7 @@ class _ProxySqlRenderer(Renderer):
         "ProxySQL reads this file only at its first start, so its admin interface needs the "
         "value too, at run time and on disk"
     )
+    overrides_file = True
     saves_commands = True
     joining = "ProxySQL runs on {hosts} with the same tables, and each application uses its own"
     advice: ClassVar = {

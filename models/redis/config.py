@@ -4,11 +4,12 @@ from __future__ import annotations
 
 import os
 import re
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Collection, Iterable, Iterator, Sequence
 from dataclasses import replace
 from typing import TYPE_CHECKING, Any, Final
 
 from sengu.models.base.files.addresses import Address, address_of
+from sengu.models.base.files.chains import describe_chain
 from sengu.models.base.files.containers import ENTRYPOINT, Container
 from sengu.models.base.files.differences import Consequence, ServerSettings
 from sengu.models.base.files.directives import Directive
@@ -43,7 +44,7 @@ _PRIORITY: Final = "replica-priority"
 
 _MIXED_AOF: Final = Consequence(
     instead="appendonly yes on all servers; first run config set appendonly yes on each live "
-    "server, because a restart with only the new line loses the data",
+    "server, which needs no restart",
     source="https://github.com/redis/redis-doc/blob/master/docs/management/replication.md",
 )
 _MASTER_WITHOUT_AOF: Final = _MIXED_AOF._replace(
@@ -123,7 +124,28 @@ def collect_servers(
         servers = [*listed]
         if is_only_master or result.contains_any(servers):
             result.add(servers)
+    _report_chain(result, {line for config in configs if (line := master_line(config.root))})
     return result
+
+
+def _report_chain(roster: Roster, replicaof_lines: Collection[Directive]) -> None:
+    """Report the replicas of a replica, which Sentinel never discovers.
+
+    Source: https://github.com/redis/redis/issues/5792
+    """
+    masters = [server for server in roster.servers if server.first]
+    for server in roster.servers:
+        followers = [line for line in server.lines if line in replicaof_lines]
+        if server.settings:
+            upstream = master_line(server.settings)
+            is_replica = upstream is not None and upstream not in followers
+        else:
+            is_replica = bool(masters) and server is not masters[0]
+        if followers and is_replica:
+            roster.inventory.decisive.append(describe_chain(roster.inventory, followers[0]))
+            if server in masters and len(masters) > 1:
+                masters.remove(server)
+                server.first = False
 
 
 def locate_servers(inventory: Inventory, name: str, servers: Roster) -> Group:
@@ -146,7 +168,8 @@ def min_replicas_line(root: Directive, option: str = "to-write") -> Directive | 
 
 def master_line(root: Directive) -> Directive | None:
     """Return the line that makes this server a replica."""
-    return root.last("replicaof") or root.last("slaveof")
+    line = root.last("replicaof") or root.last("slaveof")
+    return None if line and " ".join(line.words[1:]).lower() == "no one" else line
 
 
 def build_block(draft: Draft, group: Group) -> dict[str, Any]:
@@ -211,8 +234,19 @@ def server_options(
     lacks_aof = any(not is_enabled(master.last("appendonly")) for master in masters)
     consequences = {"appendonly": _MASTER_WITHOUT_AOF if lacks_aof else _MIXED_AOF}
     return draft.merge_options(
-        table, servers, exempt=[_PRIORITY], defaults=list_defaults, consequences=consequences
+        table,
+        servers,
+        exempt=[_PRIORITY],
+        defaults=list_defaults,
+        consequences=consequences,
+        normalisers={"save": _parse_save_rules},
     )
+
+
+def _parse_save_rules(text: str) -> frozenset[tuple[str, str]]:
+    """Return the pairs of seconds and changes. Any rule starts a snapshot, so they are a set."""
+    words = text.split()
+    return frozenset(zip(words[::2], words[1::2], strict=False))
 
 
 def _strip_comments(lines: Iterable[Directive]) -> Iterator[Directive]:

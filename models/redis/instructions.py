@@ -54,7 +54,8 @@ class RedisRenderer(Renderer):
     warnings: ClassVar = {
         # "How I can switch to AOF" in persistence.md.
         "appendonly": "a server that restarts with appendonly, before it has written an AOF, "
-        "starts empty"
+        "starts empty. Before you edit the file, run CONFIG SET and wait until INFO persistence "
+        "shows no rewrite running, scheduled or failed"
     }
     risks: ClassVar = {
         "repl-timeout": "a full sync that stalls for {value}, as a large one may, starts over",

@@ -16,7 +16,7 @@ from sengu.models.base.files.differences import ServerSettings, Setting
 from sengu.models.base.files.directives import Directive
 from sengu.models.base.files.formats.lines import read_lines
 from sengu.models.base.files.groups import Group, Member
-from sengu.models.base.files.hosts import host_aliases, is_generic_host, own_aliases
+from sengu.models.base.files.hosts import host_aliases, own_aliases
 from sengu.models.base.files.known_options import KnownOptions
 from sengu.models.base.files.options import Options
 from sengu.models.base.files.placeholders import is_placeholder
@@ -40,6 +40,7 @@ from sengu.models.sentinel.blockers import (
     shared_ids,
     unresolved_masters,
 )
+from sengu.models.sentinel.config_peers import SentinelRoster
 from sengu.models.sentinel.container_settings import read_cli_settings, read_container_settings
 from sengu.models.sentinel.instructions import TUNED, iter_edits
 
@@ -294,7 +295,7 @@ def _choose_quorum(draft: Draft, sentinels: Sequence[ServerSettings]) -> Sourced
         for line in sentinel.lines
         if line.words[0] == "monitor" and (quorum := _read_quorum(line.words[:5][-1]))
     ]
-    return draft.choose("quorum", settings).drafted if settings else None
+    return draft.choose("quorum", settings, package="sentinel").drafted if settings else None
 
 
 def _is_blocked(draft: Draft, monitored: MonitoredMaster) -> bool:
@@ -336,7 +337,7 @@ def _has_run(config: Config) -> bool:
 
 def _sentinel_machines(inventory: Inventory, monitored: MonitoredMaster) -> list[str]:
     """Return the machine of each Sentinel in the files; empty where it is unknown."""
-    by_id: dict[str, str] = {}
+    roster = SentinelRoster(inventory)
     # Containers are counted by their declaration, as they may all read one file.
     containers = [
         config
@@ -346,15 +347,11 @@ def _sentinel_machines(inventory: Inventory, monitored: MonitoredMaster) -> list
     copies = [blocker.config for blocker in shared_ids(inventory.deployment, monitored.files)]
     for config in containers or monitored.files:
         myid = None if config in copies else config.root.last("sentinel", "myid")
-        key = myid.value if myid else "".join((config.name, *config.hosts))
-        # Containers may all announce the address of the Docker host.
-        aliases = host_aliases(config.hosts[:1]) if config.instance else next(own_aliases(config))
-        by_id[key] = inventory.machine(aliases)
-    for line in monitored.find_all("known-sentinel"):
-        host, port, peer_id = [*line.words[3:], "", "", ""][:3]
-        address = "" if is_generic_host(host) else inventory.machines.name(host)
-        by_id[peer_id or f"{host}:{port}"] = address
-    return [*by_id.values()]
+        roster.add_file(config, myid.value if myid else "")
+    peers = {*monitored.find_all("known-sentinel")}
+    for config in monitored.files:
+        roster.add_peers(config, (line for line in config.root.inside if line in peers))
+    return roster.machines
 
 
 def _server_files(

@@ -71,6 +71,7 @@ class _SentinelRenderer(Renderer):
     activation = (
         "a running Sentinel overwrites this file, so it needs SENTINEL SET instead, but no restart"
     )
+    overrides_file = True
     saves_commands = True
     members = ("processes",)
     joining = "a Sentinel on {hosts} monitors the master as the others do, and clients know it"

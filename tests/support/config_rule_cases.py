@@ -767,7 +767,7 @@ CASES = {
     "api-server-stops-writes": Case(
         files(patroni="scope: db\nkubernetes: {}\nloop_wait: 10"),
         "failsafe_mode off",
-        files(patroni="scope: db\nkubernetes: {}\nloop_wait: 10\nfailsafe_mode: true"),
+        files(patroni="scope: db\nkubernetes: {}\nbootstrap: {dcs: {failsafe_mode: true}}"),
     ),
     "update-without-switchover": Case(
         {"db.yaml": CLUSTER.format("instances: 3")},

@@ -50,11 +50,13 @@ def merge_options(
     exempt: Collection[str] = (),
     defaults: Callable[[], Mapping[str, object]] = dict,
     consequences: Mapping[str, Consequence] | None = None,
+    normalisers: Mapping[str, Callable[[str], object]] | None = None,
 ) -> dict[str, Sourced]:
     """Return the design options of a group, and report those in which its servers differ.
 
     The keys in ``exempt`` are meant to differ. ``defaults`` returns the defaults that depend on the
-    version; it is called only if the files differ, because it loads a spec.
+    version; it is called only if the files differ, because it loads a spec. ``normalisers`` convert
+    the texts that have several spellings to values that can be compared.
     """
     if len({tuple(line.words for line in server.lines) for server in servers}) < 2:
         return draft.options(table, (line for server in servers[::-1] for line in server.lines))
@@ -64,8 +66,11 @@ def merge_options(
         merged |= {key: value for key, value in values.items() if key not in merged}
     for key in [key for key in merged if key not in exempt]:
         if settings := [*_list_settings(table, key, drafted, defaults())]:
+            if normalise := (normalisers or {}).get(key):
+                settings = [each._replace(value=normalise(str(each.value))) for each in settings]
             name = next((each.line.words[0] for each in settings if each.line), key)
-            chosen = choose(draft, key, settings, name, (consequences or {}).get(key))
+            consequence = (consequences or {}).get(key)
+            chosen = choose(draft, key, settings, name, consequence, package=table.package)
             if chosen.drafted:
                 merged[key] = chosen.drafted
             else:
@@ -79,10 +84,14 @@ def choose(
     settings: Sequence[Setting],
     name: str = "",
     consequence: Consequence | None = None,
+    *,
+    package: str,
 ) -> Setting:
     """Return the setting to simulate. If others differ, the reading is inconclusive."""
     chosen = choose_setting(key, settings)
-    difference = Difference(name or key, settings, chosen, consequence or Consequence())
+    difference = Difference(
+        name or key, settings, chosen, consequence or Consequence(), package, key
+    )
     if difference.others:
         draft.differences.append(difference)
         others = describe_settings(difference.others, draft.label)

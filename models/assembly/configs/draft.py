@@ -6,7 +6,7 @@ that is neither used nor known to be harmless is reported.
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
 from dataclasses import replace
 from typing import TYPE_CHECKING, Any
 
@@ -20,6 +20,7 @@ from sengu.models.assembly.design.client_paths import choose_path
 from sengu.models.assembly.design.unchecked import BlockContext
 from sengu.models.base.files.differences import Difference, Setting
 from sengu.models.base.files.directives import Directive
+from sengu.models.base.files.errors import Mark
 from sengu.models.base.files.gaps import Gap, is_within
 from sengu.models.base.files.options import Options
 from sengu.models.base.files.placeholders import is_placeholder
@@ -27,6 +28,7 @@ from sengu.models.base.files.sourced import ASSUMED, RESTART, Sourced
 from sengu.models.base.files.values import to_duration
 
 if TYPE_CHECKING:
+    from sengu.models.assembly.configs.config import Config
     from sengu.models.assembly.configs.deployment import Deployment
 
 
@@ -61,6 +63,7 @@ class Draft(Inventory):
         self.client_hosts = self.placed_hosts("app") or self.sidecar_hosts
         self.service_resolvers: dict[str, dict[str, Any]] = {}
         self.left_out: dict[str, list[str]] = {}
+        self._ignored: set[Mark] = set()
         self.unfilled: list[str] = []
         self.differences: list[Difference] = []
         self.zones: dict[str, str] = {}
@@ -106,6 +109,16 @@ class Draft(Inventory):
         self.gaps.append(
             Gap(f"the value of {name}", f"a placeholder in {self.place(line)}", remedy)
         )
+
+    def ignore(self, config: Config, lines: Sequence[Directive], reason: str) -> None:
+        """Report some lines of a file as not simulated, with the reason."""
+        if not lines:
+            return
+        self._ignored.update(inner.mark for line in lines for inner in line.everywhere())
+        names = dict.fromkeys(
+            " ".join(line.words[:2]) if line.inside else line.words[0] for line in lines
+        )
+        self.left_out.setdefault(config.name, []).append(f"{' and '.join(names)} ({reason})")
 
     def _complete_paths(self) -> None:
         """Fill in what the files leave open about the clients' paths, as for a short design."""
@@ -209,7 +222,7 @@ class Draft(Inventory):
             settings.append(Setting(server, text, text, unit.root.at("service", "restart"), delay))
         if not settings:
             return {"restart": Sourced(RESTART, ASSUMED)}
-        delay = self.choose("restart", settings, f"Restart of {program}").drafted
+        delay = self.choose("restart", settings, f"Restart of {program}", package=program).drafted
         return {"restart": delay} if delay else {}
 
     def _read_restart(self, program: str, unit: Directive) -> Sourced | None:
@@ -253,6 +266,7 @@ class Draft(Inventory):
             for program, line in lines
             if line.value and (program, line.words) in used_settings
         }
+        used |= self._ignored
         for config in configs:
             noted = dict.fromkeys(self.left_out.get(config.name, ()))
             by_file[config.name] = noted | by_file.get(config.name, {})

@@ -9,8 +9,10 @@ from typing import Final
 from sengu.models.assembly.configs.deployment import Deployment
 from sengu.models.assembly.configs.draft import Draft
 from sengu.models.assembly.configs.rules.registry import FILE_RULES
-from sengu.models.base.files.differences import describe_settings
+from sengu.models.assembly.instructions import PACKAGES
+from sengu.models.base.files.differences import Difference, describe_settings
 from sengu.models.base.files.findings import Breach, rule
+from sengu.models.base.instructions import load_renderer
 
 
 @rule(
@@ -34,7 +36,16 @@ def servers_differ(deployment: Deployment) -> Iterator[Breach]:
         if known.harm:
             values += f". {known.harm}"
         stated = next((each for each in difference.others if each.line), difference.chosen)
-        yield Breach(stated.mark, values, known.instead, known.source, level=known.level)
+        cautions = _list_warnings(difference, deployment)
+        yield Breach(
+            stated.mark, values, known.instead, known.source, level=known.level, warnings=cautions
+        )
+
+
+def _list_warnings(difference: Difference, deployment: Deployment) -> tuple[str, ...]:
+    if difference.package not in PACKAGES.values():
+        return ()
+    return tuple(load_renderer(difference.package).list_drift_warnings(difference, deployment))
 
 
 RULES: Final = (*FILE_RULES, servers_differ)

@@ -20,6 +20,7 @@ hosts.py          host names and IP addresses
 addresses.py      listen addresses
 containers.py     the image, command and environment of a container
 servers.py        deduplication of the servers that several files mention
+chains.py         the guess that a chain of replicas is flat
 differences.py    options whose values differ between the servers of a group
 groups.py         entries of the inventory: the instances of one program
 local_scripts.py  scripts that were copied along with a configuration file

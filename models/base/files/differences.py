@@ -69,12 +69,17 @@ class Consequence(NamedTuple):
 
 
 class Difference(NamedTuple):
-    """An option with several values, of which ``chosen`` is simulated."""
+    """An option with several values, of which ``chosen`` is simulated.
+
+    ``package`` is that of its program, and ``key`` is its name in a design.
+    """
 
     name: str
     settings: Sequence[Setting]
     chosen: Setting
     consequence: Consequence
+    package: str
+    key: str
 
     @property
     def others(self) -> list[Setting]:

@@ -25,8 +25,8 @@ class Breach(NamedTuple):
     """A violation of a rule: its position, the offending ``values``, and the fix (``instead``).
 
     ``source`` overrides the rule's source, if another document applies to this program.
-    ``may_start`` marks an exception to the rule's ``prevents_start``. ``level`` overrides the
-    rule's level. ``warnings`` are those of the advised options, from ``instructions.py``.
+    ``may_start`` marks an exception to the rule's ``prevents_start``. ``level`` and ``title``
+    override the rule's. ``warnings`` are those of the advised options, from ``instructions.py``.
     """
 
     mark: Mark
@@ -36,6 +36,7 @@ class Breach(NamedTuple):
     may_start: bool = False
     level: Level | None = None
     warnings: tuple[str, ...] = ()
+    title: str = ""
 
     @property
     def advice(self) -> str:
@@ -123,11 +124,15 @@ def find(rules: Sequence[Rule], deployment: Deployment) -> list[Finding]:
 
 def _run_rules(rules: Sequence[Rule], deployment: Deployment) -> list[Finding]:
     findings = {
-        (rule.name, breach.values): Finding(replace(rule, level=breach.level or rule.level), breach)
+        (rule.name, breach.values): Finding(_apply_overrides(rule, breach), breach)
         for rule in rules
         for breach in reversed([*rule.look(deployment)])
     }
     return [*findings.values()]
+
+
+def _apply_overrides(rule: Rule, breach: Breach) -> Rule:
+    return replace(rule, level=breach.level or rule.level, title=breach.title or rule.title)
 
 
 def _include_conditional_lines(deployment: Deployment) -> Deployment:

@@ -76,6 +76,11 @@ class Options(Mapping[str, Option]):
         return len(self._table)
 
     @property
+    def package(self) -> str:
+        """The program's package in ``models``."""
+        return self._spec.partition(".")[0]
+
+    @property
     def spec(self) -> type[StrictModel]:
         """The spec class whose fields are the options."""
         directory, name = self._spec.split(".")

@@ -132,7 +132,9 @@ def test_an_invalid_value_is_reported(capsys: pytest.CaptureFixture[str]) -> Non
         "${TTL}": "note: patroni.yml:3: 'ttl' is not a time; using its default",
         "'{{ ttl }}'": "patroni.yml:3: a template, so its variables are assumed",
     }.items():
-        Path("patroni.yml").write_text(f"scope: a\nloop_wait: 5\nttl: {value}\n")
+        Path("patroni.yml").write_text(
+            f"bootstrap:\n dcs:\n  ttl: {value}\n  loop_wait: 5\nscope: a\n"
+        )
         _, out, err = run_check(capsys, "patroni.yml")
         assert out.startswith("inconclusive: sengu had to guess the value of ttl")
         assert (err.count("patroni.yml:3:"), err.startswith(f"sengu: {note}")) == (1, True)

@@ -206,7 +206,7 @@ def test_dynamic_settings_override_bootstrap() -> None:
     assert spec.postgresql["shop"].primary == "db1"
     assert spec.postgresql["shop"].wal_sender_timeout == 5_000_000_000
     assert spec.patroni["shop"].ttl == 20_000_000_000
-    assert spec.patroni["shop"].synchronous_mode
+    assert not spec.patroni["shop"].synchronous_mode
     assert spec.patroni["shop"].watchdog.is_usable
     assert spec.etcd is not None
     assert spec.etcd.members == ("db1", "192.0.2.12", "192.0.2.13")

@@ -162,6 +162,42 @@ def test_an_unknown_value_is_not_a_default(line: str, tmp_path: Path) -> None:
     assert not differences(write(tmp_path, fill(WATCHED, line, "appendonly yes", "appendonly yes")))
 
 
+@pytest.mark.parametrize(
+    ("lines", "differ"),
+    [
+        ("save 60 10000\nsave 300 100 3600 1\nsave 60 10000", False),
+        ("save 3600 100 300 1 60 10000", True),
+    ],
+)
+def test_save_rules_are_a_set(lines: str, differ: bool, tmp_path: Path) -> None:
+    """If this fails, the order or repetition of equal rules fails ``check --strict``."""
+    write(tmp_path, fill(WATCHED, "save 3600 1 300 100 60 10000", lines, ""))
+    assert bool(differences(tmp_path)) == differ
+
+
+@pytest.mark.parametrize(
+    ("files", "line", "level", "warning"),
+    [
+        (WATCHED, "appendonly yes", "warning", "wait until INFO persistence"),
+        (CLUSTER, "appendonly yes", "notice", "wait until INFO persistence"),
+        (WATCHED, "repl-timeout 5", "notice", "stalls for 5s"),
+        (PATRONI, "watchdog: {mode: required}", "notice", "open the watchdog device"),
+        (WITH_MASTER["patroni"][0], "ttl: 60,", "notice", "patronictl edit-config"),
+        (MYSQL, "gtid_mode = OFF", "warning", "skip rows"),
+        (PEERS["sentinel"][0], "sentinel failover-timeout shop 9000", "notice", "SENTINEL SET"),
+        (PEERS["proxysql"][0], "monitor_read_only_interval = 5000", "notice", "admin interface"),
+        (PEERS["orchestrator"][0], '"RecoverNonWriteableMaster": true,', "notice", "every cluster"),
+    ],
+)
+def test_a_difference_has_the_warning_of_its_option(
+    files: dict[str, str], line: str, level: str, warning: str, tmp_path: Path
+) -> None:
+    """If this fails, making the servers equal as advised can stop or empty them."""
+    (finding,) = differences(write(tmp_path, fill(files, "", "", line)))
+    assert finding.rule.level == level
+    assert warning in finding.breach.advice
+
+
 def test_one_priority_does_not_apply_to_all(tmp_path: Path) -> None:
     """If this fails, excluding one replica from failovers excludes them all."""
     spec = design_of(write(tmp_path, fill(WATCHED, "", "", "replica-priority 0"))).redis["shop"]

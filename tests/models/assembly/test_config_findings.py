@@ -162,7 +162,8 @@ RIGHT = {
         "sentinel down-after-milliseconds MASTER DOWN_AFTER"
     },
     "placeholders": {
-        "patroni": "scope: a\nrestapi: {listen: '${IP}:${PORT}'}\nttl: ${TTL}\nloop_wait: 20",
+        "patroni": "scope: a\nrestapi: {listen: '${IP}:${PORT}'}\n"
+        "bootstrap:\n dcs:\n  ttl: ${TTL}\n  loop_wait: 20",
         "haproxy": HAPROXY,
     },
     "a Redis that must not come back by itself": {
@@ -332,7 +333,9 @@ def test_advice_uses_the_option_names_of_the_version() -> None:
 def test_an_invalid_value_is_reported_once() -> None:
     """If this fails, several rules read the value, and each would repeat the same note."""
     with pytest.warns(UserWarning, match="'ttl' is not a time") as noted:
-        find_rule_names(patroni="scope: a\nttl: ${TTL}\nconsul: {host: a}", haproxy=HAPROXY)
+        find_rule_names(
+            patroni="scope: a\nbootstrap:\n dcs:\n  ttl: ${TTL}\nconsul: {host: a}", haproxy=HAPROXY
+        )
     assert len(noted) == 1
 
 

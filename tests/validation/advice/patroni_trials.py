@@ -88,8 +88,8 @@ TRIALS: Final[Mapping[str, Trial]] = {
         tried="beside, patronictl resume",
     ),
     "api-server-stops-writes": Trial(
-        {"patroni.yml": "scope: shop\nkubernetes: {}\nloop_wait: 10\n"},
-        (Change("patroni.yml", "loop_wait: 10", "loop_wait: 10\nfailsafe_mode: true"),),
+        {"patroni.yml": "scope: shop\nkubernetes: {}\nbootstrap:\n dcs:\n  loop_wait: 10\n"},
+        (Change("patroni.yml", "loop_wait: 10", "loop_wait: 10\n  failsafe_mode: true"),),
         tried="patroni-kubernetes-real",
     ),
     "nobody-may-take-over": Trial(

@@ -102,7 +102,8 @@ def _format(draft: Draft) -> str:
     programs += (
         cluster.name for cluster in (GROUP_FILES, GALERA_FILES) if cluster.block in draft.blocks
     )
-    return format_draft(draft, ", ".join(name for name in programs if name != TOPOLOGY_FILES.name))
+    title = ", ".join(name for name in programs if name != TOPOLOGY_FILES.name)
+    return format_draft(draft, title or "MySQL")
 
 
 def templates() -> tuple[str, ...]:

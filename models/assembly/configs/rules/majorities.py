@@ -16,6 +16,14 @@ from sengu.models.patroni.config import PATRONI_FILES, member_lines
 
 _LEASE_STORES: Final = ("etcd", "consul", "zookeeper", "raft")
 
+_PROGRAM_NAMES: Final = {
+    "sentinel": "Sentinel",
+    "redis-cluster": "Redis Cluster",
+    "etcd": "etcd",
+    "consul": "Consul",
+}
+"""The programs whose groups may have another title, such as ``Sentinels of cache``."""
+
 
 def _warn_of_new_member(block: str, members: int) -> tuple[str, ...]:
     if block == "etcd":
@@ -95,4 +103,8 @@ def majority_at_one_site(deployment: Deployment) -> Iterator[Breach]:
                     values += ", once the quorum is no longer ignored"
                 instead = "a member at a third site"
                 warnings = _warn_of_new_member(group.block, count)
-                yield Breach(mark, f"{group.title}: {values}", instead, warnings=warnings)
+                program = _PROGRAM_NAMES.get(group.block, group.title)
+                title = f"{program}: no failover once {site} is lost"
+                yield Breach(
+                    mark, f"{group.title}: {values}", instead, warnings=warnings, title=title
+                )

@@ -38,6 +38,8 @@ def _iter_clusters(deployment: Deployment) -> Iterator[tuple[str, list[Config], 
 def _haproxy_write_servers(deployment: Deployment) -> list[str]:
     """Return the servers to which HAProxy routes writes, as they appear in its configuration."""
     for backend in backends(deployment):
+        if backend.is_other_cluster:
+            continue
         if backend.store == "postgresql" and backend.check.passes == "leader":
             return [" ".join(server.line.words[:4]) for server in backend.servers]
     return []
@@ -108,8 +110,10 @@ def strict_with_one_replica(deployment: Deployment) -> Iterator[Breach]:
     """Find ``synchronous_mode_strict`` in a cluster of two servers."""
     for scope, members, count in _iter_clusters(deployment):
         for config in members if count == 2 else ():
-            strict = dynamic_setting(config, "synchronous_mode_strict")
+            strict = dynamic_setting(deployment, config, "synchronous_mode_strict")
             if strict is not None and is_enabled(strict):
                 values = f"{scope}: synchronous_mode_strict, 2 servers"
-                instead = format_setting_advice(config, "synchronous_mode_strict: false")
+                instead = format_setting_advice(
+                    deployment, config, "synchronous_mode_strict: false"
+                )
                 yield Breach(strict.mark, values, f"a third server, or {instead}")
