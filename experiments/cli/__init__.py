@@ -31,7 +31,7 @@ from sengu.experiments.simulation.recording.garbage import collect_between_runs
 
 PANELS: Final[Mapping[str, Sequence[str]]] = {
     "Core": ("check", "faults", "inject", "run", "compare", "sweep", "plot", "review"),
-    "Get started": (FILES, "demo", "list", "show", "design"),
+    "Get started": ("design", FILES, "demo", "list", "show"),
     "Change a design": ("improve", "tune", "sensitivity", "board", "plan"),
     "Analyse real outages": ("explain", "learn"),
     "Inspect stored results (--out)": ("resume", "incidents", "replay", "shrink"),
@@ -81,7 +81,12 @@ def sengu(
 ) -> None:
     """Simulate a high-availability design before it is built: downtime, split brain, lost writes.
 
-    Start with your own configuration files: `sengu patroni.yml haproxy.cfg`
+    A design is a short YAML file that says which programs run on which hosts.
+
+    1. Copy an example: `sengu design --template redis-sentinel > my-design.yaml`
+    2. Edit it, then see how it fails: `sengu my-design.yaml`
+
+    If the system already exists, pass its files: `sengu patroni.yml haproxy.cfg`
     """
 
 

@@ -43,9 +43,10 @@ sengu shows how a high-availability design will fail, before you build it. Try:
       all commands
 """
 _EXAMPLES: Final = {
+    "design --template patroni > my-design.yaml": "start from an example design",
+    "my-design.yaml": "see how that design fails",
     "patroni.yml haproxy.cfg": "check your configuration files and simulate each failure",
     "demo": "get a first result, without any files",
-    "design --template patroni > my-design.yaml": "start from an example design",
 }
 
 

@@ -6,7 +6,7 @@ import os
 import textwrap
 from collections.abc import Iterator, Mapping
 from pathlib import Path
-from typing import TYPE_CHECKING, Annotated
+from typing import TYPE_CHECKING, Annotated, Final
 
 import typer
 
@@ -18,6 +18,13 @@ from sengu.experiments.cli.output import show_json
 if TYPE_CHECKING:
     from sengu.experiments.spec.profile import FaultSpec, PeopleSpec, ProfileSpec
     from sengu.models.assembly.design.design import DesignSpec
+
+_NEXT_STEPS: Final = """
+To simulate one of these designs:
+  sengu sentinel-3-hosts --profile own-rooms
+To write your own, edit a template ({templates}):
+  sengu design --template redis-sentinel > my-design.yaml
+  sengu my-design.yaml"""
 
 
 def register(app: typer.Typer) -> None:
@@ -35,19 +42,26 @@ def list_shipped() -> None:
 
     Example: `sengu list`
     """
-    from sengu.experiments.api.display import width
     from sengu.experiments.spec.catalogue import load_design, load_profile
+    from sengu.experiments.spec.configs.drafts.build import templates
     from sengu.experiments.spec.shipped import shipped
 
     designs = {name: load_design(name)[1].title for name in shipped("design")}
     profiles = {name: load_profile(name)[1].title for name in shipped("profile")}
-    longest = max(map(len, (*designs, *profiles)))
-    for heading, titles in (("designs", designs), ("profiles", profiles)):
-        typer.echo(f"{heading}:")
-        for name, title in titles.items():
-            indent = " " * (longest + 4)
-            line = f"  {name:{longest}}  {title}"
-            typer.echo(textwrap.fill(line, width(), subsequent_indent=indent))
+    typer.echo("designs: which programs run on which hosts (deck-* are from the case study)")
+    _print_titles(designs)
+    typer.echo("\nprofiles: how often things fail, and how long repairs take")
+    _print_titles(profiles)
+    typer.echo(_NEXT_STEPS.format(templates=", ".join(templates())))
+
+
+def _print_titles(titles: Mapping[str, str]) -> None:
+    from sengu.experiments.api.display import width
+
+    longest = max(map(len, titles))
+    for name, title in titles.items():
+        line = f"  {name:{longest}}  {title}"
+        typer.echo(textwrap.fill(line, width(), subsequent_indent=" " * (longest + 4)))
 
 
 def show(

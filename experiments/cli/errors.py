@@ -14,11 +14,14 @@ import traceback
 from collections.abc import Sequence
 from contextlib import suppress
 from io import TextIOWrapper
-from typing import Any, TextIO, cast
+from typing import Any, Final, TextIO, cast
 
 from sengu.experiments.api.question import get_usage
 from sengu.experiments.api.terminal import print_to_stderr
 from sengu.models.base.errors import SenguError
+
+_WRITE_FAILURES: Final = (errno.ENOSPC, errno.EDQUOT, errno.EFBIG, errno.EIO)
+"""The errors for which the disk is to blame, and not the path that the user gave."""
 
 
 class UsageError(SenguError):
@@ -139,7 +142,7 @@ def report_os_error(error: OSError) -> int:
     subject = "the output" if error.filename is None else os.fsdecode(error.filename)
     with suppress(OSError):
         print_to_stderr(f"sengu: {subject}: {reason}")
-    return 1 if error.filename is None else 2
+    return 1 if error.filename is None or error.errno in _WRITE_FAILURES else 2
 
 
 def report_bug(error: Exception, argv: Sequence[str]) -> int:

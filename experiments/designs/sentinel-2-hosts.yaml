@@ -1,6 +1,6 @@
 # The measured layout of C3, C4 and C10 (tests/fidelity/data/redis-real): two hosts on one network.
 # Assumed: a supervisor that restarts each program after 30 s.
-title: Two hosts, Sentinels 1 and 2
+title: Redis with three Sentinels on two hosts
 description: >-
   Master and one Sentinel on a, replica and two Sentinels on b: the placement of the talk, as it was
   set up to be measured. The writer runs on the master's host and never looks for another master:

@@ -1,6 +1,6 @@
 # The measured layout of C1, C6, C7 and C9 (tests/fidelity/data/redis-real). Assumed: a supervisor that
 # restarts each program after 30 s.
-title: Three hosts, one Sentinel each
+title: Redis with one Sentinel on each of three hosts
 description: >-
   A master, two replicas and three Sentinels on three hosts, as it was set up to be measured. The
   writer runs on the master's host and never looks for another master: people write the new address

@@ -2,7 +2,7 @@
 # J. Dean, Google I/O (2008): "Failure Rates in Google Data Centers", Data Center Knowledge, 30 May 2008.
 # Los Alamos (2005): failure data of the Los Alamos National Laboratory, 1996 to 2005, LA-UR-05-7318.
 # Govindan et al., SIGCOMM (2016): "Evolve or Die"; four failures in five last 10 to 100 min.
-title: A clean laboratory
+title: A test lab with crashes, but no pauses or network faults
 description: >-
   What a design is usually tested under: machines and processes die now and then, the network is
   perfect, nothing ever pauses or slows down.

@@ -1,5 +1,5 @@
 # Use this in addition to another profile: the downtime of both adds up.
-title: Mistakes by hand and nothing else, on the word of one company
+title: Operator mistakes only, from one company's records
 description: >-
   Somebody stops the server of a data store by mistake, or closes it off from its clients. Only GitLab has published such
   cases one by one, and there are two of them.

@@ -19,20 +19,33 @@ def atomic_write(path: Path, *, synced: bool = False) -> Iterator[Path]:
 
     With ``synced``, the file is flushed to disk first, so a power failure leaves either the old or
     the new file. Special files such as ``/dev/stdout`` cannot be replaced and are written directly.
-    If an OSError is raised, the temporary file is removed.
+    If an OSError is raised, the temporary file is removed, and the error names ``path``.
     """
     if is_special_file(path):
-        yield path
+        with _name_errors(path, path):
+            yield path
         return
     temporary = temporary_path(path)
     try:
-        yield temporary
-        if synced:
-            with temporary.open("rb+") as file:
-                os.fsync(file.fileno())
-        temporary.replace(path)
+        with _name_errors(path, temporary):
+            yield temporary
+            if synced:
+                with temporary.open("rb+") as file:
+                    os.fsync(file.fileno())
+            temporary.replace(path)
     finally:
         temporary.unlink(missing_ok=True)
+
+
+@contextmanager
+def _name_errors(path: Path, written: Path) -> Iterator[None]:
+    """Give ``path`` to an OSError that names ``written``, or no file, as a failed write does."""
+    try:
+        yield
+    except OSError as error:
+        if error.errno and error.filename in (None, written, str(written)):
+            error.filename = str(path)
+        raise
 
 
 def is_special_file(path: Path) -> bool:

@@ -130,12 +130,10 @@ def format_assumptions(assumptions: Iterable[Assumption]) -> str:
     values = [
         pair for assumption in assumptions for pair in leaves(assumption.path, assumption.value)
     ]
-    timings = (
-        f"{path[-1]} {value}"
-        for path, value in values
-        if _QUANTITY.fullmatch(str(value)) or path[-1] == "unreachable-hosts"
-    )
-    return ", ".join(dict.fromkeys(timings))
+    phrases = [f"{path[-1]} {value}" for path, value in values if _QUANTITY.fullmatch(str(value))]
+    if (("network", "unreachable-hosts"), "reported-in-site") in values:
+        phrases.append("connecting to a dead host fails quickly only within its site")
+    return ", ".join(dict.fromkeys(phrases))
 
 
 def leaves(path: Path, value: Any) -> Iterator[tuple[Path, Any]]:

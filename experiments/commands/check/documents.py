@@ -28,33 +28,50 @@ _MAX_PATH_LINES: Final = 2
 """Heuristic: the lines that the first screen has for the clients' paths."""
 
 
-def describe_document(source: str, *, brief: bool = False) -> tuple[str, Design | None]:
-    """Return a description of a design or profile file, and the design (None for a profile).
-
-    ``brief`` limits the lines on the clients' paths. Raises SpecError if the file is invalid.
-    """
+def load_document(source: str) -> Design | Profile:
+    """Load the design or profile that an argument names; raise SpecError if it is invalid."""
     document = document_of(source)
     if kind_of(document) == "profile":
-        profile = Profile(replace(document, kind="profile"))
-        summary = f"profile {profile.name}, {_describe_profile(profile.spec)}"
-        assumed = "; ".join(f"{'.'.join(path)}, {why}" for path, _, why in profile.assumptions)
-        return f"{summary}\n    assumed: {assumed}" if assumed else summary, None
-    design = Design(document).require_service()
-    assumed = format_assumptions(design.assumptions)
-    summary = f"design {document.name}, {_describe_design(design.spec)}"
-    summary += f"\n    {design.read_as}" * bool(design.read_as)
+        return Profile(replace(document, kind="profile"))
+    return Design(document)
+
+
+def describe_document(source: str) -> tuple[str, Design | None]:
+    """Return a description of a design or profile file, and the design (None for a profile).
+
+    Raises SpecError if the file is invalid.
+    """
+    loaded = load_document(source)
+    if isinstance(loaded, Profile):
+        return describe_profile(loaded), None
+    return describe_design(loaded.require_service()), loaded
+
+
+def describe_profile(profile: Profile) -> str:
+    """Describe a profile and its assumptions."""
+    summary = f"profile {profile.name}, {_summarise_profile(profile.spec)}"
+    assumed = "; ".join(f"{'.'.join(path)}, {why}" for path, _, why in profile.assumptions)
+    return f"{summary}\n    assumed: {assumed}" if assumed else summary
+
+
+def describe_design(design: Design, *, brief: bool = False) -> str:
+    """Describe a design and its assumptions; ``brief`` limits the lines on the clients' paths."""
+    lines = [f"design {design.name}, {_summarise_design(design.spec)}"]
+    if design.read_as:
+        lines.append(design.read_as)
     paths = describe_paths(design)
     if brief and len(paths) > _MAX_PATH_LINES:
         more = f" (and {len(paths) - _MAX_PATH_LINES} more with --all)"
         paths[_MAX_PATH_LINES - 1 :] = [paths[_MAX_PATH_LINES - 1] + more]
-    summary += "".join(f"\n    {line}" for line in paths)
-    summary += f"\n    assumed: {assumed}" * bool(assumed)
+    lines += paths
+    if assumed := format_assumptions(design.assumptions):
+        lines.append(f"assumed: {assumed}")
     for safeguard in assumed_safeguards(design.spec, design.assumptions):
-        summary += (
-            f"\n    assumed safeguard: {safeguard.name} (not the program's default; "
+        lines.append(
+            f"assumed safeguard: {safeguard.name} (not the program's default; "
             f"if you lack it, write {safeguard.key}: {safeguard.absent})"
         )
-    return summary, design
+    return "\n    ".join(lines)
 
 
 def document_of(source: str) -> Document:
@@ -94,7 +111,7 @@ def kind_of(document: Document) -> Kind:
     return "design" if design_score > profile_score else "profile"
 
 
-def _describe_design(design: DesignSpec) -> str:
+def _summarise_design(design: DesignSpec) -> str:
     """Summarise a design: ``5 hosts at 2 sites, 2 Redis, 3 Sentinels``."""
 
     counts = Counter(program.system for program in design.programs() if program.text)
@@ -105,7 +122,7 @@ def _describe_design(design: DesignSpec) -> str:
     return ", ".join(parts)
 
 
-def _describe_profile(profile: ProfileSpec) -> str:
+def _summarise_profile(profile: ProfileSpec) -> str:
     """Summarise a profile: ``9 kinds of fault, a crew of 1``."""
     people = f"a crew of {profile.people.crew}" if profile.people else "no repair crew"
     return f"{pluralise(len(profile.faults), 'kind')} of fault, {people}"

@@ -29,7 +29,7 @@ def design(
     clients: Iterable[str] = (),
     places: Mapping[str, Sequence[str]] | None = None,
 ) -> Drafted:
-    """Build a design for simulation from configuration files.
+    """Write a design file, from a template or from configuration files.
 
     The design goes to standard output. Each value cites its file and line. Assumptions are listed
     at the top: replace them with your own values. One host's files are enough to begin with.

@@ -5,7 +5,9 @@ Each part is printed as soon as it is known, so the simulator is imported only w
 
 from __future__ import annotations
 
+import textwrap
 from collections.abc import Iterable, Iterator, Mapping, Sequence
+from itertools import product
 from pathlib import Path
 from shlex import quote
 from typing import TYPE_CHECKING, Final
@@ -13,10 +15,15 @@ from typing import TYPE_CHECKING, Final
 from sengu.experiments.api.answer import Answer
 from sengu.experiments.api.arguments import ArgumentError
 from sengu.experiments.api.configs import check_configs, check_design, reject_unused_options
-from sengu.experiments.api.display import Verbatim
+from sengu.experiments.api.designs import Design, Profile
+from sengu.experiments.api.display import Verbatim, width
 from sengu.experiments.api.progress import emit, print_status
 from sengu.experiments.commands.check.answer import describe_deployment, describe_findings
-from sengu.experiments.commands.check.documents import describe_document
+from sengu.experiments.commands.check.documents import (
+    describe_design,
+    describe_profile,
+    load_document,
+)
 from sengu.experiments.commands.look.files import read_all, write_draft
 from sengu.experiments.spec.configs.drafts.build import list_not_simulated
 from sengu.experiments.spec.configs.reports import (
@@ -24,13 +31,13 @@ from sengu.experiments.spec.configs.reports import (
     format_finding_headline,
     format_finding_lines,
 )
+from sengu.experiments.study.size_limit import refuse_large_design
 from sengu.models.application.path_rules import LOOSE_END_RULES
 from sengu.models.assembly.configs.deployment import Deployment
 from sengu.models.base.files.errors import SpecError
 
 if TYPE_CHECKING:
     from sengu.experiments.api.argument_types import ProfileLike
-    from sengu.experiments.api.designs import Design
 
 MAX_LINES: Final = 5
 """Heuristic: how many rule violations or unsimulated settings are listed without ``--all``."""
@@ -65,7 +72,17 @@ def report_on(
     reject_unused_options(configs, sites, versions, clients, places)
     if out is not None and not configs:
         raise ArgumentError("out", "applies to configuration files, not to a design")
-    designs = {word: _check_design(word, everything=everything) for word in file_set.designs}
+    documents = {word: load_document(word) for word in file_set.designs}
+    designs = {word: each for word, each in documents.items() if isinstance(each, Design)}
+    profiles = {word: each for word, each in documents.items() if isinstance(each, Profile)}
+    for design in designs.values():
+        _check_design(design, everything=everything)
+    for word, given in profiles.items():
+        emit(_wrap(describe_profile(given)))
+        if not designs and not configs:
+            print_status(f"to simulate it: sengu run DESIGN --profile {quote(word)}")
+        elif profile is not None:
+            print_status(f"{word} is not used, because --profile is given")
     if configs:
         deployment = file_set.deployment(sites, versions, clients, places)
         emit(
@@ -75,12 +92,15 @@ def report_on(
         _check_files(deployment, everything=everything)
         place, design = write_draft(deployment, out, words)
         designs[place] = design
-    for word, checked in designs.items():
-        if checked is not None:
-            from sengu.experiments.commands.look.simulation import FirstLook
+    chosen: list[ProfileLike | None] = [profile]
+    if profiles and profile is None:
+        chosen = [*profiles.values()]
+    sources = [word for word in words if word not in profiles]
+    for (word, design), rates in product(designs.items(), chosen):
+        from sengu.experiments.commands.look.simulation import FirstLook
 
-            look = FirstLook(checked, word, words if configs else [word], profile, workers)
-            look.run(everything=everything, no_fixes=no_fixes)
+        look = FirstLook(design, word, sources if configs else [word], rates, workers)
+        look.run(everything=everything, no_fixes=no_fixes)
     return Printed()
 
 
@@ -110,19 +130,23 @@ def _check_files(deployment: Deployment, *, everything: bool) -> None:
         print_status(line)
 
 
-def _check_design(word: str, *, everything: bool) -> Design | None:
-    """Print a file's description and rule violations; return its design, or None for a profile."""
-    description, design = describe_document(word, brief=not everything)
-    emit(Verbatim(description))
-    if design is None:
-        print_status(f"to simulate it: sengu run DESIGN --profile {quote(word)}")
-        return None
+def _check_design(design: Design, *, everything: bool) -> None:
+    """Print a design's description and rule violations."""
+    refuse_large_design(design.name, design.spec)
+    emit(_wrap(describe_design(design.require_service(), brief=not everything)))
     findings = check_design(design)
     # A loose end means that another system is simulated than the user had in mind.
     in_full = [each for each in findings if everything or each.rule.name in LOOSE_END_RULES]
     headlines = [format_finding_headline(each) for each in findings if each not in in_full]
     emit(*map(Verbatim, (*map(format_finding_lines, in_full), *_truncate(headlines))))
-    return design
+
+
+def _wrap(description: str) -> str:
+    """Wrap each line of a description at spaces, with a hanging indent."""
+    wrapper = textwrap.TextWrapper(
+        max(width(), 40), subsequent_indent="      ", break_long_words=False, break_on_hyphens=False
+    )
+    return Verbatim("\n".join(map(wrapper.fill, description.splitlines())))
 
 
 def _truncate(lines: Sequence[str]) -> list[str]:

@@ -15,7 +15,11 @@ if TYPE_CHECKING:
 
 
 @question(
-    examples=("sengu patroni.yml haproxy.cfg", "sengu my-design.yaml"),
+    examples=(
+        "sengu my-design.yaml",
+        "sengu my-design.yaml my-profile.yaml",
+        "sengu patroni.yml haproxy.cfg",
+    ),
     outputs={"out": Output.FILE},
     typed={"out": "--out FILE", "everything": "--all"},
     without_name=True,
@@ -32,14 +36,15 @@ def look(
     everything: bool = False,
     no_fixes: bool = False,
 ) -> Printed:
-    """Check and simulate configuration files or a design, on one screen.
+    """Check and simulate a design or configuration files, on one screen.
 
     Prints what was read, contradictory settings, a verdict, the annual figures and their sources,
     three findings, and then changes that help. From configuration files, sengu
     builds a design and saves it in the current directory as my-design.yaml.
 
     Args:
-        files: configuration files, directories, or a design.
+        files: a design, configuration files or directories. Each profile among them is simulated,
+            unless --profile is given.
         sites, versions, clients, places: as for :func:`check`.
         out: where to write the design.
         everything: explain each rule violation, and print all findings, faults and numbers, and
