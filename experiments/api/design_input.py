@@ -25,7 +25,8 @@ class DesignInput:
     """A design, with the configuration files from which it was drafted, if any."""
 
     def __init__(self, design: Design, deployment: Deployment | None = None) -> None:
-        self.design, self.deployment = design.require_service(), deployment
+        self.design = design
+        self.deployment = deployment
 
     @classmethod
     def of(

@@ -233,11 +233,14 @@ class Design(Loaded[DesignSpec]):
 
     def _check_buildable(self) -> None:
         from sengu.experiments.simulation.world.building import build_world
+        from sengu.experiments.study.size_limit import MAX_HOSTS
         from sengu.sim.engine import Kernel
 
         if not all(script.has_code for script in self.spec.scripts.values()):
             return  # Without its code, the design can be inspected but not run.
         self._overrides += self._script_pins
+        if len(self.spec.hosts) > MAX_HOSTS:
+            return  # Building may take quadratic time, and most commands refuse this design.
         try:
             build_world(self.spec, ProfileSpec(title="nothing goes wrong"), Kernel(), traced=False)
         except ValueError as error:

@@ -72,7 +72,7 @@ def open_board(
             Profile.of(profile, for_profile)
         file = Path(str(sources[0])) if sources else NEW_FILE
         return new_board(file.stem, "", file, owns_file=bool(sources))
-    design = DesignInput.of(sources).design
+    design = DesignInput.of(sources).design.require_service()
     # Validate the overrides here, so that errors name the option and not a line of the file.
     Design.of(design, for_design)
     text = apply_settings(design.text, for_design) if for_design else design.text

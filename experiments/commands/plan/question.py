@@ -65,4 +65,5 @@ def plan(
     design_input = DesignInput.of(
         files, None, versions, settings, clients, find_host_directories(paths), places
     )
+    design_input.design.require_service()
     return build_plan(design_input, paths, upgrade, hosts, masters, trials, seed)

@@ -39,8 +39,9 @@ def _check_hosts(design: DesignSpec) -> None:
 
 
 def _check_names(design: DesignSpec) -> None:
+    sites = {*design.sites}
     for name in design.hosts:
-        if name in design.sites:
+        if name in sites:
             message = f"'{name}' is also the name of a site; a fault target would be ambiguous"
             raise FieldError(("hosts", name), message)
     if len(design.sites) > 1 and design.network.between_sites is None:

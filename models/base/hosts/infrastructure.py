@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING, Final
 
 from sengu.models.base.hosts.host import Host
 from sengu.models.base.hosts.process import Process
+from sengu.models.base.spec.cache import cache_per_design
 from sengu.models.base.system import qualified_name
 from sengu.sim.distributions import Distribution, Uniform
 from sengu.sim.engine import Kernel
@@ -53,6 +54,11 @@ def build_network(kernel: Kernel, design: DesignSpec) -> Network:
     )
 
 
+@cache_per_design
+def _list_placements(design: DesignSpec) -> frozenset[tuple[str, str]]:
+    return frozenset((placed.process, placed.host) for placed in design.programs())
+
+
 class ProcessTable:
     """Factory and registry of processes, keyed by names such as ``redis@a01``."""
 
@@ -79,9 +85,7 @@ class ProcessTable:
         process name. ``group`` is its block, if other blocks may run the same program on this host.
         """
         qualified = qualified_name(program, group)
-        if group and any(
-            (placed.process, placed.host) == (qualified, host) for placed in self.design.programs()
-        ):
+        if group and (qualified, host) in _list_placements(self.design):
             program, runs = qualified, program
         name = f"{program}@{host}"
         if name in self.by_name:

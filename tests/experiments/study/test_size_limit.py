@@ -3,12 +3,15 @@
 from __future__ import annotations
 
 from pathlib import Path
+from unittest.mock import PropertyMock
 
 import pytest
 
-from sengu import Design
+from sengu import parse_design
 from sengu.experiments.cli import main
 from sengu.experiments.study import size_limit
+from sengu.models.assembly.design.design import DesignSpec
+from sengu.models.base.hosts.infrastructure import ProcessTable
 from sengu.sim.engine import Kernel
 
 
@@ -36,9 +39,16 @@ def test_nothing_is_simulated(
     monkeypatch.chdir(tmp_path)
     monkeypatch.setattr(size_limit, "MAX_HOSTS", 1)
     monkeypatch.setattr(Kernel, "run_until", lambda *_, **__: pytest.fail("a world was simulated"))
-    if command.startswith(("deck", "tune")):  # Reading their input checks a minute without faults.
-        monkeypatch.setattr(Design, "require_service", lambda design: design)
+    monkeypatch.setattr(ProcessTable, "make", lambda *_, **__: pytest.fail("a world was built"))
     assert main([*command.split(), "--workers", "1"]) == 2
     error = capsys.readouterr().err
     assert "an annual estimate allows 1" in error
     assert ("--years" in error) == command.startswith(("run", "compare"))
+
+
+def test_validation_does_not_list_the_sites_for_each_host(monkeypatch: pytest.MonkeyPatch) -> None:
+    """If this fails, thousands of hosts take minutes to load, before they can be refused."""
+    sites = PropertyMock(return_value=("east",))
+    monkeypatch.setattr(DesignSpec, "sites", sites)
+    parse_design("hosts: {'h[1-600]': east}\nredis: [h1]\napplications: {shop: ['h[2-600]']}")
+    assert sites.call_count < 10
