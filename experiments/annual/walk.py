@@ -143,7 +143,7 @@ class Walk:
         p_effective = np.array([source.p_effective for source in sources])
         shares = self._outcomes.p_relevant[representatives] * p_effective
         drawn = np.flatnonzero(shares)
-        thinned = [(sources[number], shares[number]) for number in drawn]
+        thinned = [(sources[number], shares[number]) for number in drawn.tolist()]
 
         self.lives = _count_lives(thinned)
         if moves_only or rough:

@@ -111,8 +111,8 @@ class ModelEstimates(AnnualEstimates):
         return np.quantile(years.totals(), (np.arange(_QUANTILES) + 0.5) / _QUANTILES) / 60.0
 
     def mean_with_error(self, point: Point, metric: Metric) -> tuple[float, float]:
-        figure = self.totals[point].figure_of(_name_harm(metric))
-        return figure.value / metric.scale, np.sqrt(np.mean(figure.errors**2)) / metric.scale
+        estimate = self.totals[point].estimate_of(_name_harm(metric))
+        return estimate.value / metric.scale, np.sqrt(estimate.variance) / metric.scale
 
     def split_downtime(self, by: str) -> pd.DataFrame:
         parts = {s.point: (self._split(s)[by], s.numbers[DOWNTIME.number]) for s in self.summaries}

@@ -172,7 +172,7 @@ def estimate_metric(year: YearlyTotal, metric: Metric) -> Estimate:
     model, values = _read_values(year, metric)
     harm = HARMS[metric.column]
     terms = model.frequencies * values
-    variance = float(np.mean(year.figure_of(harm).errors ** 2))
+    variance = year.estimate_of(harm).variance
     size = year.sample_size + model.table.overlaps.weights.size
     # In whole years, incidents form a Poisson process, so each adds its square to the variance.
     year_variance = float(terms @ values)
