@@ -19,6 +19,7 @@ from sengu.experiments.fmea.harm_groups import SEVERE, HarmGroup
 from sengu.experiments.fmea.placements import Placement, locate_masters
 from sengu.experiments.fmea.wording import PERSON, fault_row
 from sengu.experiments.simulation.trials.trial import list_targets
+from sengu.models.base.people.operator import DEFAULT_OPERATOR
 from sengu.sim.clock import NS_PER_S, from_seconds
 
 if TYPE_CHECKING:
@@ -30,6 +31,12 @@ if TYPE_CHECKING:
 MAX_ATTEMPTS: Final = 8
 SIMILAR: Final = 3.0
 """Heuristic: the trials for one group, and the factor by which one may miss the incident's harm."""
+
+OPERATORS: Final = "evidence-2026"
+"""The profile whose operators act in an example. It is shipped, so anyone can replay the trial."""
+
+ATTENDED_NS: Final = from_seconds(3600)
+"""Heuristic: the shortest fault in such an example, since a manual failover takes half an hour."""
 
 
 class Example(NamedTuple):
@@ -46,6 +53,7 @@ class _Attempt(NamedTuple):
     row: IncidentRow
     placement: Placement
     faults: Sequence[Fault]
+    operators: str = ""
 
 
 def find_example(group: HarmGroup, year: YearlyTotal, evaluator: FixEvaluator) -> Example | None:
@@ -66,7 +74,27 @@ def find_example(group: HarmGroup, year: YearlyTotal, evaluator: FixEvaluator) -
                 simplest = _simplify(attempt, outcome, group, evaluator)
                 return Example(simplest, attempt.placement, shows_harm=True)
             example = Example(outcome, attempt.placement, shows_harm=False)
+    if example and (attended := _find_attended_example(attempts[0], group, evaluator)):
+        return attended
     return example
+
+
+def _find_attended_example(
+    attempt: _Attempt, group: HarmGroup, evaluator: FixEvaluator
+) -> Example | None:
+    """Return a trial in which an operator's promotion leads to lost writes or a split brain."""
+    if evaluator.profile.people is None or group.harm == "outage":
+        return None
+    spec = evaluator.profile.faults.get(attempt.row.source.cause)
+    lasts_ns = _choose_duration_ns(attempt, spec)
+    alert_ns = (evaluator.design.spec.operator or DEFAULT_OPERATOR).alert_after
+    if lasts_ns is None or lasts_ns <= alert_ns:
+        return None
+    attended = attempt._replace(operators=OPERATORS)
+    outcome = _run(attended, evaluator, evaluator.seeds, max(lasts_ns, ATTENDED_NS))
+    if outcome and _shows(outcome, group, attempt.row):
+        return Example(outcome, attempt.placement, shows_harm=True)
+    return None
 
 
 def _run(
@@ -79,13 +107,14 @@ def _run(
     mode = mode._replace(passes=mode.lasts_ns < from_seconds(LONG_S))
     if spec and spec.at_boot:
         mode = build_boot_failure(design, attempt.faults[0], lasts_ns, spec)
+    mode = mode._replace(operators=attempt.operators)
     return evaluator.replay_one(Scenario((), attempt.placement), mode, seeds)
 
 
 def _shows(outcome: FaultOutcome, group: HarmGroup, row: IncidentRow) -> bool:
     """Return whether a trial does about as much of a group's harm as its typical incident.
 
-    No operator acts in a trial, and it holds few writes, so it cannot measure every harm in full.
+    A trial holds few writes, and usually has no operator, so it cannot measure every harm in full.
     """
     amount, expected = outcome.amount_of(group.harm), group.measure(row)
     if not outcome.reason_of(group.harm):

@@ -98,7 +98,7 @@ class FailureMode(NamedTuple):
 
     ``passes`` is true if the fault ends without a repair. ``runs_on_ns`` is how long it may
     continue after its last command has ended. The script is tried with each of ``delays_ns``, and
-    the worst counts.
+    the worst counts. ``operators`` names the shipped profile whose operators are on call, if any.
     """
 
     faults: tuple[Fault, ...]
@@ -107,6 +107,7 @@ class FailureMode(NamedTuple):
     passes: bool
     runs_on_ns: int = 0
     delays_ns: tuple[int, ...] = (0,)
+    operators: str = ""
 
     @property
     def fault(self) -> Fault:

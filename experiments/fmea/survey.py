@@ -25,6 +25,7 @@ from sengu.experiments.simulation.recording.garbage import collect_after_run
 from sengu.experiments.simulation.trials.causes import HarmKind
 from sengu.experiments.simulation.trials.runner import TrialRunner
 from sengu.experiments.simulation.trials.trial import Trial, TrialConfig
+from sengu.experiments.spec.catalogue import load_profile
 from sengu.experiments.spec.fleet import Fleet
 from sengu.experiments.spec.symmetry import HostSymmetry
 from sengu.experiments.study.worker_map import worker_map
@@ -431,7 +432,7 @@ def _run_trials(
     design: DesignSpec, fleet: Fleet | None, seed: int, fault: FailureMode
 ) -> Consequences:
     """Return the worst of a fault's trials, one for each of its delays."""
-    runner, recorder = _RUNNERS.get(design, fleet, seed)
+    runner, recorder = _RUNNERS.get(design, fleet, seed, fault.operators)
     trials = (_run_trial(runner, recorder, fault, delay_ns) for delay_ns in fault.delays_ns)
     return max(trials, key=lambda trial: (not trial.is_decided, trial.severity))
 
@@ -469,10 +470,10 @@ class _RunnerCache:
         self._entries: list[tuple[object, TrialRunner, ConsequenceRecorder]] = []
 
     def get(
-        self, design: DesignSpec, fleet: Fleet | None, seed: int
+        self, design: DesignSpec, fleet: Fleet | None, seed: int, operators: str = ""
     ) -> tuple[TrialRunner, ConsequenceRecorder]:
         """Return the runner of a design or its fleet for a seed, built on first use."""
-        key = seed, fleet is None, design
+        key = seed, operators, fleet is None, design
         for index, (cached, _, _) in enumerate(self._entries):
             if cached == key:
                 _, runner, recorder = self._entries.pop(index)
@@ -480,7 +481,8 @@ class _RunnerCache:
         else:
             del self._entries[MAX_WORLDS - 1 :]
             recorder = ConsequenceRecorder(fleet)
-            config = TrialConfig(fleet.design if fleet else design, (), 0, seed)
+            people = load_profile(operators)[1].people if operators else None
+            config = TrialConfig(fleet.design if fleet else design, (), 0, seed, people=people)
             runner = TrialRunner(config, recorder.attach)
         self._entries.insert(0, (key, runner, recorder))
         return runner, recorder

@@ -117,6 +117,8 @@ def command(outcome: FaultOutcome, design: Iterable[str], seed: int | None = Non
     words = ["sengu", "inject", *design]
     for order in outcome.orders:
         words += ["--fault", order]
+    if outcome.mode.operators:
+        words += ["--profile", outcome.mode.operators]
     words += ["--until", outcome.until]
     words += ["--seed", str(seed)] if seed else []
     return shlex.join([*words, "--timeline", "fault.png"])

@@ -27,6 +27,7 @@ from sengu.models.sentinel.spec import SentinelSpec
 from sengu.models.sentinel.timers import HELLO_NS
 from sengu.sim.clock import NS_PER_S
 from sengu.sim.network import Network
+from sengu.sim.state import hidden
 from sengu.sim.timer import Timer
 
 _RETYPE_NS: Final = 3 * NS_PER_S
@@ -46,6 +47,8 @@ class Sentinels(ManagerOf[RedisStore]):
     network: Final[Network]
     group: Final[SentinelGroup]
     retyping: Final[Timer]
+    unseen_master: Server | None = hidden(None)
+    """The master that an operator promoted while no Sentinel was running."""
 
     def __init__(self, infra: Infrastructure, store: RedisStore, clusters: Clusters) -> None:
         """Start the Sentinels in the steady state, knowing the servers and each other."""
@@ -135,6 +138,13 @@ class Sentinels(ManagerOf[RedisStore]):
             )
         gap = Cause("nothing stops the old master")
         return gap.suspecting("min-replicas-to-write", "min-replicas-to-write is 0")
+
+    @property
+    def failback_cause(self) -> Cause:
+        """The demotion of a master whose promotion all Sentinels have missed."""
+        if self.unseen_master is None or self.unseen_master.is_master:
+            return NO_CAUSE
+        return Cause("a stale Sentinel returns, and demotes the master that an operator promoted")
 
     @property
     def detection_ns(self) -> int:
@@ -282,6 +292,8 @@ class Sentinels(ManagerOf[RedisStore]):
 
     def restart(self, master: Server) -> None:
         """Point all Sentinels to this master, in a new epoch that the dead ones adopt later."""
+        is_seen = any(sentinel.process.running for sentinel in self.group.members)
+        self.unseen_master = None if is_seen else master
         epoch = max(sentinel.current_epoch for sentinel in self.group.members) + 1
         for sentinel in self.group.members:
             if sentinel.process.running and sentinel.master != master.address:

@@ -138,6 +138,11 @@ class ManagerOf(Entity, Generic[D_co]):
         return Cause(outcome or "nothing fences the old master")
 
     @property
+    def failback_cause(self) -> Cause:
+        """The reason why the manager has undone a promotion, if it is known."""
+        return NO_CAUSE
+
+    @property
     def detection_ns(self) -> int:
         """The maximum failure detection time that its configuration implies, in ns."""
         return 0
