@@ -3,16 +3,27 @@
 from __future__ import annotations
 
 from collections.abc import Iterable
-from typing import TYPE_CHECKING, Final, TypeVar
+from typing import Final, Protocol, TypeVar
 
+from sengu.models.base.hosts.process import Process
+from sengu.models.base.network.resolution import Resolution
 from sengu.models.base.network.server import Server
 from sengu.sim.network import Network
 from sengu.sim.state import Entity, hidden
 
-if TYPE_CHECKING:
-    from sengu.models.application.pool import Pool
-
 S = TypeVar("S", bound=Server)
+
+
+class Client(Protocol):
+    """An application's connection pool."""
+
+    @property
+    def process(self) -> Process:
+        """The application's process."""
+
+    @property
+    def resolution(self) -> Resolution:
+        """Where it would connect now."""
 
 
 class ClientAccess(Entity):
@@ -22,7 +33,7 @@ class ClientAccess(Entity):
     """
 
     network: Final[Network]
-    pools: tuple[Pool, ...] = hidden(())
+    pools: tuple[Client, ...] = hidden(())
 
     def __init__(self, network: Network, store: str) -> None:
         super().__init__(network.kernel, f"access/{store}")
@@ -41,7 +52,7 @@ class ClientAccess(Entity):
         clients = [pool for pool in self.pools if pool.process.running]
         return bool(clients) and not any(self._reaches(pool, host) for pool in clients)
 
-    def _reaches(self, pool: Pool, host: str) -> bool:
+    def _reaches(self, pool: Client, host: str) -> bool:
         """Return whether a client reaches a host, directly or through its proxy."""
         client = pool.process.host.name
         if self._are_linked(client, host):
