@@ -577,6 +577,9 @@ class CauseRecorder:
             if not any(factor.store in names for factor in split.factors):
                 own = (factor.cause for _, factor in self._split_brains() if factor.store in names)
                 split = next(own, NO_CAUSE)
+        for name in names:
+            if cause := self._world.managers[name].failback_cause:
+                return cause
         has_failed_over = any(self.failover_s(trial, name) is not None for name in names)
         stores = [self._world.stores[name] for name in names]
         if has_failed_over and all(
