@@ -78,11 +78,7 @@ def run_sweep(
     notes = Notes()
     metrics = [] if metric is None else [find_swept_metric(name) for name in split_metrics(metric)]
     paths = [variation.path for variation in variations]
-    for path in (setting.partition("=")[0].strip() for setting in request.settings):
-        if path in paths:
-            raise ArgumentError(
-                "settings", f"{path[:200]} is also given with --vary; remove one of the two"
-            )
+    _refuse_conflicts(request.settings, paths)
     try:
         points = [(label(point), point) for point in combinations(variations)]
     except ValueError as error:
@@ -108,6 +104,16 @@ def run_sweep(
     for warning in describe_missing_operators(study, result):
         notes.add(warning)
     return Sweep(result, notes, base=design.name, paths=paths)
+
+
+def _refuse_conflicts(settings: Sequence[str], paths: Sequence[str]) -> None:
+    """Raise ArgumentError if a path is both set and varied."""
+    for setting in settings:
+        path = setting.partition("=")[0].strip()
+        if path in paths:
+            raise ArgumentError(
+                "settings", f"{path[:200]} is also given with --vary; remove one of the two"
+            )
 
 
 def _needs_loads(study: Study, metrics: Sequence[Metric]) -> bool:
