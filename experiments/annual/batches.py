@@ -29,7 +29,6 @@ from sengu.experiments.simulation.maps import MapInOrder, count_local_workers
 Steps = Generator[list[Incident], list[Outcome], None]
 """Work that yields a batch of incidents whenever it needs their outcomes to continue."""
 
-MapTasks = MapInOrder
 
 _TASKS_SQUARED: Final = 4
 """Heuristic: n incidents form about sqrt(this * n) tasks, which keeps them short and few."""

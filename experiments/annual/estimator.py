@@ -7,7 +7,6 @@ from typing import Final
 
 import numpy as np
 
-from sengu.experiments.annual.batches import MapTasks
 from sengu.experiments.annual.distribution import DrawnYears
 from sengu.experiments.annual.estimate import YearlyFault, YearlyTotal, rank_by_harm
 from sengu.experiments.annual.harm import DOWN
@@ -16,6 +15,7 @@ from sengu.experiments.annual.integration import Effort, Integration
 from sengu.experiments.annual.model import AnnualModel
 from sengu.experiments.annual.sources import IncidentSource
 from sengu.experiments.annual.table import IncidentTable
+from sengu.experiments.simulation.maps import MapInOrder
 from sengu.experiments.simulation.recording.driven_world import SERVICE_LIFE_YEARS
 from sengu.experiments.spec.profile import ProfileSpec
 from sengu.models.assembly.design.design import DesignSpec
@@ -56,7 +56,7 @@ def build_table(
     rates: Sequence[list[IncidentSource]],
     *,
     rough: bool = False,
-    map_over: MapTasks = map,
+    map_over: MapInOrder = map,
     on_progress: OnProgress = lambda share: None,
 ) -> IncidentTable:
     """Simulate the incidents of a design; raises NotIntegrable if the model does not apply.

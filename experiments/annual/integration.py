@@ -21,7 +21,7 @@ from sengu.experiments.annual.ageing import (
     do_worlds_disagree,
     list_drifting_causes,
 )
-from sengu.experiments.annual.batches import BatchRunner, MapTasks, Steps, find_outline
+from sengu.experiments.annual.batches import BatchRunner, Steps, find_outline
 from sengu.experiments.annual.cells import FIRST_SIZE, Cell
 from sengu.experiments.annual.chains import Chain
 from sengu.experiments.annual.harm import (
@@ -43,6 +43,7 @@ from sengu.experiments.annual.sources import IncidentSource
 from sengu.experiments.annual.strata import Ageing, Stratum
 from sengu.experiments.annual.table import CellSample, IncidentTable, OverlapSample
 from sengu.experiments.results.metrics import LONG_SPLIT_BRAIN_S
+from sengu.experiments.simulation.maps import MapInOrder
 from sengu.experiments.simulation.recording.driven_world import SERVICE_LIFE_YEARS
 from sengu.experiments.simulation.recording.weights import MAX_UNDECIDED, Undecided
 from sengu.experiments.spec.parts import Coupling, DesignParts
@@ -143,7 +144,7 @@ class Integration:
         profile: ProfileSpec,
         sources: list[IncidentSource],
         seed: int,
-        map_over: MapTasks = map,
+        map_over: MapInOrder = map,
     ) -> None:
         self.sources = sources
         self._runner = BatchRunner(map_over)

@@ -11,7 +11,7 @@ from __future__ import annotations
 
 import warnings
 from collections.abc import Callable, Container, Iterable, Iterator, Sequence
-from contextlib import suppress
+from contextlib import contextmanager, suppress
 from dataclasses import replace
 from functools import cached_property, partial
 from itertools import islice
@@ -43,6 +43,7 @@ from sengu.experiments.simulation.maps import count_local_workers, map_nested
 from sengu.experiments.simulation.trials.trial import parse_script
 from sengu.experiments.spec.parts import SHARED, DesignParts
 from sengu.experiments.study.annual_study import estimate_year
+from sengu.experiments.study.worker_map import worker_map
 from sengu.models.assembly.instructions import list_steps
 from sengu.models.base.changes import combine
 from sengu.models.base.files.errors import SpecError
@@ -50,9 +51,9 @@ from sengu.sim.clock import NS_PER_S
 
 if TYPE_CHECKING:
     from sengu.experiments.annual.estimate import YearlyTotal
+    from sengu.experiments.simulation.maps import MapInOrder
     from sengu.experiments.simulation.trials.causes import HarmKind
     from sengu.experiments.spec.profile import ProfileSpec
-    from sengu.experiments.study.workers import MapInOrder
     from sengu.models.assembly.design.design import DesignSpec
     from sengu.models.base.instructions import Step
     from sengu.models.base.system import ProposedChange
@@ -210,6 +211,16 @@ class FixEvaluator:
     def rates(self) -> FaultRates:
         """The rates of the unchanged design's faults."""
         return FaultRates(self.design.spec, self.profile)
+
+    @contextmanager
+    def use_workers(self, workers: int, dask: str | None = None) -> Iterator[None]:
+        """Simulate on a `worker_map` during the block; the evaluator may outlive its processes."""
+        previous = self.map_over
+        try:
+            with worker_map(workers, dask) as self.map_over:
+                yield
+        finally:
+            self.map_over = previous
 
     def estimate_years(self, *changes: Settings, rough: bool = False) -> list[YearlyTotal]:
         """Return the annual estimate of the design with each of some valid overrides."""

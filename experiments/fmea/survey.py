@@ -20,7 +20,7 @@ from sengu.experiments.fmea.consequences import (
 )
 from sengu.experiments.fmea.failure_modes import FailureMode
 from sengu.experiments.fmea.symmetry import FaultScopes, equivalence_key, find_fleet_for
-from sengu.experiments.simulation.maps import count_local_workers
+from sengu.experiments.simulation.maps import MapInOrder, count_local_workers
 from sengu.experiments.simulation.recording.garbage import collect_after_run
 from sengu.experiments.simulation.trials.causes import HarmKind
 from sengu.experiments.simulation.trials.runner import TrialRunner
@@ -29,7 +29,6 @@ from sengu.experiments.spec.catalogue import load_profile
 from sengu.experiments.spec.fleet import Fleet
 from sengu.experiments.spec.symmetry import HostSymmetry
 from sengu.experiments.study.worker_map import worker_map
-from sengu.experiments.study.workers import MapInOrder
 from sengu.models.assembly.design.design import DesignSpec
 from sengu.models.base.aliases import unlisted
 from sengu.models.base.spec.cache import cache_per_design
@@ -263,7 +262,7 @@ def survey_faults(
     ``on_progress`` is called with the size of each finished batch, and ``on_outcome`` with each
     fault whose trials are complete.
     """
-    with worker_map(workers, dask, short=True) as map_over:
+    with worker_map(workers, dask) as map_over:
         outcomes = survey_with(
             map_over, design, faults, range(seed, seed + trials), on_progress, on_outcome
         )

@@ -5,13 +5,13 @@ from __future__ import annotations
 from contextlib import nullcontext
 from functools import partial
 
-from sengu.experiments.annual.batches import MapTasks
 from sengu.experiments.annual.estimate import YearlyTotal
 from sengu.experiments.annual.estimator import (
     OnProgress,
     count_fallback_years,
 )
 from sengu.experiments.annual.sources import IncidentSource, list_sources
+from sengu.experiments.simulation.maps import MapInOrder
 from sengu.experiments.simulation.recording.driven_world import SERVICE_LIFE_YEARS
 from sengu.experiments.spec.profile import ProfileSpec
 from sengu.experiments.study.analysis.year_totals import read_total
@@ -33,7 +33,7 @@ def estimate_year(
     rough: bool = False,
     sources: list[IncidentSource] | None = None,
     on_progress: OnProgress = lambda share: None,
-    map_over: MapTasks = map,
+    map_over: MapInOrder = map,
 ) -> YearlyTotal:
     """Estimate the annual harm of a design over its service life, as a study of one point.
 

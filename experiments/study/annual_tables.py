@@ -18,7 +18,6 @@ from typing import Any, Final, NamedTuple
 
 import numpy as np
 
-from sengu.experiments.annual.batches import MapTasks
 from sengu.experiments.annual.estimate import YearlyTotal
 from sengu.experiments.annual.estimator import (
     OnProgress,
@@ -32,6 +31,7 @@ from sengu.experiments.annual.sources import IncidentSource, list_sources
 from sengu.experiments.annual.table import CellSample, IncidentTable, OverlapSample
 from sengu.experiments.results.atomic_write import atomic_write
 from sengu.experiments.results.checksums import digest
+from sengu.experiments.simulation.maps import MapInOrder
 from sengu.experiments.study.analysis.model_estimates import ModelEstimates
 from sengu.experiments.study.context import StudyContext
 from sengu.experiments.study.pace import TaskProgress
@@ -46,7 +46,6 @@ from sengu.experiments.study.storage import (
 )
 from sengu.experiments.study.stored_years import StoredYears
 from sengu.experiments.study.version import program_version
-from sengu.experiments.study.workers import MapInOrder
 
 _SOURCE_FIELDS: Final = (
     "cause",
@@ -64,7 +63,7 @@ class Workers(NamedTuple):
 
     progress: TaskProgress
     map_tables: MapInOrder = map
-    map_incidents: MapTasks = map
+    map_incidents: MapInOrder = map
 
 
 class TableTask(NamedTuple):
@@ -184,7 +183,7 @@ def _estimate_points(
     return [estimates[index] for index in range(len(study.points))]
 
 
-def tabulate(task: TableTask, on_progress: OnProgress, map_over: MapTasks) -> Tabulation:
+def tabulate(task: TableTask, on_progress: OnProgress, map_over: MapInOrder) -> Tabulation:
     """Simulate the incidents that serve some points."""
     try:
         table = build_table(

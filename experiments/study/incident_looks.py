@@ -16,6 +16,7 @@ from typing import Final
 from sengu.experiments.annual.estimate import YearlyTotal
 from sengu.experiments.results.metrics import CLASS_DOWN, DOWNTIME, ESTIMATED, Metric, parse_metric
 from sengu.experiments.results.statistics.interval import Interval
+from sengu.experiments.simulation.maps import MapInOrder
 from sengu.experiments.study.decision import Decision
 from sengu.experiments.study.estimators.incident_mode import (
     IncidentConfig,
@@ -27,7 +28,6 @@ from sengu.experiments.study.estimators.incident_mode import (
 from sengu.experiments.study.plan import Study
 from sengu.experiments.study.precision import INCIDENT_CHECK_SIZES, IncidentMean, PointMetric
 from sengu.experiments.study.stopping import Costs, Look
-from sengu.experiments.study.workers import MapInOrder
 
 _SUPPORTED: Final = frozenset(metric.word for metric in ESTIMATED)
 

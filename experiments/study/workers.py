@@ -34,7 +34,6 @@ from queue import SimpleQueue
 from types import FrameType
 from typing import Any, Final, ParamSpec, TypeVar
 
-from sengu.experiments.simulation.maps import MapInOrder as MapInOrder  # noqa: PLC0414
 from sengu.experiments.simulation.recording.garbage import collect_between_runs, freeze_modules
 from sengu.experiments.study.command_scope import stop_shared_workers
 from sengu.experiments.study.container import read_limits

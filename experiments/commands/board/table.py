@@ -35,8 +35,8 @@ from sengu.experiments.results.formatting import short_number
 
 if TYPE_CHECKING:
     from sengu.experiments.api.designs import Design
+    from sengu.experiments.simulation.maps import MapInOrder
     from sengu.experiments.spec.profile import ProfileSpec
-    from sengu.experiments.study.workers import MapInOrder
     from sengu.models.assembly.design.design import DesignSpec
 
 Json = dict[str, Any]

@@ -277,7 +277,7 @@ def estimate_yearly_faults(
     ).points  # reports faults that do not fit
     for warning in describe_frequent_faults(point):
         print_status(f"note: {warning}")
-    with show_annual_progress() as progress, worker_map(processes, dask, short=True) as map_over:
+    with show_annual_progress() as progress, worker_map(processes, dask) as map_over:
         year = estimate_year(
             design.spec, rates.spec, first, on_progress=progress, map_over=map_over
         )
@@ -398,7 +398,7 @@ class Faults(Rows):
         if self._has_pairs:
             weaknesses = list_weaknesses(self.design.spec, evaluator.profile, outcomes)
             return analyse(evaluator, outcomes, weaknesses, None)
-        with self._use_workers():
+        with self._evaluator.use_workers(self._options.workers):
             weaknesses = find_weaknesses(evaluator, outcomes)
             return find_causes(evaluator, outcomes, weaknesses, self._year)
 
@@ -407,17 +407,9 @@ class Faults(Rows):
         """The findings for which changes were tried."""
         findings, fixed = self._analysis.findings, list[Finding]()
         if not (self._has_pairs or self._options.no_fixes):
-            with self._use_workers():
+            with self._evaluator.use_workers(self._options.workers):
                 find_fixes(self._evaluator, findings, fixed)
         return fixed
-
-    @contextmanager
-    def _use_workers(self) -> Iterator[None]:
-        try:
-            with worker_map(self._options.workers, None, short=True) as self._evaluator.map_over:
-                yield
-        finally:
-            self._evaluator.map_over = map  # The evaluator outlives the workers.
 
     @cached_property
     def _evaluator(self) -> FixEvaluator:

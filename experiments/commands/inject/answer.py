@@ -136,7 +136,7 @@ class Trials(Answer):
         numbered, rows = list(enumerate(configs)), dict[int, Milestones]()
         with (
             show_progress(0, silent=silent) as progress,
-            worker_map(workers, short=True) as map_over,
+            worker_map(workers) as map_over,
         ):
             finished = progress.make_counter(len(configs))
             batches = [numbered[first::_BATCHES] for first in range(min(_BATCHES, len(configs)))]

@@ -75,7 +75,7 @@ class FirstLook:
         faults = analyse_design(
             self._design, workers=self._workers, called=self._called, profile=self._profile.spec
         )
-        with worker_map(self._workers, None, short=True) as map_over:
+        with worker_map(self._workers) as map_over:
             profile = self._profile.spec
             evaluator = FixEvaluator(self._design, map_over, faults.outcomes, profile=profile)
             findings, fixed = self._print_findings(evaluator, faults, everything), list[Finding]()

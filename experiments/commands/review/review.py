@@ -23,6 +23,7 @@ from sengu.experiments.fmea.findings import SHOWN, Finding
 from sengu.experiments.fmea.phases import find_causes, find_fixes
 from sengu.experiments.fmea.safeguards import describe_safeguards
 from sengu.experiments.fmea.verdict import DesignVerdict
+from sengu.experiments.simulation.maps import map_nested
 from sengu.experiments.simulation.trials.trial import TrialConfig
 from sengu.experiments.study.analysis.model_estimates import ModelEstimates
 from sengu.experiments.study.analysis.recommendation import Recommendation, recommend
@@ -37,10 +38,10 @@ if TYPE_CHECKING:
     from sengu.experiments.commands.review.plan import PagePlan
     from sengu.experiments.fmea.survey import FaultOutcome
     from sengu.experiments.results.summary import DesignSummary
+    from sengu.experiments.simulation.maps import MapInOrder
     from sengu.experiments.spec.profile import ProfileSpec
     from sengu.experiments.study.execution import Execution
     from sengu.experiments.study.result import StudyResult
-    from sengu.experiments.study.workers import MapInOrder
     from sengu.models.assembly.design.design import DesignSpec
 
 Key = TypeVar("Key")
@@ -150,10 +151,10 @@ def run_review(
         )
     recommendations, first = _recommend(stored, annual), plan.study.points[0].profile_name
     subject = _choose_subject(annual, recommendations)
-    designs = {
-        name: _review_design(plan, name, tables[name], annual[name, first], subject)
-        for name in specs
-    }
+    designs = {}
+    for name, table in tables.items():
+        with table.evaluator.use_workers(execution.workers):
+            designs[name] = _review_design(plan, name, table, annual[name, first], subject)
     findings = designs[subject].findings[:SHOWN]
     return Review(
         plan=plan,
@@ -177,7 +178,7 @@ def run_review(
 def add_changes(review: Review, execution: Execution) -> Review:
     """Return a review with the fixes of its findings, and their annual effects."""
     evaluator, findings = review.evaluator, list[Finding]()
-    with worker_map(execution.workers, execution.dask) as evaluator.map_over:
+    with evaluator.use_workers(execution.workers, execution.dask):
         find_fixes(evaluator, review.findings, findings)
         changed = _estimate_fixes(review.plan, evaluator, findings)
     return replace(review, findings=findings, changed=changed, has_changes=True)
@@ -197,7 +198,8 @@ def _tabulate_faults(plan: PagePlan, name: str, execution: Execution) -> _Table:
     design, profile = plan.designs[name], plan.study.points[0].profile
     outcomes = single_faults(design.spec, TRIALS, plan.study.seed, execution, profile)
     evaluator = FixEvaluator(design, map, outcomes, profile=profile)
-    table = _Table(evaluator, outcomes, find_weaknesses(evaluator, outcomes))
+    with evaluator.use_workers(execution.workers):
+        table = _Table(evaluator, outcomes, find_weaknesses(evaluator, outcomes))
     verdict = analyse(*table, None).verdict
     if not verdict.is_sound:  # The annual estimate may still find a flaw.
         print_status(f"{name}: {verdict.summary}")
@@ -224,14 +226,16 @@ def _estimate_years(
     jobs = [(specs[key], by_name[profile], plan.study.seed) for key, profile in keys]
     years = {}
     with show_phase("annual estimate") as set_share:
-        for key, year in zip(keys, map_over(_run_estimate, jobs), strict=True):
+        for key, year in zip(keys, map_nested(map_over, _run_estimate, jobs), strict=True):
             years[key] = year
             set_share(len(years) / len(keys))
     return years
 
 
-def _run_estimate(job: tuple[DesignSpec, ProfileSpec, int]) -> YearlyTotal:
-    return estimate_year(*job)
+def _run_estimate(
+    job: tuple[DesignSpec, ProfileSpec, int], map_over: MapInOrder = map
+) -> YearlyTotal:
+    return estimate_year(*job, map_over=map_over)
 
 
 def _estimate_fixes(

@@ -8,6 +8,7 @@ from typing import Any, Final
 import pandas as pd
 
 import sengu
+from sengu.experiments.commands.faults.answer import analyse_design
 from sengu.experiments.fmea.failure_modes import REPAIRED_NS, possible_faults
 from sengu.experiments.fmea.survey import survey_faults
 from tests.validation.campaign.cases import (
@@ -72,10 +73,8 @@ def check_workers(case: Case) -> Figures:
 def _analyse_faults(case: Case, workers: int) -> list[str]:
     """Return a line for each trial of the single faults, and the findings with their fixes."""
     forget_incidents()
-    faults = sengu.faults(
-        case.load(), profile=case.short_profile(), seed=case.seed, workers=workers
-    )
-    assert isinstance(faults, sengu.Faults)
+    profile = case.short_profile().spec
+    faults = analyse_design(case.load(), profile=profile, seed=case.seed, workers=workers)
     trials = [
         f"{each.fault}: {trial.severity}" for each in faults.outcomes for trial in each.trials
     ]

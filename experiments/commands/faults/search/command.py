@@ -83,7 +83,7 @@ def find_chains(
     with (
         _partial_result(search, called),
         show_progress(0) as progress,
-        worker_map(read_workers(workers), dask, short=True) as map_over,
+        worker_map(read_workers(workers), dask) as map_over,
     ):
         search.run(budget, map_over, progress.make_counter(budget))
         if search.harmful_runs:

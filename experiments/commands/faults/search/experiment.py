@@ -9,11 +9,11 @@ from typing import Final, NamedTuple, TypeVar
 from sengu.experiments.commands.faults.search.chain import Chain
 from sengu.experiments.commands.faults.search.goals import Goal
 from sengu.experiments.commands.faults.search.states import Phase, StateRecorder
+from sengu.experiments.simulation.maps import MapInOrder
 from sengu.experiments.simulation.recording.garbage import collect_after_run
 from sengu.experiments.simulation.trials.fault_script import parse_fault
 from sengu.experiments.simulation.trials.runner import TrialRunner
 from sengu.experiments.simulation.trials.trial import TrialConfig, parse_script
-from sengu.experiments.study.workers import MapInOrder
 from sengu.models.assembly.design.design import DesignSpec
 from sengu.models.base.files.errors import SpecError
 from sengu.models.script.code import CodeError

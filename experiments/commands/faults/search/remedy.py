@@ -17,7 +17,7 @@ from sengu.experiments.commands.faults.search.explore import Search
 from sengu.experiments.commands.faults.search.space import FaultSpace
 from sengu.experiments.fmea.candidates import candidate_fixes, guessed_fixes
 from sengu.experiments.fmea.evaluator import FixEvaluator, Regression, Scenario
-from sengu.experiments.study.workers import MapInOrder
+from sengu.experiments.simulation.maps import MapInOrder
 from sengu.models.assembly.design.design import DesignSpec
 from sengu.models.base import instructions
 from sengu.models.base.system import ProposedChange
