@@ -110,7 +110,7 @@ def _find_worst(design: Design, workers: int) -> Finding:
     from sengu.experiments.study.worker_map import worker_map
 
     outcomes = analyse_design(design, workers=workers).outcomes
-    with worker_map(workers, None, short=True) as map_over:
+    with worker_map(workers) as map_over:
         evaluator = FixEvaluator(design, map_over, outcomes, profile=load_profile(PROFILE)[1])
         return next(complete_findings(find_weaknesses(evaluator, outcomes), evaluator))
 

@@ -19,7 +19,6 @@ def worker_map(
     workers: int,
     dask: str | None = None,
     *,
-    short: bool = False,
     long: bool = False,
     on_progress: Callable[[float], object] = lambda items: None,
 ) -> Iterator[MapInOrder]:
