@@ -165,10 +165,11 @@ def describe_effect(outcome: FaultOutcome, harm: HarmKind) -> str:
         return "there is only one master"
     longest, others = _separate_stores(outcome)
     stores = f" of {join_words(longest)}" if longest else ""
+    duration = _duration(row.two_masters, outcome) + others
     if row.writes_lost <= 1:
         use = "but only one is used" if row.worst.is_brief or row.share else "and users are down"
-        return f"two masters{stores} are writable {_duration(row.two_masters)}{others}, {use}"
-    text = f"two masters{stores} accept writes {_duration(row.two_masters)}{others}"
+        return f"two masters{stores} are writable {duration}, {use}"
+    text = f"two masters{stores} accept writes {duration}"
     if row.two_masters.is_brief:
         return f"{text}, and up to {lost}"
     return f"{text}, and one of them loses its writes"
@@ -201,7 +202,7 @@ def describe_outage(outcome: FaultOutcome) -> str:
     users = "nobody can write" if is_total else f"{row.affected_users} are down"
     lasting = sum(trial.serving in LASTING_RETURNS for trial in outcome.trials)
     trials = f", in {lasting} of {len(outcome.trials)} trials" if row.down.is_brief else ""
-    return f"{users} {describe_relapse(outcome)}{_duration(row.worst)}{trials}"
+    return f"{users} {describe_relapse(outcome)}{_duration(row.worst, outcome)}{trials}"
 
 
 def describe_relapse(outcome: FaultOutcome) -> str:
@@ -212,17 +213,16 @@ def describe_relapse(outcome: FaultOutcome) -> str:
     return f"for {format_seconds(median(firsts_s))}, and again from the repair "
 
 
-def _duration(duration: OutageDuration) -> str:
+def _duration(duration: OutageDuration, outcome: FaultOutcome) -> str:
+    """Describe the longest duration of a harm in an outcome's trials."""
     if duration.is_brief:
         return f"for {duration.text}"
     if duration.ends == PERSON:
         return "until an operator acts"
-    is_slow = duration.seconds >= SLOW_RECOVERY_S
-    return (
-        f"until it is repaired, and up to {format_seconds(duration.seconds)} longer"
-        if is_slow
-        else "until it is repaired"
-    )
+    if duration.seconds < SLOW_RECOVERY_S:
+        return "until it is repaired"
+    extent = "at worst" if len(outcome.trials) > 1 else "in one trial"
+    return f"until it is repaired, and {extent} {format_seconds(duration.seconds)} longer"
 
 
 def hosts_of_masters(design: DesignSpec, placement: Placement = INITIAL) -> dict[str, str]:

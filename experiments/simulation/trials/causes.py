@@ -294,7 +294,8 @@ class CauseRecorder:
             return _OutageCause(cause, cause)
         if not isinstance(blocker.needs, Pool) or blocker.stage == "backend":
             cause = self._describe_unreachable(blocker)
-            return _OutageCause(cause, cause)
+            store = blocker.needs.store if isinstance(blocker.needs, Pool) else ""
+            return _OutageCause(cause, cause, store)
         manager = self._world.managers[blocker.needs.store]
         lasting, passing = self._diagnose_store(blocker, manager)
         if lasting and (note := manager.minority_note):

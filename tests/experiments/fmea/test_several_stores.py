@@ -103,6 +103,18 @@ def test_a_store_that_works_has_no_cause():
     assert [*dict(find(TICKETS, "down cache1").details)] == ["Cause for sessions"]
 
 
+def test_a_failed_proxy_names_its_store():
+    """The cause would not say which of the stores is out of reach."""
+    design = parse_design("""
+hosts: [g1, r1, w]
+galera: {orders: [g1]}
+proxysql: {orders: [w]}
+redis: {sessions: [r1]}
+applications: {web: {instances: [w], stores: [orders, sessions]}}
+""")
+    assert [*dict(find(design, "hang proxysql@w").details)] == ["Cause for orders"]
+
+
 def test_a_lost_application_does_not_hide_its_stores():
     """A second instance would seem to be enough."""
     finding = find(Design.of(TICKETS, ["applications.shop.instances=[web1]"]), "down east")
