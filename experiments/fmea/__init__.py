@@ -16,6 +16,7 @@ safeguards.py        what the verdict owes to assumed safeguards
 clauses.py           describes a fault and its effect
 placements.py        where the master runs after a failover
 candidates.py        the changes that may fix a finding; options.py: those of single options
+tiebreakers.py       a third site for all majorities and single failover managers
 screening.py         finds the changes that help against a finding's fault
 evaluator.py         simulates a change against all single faults, for every command
 annual_effect.py     what a change gains and costs in a year, and whether it is worth making

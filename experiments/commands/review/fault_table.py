@@ -51,12 +51,12 @@ def build_fault_rows(review: Review, name: str, limit: int | None = None) -> Ite
 
     groups = group_equal_outcomes(outcome for outcome in outcomes if not outcome.harmless)
     groups = sorted(groups, key=rank, reverse=True)[:limit]
-    for group in sorted(groups, key=lambda group: -_sum_rates(group, rates)):
+    for group in sorted(groups, key=lambda group: -_explain_rate(group, rates)[0]):
         row = _build_row(group[0])
         outage = row.downtime_cell + (f" ({row.affected_users})" if row.share_suffix else "")
         yield [
             Cell(_describe_group(group, design)),
-            Cell(_describe_rate(group, rates), "rate"),
+            _build_rate_cell(group, rates),
             Cell(outage, "" if row.worst.is_brief else "down"),
             Cell(
                 row.two_masters.text + row.stores_suffix,
@@ -90,15 +90,17 @@ def _build_row(outcome: FaultOutcome) -> FaultRow:
     return row._replace(down=down, worst=worst)
 
 
-def _sum_rates(group: Sequence[FaultOutcome], rates: FaultRates) -> float:
-    return sum(rates.per_year(outcome.mode.fault) for outcome in group)
+def _explain_rate(group: Sequence[FaultOutcome], rates: FaultRates) -> tuple[float, str]:
+    return rates.explain([outcome.mode.fault for outcome in group])
 
 
-def _describe_rate(group: Sequence[FaultOutcome], rates: FaultRates) -> str:
-    if per_year := _sum_rates(group, rates):
-        return format_rate(per_year)
-    is_covered = any(rates.covers(outcome.mode.fault) for outcome in group)
-    return "only for seconds" if is_covered else "rate unknown"
+def _build_rate_cell(group: Sequence[FaultOutcome], rates: FaultRates) -> Cell:
+    per_year, counted = _explain_rate(group, rates)
+    if per_year:
+        return Cell(format_rate(per_year), "rate", counted)
+    faults = (outcome.mode.fault for outcome in group)
+    is_brief = any(rates.covers(fault) and not rates.per_year(fault) for fault in faults)
+    return Cell("only for seconds" if is_brief else "rate unknown", "rate")
 
 
 def _describe_group(group: Sequence[FaultOutcome], design: DesignSpec) -> str:
