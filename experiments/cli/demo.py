@@ -15,6 +15,7 @@ from sengu.experiments.api.argument_types import YEARS
 from sengu.experiments.cli.options import Workers, is_given
 from sengu.experiments.cli.output import show
 from sengu.experiments.cli.reporting import print_note, stream_output
+from sengu.experiments.results.atomic_write import atomic_write
 
 if TYPE_CHECKING:
     from sengu.experiments.api.designs import Design
@@ -85,7 +86,8 @@ def demo(
     with stream_output():
         show([_INTRODUCTION, ""])
         out.mkdir(parents=True, exist_ok=True)
-        file.write_text(DESIGN, encoding="utf-8")
+        with atomic_write(file) as temporary:
+            temporary.write_text(DESIGN, encoding="utf-8")
         inject(design, FAULT, until="300s").figure().save(out / "incident.png")
         finding = _find_worst(design, execution.workers)
         assert finding.remedy is not None
