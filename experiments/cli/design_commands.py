@@ -21,7 +21,7 @@ if TYPE_CHECKING:
 
 _NEXT_STEPS: Final = """
 To simulate one of these designs:
-  sengu sentinel-3-hosts --profile own-rooms
+  sengu patroni-3-sites --profile own-rooms
 To write your own, edit a template ({templates}):
   sengu design --template redis-sentinel > my-design.yaml
   sengu my-design.yaml"""
