@@ -50,7 +50,7 @@ class Outlook:
         if not is_harmed(self._trial.world):
             return f"for {elapsed}"
         if is_harmed(self._later) and (end := self._describe_end(is_harmed)):
-            return f"{end} ({elapsed} by the end of the trial)"
+            return f"{end} ({elapsed} in this trial)"
         return f"for more than {elapsed} (the trial ends first)"
 
     def _describe_end(self, is_harmed: Callable[[World], bool]) -> str:

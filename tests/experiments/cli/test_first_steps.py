@@ -86,8 +86,8 @@ def test_help_leads_to_a_design_file(command: str, capsys: pytest.CaptureFixture
     [
         (["down a at 60s for 5min"], "Split brain in cache and orders until an operator acts ("),
         (["down a at 60s for 5min", "--repeat=2", "--workers=1"], "split brain outlasted 2 of 2"),
-        (["down east at 60s"], "Users are down until east is back (5 min by the end"),
-        (["down east at 60s", "--until=62s"], "until east is back (2.0 s by the end"),
+        (["down east at 60s"], "Users are down until east is back (5 min in this trial)"),
+        (["down east at 60s", "--until=62s"], "until east is back (2.0 s in this trial)"),
         (["down a at 60s", "--until=62s"], "Users are down for more than 2.0 s"),
     ],
 )

@@ -23,7 +23,7 @@ def test_one_trial_prints_the_trace_in_script_time(capsys: pytest.CaptureFixture
     """If this fails, times are not those of the script, or the summary is missing."""
     assert main(KILL) == 0
     lines = capsys.readouterr().out.splitlines()
-    assert lines[0].startswith("Users were down for ")
+    assert lines[0].startswith("Users are down until an operator acts (20 s in this trial).")
     assert "0 or 1 acknowledged writes lost" in lines[0]
     assert lines[2].split() == ["time_s", "entity", "event"]
     assert lines[3].split()[:3] == ["60.000", "faults", "fault-begin"]

@@ -115,7 +115,8 @@ def test_each_store_has_its_own_harm(tmp_path: Path) -> None:
         "applications: {shop: {instances: [web], stores: [sessions, orders]}}\n"
     )
     trial, harm = _simulate(design, tmp_path, "hang patroni@a at 60s", until="5min")
-    assert "Split brain in orders for" in TrialReport(trial.config).summary()
+    summary = TrialReport(trial.config).summary()
+    assert "Split brain in orders at least until patroni@a is back" in summary
     lost = round(harm[1].lost)
     # Writes in flight to a replica may be lost with the master; commits that waited for it are not.
     _, crashed = _simulate(design, tmp_path, "down a at 60s", until="5min")
