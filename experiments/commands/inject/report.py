@@ -31,6 +31,7 @@ _BURST_NS: Final = 10 * NS_PER_S
 _SERVICE: Final = "service"
 _ESSENTIAL: Final = frozenset(
     {"fault-begin", "fault-end", "role", "writes-lost", "promotes", "swap-back"}
+    | {"takeover-acknowledged"}
 )
 _CLIENT_EVENTS: Final = frozenset({"connected", "disconnected", "calls-fail", "calls-succeed"})
 
