@@ -52,7 +52,7 @@ class YearFigures(NamedTuple):
         ranges: the text of each range under uncertain rates; empty if there is none.
         by_store: each store's part of a metric; empty for a design with one store.
         risk_label: the label of the split-brain risk, with its threshold.
-        down_s: the annual downtime; 0 if it is unknown.
+        down_s, split_s: the annual downtime and split brain; 0 if unknown.
         written_s: the annual time in which clients write to both masters, if that is known.
     """
 
@@ -61,7 +61,13 @@ class YearFigures(NamedTuple):
     by_store: Mapping[Metric, Mapping[str, float]]
     risk_label: str
     down_s: float
+    split_s: float
     written_s: float | None
+
+    @property
+    def shows_written(self) -> bool:
+        """Whether there is enough split brain to say how much of it has writes to both masters."""
+        return self.written_s is not None and self.split_s >= LONG_SPLIT_BRAIN_S
 
     def get_label(self, metric: Metric) -> str:
         """Return the label of a metric's row."""
@@ -100,7 +106,8 @@ def read_year(year: YearlyTotal, long_split_brain_s: float = LONG_SPLIT_BRAIN_S)
         by_store=by_store,
         risk_label=_label_risk(long_split_brain_s),
         down_s=year.mean_of("down_s"),
-        written_s=year.mean_of("split_written_s") if year.mean_of("split_brain_s") else None,
+        split_s=year.mean_of("split_brain_s"),
+        written_s=year.mean_of("split_written_s"),
     )
 
 
@@ -122,7 +129,8 @@ def read_summary(summary: DesignSummary, *, has_stores: bool = True) -> YearFigu
         by_store={metric: _read_stores(summary, metric) for metric in _STORE_METRICS},
         risk_label=_label_risk(summary.long_split_brain_s, summary.period_length),
         down_s=DOWNTIME.scale * means[DOWNTIME],
-        written_s=written.estimate if written is not None and means[SPLIT_BRAIN] else None,
+        split_s=means[SPLIT_BRAIN],
+        written_s=None if written is None else written.estimate,
     )
 
 
@@ -177,8 +185,9 @@ def list_year_rows(profile_name: str, figures: YearFigures) -> list[list[str]]:
             [figures.get_label(metric), figures.estimates[metric], figures.ranges.get(metric, "")]
         )
         details = [figures.describe_stores(metric)]
-        if metric == SPLIT_BRAIN and figures.written_s is not None:
-            details.append(f"clients write to both masters for {format_seconds(figures.written_s)}")
+        if metric == SPLIT_BRAIN and figures.shows_written:
+            written = format_seconds(figures.written_s or 0.0)
+            details.append(f"clients write to both masters for {written}")
         if any(details):
             rows.append([f"  {'; '.join(filter(None, details))}"])
     return rows if any(figures.ranges.values()) else [row[:2] for row in rows]
@@ -196,7 +205,7 @@ def _compare_rows(designs: Sequence[YearFigures]) -> Iterator[list[str]]:
         amounts = [design.by_store.get(metric, {}) for design in designs]
         for store in _select_stores(amounts):
             yield [f"  {store}", *(_format_part(metric, own.get(store)) for own in amounts)]
-        if metric == SPLIT_BRAIN and any(design.written_s is not None for design in designs):
+        if metric == SPLIT_BRAIN and any(design.shows_written for design in designs):
             times = (_format_part(metric, design.written_s) for design in designs)
             yield ["  with writes to both", *times]
 

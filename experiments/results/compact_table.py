@@ -46,14 +46,28 @@ class CompactTable(Table):
 
     def format(self, width: int) -> str | None:
         """Return the table as text of at most ``width`` columns; None if it cannot fit."""
-        full_rows = [row for row in self._texts if len(row) > 1]
+        return self._format_rows(self._texts, width) or self._format_rows(
+            self._lift_labels(), width
+        )
+
+    def _lift_labels(self) -> list[list[str]]:
+        """Return the rows with each label on a line of its own, to make room for the cells."""
+        rows = []
+        for label, *cells in self._texts:
+            rows.append([label])
+            if cells:
+                rows.append([_INDENT, *cells])
+        return rows
+
+    def _format_rows(self, rows: Sequence[Sequence[str]], width: int) -> str | None:
+        full_rows = [row for row in rows if len(row) > 1]
         gaps = len(self.columns) - 1
         widths = _fit_columns(full_rows, width - _GAP * gaps)
         if widths is None:
             return None
         gap = _WIDE_GAP if sum(widths) + _WIDE_GAP * gaps <= width else _GAP
         lines: list[str] = []
-        for row in self._texts:
+        for row in rows:
             lines += self._format_row(row, widths, gap) if len(row) > 1 else _wrap(row[0], width)
         return "\n".join(lines)
 

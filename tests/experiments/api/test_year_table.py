@@ -26,6 +26,7 @@ WIDE = YearFigures(
     by_store={SPLIT_BRAIN: STORES, WRITES_LOST: STORES},
     risk_label="split-brain risk (over 60 s)",
     down_s=6000.0,
+    split_s=6000.0,
     written_s=660.0,
 )
 
@@ -49,6 +50,16 @@ def test_no_name_or_figure_is_broken(width, count):
     assert text.count("1 h 40 min") == text.count("(1 h 30 min to 1 h 50 min)") == 3 * count
     assert WIDE.ranges[DOWNTIME] in text
     assert [store for store in STORES if store in text] == [*STORES][3:]
+
+
+def test_long_names_move_the_labels_above_the_cells():
+    """The table would be split in three, each with all the labels."""
+    store = next(iter(STORES))
+    row = [f"host a ({store}) dies", "32 s, up to 34 s", f"{store}: 11 s", f"{store}: 7,600"]
+    table = compact_table(["title", "outage", "split", "lost"], row, text_columns=None)
+    _, _, label, *cells = render_text([table], 80).splitlines()
+    assert label == f"  {row[0]}"
+    assert len(cells) == 2 and cells[0].count(store) == 2 and len(cells[0]) <= 80
 
 
 def test_a_remark_spans_the_columns_and_markup_stays_text():

@@ -66,10 +66,10 @@ def test_files_are_checked_drafted_and_simulated(capsys: pytest.CaptureFixture[s
     assert read_as.startswith("Read as: Redis on 192.0.2.11, 192.0.2.12 (sentinel.conf)")
     assert "Read as" not in err
     assert findings.startswith("sentinel.conf:2: error: No failover once one host is lost")
-    verdict, assumed = "The design survives the loss of", "not mentioned in any file: app1 and app2"
+    verdict, assumed = "One fault of 30 min", "not mentioned in any file: app1 and app2"
     places = [
         rest.index(text)
-        for text in (verdict, "An average year under", "\n1. ", "single fault", assumed)
+        for text in (verdict, "An average year under", "\n1. ", "single faults", assumed)
     ]
     assert places == sorted(places)
     title = rest[rest.index("\n1. ") : rest.index("\n   Cause: ")]

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import re
 from pathlib import Path
 
 import pytest
@@ -43,7 +44,7 @@ def test_per_store_metrics_add_up_to_the_total(stored_study: Path) -> None:
     assert by_store["writes_lost"].sum() == pytest.approx(runs["writes_lost"].sum())
     assert by_store.loc["sessions", "split_brain_s"] == pytest.approx(runs["split_brain_s"].sum())
     assert runs["split_brain_s"].sum() > 0 == by_store.loc["carts", "split_brain_s"]
-    assert "of sessions" in str(results)
+    assert re.search(r"\n    sessions \d.*, carts none seen", str(results))
 
 
 def test_years_without_the_stores_table_do_not_count_as_harmless(stored_study: Path) -> None:
