@@ -184,7 +184,7 @@ def test_estimates_may_finish_in_any_order(monkeypatch):
     monkeypatch.setattr(
         "sengu.experiments.fmea.evaluator.estimate_year", lambda design, *_, **__: design
     )
-    evaluator = FixEvaluator(SENTINEL, lambda work, jobs: map(work, reversed(jobs)))
+    evaluator = FixEvaluator(SENTINEL, lambda work, jobs: [*map(work, reversed(jobs))][::-1])
     assert evaluator.estimate_years((), ("sentinel.shop.quorum=3",))[0] is SENTINEL.spec
 
 
