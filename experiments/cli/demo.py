@@ -124,7 +124,7 @@ def _print_answer(
     from sengu.experiments.api.display import Verbatim
     from sengu.experiments.api.year_table import read_summary, year_table
 
-    designs = {summary.design: read_summary(summary) for summary in summaries}
+    designs = {summary.design: read_summary(summary).abridge() for summary in summaries}
     out, arguments = file.parent, f"{quote(str(file))} --profile {PROFILE}"
     show(
         [

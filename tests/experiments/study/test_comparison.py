@@ -128,13 +128,12 @@ def test_compare_prints_tables_and_json(
     words += ["--years", "3", "--horizon", "20d", "--workers", "1"]
     assert main(words) == 0
     shown = capsys.readouterr().out
-    assert "under cloud-2015, 3 paired runs" in shown
+    assert "under cloud-2015" in shown and "From 3 paired runs" in shown
     assert "more than the best" not in shown
     # The results of single faults come first, then the recommendation, then the table.
-    assert shown.partition("\n")[2].startswith(
-        "When a01 hangs: with “deck-redis”, redundancy returns by itself; "
-        "with “deck-redis-never-moved”,\nredundancy stays lost"
-    )
+    faults = " ".join(shown.partition("\n\n")[0].split())
+    assert faults.startswith("One fault of 30 min") and shown.count("One fault") == 1
+    assert "host a01 hangs" in faults and "an operator must restore" in faults
     assert shown.index("No recommendation: ") < shown.index("paired runs")
     assert main([*words, "--all"]) == 0
     details = capsys.readouterr().out
@@ -142,7 +141,10 @@ def test_compare_prints_tables_and_json(
     assert main([*words, "--json"]) == 0
     document = json.loads(capsys.readouterr().out)
     results = document["rankings"]
-    assert " ".join(document["faults"]) in " ".join(shown.split())
+    assert document["faults"][0].startswith(
+        "When a01 hangs: with “deck-redis”, redundancy returns by itself; "
+        "with “deck-redis-never-moved”, redundancy stays lost"
+    )
     assert set(document["beaten_by_none"]["cloud-2015"]) <= {words[1], words[2]}
     assert document["recommendations"]["cloud-2015"]["design"] is None
     assert document["hosts"][words[1]] == 5
