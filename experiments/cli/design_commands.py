@@ -6,10 +6,11 @@ import os
 import textwrap
 from collections.abc import Iterator, Mapping
 from pathlib import Path
-from typing import TYPE_CHECKING, Annotated, Final
+from typing import TYPE_CHECKING, Annotated
 
 import typer
 
+from sengu.experiments.cli import output
 from sengu.experiments.cli.completion import complete_design
 from sengu.experiments.cli.errors import UsageError
 from sengu.experiments.cli.options import Overrides, Profile, refuse_repeated_paths
@@ -18,13 +19,6 @@ from sengu.experiments.cli.output import show_json
 if TYPE_CHECKING:
     from sengu.experiments.spec.profile import FaultSpec, PeopleSpec, ProfileSpec
     from sengu.models.assembly.design.design import DesignSpec
-
-_NEXT_STEPS: Final = """
-To simulate one of these designs:
-  sengu patroni-3-sites --profile own-rooms
-To write your own, edit a template ({templates}):
-  sengu design --template redis-sentinel > my-design.yaml
-  sengu my-design.yaml"""
 
 
 def register(app: typer.Typer) -> None:
@@ -42,17 +36,26 @@ def list_shipped() -> None:
 
     Example: `sengu list`
     """
+    from sengu.experiments.api.display import Verbatim
     from sengu.experiments.spec.catalogue import load_design, load_profile
     from sengu.experiments.spec.configs.drafts.build import templates
     from sengu.experiments.spec.shipped import shipped
 
     designs = {name: load_design(name)[1].title for name in shipped("design")}
     profiles = {name: load_profile(name)[1].title for name in shipped("profile")}
-    typer.echo("designs: which programs run on which hosts (deck-* are from the case study)")
+    output.show(["designs: which programs run on which hosts (deck-* are from the case study)"])
     _print_titles(designs)
-    typer.echo("\nprofiles: how often things fail, and how long repairs take")
+    output.show(["", "profiles: how often things fail, and how long repairs take"])
     _print_titles(profiles)
-    typer.echo(_NEXT_STEPS.format(templates=", ".join(templates())))
+    next_steps = (
+        "",
+        "To simulate one of these designs:",
+        Verbatim("  sengu patroni-3-sites --profile own-rooms"),
+        f"To write your own, edit a template ({', '.join(templates())}):",
+        Verbatim("  sengu design --template redis-sentinel > my-design.yaml"),
+        Verbatim("  sengu my-design.yaml"),
+    )
+    output.show(next_steps)
 
 
 def _print_titles(titles: Mapping[str, str]) -> None:

@@ -74,7 +74,7 @@ def describe(usage: Usage) -> str:
     downtime = next((line for line in lines if line.startswith("downtime ")), "")
     return (
         f"{usage.cpu_s:6.1f} CPU s {usage.wall_s:6.1f} s {usage.peak_bytes / 1e6:5.0f} MB "
-        f"exit {usage.code}  {downtime[:44]}"
+        f"exit {usage.code}  {downtime[:64]}"
     )
 
 
