@@ -290,7 +290,7 @@ class Finding(NamedTuple):
         """Yield a label and a sentence for each blocked data store, and each further blocker."""
         factors = self.reason.describe_factors(*self._list_settings())
         for number, (stores, text) in enumerate(factors):
-            if stores:
+            if stores and self.outcome.several_stores:
                 yield f"Cause for {stores}", f"{text}."
             else:
                 yield "Also" if number else "Cause", f"{text}."
