@@ -29,7 +29,7 @@ _CLAUSES: Final = {
     "kill": "{} crashes",
     "kill-backend": "a backend of {} crashes",
     "hang": "{} hangs",
-    "isolate": "{} is partitioned from all other hosts",
+    "isolate": "{} is isolated",
     "partition": "{} is partitioned from the rest",
     "cut": "the link {} is cut",
     "flap": "the link {} flaps",

@@ -90,4 +90,5 @@ def describe_unfixed(findings: Sequence[Finding], *, with_reasons: bool = False)
         yield from (f"Fix for finding {number}: {text}" for number, text in advice.items())
     elif advice:
         numbers = join_words([*advice], "or")
-        yield f"No change worth making was found for finding {numbers}; sengu improve tries more."
+        change = "further change" if any(each.remedy for each in findings) else "change"
+        yield f"No {change} worth making was found for finding {numbers}; sengu improve tries more."

@@ -333,7 +333,7 @@ def test_the_worst_case_is_the_largest_loss_whatever_its_rate():
     (trial,) = finding.outcome.trials
     mild = replace(finding.outcome, trials=(replace(trial, writes_lost=5000.0),))
     verdict = design_verdict(REDIS.spec, outcomes, [finding._replace(outcome=mild)])
-    assert [*verdict_rows(verdict)] == ["host a is partitioned from all other hosts"]
+    assert [*verdict_rows(verdict)] == ["host a is isolated"]
 
 
 def test_a_partial_fix_is_completed_by_a_second_change():

@@ -38,7 +38,7 @@ def test_a_fix_of_two_findings_has_one_row_and_one_warning(finding):
         "lost writes A fence the old master by cutting its power 1, 3 - - - "
         "A: Removes finding 1. A: Mitigates finding 3. A: Cost: 1 more host. "
         "A: Warning: it can stop the cluster. "
-        "No change worth making was found for finding 2; sengu improve tries more."
+        "No further change worth making was found for finding 2; sengu improve tries more."
     )
     assert print_changes(fixed, helped, everything=True).count("watchdog:") == 1
 

@@ -30,7 +30,7 @@ _FAULTS: Final = {
     f"{_TARGET} crashes": "kill {0} at {at}s",
     f"a backend of {_TARGET} crashes": "kill-backend {0} at {at}s",
     f"{_TARGET} hangs": f"hang {{0}} {_LASTING}",
-    f"{_TARGET} is partitioned from all other hosts": f"isolate {{0}} {_LASTING}",
+    f"{_TARGET} is isolated": f"isolate {{0}} {_LASTING}",
     f"{_TARGET} is partitioned from the rest": f"partition {{0}} {_LASTING}",
     f"{_TARGET} and {_TARGET} are partitioned": f"cut {{0}}-{{1}} {_LASTING}",
     f"the disk of {_TARGET} is slow": f"slow {{0}} {_LASTING} fsync 3s",
