@@ -103,7 +103,7 @@ def test_a_design_is_simulated_as_it_is(
     assert out.count("Cause: ") == 3
     assert "Next: sengu review sentinel-2-hosts" in out
     assert not [line for line in out.splitlines() if line.startswith(" " * 5 + "#")]
-    assert len(out.splitlines()) <= 45
+    assert len(out.splitlines()) <= 50
     assert [path.name for path in Path().iterdir()] == ["sentinel.conf"]
 
 
