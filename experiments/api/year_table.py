@@ -44,7 +44,7 @@ _PERCENTILES: Final = {_TYPICAL_YEAR: "  in a typical year", WORST_YEAR: "  1 ye
 _RATE_RANGE: Final = "with uncertain rates"
 
 
-class YearFigures(NamedTuple):
+class YearColumn(NamedTuple):
     """What the table shows of one design.
 
     Attributes:
@@ -69,7 +69,7 @@ class YearFigures(NamedTuple):
         """Whether there is enough split brain to say how much of it has writes to both masters."""
         return self.written_s is not None and self.split_s >= LONG_SPLIT_BRAIN_S
 
-    def abridge(self) -> YearFigures:
+    def abridge(self) -> YearColumn:
         """Return the means and the risk alone."""
         means = {
             metric: text for metric, text in self.estimates.items() if metric not in _PERCENTILES
@@ -92,8 +92,8 @@ class YearFigures(NamedTuple):
         return text
 
 
-def read_year(year: YearlyTotal, long_split_brain_s: float = LONG_SPLIT_BRAIN_S) -> YearFigures:
-    """Return the figures of an annual estimate; a risk that was never seen has no row."""
+def read_year(year: YearlyTotal, long_split_brain_s: float = LONG_SPLIT_BRAIN_S) -> YearColumn:
+    """Return the column of an annual estimate; a risk that was never seen has no row."""
     estimates = {metric: format_estimate(year, HARM_OF[metric]) for metric in HARM}
     if (risk := year.risk(long_split_brain_s)).estimate:
         estimates[SPLIT_BRAIN_RISK] = format_probability(risk)
@@ -107,7 +107,7 @@ def read_year(year: YearlyTotal, long_split_brain_s: float = LONG_SPLIT_BRAIN_S)
         by_store[SPLIT_BRAIN_RISK] = {
             name: p.estimate for name, p in risks.items() if p is not None
         }
-    return YearFigures(
+    return YearColumn(
         estimates=estimates,
         ranges={metric: format_rate_range(year, HARM_OF[metric]) for metric in HARM},
         by_store=by_store,
@@ -118,9 +118,11 @@ def read_year(year: YearlyTotal, long_split_brain_s: float = LONG_SPLIT_BRAIN_S)
     )
 
 
-def read_summary(summary: DesignSummary, *, has_stores: bool = True) -> YearFigures:
-    """Return the figures of a design in a study; without a data store, only its downtime."""
-    estimates, ranges, means = {}, {}, {}
+def read_summary(summary: DesignSummary, *, has_stores: bool = True) -> YearColumn:
+    """Return the column of a design in a study; without a data store, only its downtime."""
+    estimates = {}
+    ranges = {}
+    means = {}
     for metric in HARM:
         mean = summary.estimate(metric.number)
         estimates[metric] = number_cell(mean, number=metric.format)
@@ -130,7 +132,7 @@ def read_summary(summary: DesignSummary, *, has_stores: bool = True) -> YearFigu
     if not has_stores:
         estimates = {DOWNTIME: estimates[DOWNTIME]}
     written = summary.estimate(BOTH_WRITTEN.number)
-    return YearFigures(
+    return YearColumn(
         estimates=estimates | _read_percentiles(summary),
         ranges=ranges,
         by_store={metric: _read_stores(summary, metric) for metric in _STORE_METRICS},
@@ -160,7 +162,7 @@ def _label_risk(longer_than_s: float, period: str = "a year") -> str:
     return f"split-brain risk (over {longer_than_s:,.10g} s{within})"
 
 
-def year_table(profile_name: str, designs: Mapping[str, YearFigures]) -> Table:
+def year_table(profile_name: str, designs: Mapping[str, YearColumn]) -> Table:
     """Return the table for a terminal; several designs have a column each."""
     first, *others = designs.values()
     if others:
@@ -178,29 +180,29 @@ def describe_intervals(summaries: Sequence[DesignSummary]) -> str:
     return " ".join(sentences)
 
 
-def list_year_rows(profile_name: str, figures: YearFigures) -> list[list[str]]:
+def list_year_rows(profile_name: str, column: YearColumn) -> list[list[str]]:
     """Return the headings and rows of one design. A row of one cell details the row above it."""
     rows = [[f"An average year under {profile_name}", "estimate (95 % CI)", _RATE_RANGE]]
-    label = figures.get_label(DOWNTIME)
-    if figures.down_s:
-        label += f" ({format_percent(1 - figures.down_s / YEAR_S)} available)"
-    rows.append([label, figures.estimates[DOWNTIME], figures.ranges[DOWNTIME]])
+    label = column.get_label(DOWNTIME)
+    if column.down_s:
+        label += f" ({format_percent(1 - column.down_s / YEAR_S)} available)"
+    rows.append([label, column.estimates[DOWNTIME], column.ranges[DOWNTIME]])
     for metric in (*_PERCENTILES, *_STORE_METRICS):
-        if metric not in figures.estimates:
+        if metric not in column.estimates:
             continue
         rows.append(
-            [figures.get_label(metric), figures.estimates[metric], figures.ranges.get(metric, "")]
+            [column.get_label(metric), column.estimates[metric], column.ranges.get(metric, "")]
         )
-        details = [figures.describe_stores(metric)]
-        if metric == SPLIT_BRAIN and figures.shows_written:
-            written = format_seconds(figures.written_s or 0.0)
+        details = [column.describe_stores(metric)]
+        if metric == SPLIT_BRAIN and column.shows_written:
+            written = format_seconds(column.written_s or 0.0)
             details.append(f"clients write to both masters for {written}")
         if any(details):
             rows.append([f"  {'; '.join(filter(None, details))}"])
-    return rows if any(figures.ranges.values()) else [row[:2] for row in rows]
+    return rows if any(column.ranges.values()) else [row[:2] for row in rows]
 
 
-def _compare_rows(designs: Sequence[YearFigures]) -> Iterator[list[str]]:
+def _compare_rows(designs: Sequence[YearColumn]) -> Iterator[list[str]]:
     first = designs[0]
     yield [first.get_label(DOWNTIME), *(design.estimates[DOWNTIME] for design in designs)]
     if any(design.ranges[DOWNTIME] for design in designs):

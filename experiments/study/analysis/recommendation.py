@@ -131,7 +131,7 @@ def _list_dominating(
 
 
 def recommend(
-    figures: AnnualEstimates,
+    estimates: AnnualEstimates,
     points: Sequence[Point],
     decided: Metric | None = None,
     *,
@@ -148,12 +148,12 @@ def recommend(
 
     def gain(metric: Metric, design: str, other: str) -> Interval | None:
         confidence = CONFIDENCE if metric == decided else 0.95
-        gap = figures.difference(metric, by_name[other], by_name[design], confidence)
+        gap = estimates.difference(metric, by_name[other], by_name[design], confidence)
         return gap if gap and (gap.p_any_high is None or gap.needed) else None
 
     @cache
     def mean_of(metric: Metric, design: str) -> float:
-        return float(figures.estimate(by_name[design], metric) or 0.0)
+        return float(estimates.estimate(by_name[design], metric) or 0.0)
 
     differences = {
         (design, other): {m: gap for m in metrics if (gap := gain(m, design, other))}
@@ -168,7 +168,7 @@ def recommend(
     rivals = designs if outcome == "take" else contenders
     excesses = [*evidence.list_undecisive_excesses(contenders, rivals)]
     large = (excess for excess in excesses if excess.is_large)
-    if cost := "; ".join(_describe_split_cost(excess, figures, by_name) for excess in large):
+    if cost := "; ".join(_describe_split_cost(excess, estimates, by_name) for excess in large):
         reason += f" Cost: {cost}."
     if minor := [excess.text for excess in excesses if not excess.is_large]:
         reason += f" Too small to matter: {'; '.join(minor)}."
