@@ -6,7 +6,7 @@ import pytest
 
 import sengu
 from sengu.experiments.api.display import render_text
-from sengu.experiments.api.year_table import YearFigures, read_year, year_table
+from sengu.experiments.api.year_table import YearColumn, read_year, year_table
 from sengu.experiments.fmea.verdict import design_verdict
 from sengu.experiments.results.metrics import (
     DOWNTIME,
@@ -19,7 +19,7 @@ from sengu.experiments.results.number_table import compact_table
 from tests.support.single_faults import survey, verdict_rows
 
 STORES = {f"customer-sessions-europe-{number}": 600.0 * number for number in range(6)}
-WIDE = YearFigures(
+WIDE = YearColumn(
     estimates=dict.fromkeys(HARM, "1 h 40 min (1 h 30 min to 1 h 50 min)")
     | {SPLIT_BRAIN_RISK: "88 % (83 to 95 %)"},
     ranges=dict.fromkeys(HARM, "1 h 5 min to 5 h 50 min"),
