@@ -107,11 +107,11 @@ def serve(board: BoardState, port: int, *, browser: bool) -> Board:
 def _serve_until_interrupted(server: Server, *, browser: bool) -> Board:
     thread = threading.Thread(target=server.serve_forever, daemon=True)
     thread.start()
-    announce(f"The board is at {server.address}\nCtrl-C closes it.")
-    if browser:
-        webbrowser.open(server.address)
     try:
         with raise_on_termination(), suppress(KeyboardInterrupt):
+            announce(f"The board is at {server.address}\nCtrl-C closes it.")
+            if browser:
+                webbrowser.open(server.address)
             thread.join()
         # Save first: the user may not wait for the workers to exit.
         drafts = server.board.save_drafts()
