@@ -6,7 +6,12 @@ from collections.abc import Callable, Iterable
 from functools import partial
 from typing import TYPE_CHECKING, Final, NamedTuple
 
-from sengu.experiments.fmea.candidates import candidate_fixes, changes_topology, guessed_fixes
+from sengu.experiments.fmea.candidates import (
+    candidate_fixes,
+    changes_topology,
+    guessed_fixes,
+    list_stores_of,
+)
 from sengu.experiments.fmea.options import describe_option
 
 if TYPE_CHECKING:
@@ -22,10 +27,11 @@ Counterfactual = Callable[[tuple[str, ...]], float | None]
 
 
 class BlamedOption(NamedTuple):
-    """An option that causes a harm: its key, and a label with its value, such as ``quorum: 3``."""
+    """An option that causes a harm: its key, a label such as ``quorum: 3``, and its stores."""
 
     key: str
     label: str
+    stores: tuple[str, ...] = ()
 
 
 def option_key(setting: str) -> str:
@@ -87,6 +93,9 @@ def find_responsible_options(
             # If any one of several settings is enough, none of them is needed.
             needed = needed or named[: len(named) == len(change.settings)]
             if needed and harm_with(tuple(needed)) is not None:
-                options = (BlamedOption(option_key(each), describe(each)) for each in needed)
+                options = (
+                    BlamedOption(option_key(each), describe(each), list_stores_of(design, each))
+                    for each in needed
+                )
                 least, responsible = remaining, tuple(dict.fromkeys(options))
     return responsible

@@ -82,12 +82,28 @@ def select_involved(
         if involved and not {store, *design.parts_of(store)}.intersection(involved)
     }
     unrelated = tuple(
-        f"{block.path}."
-        for block in list_option_blocks(design)
-        if getattr(block.spec, "of", block.path.rpartition(".")[2]) in others
-        and block.path.rpartition(".")[0] != "applications"
+        path for path, store in _map_paths_to_stores(design).items() if store in others
     )
     return [change for change in changes if not change.settings[-1].startswith(unrelated)]
+
+
+def list_stores_of(design: DesignSpec, setting: str) -> tuple[str, ...]:
+    """Return the data store that an override concerns, and its shards; nothing if it is shared."""
+    for path, store in _map_paths_to_stores(design).items():
+        if setting.startswith(path):
+            return store, *design.parts_of(store)
+    return ()
+
+
+def _map_paths_to_stores(design: DesignSpec) -> dict[str, str]:
+    """Return the data store of each block that has one, by the prefix of its overrides."""
+    stores = {}
+    for block in list_option_blocks(design):
+        parent, _, name = block.path.rpartition(".")
+        store = getattr(block.spec, "of", name)
+        if parent != "applications" and store in design.stores:
+            stores[f"{block.path}."] = store
+    return stores
 
 
 def add_joint_changes(changes: Sequence[ProposedChange]) -> Iterator[ProposedChange]:

@@ -280,15 +280,21 @@ class Finding(NamedTuple):
         """The mechanism in words. It is printed after a label, since it may begin in lower case."""
         if not self.reason:
             return f"{NOT_REPRODUCED}."
-        return f"{self.reason.describe(*self._list_settings())}."
+        return f"{self.reason.describe(self._list_settings())}."
 
-    def _list_settings(self) -> list[str]:
-        """Return the blamed options that the cause does not name itself."""
-        return [option.label for option in self.blamed if option.key != self.reason.root.option]
+    def _list_settings(self) -> dict[str, tuple[str, ...]]:
+        """Return the blamed options that the cause does not name itself, each with its stores."""
+        causes = [self.reason, *(factor.cause for factor in self.reason.factors)]
+        named = {cause.root.option for cause in causes}
+        settings: dict[str, tuple[str, ...]] = {}
+        for option in self.blamed:
+            if option.key not in named:
+                settings[option.label] = settings.get(option.label, ()) + option.stores
+        return settings
 
     def _list_causes(self) -> Iterator[tuple[str, str]]:
         """Yield a label and a sentence for each blocked data store, and each further blocker."""
-        factors = self.reason.describe_factors(*self._list_settings())
+        factors = self.reason.describe_factors(self._list_settings())
         for number, (stores, text) in enumerate(factors):
             if stores and self.outcome.several_stores:
                 yield f"Cause for {stores}", f"{text}."

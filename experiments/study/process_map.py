@@ -1,6 +1,6 @@
 """An ordered map on local processes, with affinity scheduling and work stealing.
 
-Building a world takes as long as several trials in it, so each process keeps its worlds. An item may
+Building a world takes as long as several trials, so each process keeps its worlds. An item may
 name the worlds that it needs in an attribute ``affinity``. It then goes to a process that has them,
 unless another would be idle. The scheduling changes only the speed, never a result.
 """

@@ -22,6 +22,9 @@ CauseKind = Literal[
 ]
 """The mechanisms that findings treat specially; empty for all others."""
 
+Settings = Mapping[str, tuple[str, ...]]
+"""Options with their values, as text, and the data stores that each concerns."""
+
 _MAX_FACTORS: Final = 4
 """Heuristic: of more causes, those that differ only in their hosts are described once."""
 
@@ -56,26 +59,27 @@ class Cause(NamedTuple):
     @property
     def text(self) -> str:
         """The cause as a clause, with each suspected option in parentheses."""
-        return self.describe()
+        return self.describe({})
 
-    def describe(self, *settings: str) -> str:
+    def describe(self, settings: Settings) -> str:
         """Return `text`, with some more settings in its final parentheses."""
         if self.factors:
             return "; ".join(
                 f"for {stores}, {text}" if stores else text
-                for stores, text in self.describe_factors(*settings)
+                for stores, text in self.describe_factors(settings)
             )
         first, *pieces = self.template.split("{}")
         words = [_describe_detail(detail) for detail in self.details]
         hints = ", ".join(filter(None, (self.hint or self.option, *settings)))
         if not self.option and (last := self._final) is not None:
-            words[-1], hints = last.describe(*settings), ""
+            words[-1], hints = last.describe(settings), ""
         clause = first + "".join(word + piece for word, piece in zip(words, pieces, strict=True))
         return f"{clause} ({hints})" if hints else clause
 
-    def describe_factors(self, *settings: str) -> list[tuple[str, str]]:
-        """Return the data stores and the clause of each factor; the first gets the ``settings``.
+    def describe_factors(self, settings: Settings) -> list[tuple[str, str]]:
+        """Return the data stores and the clause of each factor.
 
+        Each of the ``settings`` stands in the clause of its store, or else in the first.
         Stores with the same cause share a clause. Of many, so do those with the same mechanism.
         """
         is_long = len({cause for _, cause in self.factors}) > _MAX_FACTORS
@@ -84,12 +88,18 @@ class Cause(NamedTuple):
             key = factor.cause.mechanism if is_long else factor.cause
             groups.setdefault(key, []).append(factor)
         clauses: list[tuple[str, str]] = []
+        all_stores = {factor.store for factor in self.factors}
         for group in groups.values():
             first = group[0].cause
             stores = _describe_detail(
                 tuple(name for name, cause in group if name and cause == first)
             )
-            text = first.text if clauses else first.describe(*settings)
+            own = {}
+            for label, owners in settings.items():
+                is_own = any(factor.store in owners for factor in group)
+                if is_own or (not clauses and all_stores.isdisjoint(owners)):
+                    own[label] = owners
+            text = first.describe(own)
             if others := tuple(name for name, cause in group if name and cause != first):
                 text += f"; likewise for {_describe_detail(others)}"
             clauses.append((stores, text))

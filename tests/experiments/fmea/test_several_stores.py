@@ -12,10 +12,11 @@ from sengu.experiments.fmea.fault import Fault, lose_site
 from sengu.experiments.fmea.findings import NO_FIX, SHOWN, Remedy, build_finding
 from sengu.experiments.fmea.proposals import Proposal
 from sengu.experiments.fmea.rates import FaultRates
-from sengu.experiments.fmea.remedies import RemedySearch
+from sengu.experiments.fmea.remedies import RemedySearch, verify_cause
 from sengu.experiments.fmea.screening import propose_tiebreakers
 from sengu.experiments.fmea.weaknesses import explain_inherent
 from sengu.models.base.stores.cause import Cause, Factor
+from tests.support.paths import ROOT
 from tests.support.single_faults import analyse_under, survey
 from tests.support.store_causes import list_false_causes
 
@@ -214,3 +215,12 @@ def test_a_printed_rate_says_what_it_counts():
     assert rates.explain([lose_site("east")]) == (pytest.approx(1 / 3), "power")
     cut = Fault("cut", "pair", ("east", "west"))
     assert rates.explain([cut]) == (pytest.approx(0.5), "link, lasting 1 min or more")
+
+
+def test_a_blamed_option_stands_with_its_own_store():
+    """A hook of mysqlfailover would be named as a cause of Redis's split brain."""
+    design = Design.of(ROOT / "notebooks/baseline.yaml")
+    finding = verify_cause(find(design, "cut east-west", "split brain"), FixEvaluator(design, map))
+    causes = dict(finding.details)
+    assert "exec-before" in causes["Cause for db"]
+    assert "exec-before" not in causes["Cause for cache"]
