@@ -122,7 +122,7 @@ def cluster(tmp_path: Path) -> Iterator[Cluster]:
         process.wait()
 
 
-NOTES = "".join(DECK_REDIS_NOTE.replace("deck-redis", name) for name in DESIGNS)
+NOTES = DECK_REDIS_NOTE.replace("deck-redis", " and ".join(DESIGNS))
 
 
 def wait_until(condition: object) -> None:
