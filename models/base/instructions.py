@@ -15,6 +15,7 @@ import json
 import re
 import textwrap
 from collections.abc import Iterable, Iterator, Mapping, Sequence
+from importlib.util import find_spec
 from pathlib import PurePath
 from pkgutil import resolve_name
 from typing import TYPE_CHECKING, Any, ClassVar, Final, NamedTuple
@@ -350,6 +351,12 @@ def format_json(mapping: Mapping[str, Any]) -> tuple[str, ...]:
 def to_json_value(text: str) -> object:
     """Return a spelled value as a number or a Boolean if it is one."""
     return json.loads(text) if text.isdecimal() or text in ("true", "false") else text
+
+
+def has_renderer(package: str) -> bool:
+    """Return whether a name is that of a system's package with a renderer."""
+    system = f"sengu.models.{package}"
+    return package != "base" and bool(find_spec(system) and find_spec(f"{system}.instructions"))
 
 
 def load_renderer(package: str) -> Renderer:

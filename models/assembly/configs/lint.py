@@ -9,10 +9,9 @@ from typing import Final
 from sengu.models.assembly.configs.deployment import Deployment
 from sengu.models.assembly.configs.draft import Draft
 from sengu.models.assembly.configs.rules.registry import FILE_RULES
-from sengu.models.assembly.instructions import PACKAGES
 from sengu.models.base.files.differences import Difference, describe_settings
 from sengu.models.base.files.findings import Breach, rule
-from sengu.models.base.instructions import load_renderer
+from sengu.models.base.instructions import has_renderer, load_renderer
 
 
 @rule(
@@ -43,7 +42,7 @@ def servers_differ(deployment: Deployment) -> Iterator[Breach]:
 
 
 def _list_warnings(difference: Difference, deployment: Deployment) -> tuple[str, ...]:
-    if difference.package not in PACKAGES.values():
+    if not has_renderer(difference.package):
         return ()
     return tuple(load_renderer(difference.package).list_drift_warnings(difference, deployment))
 

@@ -14,9 +14,9 @@ from sengu.models.base.hosts.process import Process
 from sengu.models.base.network.connection import Port
 from sengu.models.base.network.resolution import Resolution
 from sengu.models.base.network.server import Server
-from sengu.models.base.people.client_access import ClientAccess
 from sengu.models.base.spec.commands import Command
 from sengu.models.base.stores.cause import NO_CAUSE, Cause
+from sengu.models.base.stores.client_access import ClientAccess
 from sengu.models.base.stores.stages import Stage
 from sengu.models.base.stores.store import Clusters, Store
 from sengu.models.base.system import Lane

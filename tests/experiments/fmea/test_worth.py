@@ -187,7 +187,7 @@ def test_a_cause_is_compared_and_renamed_as_data():
     cause = Cause("Sentinel promotes {} while {} hang, and {}", ("old", ("a", "b"), gap))
     renamed = cause.rename({"old": "new", "b": "c"})
     assert renamed.mechanism == cause.mechanism
-    assert renamed.describe("quorum: 1") == (
+    assert renamed.describe({"quorum: 1": ()}) == (
         "Sentinel promotes new while a and c hang, and nothing stops the old master "
         "(min_replicas, quorum: 1)"
     )

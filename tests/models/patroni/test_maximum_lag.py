@@ -22,7 +22,7 @@ def test_lagging_replicas_wait_for_the_primary(engine: Engine) -> None:
     world.run_until(190)
     assert not manager.store.writable_masters
     assert manager.current_stage == "repair"
-    assert "maximum_lag_on_failover" in manager.obstacle.describe()
+    assert "maximum_lag_on_failover" in manager.obstacle.text
     world.run_until(300)
     assert manager.store.writable_masters == (manager.store.first_master,)
     assert not manager.store.lost_writes
