@@ -19,6 +19,7 @@ from docs.writers import clients, reference
 from docs.writers.examples import PAGES as GENERATED
 from docs.writers.examples import parse_commands, run_examples, save_files
 from docs.writers.markdown import BLOCK, LINK
+from sengu import parse_profile
 from sengu.experiments.cli import application, main
 from sengu.experiments.results.schema import CLASS_COLUMNS
 from sengu.experiments.simulation.recording.driven_world import RunConfig
@@ -272,7 +273,7 @@ PROFILES = {
 def test_designs_and_profiles_of_the_docs_run(name: str, profile: str) -> None:
     """A design or profile copied from the docs would be rejected."""
     design = parse_spec(DESIGNS[name], name, DesignSpec)
-    profile_spec = parse_spec(PROFILES[profile], profile, ProfileSpec)
+    profile_spec = parse_profile(PROFILES[profile]).spec
     order = RunConfig(name, design, profile, profile_spec, horizon_ns=86_400 * NS_PER_S)
     assert simulate(order).run["status"] == "ok"
 
