@@ -24,9 +24,10 @@ def test_one_trial_prints_the_trace_in_script_time(capsys: pytest.CaptureFixture
     assert main(KILL) == 0
     lines = capsys.readouterr().out.splitlines()
     assert lines[0].startswith("Users are down until an operator acts (20 s in this trial).")
-    assert "0 or 1 acknowledged writes lost" in lines[0]
-    assert lines[2].split() == ["time_s", "entity", "event"]
-    assert lines[3].split()[:3] == ["60.000", "faults", "fault-begin"]
+    blank = lines.index("")
+    assert "0 or 1 acknowledged writes lost" in " ".join(lines[:blank])
+    assert lines[blank + 1].split() == ["time_s", "entity", "event"]
+    assert lines[blank + 2].split()[:3] == ["60.000", "faults", "fault-begin"]
     assert any("+switch-master" in line for line in lines)
     assert len(lines) <= 24
     assert main([*KILL, "--all"]) == 0
