@@ -30,7 +30,7 @@ _UNRELATED: Final = 0.1
 
 
 _FIRST_FAULT, _SECOND_FAULT, _DELAY, _WORLD, _STATE = range(5)
-"""What each coordinate of a quasi-random point selects."""
+"""The meaning of each coordinate of a quasi-random point."""
 
 
 class _Pair(NamedTuple):

@@ -45,7 +45,7 @@ _RATE_RANGE: Final = "with uncertain rates"
 
 
 class YearColumn(NamedTuple):
-    """What the table shows of one design.
+    """The cells of one design in the annual table.
 
     Attributes:
         estimates: the text of each row's estimate, with its confidence interval.

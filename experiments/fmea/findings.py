@@ -323,7 +323,7 @@ class Finding(NamedTuple):
 
     @property
     def details(self) -> list[tuple[str, str]]:
-        """What its trial shows, as pairs of a label and a text: the example and the causes."""
+        """The example and the causes from its trial, as pairs of a label and a text."""
         *details, (label, cause) = self._list_causes()
         if self.inherent:
             reason = "" if self.annual or self.inherent in self.cause else f": {self.inherent}"

@@ -21,7 +21,7 @@ _MIN_WIDTH: Final = 14
 """Heuristic: text that is wrapped to fewer characters is hard to read."""
 
 _WORD: Final = re.compile(r"\([^()]{,34}\)[^ ]*|(?:up to |\d[^ ]* to |[<+] |^[^ :]{1,12}: )?[^ ]+")
-"""What stays on one line: a short parenthesis, a range, a bound, a named value, or a word."""
+"""Unbreakable text: a short parenthesis, a range, a bound, a named value, or a word."""
 
 
 class CompactTable(Table):

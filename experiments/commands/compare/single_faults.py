@@ -22,7 +22,7 @@ if TYPE_CHECKING:
 
 @dataclass
 class FaultContrast:
-    """How designs differ under single faults: as sentences for JSON, and as printed parts."""
+    """Single-fault differences between designs: as sentences for JSON, and as printed parts."""
 
     sentences: list[str] = field(default_factory=list)
     parts: list[Table | str] = field(default_factory=list)

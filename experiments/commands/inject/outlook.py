@@ -1,4 +1,4 @@
-"""What becomes of a harm that outlasts its trial, according to a longer run of the same trial."""
+"""The outcome of a harm that outlasts its trial, according to a longer run of the same trial."""
 
 from __future__ import annotations
 
