@@ -57,6 +57,10 @@ _INTERVENTION_S: Final = 300.0
 _SWITCHING_S: Final = 30.0
 """Heuristic: how long clients may write to an old master beyond the split brain that was seen."""
 
+_MIN_RESPONSES: Final = 8
+"""Heuristic: fewer incidents do not show how much an operator's response time varies."""
+
+_INTERVENTIONS: Final = MEASURED.index("interventions")
 _FAILOVERS: Final = [MEASURED.index(name) for name in ("failovers_true", "failovers_false")]
 
 Numbering = Callable[[RestState], int]
@@ -258,11 +262,14 @@ class Cell:
 
         Eight harmful incidents in a row look certain, but are common if one in four is harmless.
         This applies if the hosts are random, and to lost writes, which depend on the last save.
+        It also applies to a few incidents with an operator, whose response times may be alike.
         """
         if self.moves_only or not self.points:
             return np.zeros_like(self.probe.harm)
         harms = np.array([point.outcome.harm for point in self.points])
-        is_random = (np.arange(harms.shape[1]) == LOST) | self._has_random_hosts
+        has_few_responses = len(harms) < _MIN_RESPONSES and harms[:, _INTERVENTIONS].all()
+        is_random = np.full(harms.shape[1], self._has_random_hosts or has_few_responses)
+        is_random[LOST] = True
         error = self.weights @ harms * _MISSED / (len(harms) + 1)
         return np.where(is_random & harms.all(axis=0), error, 0.0)
 

@@ -408,3 +408,16 @@ def test_a_fault_does_not_overlap_with_itself() -> None:
     year = estimate(ALONE, profile(cut=fault("cut", "site-paths", "10d", "1d")))
     assert not year.fallback
     assert year.mean_of("down_s") == pytest.approx(YEAR_S / 11, rel=0.005)
+
+
+def test_two_similar_response_times_do_not_end_the_sampling() -> None:
+    """Two slow operators in a row would give a high estimate with a narrow interval."""
+    # Lost writes would be another reason to sample.
+    durable = {"master": "db", "restart": None, "appendonly": True, "appendfsync": "always"}
+    design = ALONE | {"redis": {"shop": durable}}
+    rates = profile(crash=fault("kill", "stores", "1y"))
+    response = {"law": "lognormal", "median": "10min", "log-sd": 0.4}
+    rates["people"] = {"acknowledge": response, "restart": "1min", "fix": "1min"}
+    means_s = np.array([estimate(design, rates, seed).mean_of("down_s") for seed in range(30)])
+    # The intended standard error is 4 %.
+    assert np.sum(np.abs(means_s / means_s.mean() - 1) > 0.1) <= 2
