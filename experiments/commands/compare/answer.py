@@ -4,7 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import asdict
-from typing import TYPE_CHECKING, Any, Final
+from functools import cached_property
+from typing import TYPE_CHECKING, Final
 
 from sengu.experiments.api.annual_results import AnnualResults
 from sengu.experiments.api.arguments import expose_to_python, read_choice
@@ -92,8 +93,10 @@ class Comparison(AnnualResults):
         """Store the comparison; ``found`` becomes ``rankings``."""
         self.rankings = self._shown = found
         self.hosts = dict(hosts or {})
-        self.decisions, self.notes = tuple(decisions), tuple(notes)
-        self.ranges, self.rates = tuple(ranges), tuple(rates)
+        self.decisions = tuple(decisions)
+        self.notes = tuple(notes)
+        self.ranges = tuple(ranges)
+        self.rates = tuple(rates)
         self.faults = tuple(faults)
         self.recommendations: dict[str, Recommendation] = {}
         self.summaries: list[DesignSummary] = []
@@ -104,7 +107,7 @@ class Comparison(AnnualResults):
         cls, stored: StudyResult, notes: Sequence[str] = (), faults: Sequence[str] = ()
     ) -> Comparison:
         """Compare all designs of a study; raise ValueError if it has only one design."""
-        return _StudyComparison(stored, notes, faults)
+        return _StudyComparison(stored, notes, FaultContrast(sentences=list(faults)))
 
     def _select_summaries(self, profile: str) -> list[DesignSummary]:
         return [summary for summary in self._shown_summaries if summary.profile == profile]
@@ -279,7 +282,8 @@ class Comparison(AnnualResults):
             yield ""
         yield from format_paragraph(self.decisions)
         for profile in dict.fromkeys(ranking.profile for ranking in self._shown):
-            summaries, advice = self._select_summaries(profile), self.recommendations.get(profile)
+            summaries = self._select_summaries(profile)
+            advice = self.recommendations.get(profile)
             if advice is not None:
                 prefix = f"Under {profile}. " if len(self.recommendations) > 1 else ""
                 gaps = describe_gaps(self._shown, profile)
@@ -347,7 +351,7 @@ class Comparison(AnnualResults):
 
 
 class _StudyComparison(Comparison):
-    """The comparison of a study's figures.
+    """The comparison of a study's estimates.
 
     ``rankings``, ``summaries``, ``ranges`` and their JSON keys describe whole years, which may have
     to be simulated on first use.
@@ -355,41 +359,62 @@ class _StudyComparison(Comparison):
 
     _stored: StudyResult
 
-    def __init__(self, stored: StudyResult, notes: Sequence[str], faults: Sequence[str]) -> None:
-        figures, stopping = stored.estimates, stored.stopping
-        self.notes, self.faults = tuple(notes), tuple(faults)
-        self._stored, self._shown_summaries = stored, figures.summaries
-        self._shown = rankings(figures, confidence_levels(stopping))
+    def __init__(
+        self,
+        stored: StudyResult,
+        notes: Sequence[str],
+        faults: FaultContrast,
+        *,
+        is_profile_guessed: bool = False,
+    ) -> None:
+        self._stored = stored
+        self._fault_parts = faults.parts
+        self._is_profile_guessed = is_profile_guessed
+        self.notes = tuple(notes)
+        self.faults = tuple(faults.sentences)
+
+        stopping = stored.stopping
+        self._shown_summaries = stored.estimates.summaries
+        self._shown = rankings(stored.estimates, confidence_levels(stopping))
         if any(len(ranking.standings) < 2 for ranking in self._shown):
             raise ValueError("a comparison needs two designs")
         self.decisions = tuple(describe_decisions(self._shown, stopping) if stopping else ())
-        self.hosts, self.rates = count_hosts(stored.document), tuple(describe_study_rates(stored))
+        self.hosts = count_hosts(stored.document)
+        self.rates = tuple(describe_study_rates(stored))
         self.ending = derive_exit_status(stored)
-        decided = stopping.decision_metric if stopping else None
-        self.recommendations = {
-            profile: recommend(figures, [s.point for s in self._select_summaries(profile)], decided)
-            for profile in dict.fromkeys(ranking.profile for ranking in self._shown)
-        }
 
-    def __getattr__(self, name: str) -> Any:
-        if name in ("rankings", "summaries", "ranges"):
-            years = self._stored.simulate_years()
-            self.rankings = rankings(years, confidence_levels(self._stored.stopping))
-            self.summaries = years.summaries
-            self.ranges = tuple(filter(None, (summary.range_told for summary in years.summaries)))
-        return object.__getattribute__(self, name)
+        decided = stopping.decision_metric if stopping else None
+        self.recommendations = {}
+        for profile in dict.fromkeys(ranking.profile for ranking in self._shown):
+            points = [summary.point for summary in self._select_summaries(profile)]
+            self.recommendations[profile] = recommend(stored.estimates, points, decided)
+
+    @cached_property
+    def rankings(self) -> list[Ranking]:  # type: ignore[override]
+        """The rankings by whole years."""
+        years = self._stored.simulate_years()
+        return rankings(years, confidence_levels(self._stored.stopping))
+
+    @cached_property
+    def summaries(self) -> list[DesignSummary]:  # type: ignore[override]
+        """The metrics of each design in whole years."""
+        return self._stored.simulate_years().summaries
+
+    @cached_property
+    def ranges(self) -> tuple[str, ...]:  # type: ignore[override]
+        """The sentences on each design's downtime under uncertain rates, from whole years."""
+        return tuple(summary.range_told for summary in self.summaries if summary.range_told)
 
     def json(self) -> dict[str, object]:
-        document, ranked = super().json(), rankings_to_json(self._shown, self.hosts)["rankings"]
-        advice = document["recommendations"]
-        return document | self._stored.annual_json(rankings=ranked, recommendations=advice)
+        document = super().json()
+        return document | self._stored.annual_json(
+            rankings=rankings_to_json(self._shown, self.hosts)["rankings"],
+            recommendations=document["recommendations"],
+        )
 
 
 def build_comparison(
     stored: StudyResult, notes: Sequence[str], faults: FaultContrast, *, is_profile_guessed: bool
 ) -> Comparison:
     """Return the comparison of a study, which opens with its table of single faults."""
-    comparison = Comparison.of(stored, notes, faults.sentences)
-    comparison._fault_parts = faults.parts
-    comparison._is_profile_guessed = is_profile_guessed
-    return comparison
+    return _StudyComparison(stored, notes, faults, is_profile_guessed=is_profile_guessed)

@@ -22,12 +22,12 @@ def format_comparison(
     worse = {(other, m.word) for (_, other), metrics in advice.better.items() for m in metrics}
     columns = {}
     for summary in summaries:
-        figures = read_summary(summary)
+        column = read_summary(summary)
         marked = {
             metric: _mark(text) if (summary.design, metric.word) in worse else text
-            for metric, text in figures.estimates.items()
+            for metric, text in column.estimates.items()
         }
-        columns[summary.design] = figures._replace(estimates=marked)
+        columns[summary.design] = column._replace(estimates=marked)
     yield year_table(ranking.profile, columns)
     sample = f"{ranking.runs} paired {ranking.period}s" if ranking.runs else "paired incidents"
     legend = f"From {sample}. {describe_intervals(summaries)}"
