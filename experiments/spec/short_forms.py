@@ -152,8 +152,14 @@ def _invert_sites(hosts: MappingNode) -> MappingNode:
 
     A list implies that the keys are sites, since a host has only one site.
     """
-    if not any(isinstance(entry.node, ListNode) for entry in hosts.entries.values()):
+    sites = [key for key, entry in hosts.entries.items() if isinstance(entry.node, ListNode)]
+    if not sites:
         return hosts
+    if any(isinstance(entry.node, MappingNode) for entry in hosts.entries.values()):
+        raise hosts.entries[sites[0]].mark.error(
+            "a site cannot list its hosts here; give each host its site instead: "
+            "`HOST: SITE` in a file, or --set hosts.HOST=SITE"
+        )
     pairs = [
         (host, ScalarNode(site, entry.mark))
         for site, entry in hosts.entries.items()

@@ -45,6 +45,14 @@ def test_list_items_are_selected_by_index() -> None:
     assert read("hosts.1.weights.0.0=7").hosts[1].weights == ((7,), (2,))
 
 
+def test_a_list_of_hosts_for_a_site_is_refused_at_the_override() -> None:
+    """The error would blame a correct line of the file."""
+    with pytest.raises(SpecError, match=r"^--set hosts\.north: .*--set hosts\.HOST=SITE"):
+        load_design("sentinel-3-hosts", ["hosts.north=[spare]"])
+    _, design = load_design("sentinel-3-hosts", ["hosts.spare=north"])
+    assert design.hosts["spare"].site == "north"
+
+
 def test_names_with_dots() -> None:
     """If this fails, hosts with domain names could not be addressed."""
     assert read("sentinels.db.example.quorum=3").sentinels["db.example"].quorum == 3
