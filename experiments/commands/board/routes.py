@@ -201,19 +201,20 @@ def _handle_year(board: BoardState, body: Body, send: Send) -> None:
     design, *baseline = _load_designs(board, body)
     profile = board.select_profile(design)
     edited_profile = _build_profile(board, body, design)
+    build_rows = partial(build_yearly_rows, prices=prices, profile=edited_profile)
     rates, current = [], None
     for estimate in board.simulator.estimate_year(design.spec, profile.spec):
         rates = [*list_main_rates(estimate, profile.spec, body["rates"])]
         current = estimate.rescale_to(list_sources(design.spec, edited_profile))
-        send({"columns": [build_yearly_rows(design.spec, current, prices)], "rates": rates})
+        send({"columns": [build_rows(design.spec, current)], "rates": rates})
     if edited_profile != profile.spec:
         *_, current = board.simulator.estimate_year(design.spec, edited_profile)
-        send({"columns": [build_yearly_rows(design.spec, current, prices)], "rates": rates})
+        send({"columns": [build_rows(design.spec, current)], "rates": rates})
     assert current is not None
-    rows = build_yearly_rows(design.spec, current, prices)
+    rows = build_rows(design.spec, current)
     for earlier in baseline:
         *_, before = board.simulator.estimate_year(earlier.spec, edited_profile)
-        columns = [rows, build_yearly_rows(earlier.spec, before, prices)]
+        columns = [rows, build_rows(earlier.spec, before)]
         send({"columns": columns, "verdict": describe_yearly_change(current, before)})
 
 

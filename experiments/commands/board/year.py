@@ -21,6 +21,7 @@ from sengu.experiments.results.formatting import (
 )
 from sengu.experiments.results.metrics import LONG_SPLIT_BRAIN_S
 from sengu.experiments.study.analysis.assumed_rates import (
+    describe_mistakes,
     describe_targets,
     format_frequency,
     mtbf_path,
@@ -41,7 +42,7 @@ _MTBFS: Final = ("1d", "7d", "30d", "90d", "1y", "3y", "10y", "30y", "100y")
 
 
 def build_yearly_rows(
-    design: DesignSpec, year: YearlyTotal, prices: Prices
+    design: DesignSpec, year: YearlyTotal, prices: Prices, profile: ProfileSpec
 ) -> dict[str, tuple[str, str]]:
     """Return each estimate and its 95 % confidence interval, keyed by row label."""
     rows = {}
@@ -66,18 +67,20 @@ def build_yearly_rows(
         hosts = prices.host * len(list_paid_hosts(design))
         total = hosts + prices.minute * year.mean_of("down_s") / 60
         rows["cost"] = prices.format_cell(total), f"hosts {short_number(hosts)}" if hosts else ""
+    if any(describe_mistakes([profile])):
+        rows["operator mistakes"] = "", "excluded, unless in the profile"
     return rows
 
 
 def describe_yearly_change(current: YearlyTotal, before: YearlyTotal) -> str:
     """Return the recommendation of `sengu compare`, with each annual difference that matters."""
     years = {("Better", ""): current, ("Worse", ""): before}
-    figures = ModelEstimates(years, LONG_SPLIT_BRAIN_S)
-    advice = recommend(figures, [*years])
+    estimates = ModelEstimates(years, LONG_SPLIT_BRAIN_S)
+    advice = recommend(estimates, [*years])
     differences = []
     for (winner, _), metrics in advice.decisive.items():
         for metric in metrics:
-            old, new = (figures.estimate((name, ""), metric) for name in ("Worse", "Better"))
+            old, new = (estimates.estimate((name, ""), metric) for name in ("Worse", "Better"))
             amount = abs(float(old or 0.0) - float(new or 0.0))
             differences.append(describe_difference(metric, amount, is_less=winner == "Better"))
     if not differences:

@@ -379,6 +379,7 @@ def test_an_editing_session_in_the_browser(server: Server, tmp_path: Path) -> No
         tab.press("Escape")
 
         tab.click("[data-drawer=assumptions]")
+        assert "operator mistakes" in tab.find("text('#year')")
         downtime = json.dumps(tab.find("text('#year td')"))
         tab.find("const list = document.querySelector('[name=crash]'); list.value = '7d'")
         tab.find("list.onchange(); document.querySelector('#minute-price').focus()")
