@@ -21,6 +21,7 @@ from sengu.experiments.results.metrics import (
     LONG_SPLIT_BRAIN_S,
     SPLIT_BRAIN,
     SPLIT_BRAIN_RISK,
+    STORE_METRICS,
     WORST_YEAR,
     WRITES_LOST,
     Metric,
@@ -36,7 +37,6 @@ if TYPE_CHECKING:
     from sengu.experiments.annual.estimate import YearlyTotal
     from sengu.experiments.results.summary import DesignSummary
 
-_STORE_METRICS: Final = (SPLIT_BRAIN, SPLIT_BRAIN_RISK, WRITES_LOST)
 
 _TYPICAL_YEAR: Final = WORST_YEAR._replace(number="unserved_minutes_p50", word="typical-year")
 _PERCENTILES: Final = {_TYPICAL_YEAR: "  in a typical year", WORST_YEAR: "  1 year in 20, over"}
@@ -135,7 +135,7 @@ def read_summary(summary: DesignSummary, *, has_stores: bool = True) -> YearColu
     return YearColumn(
         estimates=estimates | _read_percentiles(summary),
         ranges=ranges,
-        by_store={metric: _read_stores(summary, metric) for metric in _STORE_METRICS},
+        by_store={metric: _read_stores(summary, metric) for metric in STORE_METRICS},
         risk_label=_label_risk(summary.long_split_brain_s, summary.period_length),
         down_s=DOWNTIME.scale * means[DOWNTIME],
         split_s=means[SPLIT_BRAIN],
@@ -187,7 +187,7 @@ def list_year_rows(profile_name: str, column: YearColumn) -> list[list[str]]:
     if column.down_s:
         label += f" ({format_percent(1 - column.down_s / YEAR_S)} available)"
     rows.append([label, column.estimates[DOWNTIME], column.ranges[DOWNTIME]])
-    for metric in (*_PERCENTILES, *_STORE_METRICS):
+    for metric in (*_PERCENTILES, *STORE_METRICS):
         if metric not in column.estimates:
             continue
         rows.append(
@@ -207,7 +207,7 @@ def _compare_rows(designs: Sequence[YearColumn]) -> Iterator[list[str]]:
     yield [first.get_label(DOWNTIME), *(design.estimates[DOWNTIME] for design in designs)]
     if any(design.ranges[DOWNTIME] for design in designs):
         yield [f"  {_RATE_RANGE}", *(design.ranges[DOWNTIME] or "-" for design in designs)]
-    for metric in (*_PERCENTILES, *_STORE_METRICS):
+    for metric in (*_PERCENTILES, *STORE_METRICS):
         if any(metric not in design.estimates for design in designs):
             continue
         yield [first.get_label(metric), *(design.estimates[metric] for design in designs)]

@@ -107,7 +107,7 @@ def _map_paths_to_stores(design: DesignSpec) -> dict[str, str]:
 
 
 def add_joint_changes(changes: Sequence[ProposedChange]) -> Iterator[ProposedChange]:
-    """Yield the changes, and after the first of several alike, all of those as one change.
+    """Yield each change, plus a combined one for each option that several blocks share.
 
     Users wait for every service that they need, so the fix of only one client may gain nothing.
     """

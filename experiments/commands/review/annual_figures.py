@@ -47,9 +47,9 @@ def list_headline_numbers(review: Review, year: YearlyTotal) -> list[HeadlineNum
     risk = risk._replace(estimate=format_risk(risks.estimate))
     if not risks.estimate:
         risk = risk._replace(estimate=f"none over {format_seconds(review.plan.long_split_brain_s)}")
-    figures = read_year(year, review.plan.long_split_brain_s)
-    risk = risk._replace(remark=figures.describe_stores(SPLIT_BRAIN_RISK))
-    lost = lost._replace(remark=figures.describe_stores(WRITES_LOST))
+    column = read_year(year, review.plan.long_split_brain_s)
+    risk = risk._replace(remark=column.describe_stores(SPLIT_BRAIN_RISK))
+    lost = lost._replace(remark=column.describe_stores(WRITES_LOST))
     return [downtime, risk, lost]
 
 

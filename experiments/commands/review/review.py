@@ -265,13 +265,13 @@ def _recommend(
     With ``--decide``, it is based on the whole years of the sequential test instead.
     """
     decided = stored.stopping.decision_metric if stored.stopping else None
-    figures = stored.estimates if decided else ModelEstimates(annual, stored.long_split_brain_s)
+    estimates = stored.estimates if decided else ModelEstimates(annual, stored.long_split_brain_s)
     points = [
         summary.point for summary in stored.estimates.summaries if summary.runs or not decided
     ]
     groups = {profile: [point for point in points if point[1] == profile] for _, profile in points}
     return {
-        profile: recommend(figures, group, decided, name=QUOTED)
+        profile: recommend(estimates, group, decided, name=QUOTED)
         for profile, group in groups.items()
         if len(group) > 1
     }

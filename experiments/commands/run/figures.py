@@ -205,7 +205,7 @@ def _measure_missing(study: StoredStudy, metric_names: set[str]) -> StoredStudy:
         study = study.simulate_years()
     result = study.result
     if result.load_runs is None and any(metric.word in metric_names for metric in LOAD_METRICS):
-        result.simulate_years()
+        result.simulate_years()  # From now on, these are its load runs.
     if FAILOVER_OUTAGE.word in metric_names and result.context.outages is None and result.study:
         outages = measure_failover_outages(result.study, workers=1)
         result = replace(result, context=replace(result.context, outages=outages))
