@@ -68,7 +68,7 @@ def build_yearly_rows(
         total = hosts + prices.minute * year.mean_of("down_s") / 60
         rows["cost"] = prices.format_cell(total), f"hosts {short_number(hosts)}" if hosts else ""
     if any(describe_mistakes([profile])):
-        rows["operator mistakes"] = "", "excluded, unless in the profile"
+        rows["operator mistakes"] = "", "excluded by default"
     return rows
 
 
