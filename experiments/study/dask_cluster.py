@@ -20,6 +20,7 @@ from typing import Any, Final, ParamSpec, TypeVar
 
 from sengu.experiments.simulation.recording.garbage import collect_between_runs, freeze_modules
 from sengu.experiments.study.errors import StudyRefused
+from sengu.experiments.study.safe_path import safe_path
 from sengu.experiments.study.version import source_digest
 from sengu.experiments.study.workers import block_signals
 
@@ -71,6 +72,14 @@ def dask_executor(address: str, workers: int) -> Iterator[tuple[Executor, int]]:
             f"--dask {address}: expected an address such as tcp://10.0.0.5:8786, or local"
         )
     _silence_logs()
+    # A local cluster may replace a worker at any time.
+    with safe_path(), _connect(distributed, address, workers) as client:
+        yield _prepare_executor(client, address)
+
+
+@contextmanager
+def _connect(distributed: Any, address: str, workers: int) -> Iterator[Any]:
+    """Yield a client of the cluster, which is started and closed here if it is local."""
     cluster = None
     try:
         with block_signals():
@@ -93,7 +102,7 @@ def dask_executor(address: str, workers: int) -> Iterator[tuple[Executor, int]]:
             f"--dask {address}: cannot reach the scheduler: {_summarise_error(error)}"
         ) from None
     try:
-        yield _prepare_executor(client, address)
+        yield client
     finally:
         client.close()
         if cluster is not None:

@@ -39,6 +39,7 @@ from sengu.experiments.study.command_scope import stop_shared_workers
 from sengu.experiments.study.container import read_limits
 from sengu.experiments.study.errors import StudyError
 from sengu.experiments.study.interruption import call_interruptibly, defer_interruptions
+from sengu.experiments.study.safe_path import safe_path
 
 P = ParamSpec("P")
 T = TypeVar("T")
@@ -135,7 +136,7 @@ class Workers(ProcessPoolExecutor):
         # Signal by closing a pipe; a killed worker could leave a shared lock acquired.
         stop, self._stop = context.Pipe(duplex=False)
         # This starts multiprocessing's resource tracker, which must outlive a closed terminal.
-        with block_signals(_TERMINAL_SIGNALS):
+        with safe_path(), block_signals(_TERMINAL_SIGNALS):
             super().__init__(workers, context, init_worker, (stop, patient))
 
     def submit(self, fn: Callable[P, T], /, *args: P.args, **kwargs: P.kwargs) -> Future[T]:
@@ -176,10 +177,11 @@ class LocalFirstExecutor(Executor):
 
 @contextmanager
 def prepare_spawn(work: Callable[..., object]) -> Iterator[None]:
-    """Block signals in the processes that start in the block, and let them import ``work``."""
+    """Start processes with a safe path and blocked signals, and let them import ``work``."""
     module = getattr(getattr(work, "func", work), "__module__", "")
     is_own = str(module).startswith("sengu.")
-    with block_signals(_BLOCKED_IN_WORKERS), _hide_main_script() if is_own else nullcontext():
+    main_script = _hide_main_script() if is_own else nullcontext()
+    with safe_path(), block_signals(_BLOCKED_IN_WORKERS), main_script:
         yield
 
 
