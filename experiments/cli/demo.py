@@ -19,7 +19,8 @@ from sengu.experiments.results.atomic_write import atomic_write
 
 if TYPE_CHECKING:
     from sengu.experiments.api.designs import Design
-    from sengu.experiments.fmea.findings import Finding, Remedy
+    from sengu.experiments.fmea.findings import Finding
+    from sengu.experiments.fmea.remedy import Remedy
     from sengu.experiments.results.summary import DesignSummary
 
 DESIGN: Final = """\
@@ -105,9 +106,9 @@ def demo(
 def _find_worst(design: Design, workers: int) -> Finding:
     """Return the worst weakness of a design, with its fix."""
     from sengu.experiments.commands.faults.answer import analyse_design
+    from sengu.experiments.fixes.remedies import complete_findings
     from sengu.experiments.fmea.analysis import find_weaknesses
     from sengu.experiments.fmea.evaluator import FixEvaluator
-    from sengu.experiments.fmea.remedies import complete_findings
     from sengu.experiments.spec.catalogue import load_profile
     from sengu.experiments.study.worker_map import worker_map
 

@@ -15,14 +15,9 @@ verdict_table.py     the faults that support the verdict; harm_cells.py: their c
 safeguards.py        what the verdict owes to assumed safeguards
 clauses.py           describes a fault and its effect
 placements.py        where the master runs after a failover
-candidates.py        the changes that may fix a finding; options.py: those of single options
-tiebreakers.py       a third site for all majorities and single failover managers
-screening.py         finds the changes that help against a finding's fault
 evaluator.py         simulates a change against all single faults, for every command
 annual_effect.py     what a change gains and costs in a year, and whether it is worth making
-remedies.py          selects the fix of a finding; attribution.py: the settings that cause it
-phases.py            runs the analysis and the search for fixes, with progress
-proposals.py         the table of changes: each fix once, with its costs and warnings
+remedy.py            the fix of a finding, as a value
 changes.py           the differences between the tables of two designs
 counterparts.py      matches faults across designs
 contrast.py          describes the faults that distinguish designs

@@ -10,17 +10,15 @@ depends on the phases of timers. A change with erratic effects is screened with 
 from __future__ import annotations
 
 import warnings
-from collections.abc import Callable, Container, Iterable, Iterator, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from contextlib import contextmanager, suppress
 from dataclasses import replace
 from functools import cached_property, partial
-from itertools import islice
 from typing import TYPE_CHECKING, Final, NamedTuple
 
 from sengu.experiments.api.design_input import choose_profile
 from sengu.experiments.api.designs import Design
 from sengu.experiments.fmea.annual_effect import AnnualEffect
-from sengu.experiments.fmea.candidates import adds_second_site, may_mitigate, proposed_changes
 from sengu.experiments.fmea.changes import is_serious, worsened_harm
 from sengu.experiments.fmea.clauses import describe_effect, describe_fault
 from sengu.experiments.fmea.counterparts import match_faults
@@ -45,7 +43,6 @@ from sengu.experiments.spec.parts import SHARED, DesignParts
 from sengu.experiments.study.annual_study import estimate_year
 from sengu.experiments.study.worker_map import worker_map
 from sengu.models.assembly.instructions import list_steps
-from sengu.models.base.changes import combine
 from sengu.models.base.files.errors import SpecError
 from sengu.sim.clock import NS_PER_S
 
@@ -60,9 +57,6 @@ if TYPE_CHECKING:
 
 TRIALS = 8
 """Heuristic: the seeds of each fault, unless the caller's own table has another number."""
-
-MAX_RESTORERS: Final = 3
-"""Heuristic: the changes that are tried to restore the redundancy that another change gives up."""
 
 
 class Budget(NamedTuple):
@@ -446,48 +440,6 @@ class FixEvaluator:
         trials = self._outcomes.get((BASELINE, outcome.mode, self.seeds), outcome).trials
         return len({(trial.service, trial.failover_s is None) for trial in trials}) > 1
 
-    def preserve_redundancy(
-        self, change: ProposedChange, helps: Callable[[ProposedChange], bool] = lambda change: True
-    ) -> ProposedChange | None:
-        """Extend a change, if necessary, so that it adds no single point of failure.
-
-        The result is the change itself, or the change combined with one that restores redundancy
-        and still ``helps``. Returns None if there is neither.
-        """
-        changed = self.build(Scenario(change.settings))
-        if changed is None:
-            return None
-        spec = self.design.spec
-        hosts = {program.host for program in spec.programs() if program.place[0] != "applications"}
-        if not (fatal := self._find_new_fatal_losses(change, hosts)):
-            return change
-        restored: dict[ProposedChange, int] = {}
-        for restorer in islice(_propose_restorers(changed, fatal), MAX_RESTORERS):
-            both = combine(change, restorer)
-            if (
-                helps(both)
-                and self.build(Scenario(both.settings))
-                and not self._find_new_fatal_losses(both, [each.target for each in fatal])
-            ):
-                restored[both] = len(self._find_new_fatal_losses(both, spec.sites))
-                if not restored[both]:
-                    break
-        return min(restored, key=restored.__getitem__, default=None)
-
-    def _find_new_fatal_losses(
-        self, change: ProposedChange, targets: Container[str]
-    ) -> list[Fault]:
-        """Return the losses of some targets that only the changed design does not survive."""
-        table = self.faults(BASELINE).items()
-        losses = [mode for fault, mode in table if fault.is_loss and fault.target in targets]
-        screened = self.replay(Scenario(change.settings), losses, self.seeds[:1])
-        fatal = [mode for mode, after in screened.items() if not fault_row(after).worst.is_brief]
-        return [
-            mode.fault
-            for mode, before in self.replay(BASELINE, fatal).items()
-            if fault_row(before).down.is_brief
-        ]
-
 
 def _try_scenario(
     design: Design, mode: FailureMode, seeds: range, scenario: Scenario
@@ -501,15 +453,6 @@ def _try_scenario(
             (outcome,) = survey_with(map, changed, [mode], seeds)
             return changed, outcome
     return None
-
-
-def _propose_restorers(design: DesignSpec, losses: Sequence[Fault]) -> Iterator[ProposedChange]:
-    """Yield the changes that may mitigate all ``losses``, the most specific first."""
-    changes = [change for change in proposed_changes(design) if change.against == "down_s"]
-    changes.sort(key=partial(adds_second_site, design))
-    specific = (change for change in changes if change.struck)
-    yield from (each for each in specific if all(may_mitigate(each, loss) for loss in losses))
-    yield from (change for change in changes if not change.struck)
 
 
 def _may_be_worse(before: FaultOutcome | None, after: FaultOutcome) -> bool:

@@ -1,6 +1,6 @@
 """A finding: one harm of a design, its cause, its share of the annual figures, and its fix.
 
-``analysis.py`` chooses and ranks the findings, and ``remedies.py`` adds their fixes.
+``analysis.py`` chooses and ranks the findings, and the package ``fixes`` adds their fixes.
 """
 
 from __future__ import annotations
@@ -11,7 +11,6 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 
 from sengu.experiments.annual.estimate import HARM_OF
 from sengu.experiments.api.annual_table import HEADLINE, formatter_for
-from sengu.experiments.fmea.annual_effect import OBJECTIONS
 from sengu.experiments.fmea.changes import FEW_WRITES
 from sengu.experiments.fmea.clauses import (
     affects_only,
@@ -19,7 +18,7 @@ from sengu.experiments.fmea.clauses import (
     describe_effect,
     describe_fault,
 )
-from sengu.experiments.fmea.evaluator import QUICK, Regression, list_costs, summarise_costs
+from sengu.experiments.fmea.evaluator import QUICK
 from sengu.experiments.fmea.failure_modes import STOP_ALL
 from sengu.experiments.fmea.harm_groups import ANNUAL_HARMS, HarmGroup
 from sengu.experiments.fmea.placements import INITIAL, Placement
@@ -27,19 +26,16 @@ from sengu.experiments.fmea.wording import LONG, fault_row
 from sengu.experiments.results.formatting import format_rate, format_seconds
 from sengu.experiments.spec.phrases import capitalise_first, join_words, lowercase_first
 from sengu.experiments.study.analysis.materiality import MANY_WRITES, WEIGHTS_S
-from sengu.models.base.instructions import Step, describe_risks
 from sengu.sim.clock import to_seconds
 
 if TYPE_CHECKING:
-    from sengu.experiments.fmea.annual_effect import AnnualEffect, Objection
-    from sengu.experiments.fmea.attribution import BlamedOption
     from sengu.experiments.fmea.fault import Fault
+    from sengu.experiments.fmea.remedy import Remedy
     from sengu.experiments.fmea.survey import FaultOutcome
     from sengu.experiments.simulation.trials.causes import HarmKind
     from sengu.experiments.study.analysis.difference_sources import DifferenceSource
     from sengu.models.assembly.design.design import DesignSpec
     from sengu.models.base.stores.cause import Cause
-    from sengu.models.base.system import ProposedChange
 
 SHOWN: Final = QUICK.findings
 """The number of findings that are printed by default, and for which changes are tried."""
@@ -50,110 +46,17 @@ NO_FIX: Final = "A short search found none; sengu improve tries more changes."
 
 NOT_SEARCHED: Final = "No search for a fix was run."
 
-NO_RATE: Final = "The profile has no rate for this fault, so annual figures omit this gain."
-
 HANG_ADVICE: Final = (
     "Add a watchdog that restarts the process if it stops answering (not simulated)."
 )
 
 
-class Remedy(NamedTuple):
-    """A change that was simulated against a finding, and against all other single faults.
+class BlamedOption(NamedTuple):
+    """An option that causes a harm: its key, a label such as ``quorum: 3``, and its stores."""
 
-    Attributes:
-        change: the instruction, and its ``--set`` arguments.
-        result: the effect of the finding's fault after the change, as a clause.
-        remains: another fault of the finding that still does the harm, as a clause; or empty.
-        regressions: the other faults that the change makes worse, the most serious first.
-        annual: the annual estimates without and with the change.
-        steps: the lines and commands that apply the change to the real programs.
-        is_unrated: the profile has no rate for the faults of the finding.
-        gain: for a new host, the annual gain on the finding's faults, as a sentence; or empty.
-        objection: why the change is not worth making; empty if it is.
-        worst_cost: the single fault that gets worst, which may be the finding's own.
-        is_complete: none of the finding's faults does its harm any more.
-        added_hosts, added_sites: the further hosts and sites that it needs.
-    """
-
-    change: ProposedChange
-    result: str
-    remains: str = ""
-    regressions: tuple[Regression, ...] = ()
-    annual: AnnualEffect | None = None
-    steps: tuple[Step, ...] = ()
-    is_unrated: bool = False
-    objection: Objection = ""
-    gain: str = ""
-    worst_cost: Regression | None = None
-    is_complete: bool = False
-    added_hosts: int = 0
-    added_sites: int = 0
-
-    @property
-    def costs(self) -> tuple[str, ...]:
-        """Everything that gets worse, each as a clause."""
-        return list_costs(self.change, self.regressions)
-
-    @property
-    def cost(self) -> str:
-        """The costs in one short clause; empty if there are none."""
-        return summarise_costs(self.change, self.regressions)
-
-    @property
-    def main_costs(self) -> list[Regression]:
-        """The fault that gets worst, and the loss of a host if its failover gets slower."""
-        costs = [*filter(None, [self.worst_cost])]
-        if not any(cost.is_slower_failover for cost in costs):
-            costs += [cost for cost in self.regressions if cost.is_slower_failover][:1]
-        return costs
-
-    @property
-    def warning(self) -> str:
-        """The warnings that must be printed with the change, as sentences."""
-        return describe_risks(self.steps)
-
-    @property
-    def rejection(self) -> str:
-        """The change and the objection to it as a clause, with what gets worse; or empty."""
-        if not self.objection:
-            return ""
-        text = f"“{self.change.text}”, {OBJECTIONS[self.objection]}"
-        if self.objection == "harmful" and self.annual:
-            text += f": {self.annual.balance}"
-        has_cost = self.objection in ("harmful", "moved") and self.cost
-        return f"{text}. Cost: {self.cost}" if has_cost else text
-
-    @property
-    def text(self) -> str:
-        """The change, its result, what remains, its costs and its warning, as sentences."""
-        has_gains = bool(self.annual and self.annual.gains)
-        sentences = (
-            f"{self.change.text}. Then {self.result}.",
-            self.remains and f"It still happens when {self.remains}.",
-            NO_RATE if self.is_unrated else "",
-            "It also helps against other faults." if self.is_unrated and has_gains else "",
-            "" if self.annual and self.annual.balance else self.gain,
-            self.annual.text if self.annual else "",
-            self.cost and f"Cost: {self.cost}.",
-            self.change.requires and f"Requires {self.change.requires}.",
-            self.change.note and f"Note: {self.change.note}.",
-            self.warning,
-        )
-        return " ".join(filter(None, sentences))
-
-    def to_json(self) -> dict[str, object]:
-        """Convert to JSON data."""
-        return {
-            "change": self.change.text,
-            "set": [*self.change.settings],
-            "apply": [step.to_json() for step in self.steps],
-            "result": self.result,
-            "remains": self.remains,
-            "costs": [*self.costs],
-            "note": self.change.note,
-            "has_rate": not self.is_unrated,
-            "annual": self.annual.to_json() if self.annual else None,
-        }
+    key: str
+    label: str
+    stores: tuple[str, ...] = ()
 
 
 class AnnualShare(NamedTuple):

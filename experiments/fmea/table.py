@@ -6,18 +6,15 @@ import shlex
 from collections.abc import Iterable, Iterator, Sequence
 from typing import TYPE_CHECKING, Final
 
-from sengu.experiments.api.annual_table import HEADLINE
 from sengu.experiments.api.display import WIDTH, Verbatim, width
 from sengu.experiments.api.progress import is_command_line
 from sengu.experiments.fmea.changes import Change
 from sengu.experiments.fmea.findings import SHOWN, Finding, harms_of
-from sengu.experiments.fmea.proposals import Proposal, describe_unfixed, list_proposals
 from sengu.experiments.fmea.survey import FaultOutcome, sort_worst_first
 from sengu.experiments.fmea.wording import FaultRow, fault_row
-from sengu.experiments.results.number_table import compact_table, number_table
+from sengu.experiments.results.number_table import number_table
 from sengu.experiments.results.wrapping import fill
 from sengu.experiments.spec.phrases import pluralise
-from sengu.models.base.instructions import Step, format_steps
 from sengu.models.script.code import available_files, format_script_args
 
 if TYPE_CHECKING:
@@ -50,56 +47,20 @@ def format_findings(
     """
     shown = findings if everything else findings[:SHOWN]
     for number, finding in enumerate(shown, 1):
-        yield _wrap_item(f"{number}. {finding.heading if is_rated else finding.title}")
-        yield from (_wrap_item(f"   {label}: {text}") for label, text in finding.details)
+        yield wrap_item(f"{number}. {finding.heading if is_rated else finding.title}")
+        yield from (wrap_item(f"   {label}: {text}") for label, text in finding.details)
     if others := len(findings) - len(shown):
         yield f"{pluralise(others, 'more finding')} (--all)."
 
 
-def format_changes(
-    findings: Sequence[Finding], *, everything: bool = False
-) -> Iterator[Table | str]:
-    """Yield the table of the findings' fixes, and their costs and warnings.
-
-    ``everything`` adds the edits, and the lines for the real programs.
-    """
-    if proposals := list_proposals(findings):
-        yield ""
-        yield _proposal_table(proposals)
-    for proposal in proposals:
-        texts = [*proposal.list_remarks()]
-        if everything:
-            texts[:0] = proposal.list_details()
-        yield from (_wrap_item(f"{proposal.letter}: {text}") for text in texts)
-        if everything:
-            yield from indent_steps(proposal.remedy.steps)
-    yield from map(_wrap_item, describe_unfixed(findings, with_reasons=everything))
-
-
-def _proposal_table(proposals: Sequence[Proposal]) -> Table:
-    title = "Changes, roughly simulated"
-    heads = ["finding", *HEADLINE.values()]
-    cells = [[", ".join(map(str, each.findings)), *each.ratios] for each in proposals]
-    used = sum(max(map(len, column)) + 2 for column in zip(heads, *cells, strict=True))
-    room = max(len(title), _count_columns() - used - 2)
-    names = (_wrap_item(f"{each.letter}  {each.name}", room) for each in proposals)
-    rows = ([name, *row] for name, row in zip(names, cells, strict=True))
-    return compact_table([title, *heads], *rows)
-
-
-def indent_steps(steps: Iterable[Step], indent: int = 5) -> list[str]:
-    """Format the steps of a fix for a terminal; only their comments are wrapped."""
-    lines = format_steps(steps, _count_columns() - indent)
-    return [Verbatim("\n".join(" " * indent + line for line in lines))] if lines else []
-
-
-def _count_columns() -> int:
+def count_columns() -> int:
+    """Return the width to which text is wrapped."""
     return max(40, width() if is_command_line() else WIDTH)
 
 
-def _wrap_item(text: str, columns: int = 0) -> str:
+def wrap_item(text: str, columns: int = 0) -> str:
     """Wrap a list item with a hanging indent."""
-    columns = columns or _count_columns()
+    columns = columns or count_columns()
     return Verbatim(
         fill(text, columns, subsequent_indent="   ", break_long_words=False, break_on_hyphens=False)
     )

@@ -33,11 +33,12 @@ from sengu.experiments.commands.review.differences import list_differences
 from sengu.experiments.commands.review.question import review
 from sengu.experiments.figures.drawings.drawing import draw
 from sengu.experiments.figures.drawings.html import svg
+from sengu.experiments.fixes.proposals import Proposal
+from sengu.experiments.fixes.remedies import complete_findings
 from sengu.experiments.fmea.analysis import Analysis, analyse, find_weaknesses
 from sengu.experiments.fmea.evaluator import FixEvaluator
-from sengu.experiments.fmea.findings import SHOWN, Remedy, build_finding
-from sengu.experiments.fmea.proposals import Proposal
-from sengu.experiments.fmea.remedies import complete_findings
+from sengu.experiments.fmea.findings import SHOWN, build_finding
+from sengu.experiments.fmea.remedy import Remedy
 from sengu.experiments.fmea.source_table import list_share_rows
 from sengu.experiments.fmea.survey import FaultOutcome, survey_with
 from sengu.experiments.simulation.trials.quiet_minute import splits_without_faults

@@ -27,6 +27,8 @@ from sengu.experiments.api.progress import (
     show_progress,
 )
 from sengu.experiments.api.year_table import read_year, year_table
+from sengu.experiments.fixes.phases import find_causes, find_fixes
+from sengu.experiments.fixes.report import format_changes
 from sengu.experiments.fmea.analysis import Analysis, analyse, estimate_baseline, find_weaknesses
 from sengu.experiments.fmea.changes import OUTAGE, Change, change_headline, find_changes
 from sengu.experiments.fmea.clauses import affects_only, hosts_of_masters
@@ -45,7 +47,6 @@ from sengu.experiments.fmea.findings import (
     Finding,
     harms_of,
 )
-from sengu.experiments.fmea.phases import find_causes, find_fixes
 from sengu.experiments.fmea.safeguards import describe_safeguards
 from sengu.experiments.fmea.source_table import format_sources
 from sengu.experiments.fmea.survey import (
@@ -60,7 +61,6 @@ from sengu.experiments.fmea.table import (
     design_arguments,
     fault_table,
     finding_command,
-    format_changes,
     format_findings,
     group_equal_outcomes,
     partial_table,

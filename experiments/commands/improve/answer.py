@@ -36,14 +36,15 @@ from sengu.experiments.commands.improve.wording import (
     describe_year,
     improvement_table,
 )
+from sengu.experiments.fixes.remedies import RemedySearch, complete_findings
+from sengu.experiments.fixes.report import indent_steps
 from sengu.experiments.fmea.analysis import analyse, find_weaknesses
 from sengu.experiments.fmea.annual_effect import AnnualEffect
 from sengu.experiments.fmea.evaluator import BASELINE, THOROUGH, FixEvaluator
 from sengu.experiments.fmea.failure_modes import REPAIRED_NS, possible_faults
-from sengu.experiments.fmea.findings import Finding, Remedy
-from sengu.experiments.fmea.remedies import RemedySearch, complete_findings
+from sengu.experiments.fmea.findings import Finding
+from sengu.experiments.fmea.remedy import Remedy
 from sengu.experiments.fmea.survey import sort_worst_first
-from sengu.experiments.fmea.table import indent_steps
 from sengu.experiments.results.atomic_write import atomic_write
 from sengu.experiments.study.analysis.assumed_rates import describe_mistakes, describe_rates
 from sengu.experiments.study.size_limit import refuse_large_design

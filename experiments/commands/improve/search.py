@@ -1,6 +1,6 @@
 """Estimate the annual harm of the changes that the search for fixes has found, and rank them.
 
-The changes are those of ``fmea/remedies.py``, and the removal of a replica. Further ones are tried
+The changes are those of ``fixes/remedies.py``, and the removal of a replica. Further ones are tried
 on top of the best.
 """
 
@@ -10,10 +10,11 @@ from collections.abc import Callable, Iterable, Sequence
 from typing import Final, NamedTuple
 
 from sengu.experiments.commands.improve.variant import Variant
+from sengu.experiments.fixes.candidates import are_disjoint, proposed_changes
+from sengu.experiments.fixes.redundancy import preserve_redundancy
 from sengu.experiments.fmea.annual_effect import AnnualEffect
-from sengu.experiments.fmea.candidates import are_disjoint, proposed_changes
 from sengu.experiments.fmea.evaluator import FixEvaluator
-from sengu.experiments.fmea.findings import Remedy
+from sengu.experiments.fmea.remedy import Remedy
 from sengu.experiments.study.analysis.materiality import may_gain
 from sengu.models.assembly.design.design import DesignSpec
 from sengu.models.base.system import ProposedChange
@@ -73,7 +74,7 @@ class Search:
         for remedy in remedies:
             (moves if remedy.objection else fixes).append((remedy.change,))
         for change in proposed_changes(first.design):
-            if change.against == "hosts" and self._evaluator.preserve_redundancy(change) == change:
+            if change.against == "hosts" and preserve_redundancy(self._evaluator, change) == change:
                 fixes.append((change,))
         variants = self._evaluate(dict.fromkeys(fixes), first)
         (baseline,) = self._simulate([()])

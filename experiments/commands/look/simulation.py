@@ -13,13 +13,14 @@ from sengu.experiments.api.evidence import describe_unmeasured
 from sengu.experiments.api.progress import emit, show_annual_progress
 from sengu.experiments.api.year_table import read_year, year_table
 from sengu.experiments.commands.faults.answer import Faults, analyse_design
+from sengu.experiments.fixes.phases import find_causes, find_fixes
+from sengu.experiments.fixes.report import format_changes
 from sengu.experiments.fmea.analysis import analyse, find_weaknesses
 from sengu.experiments.fmea.evaluator import FixEvaluator
 from sengu.experiments.fmea.findings import Finding
-from sengu.experiments.fmea.phases import find_causes, find_fixes
 from sengu.experiments.fmea.safeguards import describe_safeguards
 from sengu.experiments.fmea.source_table import format_sources
-from sengu.experiments.fmea.table import format_changes, format_findings
+from sengu.experiments.fmea.table import format_findings
 from sengu.experiments.results.formatting import (
     format_percent,
 )

@@ -12,8 +12,8 @@ from sengu.experiments.commands.review.annual_figures import (
     build_cost,
     list_headline_numbers,
 )
+from sengu.experiments.fixes.proposals import Proposal, list_proposals
 from sengu.experiments.fmea.annual_effect import BAD_YEAR, AnnualEffect
-from sengu.experiments.fmea.proposals import Proposal, list_proposals
 
 if TYPE_CHECKING:
     from sengu.experiments.annual.estimate import YearlyTotal

@@ -31,7 +31,7 @@ from sengu.experiments.commands.review.fault_table import build_fault_rows, buil
 from sengu.experiments.figures.drawings.drawing import draw
 from sengu.experiments.figures.drawings.html import make_environment
 from sengu.experiments.figures.palette import css_variables
-from sengu.experiments.fmea.proposals import describe_unfixed, list_proposals
+from sengu.experiments.fixes.proposals import describe_unfixed, list_proposals
 from sengu.experiments.fmea.table import finding_command
 from sengu.experiments.results.formatting import format_odds, format_seconds
 from sengu.experiments.results.wrapping import keep_units_attached

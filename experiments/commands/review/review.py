@@ -16,11 +16,11 @@ from sengu.experiments.commands.faults.answer import TRIALS, single_faults
 from sengu.experiments.commands.faults.search.preview import Preview, preview
 from sengu.experiments.commands.run.answer import Results
 from sengu.experiments.figures.drawings.scene import Scene, pick_key_scenes, record_scenes
+from sengu.experiments.fixes.phases import find_causes, find_fixes
 from sengu.experiments.fmea.analysis import analyse, find_weaknesses
 from sengu.experiments.fmea.contrast import QUOTED
 from sengu.experiments.fmea.evaluator import FixEvaluator
 from sengu.experiments.fmea.findings import SHOWN, Finding
-from sengu.experiments.fmea.phases import find_causes, find_fixes
 from sengu.experiments.fmea.safeguards import describe_safeguards
 from sengu.experiments.fmea.verdict import DesignVerdict
 from sengu.experiments.simulation.maps import map_nested

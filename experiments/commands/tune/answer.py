@@ -54,7 +54,7 @@ from sengu.experiments.commands.tune.wording import (
     describe_baseline,
     describe_result,
 )
-from sengu.experiments.fmea.table import indent_steps
+from sengu.experiments.fixes.report import indent_steps
 from sengu.experiments.study.analysis.assumed_rates import describe_mistakes, describe_rates
 from sengu.experiments.study.analysis.sweep import read_variation
 from sengu.experiments.study.size_limit import refuse_large_design

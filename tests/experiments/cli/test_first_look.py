@@ -10,7 +10,7 @@ from pathlib import Path
 import pytest
 
 from sengu.experiments.cli import main
-from sengu.experiments.fmea import remedies
+from sengu.experiments.fixes import remedies
 
 SENTINEL = """\
 port 26379

@@ -8,12 +8,13 @@ import sengu
 from sengu.experiments.api.designs import Design, Profile, parse_design
 from sengu.experiments.commands.faults.search.goals import GOALS
 from sengu.experiments.commands.improve import answer as improve
+from sengu.experiments.fixes.attribution import find_responsible_options
+from sengu.experiments.fixes.remedies import complete_findings
 from sengu.experiments.fmea.annual_effect import AnnualEffect
-from sengu.experiments.fmea.attribution import find_responsible_options
 from sengu.experiments.fmea.evaluator import FixEvaluator
 from sengu.experiments.fmea.failure_modes import STOP_ALL
-from sengu.experiments.fmea.findings import Remedy, build_finding, harms_of
-from sengu.experiments.fmea.remedies import complete_findings
+from sengu.experiments.fmea.findings import build_finding, harms_of
+from sengu.experiments.fmea.remedy import Remedy
 from sengu.experiments.fmea.verdict import design_verdict
 from sengu.models.assembly.instructions import list_steps
 from sengu.models.base.instructions import format_steps

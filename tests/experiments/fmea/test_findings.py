@@ -9,11 +9,12 @@ import pytest
 
 import sengu
 from sengu.experiments.api.designs import Design, Profile, parse_design
-from sengu.experiments.fmea.candidates import candidate_fixes, guessed_fixes
+from sengu.experiments.fixes.candidates import candidate_fixes, guessed_fixes
+from sengu.experiments.fixes.redundancy import preserve_redundancy
+from sengu.experiments.fixes.remedies import complete_findings, verify_cause
 from sengu.experiments.fmea.evaluator import FixEvaluator
 from sengu.experiments.fmea.failure_modes import REPAIRED_NS, possible_faults
 from sengu.experiments.fmea.findings import SHOWN, build_finding
-from sengu.experiments.fmea.remedies import complete_findings, verify_cause
 from sengu.experiments.fmea.survey import survey_faults
 from sengu.experiments.fmea.verdict import design_verdict
 from sengu.experiments.fmea.weaknesses import survey_placements
@@ -392,8 +393,8 @@ def test_a_change_that_gives_up_redundancy_is_not_offered_alone():
     change = ProposedChange("Require a replica", ("redis.shop.min-replicas-to-write=1",))
     serious = {cost.fault for cost in evaluator.regressions(change) if cost.is_serious}
     assert {"down a", "down b"} <= serious
-    assert ", and add a replica of shop " in evaluator.preserve_redundancy(change).text
-    assert evaluator.preserve_redundancy(change, helps=lambda change: False) is None
+    assert ", and add a replica of shop " in preserve_redundancy(evaluator, change).text
+    assert preserve_redundancy(evaluator, change, helps=lambda change: False) is None
 
 
 @pytest.mark.filterwarnings("ignore:.*older than any version")

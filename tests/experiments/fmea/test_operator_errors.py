@@ -6,12 +6,13 @@ import pytest
 
 from sengu.experiments.annual.estimator import FULL, ROUGH
 from sengu.experiments.api.designs import Design, Profile, parse_design
+from sengu.experiments.fixes.candidates import candidate_fixes
+from sengu.experiments.fixes.remedies import complete_findings, verify_cause
+from sengu.experiments.fixes.screening import extend
 from sengu.experiments.fmea.annual_effect import AnnualEffect, describe_gain
-from sengu.experiments.fmea.candidates import candidate_fixes
 from sengu.experiments.fmea.evaluator import TRIALS, FixEvaluator, Scenario
-from sengu.experiments.fmea.findings import Remedy, build_finding
-from sengu.experiments.fmea.remedies import complete_findings, verify_cause
-from sengu.experiments.fmea.screening import extend
+from sengu.experiments.fmea.findings import build_finding
+from sengu.experiments.fmea.remedy import Remedy
 from sengu.experiments.fmea.verdict import design_verdict
 from sengu.models.assembly.instructions import list_steps
 from sengu.models.base.instructions import format_steps

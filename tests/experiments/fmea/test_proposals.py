@@ -4,11 +4,12 @@ import pytest
 
 from sengu.experiments.api.designs import parse_design
 from sengu.experiments.api.display import render_text
+from sengu.experiments.fixes.remedies import RemedySearch
+from sengu.experiments.fixes.report import format_changes
 from sengu.experiments.fmea.annual_effect import AnnualEffect
 from sengu.experiments.fmea.evaluator import FixEvaluator, Scenario
-from sengu.experiments.fmea.findings import Remedy, build_finding
-from sengu.experiments.fmea.remedies import RemedySearch
-from sengu.experiments.fmea.table import format_changes
+from sengu.experiments.fmea.findings import build_finding
+from sengu.experiments.fmea.remedy import Remedy
 from sengu.experiments.fmea.violations import count_violations
 from sengu.models.base.changes import combine
 from sengu.models.base.instructions import Step, warn

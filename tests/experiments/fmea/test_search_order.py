@@ -5,10 +5,10 @@ from __future__ import annotations
 import pytest
 
 from sengu.experiments.api.designs import Design, parse_design
+from sengu.experiments.fixes.remedies import complete_findings
+from sengu.experiments.fixes.screening import list_candidates, select_helpful
 from sengu.experiments.fmea.evaluator import FixEvaluator
 from sengu.experiments.fmea.findings import build_finding
-from sengu.experiments.fmea.remedies import complete_findings
-from sengu.experiments.fmea.screening import list_candidates, select_helpful
 from tests.support.single_faults import HOST_CRASHES, rank_weaknesses, survey
 
 pytestmark = pytest.mark.usefixtures("few_trials")

@@ -6,14 +6,15 @@ import pytest
 
 import sengu
 from sengu.experiments.api.designs import Design, parse_design
-from sengu.experiments.fmea.candidates import proposed_changes
+from sengu.experiments.fixes.candidates import proposed_changes
+from sengu.experiments.fixes.proposals import Proposal
+from sengu.experiments.fixes.remedies import RemedySearch, verify_cause
+from sengu.experiments.fixes.screening import propose_tiebreakers
 from sengu.experiments.fmea.evaluator import FixEvaluator, Scenario
 from sengu.experiments.fmea.fault import Fault, lose_site
-from sengu.experiments.fmea.findings import NO_FIX, SHOWN, Remedy, build_finding
-from sengu.experiments.fmea.proposals import Proposal
+from sengu.experiments.fmea.findings import NO_FIX, SHOWN, build_finding
 from sengu.experiments.fmea.rates import FaultRates
-from sengu.experiments.fmea.remedies import RemedySearch, verify_cause
-from sengu.experiments.fmea.screening import propose_tiebreakers
+from sengu.experiments.fmea.remedy import Remedy
 from sengu.experiments.fmea.weaknesses import explain_inherent
 from sengu.models.base.stores.cause import Cause, Factor
 from tests.support.paths import ROOT

@@ -7,13 +7,15 @@ from math import inf
 import pytest
 
 from sengu.experiments.api.designs import Design, Profile, parse_design
+from sengu.experiments.fixes.remedies import complete_findings
+from sengu.experiments.fixes.report import format_changes
+from sengu.experiments.fixes.screening import list_moves
 from sengu.experiments.fmea.annual_effect import AnnualEffect
 from sengu.experiments.fmea.contrast import contrast_designs
 from sengu.experiments.fmea.evaluator import BASELINE, FixEvaluator, Scenario
-from sengu.experiments.fmea.findings import NO_RATE, build_finding
-from sengu.experiments.fmea.remedies import complete_findings
-from sengu.experiments.fmea.screening import list_moves
-from sengu.experiments.fmea.table import format_changes, format_findings
+from sengu.experiments.fmea.findings import build_finding
+from sengu.experiments.fmea.remedy import NO_RATE
+from sengu.experiments.fmea.table import format_findings
 from sengu.experiments.fmea.verdict import design_verdict
 from sengu.models.base.stores.cause import Cause
 from sengu.models.base.system import ProposedChange

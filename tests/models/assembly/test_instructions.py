@@ -13,7 +13,7 @@ import pytest
 
 from sengu import Design
 from sengu.experiments.api.designs import draft_document
-from sengu.experiments.fmea.options import list_option_blocks
+from sengu.experiments.fixes.options import list_option_blocks
 from sengu.models.assembly.configs.deployment import Deployment
 from sengu.models.assembly.instructions import (
     NO_TEXT,

@@ -12,7 +12,7 @@ import sengu
 from sengu.experiments.api.configs import check_configs
 from sengu.experiments.cli import main
 from sengu.experiments.commands.tune.patch import apply_edits, find_timeout_edits
-from sengu.experiments.fmea.candidates import proposed_changes
+from sengu.experiments.fixes.candidates import proposed_changes
 from sengu.experiments.simulation.trials.trial import TrialConfig, parse_script, run_trial
 from sengu.experiments.spec.configs.drafts.build import draft_yaml, list_not_simulated
 from sengu.models.assembly.configs.config import Config

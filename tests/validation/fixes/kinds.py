@@ -14,7 +14,7 @@ from typing import Any, Final, NamedTuple, get_args
 from ruamel.yaml import YAML
 
 from sengu import Design, SpecError
-from sengu.experiments.fmea.options import OptionBlock, list_option_blocks
+from sengu.experiments.fixes.options import OptionBlock, list_option_blocks
 from sengu.experiments.spec.configs.drafts.build import draft_yaml
 from sengu.models.assembly.configs.deployment import Deployment
 from sengu.models.assembly.instructions import PACKAGES, list_steps

@@ -15,7 +15,8 @@ from sengu.experiments.commands.faults.search.chain import Chain, Step, round_to
 from sengu.experiments.commands.faults.search.experiment import Experiment, Run
 from sengu.experiments.commands.faults.search.explore import Search
 from sengu.experiments.commands.faults.search.space import FaultSpace
-from sengu.experiments.fmea.candidates import candidate_fixes, guessed_fixes
+from sengu.experiments.fixes.candidates import candidate_fixes, guessed_fixes
+from sengu.experiments.fixes.redundancy import preserve_redundancy
 from sengu.experiments.fmea.evaluator import FixEvaluator, Regression, Scenario
 from sengu.experiments.simulation.maps import MapInOrder
 from sengu.models.assembly.design.design import DesignSpec
@@ -156,8 +157,8 @@ def _evaluate(
         return inf if design is None else _worst_harm(experiment, design, run, candidates)
 
     for change in changes:
-        safe = evaluator.preserve_redundancy(
-            change, lambda combined: measure_harm(combined, [run.chain]) < inf
+        safe = preserve_redundancy(
+            evaluator, change, lambda combined: measure_harm(combined, [run.chain]) < inf
         )
         if safe is not None and (harm := measure_harm(safe, chains)) < inf:
             yield Remedy(safe, harm, tuple(evaluator.regressions(safe)))

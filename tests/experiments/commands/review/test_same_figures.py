@@ -14,7 +14,7 @@ from sengu.experiments.commands.board.routes import ROUTES
 from sengu.experiments.commands.board.simulator import Simulator
 from sengu.experiments.commands.board.state import BoardState
 from sengu.experiments.commands.review import appendix
-from sengu.experiments.fmea import remedies
+from sengu.experiments.fixes import remedies
 from sengu.experiments.results.formatting import format_seconds
 from sengu.experiments.study.analysis.recommendation import recommend_by_year
 from sengu.experiments.study.workers import InlineExecutor

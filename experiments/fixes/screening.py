@@ -6,8 +6,8 @@ from collections.abc import Iterable, Iterator, Sequence
 from functools import partial
 from typing import TYPE_CHECKING, Final
 
-from sengu.experiments.fmea.attribution import MIN_EFFECT, option_key
-from sengu.experiments.fmea.candidates import (
+from sengu.experiments.fixes.attribution import MIN_EFFECT, option_key
+from sengu.experiments.fixes.candidates import (
     add_joint_changes,
     are_disjoint,
     candidate_fixes,
@@ -17,6 +17,8 @@ from sengu.experiments.fmea.candidates import (
     needs_hardware,
     select_involved,
 )
+from sengu.experiments.fixes.redundancy import preserve_redundancy
+from sengu.experiments.fixes.tiebreakers import plan_third_site
 from sengu.experiments.fmea.changes import is_reduced, worsened_harm
 from sengu.experiments.fmea.evaluator import (
     FixEvaluator,
@@ -25,7 +27,6 @@ from sengu.experiments.fmea.evaluator import (
 )
 from sengu.experiments.fmea.findings import Finding, weaknesses_of
 from sengu.experiments.fmea.placements import INITIAL
-from sengu.experiments.fmea.tiebreakers import plan_third_site
 from sengu.experiments.fmea.wording import fault_row
 from sengu.experiments.simulation.maps import count_local_workers
 from sengu.models.base.changes import combine
@@ -192,7 +193,7 @@ def select_helpful(
     """
     helps_worst = partial(_helps_worst, finding, evaluator)
     has_effect = partial(_has_effect, finding, evaluator)
-    keep_redundancy = partial(evaluator.preserve_redundancy, helps=helps_worst)
+    keep_redundancy = partial(preserve_redundancy, evaluator, helps=helps_worst)
 
     def complete(change: ProposedChange) -> ProposedChange | None:
         if gap := _find_gap(finding, evaluator, change):
@@ -212,7 +213,9 @@ def select_helpful(
     if is_helped:
         return
     for change in uncovering[: evaluator.budget.pairs]:
-        if (safe := evaluator.preserve_redundancy(change, has_effect)) and (both := complete(safe)):
+        if (safe := preserve_redundancy(evaluator, change, has_effect)) and (
+            both := complete(safe)
+        ):
             yield both
 
 

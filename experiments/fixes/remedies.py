@@ -11,19 +11,13 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 
 from sengu.experiments.annual.harm import NEGLIGIBLE
 from sengu.experiments.api.prices import list_paid_hosts
-from sengu.experiments.fmea.annual_effect import describe_gain, is_negligible
-from sengu.experiments.fmea.attribution import (
+from sengu.experiments.fixes.attribution import (
     find_responsible_options,
     list_blamable,
     verify_options,
 )
-from sengu.experiments.fmea.candidates import changes_topology, measure_change, needs_hardware
-from sengu.experiments.fmea.changes import is_reduced, is_serious, measure_trials, worsened_harm
-from sengu.experiments.fmea.clauses import describe_effect, describe_fault, describe_outage
-from sengu.experiments.fmea.consequences import LONG_S
-from sengu.experiments.fmea.evaluator import FixEvaluator, Regression, Scenario
-from sengu.experiments.fmea.findings import Finding, Remedy, describe_harm, weaknesses_of
-from sengu.experiments.fmea.screening import (
+from sengu.experiments.fixes.candidates import changes_topology, measure_change, needs_hardware
+from sengu.experiments.fixes.screening import (
     TARGETED_HARMS,
     addresses_cause,
     extend,
@@ -37,6 +31,13 @@ from sengu.experiments.fmea.screening import (
     replay_worst,
     select_helpful,
 )
+from sengu.experiments.fmea.annual_effect import describe_gain, is_negligible
+from sengu.experiments.fmea.changes import is_reduced, is_serious, measure_trials, worsened_harm
+from sengu.experiments.fmea.clauses import describe_effect, describe_fault, describe_outage
+from sengu.experiments.fmea.consequences import LONG_S
+from sengu.experiments.fmea.evaluator import FixEvaluator, Regression, Scenario
+from sengu.experiments.fmea.findings import Finding, describe_harm, weaknesses_of
+from sengu.experiments.fmea.remedy import Remedy
 from sengu.experiments.fmea.wording import fault_row
 from sengu.experiments.simulation.trials.quiet_minute import splits_without_faults
 from sengu.experiments.spec.phrases import join_words

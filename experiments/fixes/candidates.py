@@ -12,7 +12,7 @@ from functools import reduce
 from itertools import filterfalse
 from typing import TYPE_CHECKING
 
-from sengu.experiments.fmea.options import list_option_blocks
+from sengu.experiments.fixes.options import list_option_blocks
 from sengu.models.assembly.systems import SYSTEMS
 from sengu.models.base.changes import combine, unused_site_name
 

@@ -11,7 +11,8 @@ from sengu.experiments.fmea.evaluator import list_costs
 from sengu.experiments.spec.phrases import join_words, lowercase_first, pluralise
 
 if TYPE_CHECKING:
-    from sengu.experiments.fmea.findings import Finding, Remedy
+    from sengu.experiments.fmea.findings import Finding
+    from sengu.experiments.fmea.remedy import Remedy
 
 MAX_NAME: Final = 72
 """Heuristic: a change with a longer sentence is named by its edits."""

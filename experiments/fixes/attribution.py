@@ -4,15 +4,16 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterable
 from functools import partial
-from typing import TYPE_CHECKING, Final, NamedTuple
+from typing import TYPE_CHECKING, Final
 
-from sengu.experiments.fmea.candidates import (
+from sengu.experiments.fixes.candidates import (
     candidate_fixes,
     changes_topology,
     guessed_fixes,
     list_stores_of,
 )
-from sengu.experiments.fmea.options import describe_option
+from sengu.experiments.fixes.options import describe_option
+from sengu.experiments.fmea.findings import BlamedOption
 
 if TYPE_CHECKING:
     from sengu.models.assembly.design.design import DesignSpec
@@ -24,14 +25,6 @@ MIN_EFFECT: Final = 0.2
 
 Counterfactual = Callable[[tuple[str, ...]], float | None]
 """Returns the harm of one trial with some overrides; None if they are invalid."""
-
-
-class BlamedOption(NamedTuple):
-    """An option that causes a harm: its key, a label such as ``quorum: 3``, and its stores."""
-
-    key: str
-    label: str
-    stores: tuple[str, ...] = ()
 
 
 def option_key(setting: str) -> str:

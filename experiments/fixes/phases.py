@@ -6,9 +6,9 @@ from collections.abc import Sequence
 from typing import TYPE_CHECKING
 
 from sengu.experiments.api.progress import show_phase
+from sengu.experiments.fixes.remedies import add_fixes, verify_causes
 from sengu.experiments.fmea.analysis import Analysis, analyse
 from sengu.experiments.fmea.findings import SHOWN, Finding
-from sengu.experiments.fmea.remedies import add_fixes, verify_causes
 
 if TYPE_CHECKING:
     from sengu.experiments.annual.estimate import YearlyTotal

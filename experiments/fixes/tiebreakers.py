@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator
 from typing import TYPE_CHECKING, Final, NamedTuple
 
-from sengu.experiments.fmea.candidates import changes_topology, join_compatible, proposed_changes
+from sengu.experiments.fixes.candidates import changes_topology, join_compatible, proposed_changes
 from sengu.experiments.fmea.violations import count_violations
 from sengu.models.base.changes import describe_location, is_voter, new_host, unused_site_name
 from sengu.models.base.system import ProposedChange

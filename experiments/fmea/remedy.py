@@ -1,0 +1,114 @@
+"""The fix of a finding, with its result and its costs. The package ``fixes`` searches for it."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Final, NamedTuple
+
+from sengu.experiments.fmea.annual_effect import OBJECTIONS
+from sengu.experiments.fmea.evaluator import Regression, list_costs, summarise_costs
+from sengu.models.base.instructions import Step, describe_risks
+
+if TYPE_CHECKING:
+    from sengu.experiments.fmea.annual_effect import AnnualEffect, Objection
+    from sengu.models.base.system import ProposedChange
+
+NO_RATE: Final = "The profile has no rate for this fault, so annual figures omit this gain."
+
+
+class Remedy(NamedTuple):
+    """A change that was simulated against a finding, and against all other single faults.
+
+    Attributes:
+        change: the instruction, and its ``--set`` arguments.
+        result: the effect of the finding's fault after the change, as a clause.
+        remains: another fault of the finding that still does the harm, as a clause; or empty.
+        regressions: the other faults that the change makes worse, the most serious first.
+        annual: the annual estimates without and with the change.
+        steps: the lines and commands that apply the change to the real programs.
+        is_unrated: the profile has no rate for the faults of the finding.
+        gain: for a new host, the annual gain on the finding's faults, as a sentence; or empty.
+        objection: why the change is not worth making; empty if it is.
+        worst_cost: the single fault that gets worst, which may be the finding's own.
+        is_complete: none of the finding's faults does its harm any more.
+        added_hosts, added_sites: the further hosts and sites that it needs.
+    """
+
+    change: ProposedChange
+    result: str
+    remains: str = ""
+    regressions: tuple[Regression, ...] = ()
+    annual: AnnualEffect | None = None
+    steps: tuple[Step, ...] = ()
+    is_unrated: bool = False
+    objection: Objection = ""
+    gain: str = ""
+    worst_cost: Regression | None = None
+    is_complete: bool = False
+    added_hosts: int = 0
+    added_sites: int = 0
+
+    @property
+    def costs(self) -> tuple[str, ...]:
+        """Everything that gets worse, each as a clause."""
+        return list_costs(self.change, self.regressions)
+
+    @property
+    def cost(self) -> str:
+        """The costs in one short clause; empty if there are none."""
+        return summarise_costs(self.change, self.regressions)
+
+    @property
+    def main_costs(self) -> list[Regression]:
+        """The fault that gets worst, and the loss of a host if its failover gets slower."""
+        costs = [*filter(None, [self.worst_cost])]
+        if not any(cost.is_slower_failover for cost in costs):
+            costs += [cost for cost in self.regressions if cost.is_slower_failover][:1]
+        return costs
+
+    @property
+    def warning(self) -> str:
+        """The warnings that must be printed with the change, as sentences."""
+        return describe_risks(self.steps)
+
+    @property
+    def rejection(self) -> str:
+        """The change and the objection to it as a clause, with what gets worse; or empty."""
+        if not self.objection:
+            return ""
+        text = f"“{self.change.text}”, {OBJECTIONS[self.objection]}"
+        if self.objection == "harmful" and self.annual:
+            text += f": {self.annual.balance}"
+        has_cost = self.objection in ("harmful", "moved") and self.cost
+        return f"{text}. Cost: {self.cost}" if has_cost else text
+
+    @property
+    def text(self) -> str:
+        """The change, its result, what remains, its costs and its warning, as sentences."""
+        has_gains = bool(self.annual and self.annual.gains)
+        sentences = (
+            f"{self.change.text}. Then {self.result}.",
+            self.remains and f"It still happens when {self.remains}.",
+            NO_RATE if self.is_unrated else "",
+            "It also helps against other faults." if self.is_unrated and has_gains else "",
+            "" if self.annual and self.annual.balance else self.gain,
+            self.annual.text if self.annual else "",
+            self.cost and f"Cost: {self.cost}.",
+            self.change.requires and f"Requires {self.change.requires}.",
+            self.change.note and f"Note: {self.change.note}.",
+            self.warning,
+        )
+        return " ".join(filter(None, sentences))
+
+    def to_json(self) -> dict[str, object]:
+        """Convert to JSON data."""
+        return {
+            "change": self.change.text,
+            "set": [*self.change.settings],
+            "apply": [step.to_json() for step in self.steps],
+            "result": self.result,
+            "remains": self.remains,
+            "costs": [*self.costs],
+            "note": self.change.note,
+            "has_rate": not self.is_unrated,
+            "annual": self.annual.to_json() if self.annual else None,
+        }
