@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Container
 from functools import cache
 from typing import Final, NamedTuple
 
@@ -49,9 +50,6 @@ result of `count_long_split_brains`.
 
 _BY_STORE: Final = ("writes_lost", "split_brain_s", "data_lost")
 """The harms of each data store. ``data_lost`` are its lost writes if it lost all its data."""
-
-_NEARLY_ALL: Final = 0.9
-"""Heuristic: a store that loses this share of the writes since its last incident has lost all."""
 
 _MEAN_AGE_S: Final = SERVICE_LIFE_YEARS * YEAR_S / 2
 
@@ -115,15 +113,11 @@ def count_long_split_brains(
     return counts
 
 
-def mark_data_loss(harm: Floats, write_rates: dict[str, float], rested_s: float) -> None:
-    """Count the loss of all data as that of half a service life, whatever the world's age.
-
-    ``rested_s`` is the time for which the world was at rest before the incident.
-    """
-    lost, split_s, data_lost = _split_by_store(harm)
-    rates = np.array(list(write_rates.values()))
-    has_lost_all = lost > rates * (_NEARLY_ALL * rested_s + split_s)
-    data_lost[:] = np.where(has_lost_all, rates * _MEAN_AGE_S, 0.0)
+def mark_data_loss(harm: Floats, write_rates: dict[str, float], erased: Container[str]) -> None:
+    """Count the total losses of the ``erased`` stores as half a service life, at any age."""
+    lost, _, data_lost = _split_by_store(harm)
+    rates = [rate if store in erased else 0.0 for store, rate in write_rates.items()]
+    data_lost[:] = _MEAN_AGE_S * np.array(rates)
     lost[:] = np.where(data_lost, data_lost, lost)
     harm[LOST] = lost.sum()
 

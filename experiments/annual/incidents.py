@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections import Counter
 from functools import partial
 from typing import Final, NamedTuple
 
@@ -9,7 +10,6 @@ import numpy as np
 
 from sengu.experiments.annual.harm import (
     LONG,
-    LOST,
     Floats,
     count_long_split_brains,
     mark_data_loss,
@@ -198,12 +198,12 @@ def simulate(incident: Incident) -> Outcome:
         weights.assign(placement.blocks)
         injections = placement.injections
 
-    rested_ns = run.kernel.now
     baseline = read_baseline(run.world)
     _wait(run, incident.first)
     start_ns = run.kernel.now
     events_before = run.kernel.events
     harm_before = _harm_so_far(run)
+    losses_before = _count_total_losses(run.world)
 
     armed = inject(run, stage.sources[injections[0].source], injections[0])
     if incident.second:
@@ -218,7 +218,7 @@ def simulate(incident: Incident) -> Outcome:
         _run_to_rest(run)
 
     return Outcome(
-        harm=_harm_since(run, harm_before, rested_s=to_seconds(start_ns - rested_ns)),
+        harm=_harm_since(run, harm_before, losses_before),
         state=read_rest_state(run.world, incident.subjects),
         duration_s=to_seconds(run.kernel.now - start_ns),
         active_s=active_s,
@@ -324,13 +324,17 @@ def _harm_so_far(run: DrivenWorld) -> Floats:
     return read_harm(run.recorder)
 
 
-def _harm_since(run: DrivenWorld, before: Floats, rested_s: float) -> Floats:
-    """Return the harm vector of an incident that began after ``rested_s`` at rest."""
+def _count_total_losses(world: World) -> Counter[str]:
+    return Counter({name: store.total_losses for name, store in world.stores.items()})
+
+
+def _harm_since(run: DrivenWorld, before: Floats, losses_before: Counter[str]) -> Floats:
+    """Return the harm vector of an incident, given the totals before it."""
     # Differences of running totals leave rounding errors.
     harm = (_harm_so_far(run) - before).round(6)
     harm[LONG] = count_long_split_brains(harm)
-    if harm[LOST]:
-        mark_data_loss(harm, _write_rates(run.world), rested_s)
+    if erased := _count_total_losses(run.world) - losses_before:
+        mark_data_loss(harm, _write_rates(run.world), erased)
     return harm
 
 

@@ -275,7 +275,7 @@ class Replication(Entity):
         if master is None or not arrives:
             self._disconnect("connecting")
             return
-        self.server.discard(master.current_head())
+        self.server.discard(master.current_head(), master.rolled_back_ns)
         self.server.store_resync_dump()
         self._start_streaming("full-resync")
 

@@ -36,6 +36,8 @@ class RedisServer(ReplicatedData):
 
     ``resets`` counts how often it has dropped its replicas. ``has_offset`` is whether it knows a
     replication offset for its data: as a master, from its dump, or from a resync.
+    ``rolled_back_ns`` is when its data set, or one that it copied, was last emptied or rolled back
+    to a dump that nothing refreshes; -1 if never.
     """
 
     drops_clients: ClassVar[bool] = True
@@ -57,6 +59,7 @@ class RedisServer(ReplicatedData):
     saved_head: Head = hidden(EMPTY)
     saved_id: bool = hidden(False)
     saved_at_ns: int = hidden(-1)
+    rolled_back_ns: int = hidden(-1)
     in_sync_ns: int = hidden(0)
     backlog_from: float = hidden(0.0)
     hellos_per_s: float = hidden(0.0)
@@ -214,10 +217,16 @@ class RedisServer(ReplicatedData):
         """Follow the master's position from now on, minus the writes in flight."""
         assert self.master is not None
         self.head, self.head_since_ns = self.master.current_head(), self.kernel.now
+        self.rolled_back_ns = self.master.rolled_back_ns
         self.follows = True
 
-    def discard(self, new_head: Head) -> None:
-        """Replace the data set with ``new_head``. Writes that no other server has are lost."""
+    def discard(self, new_head: Head, rolled_back_ns: int) -> None:
+        """Replace the data set with ``new_head``. Writes that no other server has are lost.
+
+        The loss is total if all remaining data sets were rolled back later than this one.
+        """
+        previous_ns = self.rolled_back_ns
+        self.rolled_back_ns = rolled_back_ns
         own_head = self.current_head()
         self.follows = False
         self.head, self.head_since_ns = new_head, self.kernel.now
@@ -225,6 +234,8 @@ class RedisServer(ReplicatedData):
         lost = self.history.discard(own_head, [*others, new_head])
         if lost >= 0.5:
             self.record("writes-lost", count=round(lost))
+            if all(server.rolled_back_ns > previous_ns for server in (self, *self.group)):
+                self.history.total_losses += 1
 
     def recoverable_head(self) -> Head:
         """Return the position of the data in memory or, if the process is dead, on disk."""
@@ -275,7 +286,7 @@ class RedisServer(ReplicatedData):
     def _save(self, own_head: Head, *, graceful: bool) -> None:
         """Record the data on disk as the process ends. SIGTERM writes a dump first."""
         self.saved_id = self._dump_has_id(graceful=graceful)
-        if not (self.spec.appendonly or self.spec.save_rules):
+        if self.spec.is_volatile:
             return
         rate_per_s = self._incoming_writes_per_s()
         age_s = 0.0 if graceful else self._age_on_disk_s(rate_per_s)
@@ -366,7 +377,8 @@ class RedisServer(ReplicatedData):
         self.loading = False
         self.load_timer.clear()
         self.socket.drain()
-        self.discard(self.saved_head)
+        rolled_back_ns = self.kernel.now if self.spec.is_volatile else self.rolled_back_ns
+        self.discard(self.saved_head, rolled_back_ns)
         self.resets += 1
 
 

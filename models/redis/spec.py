@@ -113,6 +113,11 @@ class RedisSpec(StrictModel):
         return self.repl_diskless_sync
 
     @property
+    def is_volatile(self) -> bool:
+        """Whether both the append-only file and the dumps are turned off."""
+        return not (self.appendonly or self.save_rules)
+
+    @property
     def save_rules(self) -> tuple[tuple[int, int], ...]:
         """``save`` as pairs (seconds, changes); empty when snapshots are off."""
         default = _DEFAULT_SAVE if SAVES_HOURLY.applies_to(self.version) else _DEFAULT_SAVE_BEFORE

@@ -58,7 +58,7 @@ class RedisStore(BranchingStore[RedisServer]):
     @property
     def is_volatile(self) -> bool:
         """Whether both the append-only file and the dumps are turned off."""
-        return not (self.spec.appendonly or self.spec.save_rules)
+        return self.spec.is_volatile
 
     def spec_of(self, infra: Infrastructure, name: str) -> RedisGroupSpec:
         """Return the group's block in the design."""

@@ -60,7 +60,7 @@ class ClusterServer(RedisServer):
     def discard_data(self, history: History) -> None:
         """Drop all data before replicating another shard, and adopt that shard's ``history``."""
         self.stop_receiving()
-        self.discard(EMPTY)
+        self.discard(EMPTY, self.kernel.now)
         self.history, self.resumable = history, False
         self.saved_head, self.saved_at_ns, self.backlog_from = EMPTY, -1, 0.0
 

@@ -37,6 +37,7 @@ class Branches:
     def __init__(self) -> None:
         self._fork_of: list[Head] = [EMPTY]
         self.lost = 0.0
+        self.total_losses = 0
         self._stranded: dict[int, float] = {}
 
     def fork(self, head: Head) -> Head:

@@ -117,6 +117,11 @@ class StoreOf(Entity, Generic[S_co]):
         raise NotImplementedError
 
     @property
+    def total_losses(self) -> int:
+        """How often it was emptied, or rolled back to a dump that nothing refreshes."""
+        return 0
+
+    @property
     def diverged_replicas(self) -> list[str]:
         """The addresses of replicas that seem in sync but permanently lack acknowledged writes."""
         return []
@@ -210,6 +215,11 @@ class BranchingStore(StoreOf[R_co]):
     def lost_writes(self) -> float:
         """The number of acknowledged writes lost so far."""
         return self.branches.lost
+
+    @property
+    def total_losses(self) -> int:
+        """How often it was emptied, or rolled back to a dump that nothing refreshes."""
+        return self.branches.total_losses
 
     def count_exclusive_writes(self, server: Server, others: Collection[Server]) -> float:
         """Return the number of acknowledged writes that ``server`` has and the ``others`` lack."""
