@@ -56,13 +56,14 @@ def build_table(
     rates: Sequence[list[IncidentSource]],
     *,
     rough: bool = False,
+    min_levels: tuple[float, ...] = (),
     map_over: MapInOrder = map,
     on_progress: OnProgress = lambda share: None,
 ) -> IncidentTable:
     """Simulate the incidents of a design; raises NotIntegrable if the model does not apply.
 
     ``rates`` are its sources at each set of rates that the table must serve. The result does not
-    depend on ``map_over``, which spreads the incidents over workers.
+    depend on ``map_over``, which spreads the incidents over workers. See `Effort` for the levels.
     """
     by_rate = sorted(rates, key=lambda sources: -sum(source.per_year for source in sources))
     distinct = {tuple(source.per_year for source in sources): sources for sources in by_rate}
@@ -70,7 +71,8 @@ def build_table(
     require_integrable(design, highest)
     try:
         integration = Integration(design, profile, highest, seed, map_over)
-        integration.run(ROUGH if rough else FULL, on_progress)
+        effort = ROUGH if rough else FULL
+        integration.run(effort._replace(min_levels=min_levels), on_progress)
         if others:
             # Other states and faults may matter most at the lowest rates.
             integration.sources = others[-1]

@@ -96,6 +96,7 @@ class Effort(NamedTuple):
         years: the number of whole years where the model does not apply.
         joint_worlds: the size of the sample of joint states, if the design has several parts.
         ages_worlds: whether to use aged worlds where the saved ones fail their check.
+        min_levels: the errors of the headline harms are relative to at least these means.
     """
 
     error_share: float
@@ -105,6 +106,7 @@ class Effort(NamedTuple):
     years: int = 2 * SERVICE_LIFE_YEARS
     joint_worlds: int = 8
     ages_worlds: bool = False
+    min_levels: tuple[float, ...] = ()
 
     @property
     def max_stand_in(self) -> float:
@@ -329,7 +331,7 @@ class Integration:
         """Return a cause that still uses saved worlds, although they disagree or are too young."""
         if not effort.ages_worlds:
             return None
-        scales = (_TOLERANCES * _levels(model))[:LONG]
+        scales = (_TOLERANCES * _levels(model, effort))[:LONG]
         harms = defaultdict[str, Floats](lambda: np.zeros(LONG))
         effects = defaultdict[str, list[WorldEffect]](list)
         for cell, sample in zip(self._cells(), model.table.cells, strict=True):
@@ -384,7 +386,7 @@ class Integration:
         """Double the samples that matter most; return False if the effort is spent."""
         candidates = list(self._candidates(model))
         variances = sum((candidate.variances for candidate in candidates), np.zeros(len(_TARGETED)))
-        goals = (effort.error_share * _TOLERANCES * _levels(model)) ** 2
+        goals = (effort.error_share * _TOLERANCES * _levels(model, effort)) ** 2
 
         spent = self.cost
         budget = effort.max_events
@@ -496,13 +498,15 @@ def _allocate(
             variances = variances - candidate.variances / 2
 
 
-def _levels(model: AnnualModel) -> Floats:
+def _levels(model: AnnualModel, effort: Effort) -> Floats:
     """Return the levels to which the errors of the targeted harms are relative.
 
     Heuristic: a split brain that is short beside the downtime needs less precision, and so does a
     risk below 5 %, or less than one false removal a year.
     """
     means = np.abs(model.frequencies @ model.harms[:, _TARGETED])
+    for harm, level in enumerate(effort.min_levels):
+        means[harm] = max(means[harm], level)
     levels: Floats = np.maximum(means, [0.0, means[DOWN] / 2, 0.0, 0.05, 1.0])
     levels[:LONG] += list(NEGLIGIBLE.values())
     return levels

@@ -10,6 +10,7 @@ from sengu.experiments.annual.estimator import (
     OnProgress,
     count_fallback_years,
 )
+from sengu.experiments.annual.harm import LONG, MEASURED
 from sengu.experiments.annual.sources import IncidentSource, list_sources
 from sengu.experiments.simulation.maps import MapInOrder
 from sengu.experiments.simulation.recording.driven_world import SERVICE_LIFE_YEARS
@@ -31,6 +32,7 @@ def estimate_year(
     seed: int = 0,
     *,
     rough: bool = False,
+    relative_to: YearlyTotal | None = None,
     sources: list[IncidentSource] | None = None,
     on_progress: OnProgress = lambda share: None,
     map_over: MapInOrder = map,
@@ -38,7 +40,8 @@ def estimate_year(
     """Estimate the annual harm of a design over its service life, as a study of one point.
 
     The result depends only on the arguments. With ``sources``, other faults may be left out.
-    ``map_over`` spreads the incidents over workers.
+    ``map_over`` spreads the incidents over workers. The absolute precision of ``relative_to`` is
+    enough, which saves work on a design that is much better than that one.
     """
     sources = list_sources(design, profile) if sources is None else sources
     point = StudyPoint("the design", design, "the profile", profile)
@@ -46,7 +49,10 @@ def estimate_year(
     study = Study((point,), years, seed, life_runs=SERVICE_LIFE_YEARS, estimator="annual")
     planned = PlannedYears(study, partial(_simulate_years, on_progress=on_progress))
     workers = nullcontext(Workers(TaskProgress(1, on_progress), map_incidents=map_over))
-    result = estimate_study(planned, StudyContext(), workers, rough=rough, sources=[sources])
+    levels = tuple(map(relative_to.mean_of, MEASURED[: LONG + 1])) if relative_to else ()
+    result = estimate_study(
+        planned, StudyContext(), workers, rough=rough, min_levels=levels, sources=[sources]
+    )
     if result.estimates.totals:
         return result.estimates.totals[point.design_name, point.profile_name]
     return read_total(result.simulate_years(), sources)

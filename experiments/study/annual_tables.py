@@ -73,6 +73,7 @@ class TableTask(NamedTuple):
     sources: Sequence[list[IncidentSource]]
     seed: int
     rough: bool
+    min_levels: tuple[float, ...] = ()
 
 
 class Tabulation(NamedTuple):
@@ -111,6 +112,7 @@ def estimate_study(
     workers: AbstractContextManager[Workers] | None = None,
     *,
     rough: bool = False,
+    min_levels: tuple[float, ...] = (),
     sources: Sequence[list[IncidentSource]] = (),
 ) -> StudyResult:
     """Return a study's result, with the model's estimates if it asks for them.
@@ -125,7 +127,7 @@ def estimate_study(
     directory = years.directory if isinstance(years, StoredYears) else None
     try:
         with workers or nullcontext(Workers(TaskProgress())) as started:
-            tasks = _plan_tables(study, directory, sources, rough=rough)
+            tasks = _plan_tables(study, directory, sources, min_levels, rough=rough)
             totals = _estimate_points(study, directory, tasks, started, rough=rough)
     except NotIntegrable as error:
         reason = str(error)
@@ -139,7 +141,12 @@ def estimate_study(
 
 
 def _plan_tables(
-    study: Study, directory: Path | None, known: Sequence[list[IncidentSource]], *, rough: bool
+    study: Study,
+    directory: Path | None,
+    known: Sequence[list[IncidentSource]],
+    min_levels: tuple[float, ...],
+    *,
+    rough: bool,
 ) -> dict[tuple[int, ...], Tabulation | TableTask]:
     """Return the stored table of each group of points, or else the task that simulates it."""
     tasks: dict[tuple[int, ...], Tabulation | TableTask] = {}
@@ -154,7 +161,7 @@ def _plan_tables(
             for index, point in zip(group, points, strict=True)
         ]
         require_integrable(points[0].design, [source for listed in sources for source in listed])
-        tasks[group] = TableTask(points[0], sources, study.seed, rough)
+        tasks[group] = TableTask(points[0], sources, study.seed, rough, min_levels)
     return tasks
 
 
@@ -192,6 +199,7 @@ def tabulate(task: TableTask, on_progress: OnProgress, map_over: MapInOrder) -> 
             task.seed,
             task.sources,
             rough=task.rough,
+            min_levels=task.min_levels,
             map_over=map_over,
             on_progress=on_progress,
         )
