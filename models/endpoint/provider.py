@@ -160,7 +160,7 @@ class ManagedFailover(Entity):
         return tuple(
             server.address
             for server in self.fenced
-            if server.process.host.running
+            if server.process.host.running and not server.process.held_down
             if any(self.network.route(host, server.process.host.name).open for host in masters)
         )
 

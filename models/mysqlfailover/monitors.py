@@ -129,6 +129,7 @@ class FailoverMonitors(ManagerOf[MySqlStore]):
             tool.process.path
             for tool in self.programs
             if self._can_reach(tool, master)
+            and not tool.process.held_down
             and (
                 not tool.process.alive
                 or tool.is_blocked

@@ -61,7 +61,14 @@ def restart(fault: FaultContext) -> Effect:
 
     A process that is managed by another program is left for that program to start.
     """
-    return _keep_stopped(fault, crash=True)
+    process = fault.process
+
+    def begin() -> None:
+        # Kill first: a killed process loses what a clean stop would save.
+        process.kill()
+        process.hold_down()
+
+    return Effect(begin, process.release)
 
 
 @register_effect(
@@ -73,37 +80,7 @@ def restart(fault: FaultContext) -> Effect:
 )
 def stop_process(fault: FaultContext) -> Effect:
     """Stop the process cleanly, and start it when the fault ends."""
-    return _keep_stopped(fault, crash=False)
-
-
-def _keep_stopped(fault: FaultContext, *, crash: bool) -> Effect:
-    process, name, holds = fault.process, fault.target.text, fault.targets.held_down
-    is_holding = False
-
-    def begin() -> None:
-        nonlocal is_holding
-        # A process that was already disabled before the fault stays stopped after it.
-        is_holding = process.enabled or holds.get(name, 0) > 0
-        if is_holding:
-            holds[name] = holds.get(name, 0) + 1
-        if crash:
-            # Kill first: a killed process loses what a clean stop would save.
-            process.kill()
-            process.stop()
-        else:
-            process.terminate()
-
-    def end() -> None:
-        if not is_holding:
-            return
-        holds[name] -= 1
-        if holds[name] == 0:
-            process.enabled = True
-            # A booting host starts the process on its own schedule; Patroni starts PostgreSQL.
-            if not process.start_timer.is_pending and process.boot is not None:
-                process.start()
-
-    return Effect(begin, end)
+    return Effect(fault.process.hold_down, fault.process.release)
 
 
 @register_effect(

@@ -239,8 +239,7 @@ class Targets:
     that starts the planned swap, and ``switchovers`` holds one that starts a single switchover
     (fenced if its argument is true). For ``also`` and ``members``, see :class:`TargetNames`.
 
-    ``slow_factors`` and ``held_down`` track the active slowdowns of each host and the active stops
-    of each process, so that overlapping faults end independently.
+    ``slow_factors`` tracks the active slowdowns of each host, so that they end independently.
     """
 
     hosts: Mapping[str, Host]
@@ -249,7 +248,6 @@ class Targets:
     swaps: Mapping[str, Callable[[], object]] = field(default_factory=dict)
     also: Mapping[str, str] = field(default_factory=dict)
     slow_factors: dict[str, tuple[float, ...]] = field(default_factory=dict)
-    held_down: dict[str, int] = field(default_factory=dict)
     switchovers: Mapping[str, Callable[[bool], object]] = field(default_factory=dict)
     pods: PodOperations = field(default_factory=PodOperations)
     members: Mapping[str, tuple[str, ...]] = field(default_factory=dict)

@@ -77,6 +77,7 @@ class Process(Entity):
         logins_refused: the number of active faults that make it accept connections but reject new
             logins.
         disk_full: the number of active faults that prevent writes to its data directory.
+        held_down: the number of active faults that keep it stopped, whoever tries to start it.
         given_up: whether the supervisor has hit its start limit and leaves it dead.
         shutting_down: whether its program has begun to shut down.
 
@@ -95,7 +96,8 @@ class Process(Entity):
     latent_noticed: bool = state(False)
     logins_refused: int = state(0)
     disk_full: int = state(0)
-    enabled: bool = state(True)
+    is_wanted: bool = state(True)
+    held_down: int = state(0)
     shutting_down: bool = hidden(False)
     start_deferred: bool = hidden(False)
     program: Program | None = hidden(None)
@@ -124,6 +126,15 @@ class Process(Entity):
         self.start_timer = Timer(kernel, f"{path}/start")
         host.power_listeners = (*host.power_listeners, self._on_power)
         host.pause_listeners = (*host.pause_listeners, self._on_host_pause_changed)
+
+    @property
+    def enabled(self) -> bool:
+        """Whether the process may start: nobody has stopped it, and no fault holds it down."""
+        return self.is_wanted and not self.held_down
+
+    @enabled.setter
+    def enabled(self, is_wanted: bool) -> None:
+        self.is_wanted = is_wanted
 
     @property
     def halt_label(self) -> str:
@@ -249,6 +260,20 @@ class Process(Entity):
             self.program.terminate()
         else:
             self.stop()
+
+    def hold_down(self) -> None:
+        """Shut the process down gracefully, and refuse every start until `release`."""
+        was_wanted = self.is_wanted
+        self.held_down += 1
+        self.terminate()
+        self.is_wanted = was_wanted
+
+    def release(self) -> None:
+        """Undo one `hold_down`, and start the process unless somebody has stopped it."""
+        self.held_down -= 1
+        # A booting host starts the process on its own schedule; Patroni starts PostgreSQL.
+        if not self.start_timer.is_pending and self.boot is not None:
+            self.start()
 
     def finished(self) -> None:
         """Complete a graceful shutdown, and start again if a start was requested meanwhile."""

@@ -61,12 +61,12 @@ class StalledServers(Operator):
             operator.record("promotes", server=self.runbook.fail_over(candidate).address)
 
     def _has_repaired_disk(self) -> bool:
-        return any(not server.process.host.disk_stalls for server, _ in self.fenced)
+        return any(_can_return(server) for server, _ in self.fenced)
 
     def _release(self, is_repaired: bool) -> None:
         """Start the servers whose disks work again."""
         fenced = self.fenced
-        self.fenced = tuple(entry for entry in fenced if entry[0].process.host.disk_stalls)
+        self.fenced = tuple(entry for entry in fenced if not _can_return(entry[0]))
         for server, stopped in (entry for entry in fenced if entry not in self.fenced):
             for process in stopped:
                 process.enabled = True
@@ -76,3 +76,7 @@ class StalledServers(Operator):
                     self.runbook.start_server(server)
                 else:
                     process.start()
+
+
+def _can_return(server: Server) -> bool:
+    return not (server.process.host.disk_stalls or server.process.held_down)
