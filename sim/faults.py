@@ -85,10 +85,14 @@ class ScriptedFault(NamedTuple):
 
 
 class FaultBoard(Entity):
-    """The faults of a run; ``active`` counts those in progress, excluding dormant ones."""
+    """The faults of a run; ``active`` counts those in progress, excluding dormant ones.
+
+    ``active_kinds`` has the kind of each of those.
+    """
 
     trace: Final[Trace]
     active: int = state(0)
+    active_kinds: tuple[str, ...] = state(())
     numbered: int = hidden(0)
     in_progress: tuple[tuple[Fault, Effect], ...] = hidden(())
     dormant: frozenset[int] = hidden(frozenset())
@@ -154,6 +158,9 @@ class FaultBoard(Entity):
             self.dormant -= {fault.number}
         else:
             self.active -= 1
+            kinds = list(self.active_kinds)
+            kinds.remove(fault.kind)
+            self.active_kinds = tuple(kinds)
             self._notify(fault, began=False)
         effect.end()
 
@@ -189,6 +196,7 @@ class FaultBoard(Entity):
 
     def _activate(self, fault: Fault) -> None:
         self.active += 1
+        self.active_kinds = (*self.active_kinds, fault.kind)
         self._notify(fault, began=True)
 
     def _notify(self, fault: Fault, *, began: bool) -> None:

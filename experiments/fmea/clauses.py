@@ -42,6 +42,7 @@ _CLAUSES: Final = {
     "slow": "the disk of {} is slow",
     "disk-stall": "the disk of {} stalls",
     "disk-full": "the disk of {} is full",
+    "stop-replication": "{} stops replicating",
     "logins": "{} accepts no logins",
     "restart": "{} is restarted",
     QUICK_RESTART: "{} is restarted within 1 s at a bad moment",

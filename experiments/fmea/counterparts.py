@@ -11,7 +11,13 @@ from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, S
 from itertools import product
 from typing import NamedTuple
 
-from sengu.experiments.fmea.fault import Fault, lose_host, lose_site, name_faults
+from sengu.experiments.fmea.fault import (
+    Fault,
+    lose_host,
+    lose_site,
+    name_faults,
+    simplify_partition,
+)
 from sengu.experiments.fmea.survey import FaultOutcome
 from sengu.experiments.fmea.wording import fault_row
 from sengu.models.assembly.design.design import DesignSpec
@@ -109,9 +115,8 @@ class Counterparts:
             partition = Fault("partition", "group", (site,))
             if not others:
                 same_as[lose_site(site)] = lose_host(host)
-                same_as[partition] = Fault("isolate", "host", (host,))
-            if len(design.sites) == 2:
-                same_as[partition] = Fault("cut", "pair", design.sites)
+            if (simpler := simplify_partition(partition, design)) != partition:
+                same_as[partition] = simpler
         implied = {
             self.of([fault]): own[same,] for fault, same in same_as.items() if (same,) in own
         }

@@ -24,6 +24,7 @@ from sengu.experiments.spec.profile import FaultSpec, PlannedSpec, ProfileSpec
 from sengu.models.assembly.design.design import DesignSpec
 from sengu.models.assembly.faults.kinds import FAULT_KINDS, POD_KINDS
 from sengu.models.assembly.faults.targets import TargetNames, TargetType
+from sengu.models.base.stores.replication_faults import STOP_REPLICATION
 from sengu.sim.clock import NS_PER_S, format_duration
 
 BEGINS_NS: Final = 60 * NS_PER_S
@@ -79,7 +80,7 @@ _DELIBERATE: Final = ("reload", "fence")
 
 PROFILE_ONLY: Final = (
     *("disk-stall", "loss", "delay", "detour", "starve", "flap", "latent", "resolv-conf"),
-    *("reboot", "shutdown", "switchover", *_DELIBERATE),
+    *("reboot", "shutdown", "switchover", STOP_REPLICATION, *_DELIBERATE),
 )
 """The fault kinds that fail a CI gate only if the user names a profile that has them."""
 
@@ -145,6 +146,7 @@ def possible_faults(
     )
     modes = [*single, *_upgrades(design, names, lasts_ns), *_operations(design, names)]
     usual, others = {mode.fault.kind for mode in modes}, dict[Fault, FailureMode]()
+    usual.add("partition")  # Where it has no row, an equivalent fault has one.
     for spec in profile.faults.values() if profile else ():
         for fault in resolve_faults(spec, design) if spec.fault not in usual else ():
             is_boot = FAULT_KINDS[fault.kind].duration == "a boot"
@@ -310,7 +312,7 @@ def _single_faults(design: DesignSpec, names: TargetNames) -> Iterator[tuple[str
         yield from ((kind, pod, POD_DOWNTIME) for pod in names.pods)
     # Program-specific faults, such as a database that accepts no logins.
     for kind, fault in FAULT_KINDS.items():
-        if fault.programs and not fault.needs and kind not in _DELIBERATE:
+        if fault.programs and not fault.needs and kind not in (*_DELIBERATE, STOP_REPLICATION):
             for process in names.processes:
                 if names.program_of(process) in fault.programs:
                     yield kind, process, "" if fault.duration == "at once" else LASTING

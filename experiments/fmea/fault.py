@@ -86,6 +86,14 @@ def lose_site(site: str) -> Fault:
     return Fault("down", "site", (site,))
 
 
+def simplify_partition(partition: Fault, design: DesignSpec) -> Fault:
+    """Return the cut or the isolation that a partition equals, or else the partition itself."""
+    if len(design.sites) == 2 and partition.target in design.sites:
+        return Fault("cut", "pair", design.sites)
+    host, *others = partition.list_hosts(design)
+    return partition if others else Fault("isolate", "host", (host,))
+
+
 def name_faults(faults: Iterable[Fault]) -> str:
     """Name consecutive faults: ``isolate db1, then down db3``."""
     return ", then ".join(fault.name for fault in faults)

@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 
 from sengu.experiments.fmea.consequences import LONG_S
 from sengu.experiments.fmea.failure_modes import resolve_faults
-from sengu.experiments.fmea.fault import Fault, lose_site
+from sengu.experiments.fmea.fault import Fault, lose_site, simplify_partition
 from sengu.experiments.spec.phrases import join_words
 from sengu.sim.clock import YEAR_S
 
@@ -86,10 +86,10 @@ class FaultRates:
     def is_rare(self, fault: Fault) -> bool:
         """Return whether a fault has a rate, but one below `RARE_PER_YEAR`.
 
-        A site is partitioned from all others at most as often as one link is cut.
+        Without a rate of its own, a site is partitioned at most as often as one link is cut.
         """
         cuts = [other for other in self._per_year if other.kind == "cut"]
-        faults = cuts if fault.kind == "partition" else [fault]
+        faults = cuts if fault.kind == "partition" and not self.covers(fault) else [fault]
         return 0 < max(map(self.per_year, faults), default=0) < RARE_PER_YEAR
 
 
@@ -106,6 +106,8 @@ def _list_rows(spec: FaultSpec, design: DesignSpec) -> Iterator[tuple[Fault, flo
     """Yield each table row that a fault of the profile can cause, with its probability."""
     share = spec.options.share or 1.0
     for fault in resolve_faults(spec, design):
+        if fault.kind == "partition" and (row := simplify_partition(fault, design)) != fault:
+            yield row, 1.0
         if fault.sort != "site":
             yield fault, 1.0
             continue

@@ -134,7 +134,7 @@ def _describe_invalid_choice(known: Sequence[str], node: Node) -> str:
     hint = did_you_mean(value, known) if isinstance(value, str) else ""
     if isinstance(value, int | float) and str(value) in known:
         hint = f'; write it in quotes, as "{value}"'
-    listed = ", ".join(known[:20]) + (", ..." if len(known) > 20 else "")
+    listed = ", ".join(known[:25]) + (", ..." if len(known) > 25 else "")
     return f"expected one of {listed}; got {_describe_value(node, '')}{hint}"
 
 

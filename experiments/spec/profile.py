@@ -3,9 +3,9 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
-from typing import TYPE_CHECKING, Annotated, ClassVar, Final, Literal
+from typing import TYPE_CHECKING, Annotated, ClassVar, Final, Literal, get_args
 
-from pydantic import Field, model_validator
+from pydantic import Field, field_validator, model_validator
 
 from sengu.models.assembly.faults.kinds import FAULT_KINDS, check_options
 from sengu.models.assembly.faults.options import FaultOptions
@@ -48,7 +48,7 @@ _KEYS: Final = {
 
 _OPTIONS: Final = (
     *("refuse", "direction", "one_way", "factor", "fsync", "p_loss", "delay", "share"),
-    *("noticed", "fenced"),
+    *("noticed", "fenced", "applier"),
 )
 """The fields of a fault that modify its effect."""
 
@@ -105,8 +105,14 @@ class FaultSpec(StrictModel):
         "drain",
         "evict",
         "switchover",
+        "partition",
+        "stop-replication",
     ]
-    """The kind of fault."""
+    """The kind of fault. A `partition` on `sites` separates each site from the others, while its
+    own hosts still reach each other. With two sites, that is one fault. Its rate adds to that of
+    any `cut` on `site-paths`. `stop-replication` needs `lasts`: the time until somebody notices
+    and repairs it.
+    """
     on: Selector | tuple[TargetName, ...]
     """The targets: a group, or a list of hosts (`a01`), processes (`mysql@db02`) or pairs
     (`east-west`, `a01-a02`). A group that the design does not have is skipped. In a comparison,
@@ -140,11 +146,13 @@ class FaultSpec(StrictModel):
     when the replica fails to serve after a promotion (`when-used`). Default: `when-used`
     """
     refuse: YesNo = False
-    """With `isolate` and `cut`: refuse connections immediately instead of dropping packets."""
+    """With `isolate`, `cut` and `partition`: refuse connections instead of dropping packets."""
     direction: Literal["inbound", "outbound"] | None = None
     """With `isolate`: block only the host's inbound or only its outbound packets. Default: both"""
     one_way: YesNo = False
-    """With `cut`: block only the packets from the first member of the pair to the second."""
+    """With `cut`: block only the packets from the first member of the pair to the second. With
+    `partition`: block only the packets that leave the site.
+    """
     factor: float | None = Field(default=None, ge=1)
     """With `slow` and `starve`: the factor by which work is slowed down."""
     fsync: PositiveDuration | None = None
@@ -161,6 +169,8 @@ class FaultSpec(StrictModel):
     """With `switchover`: stop writes first, and close the connections that remain on the old
     master. Redis then loses no writes.
     """
+    applier: YesNo = False
+    """With `stop-replication` on MySQL: stop the SQL thread instead of the I/O thread."""
     source: str = Field(default="assumed", min_length=1)
     """The source of the numbers, or a note that they are assumed."""
 
@@ -199,7 +209,16 @@ class FaultSpec(StrictModel):
             share=self.share,
             noticed=self.noticed,
             fenced=self.fenced,
+            applier=self.applier,
         )
+
+    @field_validator("fault", mode="before")
+    @classmethod
+    def _refuse_inject_only(cls, kind: object) -> object:
+        allowed = get_args(cls.model_fields["fault"].annotation)
+        if isinstance(kind, str) and kind in FAULT_KINDS and kind not in allowed:
+            raise ValueError(f"'{kind}' is available only in sengu inject, not in a profile")
+        return kind
 
     @model_validator(mode="after")
     def _check_end(self) -> FaultSpec:
@@ -212,6 +231,9 @@ class FaultSpec(StrictModel):
             raise FieldError(
                 ("lasts",), f"'{self.fault}' is instantaneous, so it takes no duration or repair"
             )
+        if self.fault == "stop-replication" and not self.lasts:
+            message = "'stop-replication' pages nobody, so it needs lasts (or mttr), such as 3d"
+            raise FieldError(("fault",), message)
         if not (self.lasts or self.repaired_by or duration in ("at once", "a boot")):
             raise FieldError(("fault",), f"'{self.fault}' needs either lasts or repaired-by: crew")
         if self.lasts and self.repaired_by:
@@ -243,7 +265,7 @@ class FaultSpec(StrictModel):
             raise FieldError(
                 ("at-boot",), f"'{self.fault}' is instantaneous, so it cannot occur at boot"
             )
-        if self.on == "site-paths" or tuple(kind.rows) == ("pair",):
+        if self.on == "site-paths" or tuple(kind.rows) in (("pair",), ("group",)):
             message = f"'at-boot' does not apply here, because '{self.fault}' targets links"
             raise FieldError(("at-boot",), message)
         if self.on == "sites":

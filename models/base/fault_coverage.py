@@ -19,6 +19,7 @@ class FaultCoverage(NamedTuple):
     unmodelled: str = ""
     harmless: str = ""
     reason: str = ""
+    rejected: str = ""
 
     @property
     def statuses(self) -> list[tuple[str, Status]]:
@@ -27,5 +28,6 @@ class FaultCoverage(NamedTuple):
             "simulated": self.simulated,
             "harmless": self.harmless,
             "not modelled": self.unmodelled,
+            "rejected": self.rejected,
         }
         return [(word, status) for status, words in groups.items() for word in words.split()]

@@ -70,7 +70,9 @@ GALERA: Final = System(
         "The write outage after a crash and restart on 26.4.23 was predicted in 11 of 12 trials "
         "with new timeouts. Merge and state transfer times are fitted; disk stalls are unmeasured.",
     ),
-    faults=FaultCoverage(simulated="slow stall", unmodelled="loss delay fsync latent"),
+    faults=FaultCoverage(
+        simulated="slow stall", unmodelled="loss delay fsync latent", rejected="replication"
+    ),
     omits=(
         "Conflicts between writes of several nodes, flow control under load, full state transfers "
         "(SST) "

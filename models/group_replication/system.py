@@ -62,7 +62,9 @@ GROUP_REPLICATION: Final = System(
         "after a crash was often later than predicted. Start-up, recovery and TCP backoff are "
         "fitted; disk stalls are unmeasured.",
     ),
-    faults=FaultCoverage(simulated="slow stall latent", unmodelled="loss delay fsync"),
+    faults=FaultCoverage(
+        simulated="slow stall latent", unmodelled="loss delay fsync", rejected="replication"
+    ),
     omits=(
         "Multi-primary mode, flow control, the message cache, load and locks are left out; a write "
         "may still commit after its client times out. Not simulated: after a crash and a quick "

@@ -89,6 +89,11 @@ class GtidSet:
             }
         )
 
+    def count_ahead_of(self, other: GtidSet) -> int:
+        """Return the number of transactions that ``other`` lacks, to the nearest whole one."""
+        gaps = (count - other.count(stream) for stream, count in self._counts.items())
+        return round(sum(gap for gap in gaps if gap > 0.0))
+
     def sources_ahead_of(self, other: GtidSet) -> frozenset[str]:
         """Return the sources from which this set has whole transactions that ``other`` lacks."""
         return frozenset(

@@ -60,6 +60,7 @@ class IoThread(Entity):
         tcp_delivers: whether TCP delivers data. It is false from the start of a partition until the
             first retransmission after the partition has healed.
         dropped_by_master: whether the master has dropped this connection.
+        is_denied: whether a fault has made its logins fail since START SLAVE.
         scheduled_outcome: the outcome of a connection attempt that the retry schedule assumes.
     """
 
@@ -71,6 +72,7 @@ class IoThread(Entity):
     retry_limit: Final[Alarm]
     retry: Final[Ticker]
     dropped_by_master: bool = hidden(False)
+    is_denied: bool = hidden(False)
     cut_at_ns: int = hidden(0)
     scheduled_outcome: Attempt = hidden("idle")
     resume_timer: Final[Timer]
@@ -168,12 +170,13 @@ class IoThread(Entity):
         master = self.server.master
         if self.running != "Connecting" or master is None or not self._executes:
             return "idle"
+        is_refused = master.refuses_logins or self.server.replication_faults.receiver > 0
         outcome = call_outcome(
             self.server.network,
             self.server.process.host.name,
             master.process,
             arrives=self._path_state == "open",
-            listening=master.listening and not (master.refuses_logins or self._forms_ring(master)),
+            listening=master.listening and not (is_refused or self._forms_ring(master)),
         )
         return "silent" if outcome == "hung" else outcome
 
@@ -196,9 +199,19 @@ class IoThread(Entity):
 
     def stop(self) -> None:
         """Handle STOP SLAVE or the end of the process. The relay log is preserved."""
+        self.is_denied = False
         self._disconnect("No")
 
+    def on_fault_change(self) -> None:
+        """Log in again when a fault begins or is repaired, even if the retries had run out."""
+        is_broken = self.server.replication_faults.receiver > 0
+        is_started = self.running != "No" or self.is_denied
+        if is_started and is_broken != self.is_denied:
+            self._disconnect("Connecting")
+            self._connect_or_retry()
+
     def _connect_or_retry(self) -> None:
+        self.is_denied = self.server.replication_faults.receiver > 0
         self._set_status("Connecting")
         spec = self.server.spec
         self.retry_limit.arm(self.kernel.now + spec.master_retry_count * spec.master_connect_retry)

@@ -56,11 +56,17 @@ class MySqlRunbook(RunbookOf[MySqlStore]):
         """Return the promotable replicas that are receiving a master's writes."""
         return [slave for slave in self.promotable_replicas() if self.store.group.is_in_sync(slave)]
 
+    def ranked_replicas(self) -> list[MySqlServer]:
+        """Prefer the replicas that replicate, even once writes are stopped for a switchover."""
+        replicas = self.promotable_replicas()
+        replicating = (replica for replica in replicas if replica.is_replicating)
+        return [*self.in_sync_replicas(), *replicating, *replicas]
+
     def has_caught_up(self, server: Server) -> bool:
         """Return whether a replica has applied all of its master's transactions."""
         slave = self.store.servers[server.address]
         master, now = slave.master, self.kernel.now
-        if master is None or not slave.io_thread.is_receiving or not slave.sql_running:
+        if master is None or not slave.is_replicating:
             return False
         if slave.sql_thread.wait_ns(now):
             return False
@@ -201,10 +207,7 @@ class MySqlRunbook(RunbookOf[MySqlStore]):
             if server is not master
             and _is_up(server)
             and (
-                server.master is not master
-                or server.accepts_writes
-                or server.io_thread.running == "No"
-                or not server.sql_running
+                server.master is not master or server.accepts_writes or _has_stopped_thread(server)
             )
         ]
 
@@ -227,6 +230,7 @@ class MySqlRunbook(RunbookOf[MySqlStore]):
         master = self.store.authoritative
         if master is None or not _is_up(master):
             return
+        master.semisync.clear_stall()
         master.reset_slave_all()  # Clients may have been writing to a replica.
         network, master_host = master.network, master.process.host.name
         detached = [
@@ -317,14 +321,27 @@ def _cli(server: MySqlServer) -> str:
     return f"mysql -h {server.process.host.name}"
 
 
+def _has_stopped_thread(replica: MySqlServer) -> bool:
+    """Return whether operators see a stopped thread. They miss those that a fault has stopped."""
+    faults = replica.replication_faults
+    if replica.io_thread.running == "No" and not faults.receiver:
+        return True
+    return not (replica.sql_running or faults.applier)
+
+
 def _make_master(master: MySqlServer) -> None:
+    master.semisync.clear_stall()
     master.reset_slave_all()
     master.set_read_only(False)
 
 
 def _follow(server: MySqlServer, master: MySqlServer) -> None:
     server.set_read_only(True)
-    server.rebuild_from(master)
+    if server.replication_faults.is_active:
+        server.change_master(master)
+        server.start_slave()
+    else:
+        server.rebuild_from(master)
 
 
 def _is_up(server: MySqlServer) -> bool:

@@ -8,6 +8,7 @@ commit until the timeout, then replicates asynchronously until a replica has cau
 Transactions that a replica applies and logs count as commits too, because
 ``repl_semi_report_commit`` does not check the thread. Nothing acknowledges them, so the SQL thread
 of a replica stalls once after each start, until the timeout turns semi-sync off (``commitTrx``).
+The stall begins with the first transaction to apply, and the relay log keeps growing meanwhile.
 STOP SLAVE and other commits wait behind it (``tests/fidelity/data/mysqlfailover-failovers``). The
 replicas of the steady state timed out long ago, so their first commit as master does not wait.
 Replicas log applied transactions if they use GTIDs, for which MySQL 5.6 requires
@@ -51,12 +52,16 @@ class SemiSync(Entity):
 
     ``enabled`` is ``rpl_semi_sync_master_enabled``, and ``on`` is ``Rpl_semi_sync_master_status``.
     ``has_restarted`` is whether a replica with a finite timeout has restarted in that role.
+    ``is_stalled`` is whether its SQL thread has since begun a commit that waits, and
+    ``stops_after_stall`` whether a STOP SLAVE waits behind that commit.
     """
 
     server: Final[MySqlServer]
     timeout: Final[Alarm]
     stall: Final[Timer]
     has_restarted: bool = state(False)
+    is_stalled: bool = state(False)
+    stops_after_stall: bool = hidden(False)
     stall_end_ns: int = hidden(0)
     enabled: bool = state(False)
     on: bool = state(False)
@@ -95,8 +100,7 @@ class SemiSync(Entity):
                 self._on_applying,
                 False,
             )
-            path = f"{self.path}/stalls"
-            Watch(kernel, path, lambda: self.stalls_after_start, self._on_stall, initial=False)
+            Watch(kernel, f"{self.path}/stalls", self._is_stall_outdated, self._update_stall, False)
         if is_used and not spec.rpl_semi_sync_master_wait_no_slave:
             Watch(
                 kernel,
@@ -124,7 +128,9 @@ class SemiSync(Entity):
     def _has_too_few_slaves(self) -> bool:
         """Whether too few replicas are connected. Silent ones still count (``remove_slave``)."""
         connected = (
-            slave.io_thread.running != "No" or slave.process.host.down for slave in self._slaves
+            slave.io_thread.running != "No" or slave.process.host.down
+            for slave in self._slaves
+            if not slave.replication_faults.receiver
         )
         return self.on and not self._meets_wait_count(connected)
 
@@ -143,7 +149,21 @@ class SemiSync(Entity):
     @property
     def stalls_after_start(self) -> bool:
         """Whether the SQL thread of a restarted replica waits, which it does until the timeout."""
-        return self.has_restarted and self.server.listening and self._applies_without_acks
+        return self.is_stalled and self._would_stall
+
+    @property
+    def _would_stall(self) -> bool:
+        server = self.server
+        if not self.has_restarted or not server.process.alive or server.recovery.running:
+            return False
+        return self._applies_without_acks
+
+    @property
+    def _receives_writes(self) -> bool:
+        master = self.server.master
+        if master is None or not self.server.io_thread.is_receiving:
+            return False
+        return master.attempted_per_s > 0.0 and not master.read_only
 
     @property
     def _applies_without_acks(self) -> bool:
@@ -186,13 +206,6 @@ class SemiSync(Entity):
         if applies:
             self.on = False
 
-    def _on_stall(self, stalls: bool) -> None:
-        limit_ns = self.server.spec.rpl_semi_sync_master_timeout
-        self.stall.clear()
-        if stalls and limit_ns != "infinite":
-            self.stall_end_ns = self.kernel.now + limit_ns
-            self.stall.set(self.stall_end_ns, lambda: self._fall_back(due=True))
-
     def on_start(self) -> None:
         """Turn semi-sync on, except at a replica's first start, which was long before the run."""
         is_replica = self._logs_replicated_writes
@@ -226,6 +239,67 @@ class SemiSync(Entity):
         if due and self.blocks_commits:
             self.on = False
             self.server.record("Rpl_semi_sync_master_status", value="OFF")
+
+    # The stall of a restarted replica ----------------------------------------------------------
+
+    def stall_if_applying(self) -> None:
+        """Halt the SQL thread until the timeout, if it has a transaction whose commit must wait."""
+        limit_ns = self.server.spec.rpl_semi_sync_master_timeout
+        if self.is_stalled or not self._would_stall or limit_ns == "infinite":
+            return
+        if self._receives_writes or self._is_behind():
+            self.is_stalled = True
+            self.server.set_applying(False)
+            self.stall_end_ns = self.kernel.now + limit_ns
+            self.stall.set(self.stall_end_ns, lambda: self._fall_back(due=True))
+
+    def _is_behind(self) -> bool:
+        server = self.server
+        available = server.received_gtids()
+        if server.master is not None and server.io_thread.is_receiving:
+            available = available.union(server.master.offered_gtids_at(self.kernel.now))
+        return available.count_ahead_of(server.executed_gtids()) > 0
+
+    def _is_stall_outdated(self) -> bool:
+        if self.is_stalled:
+            return not self._would_stall
+        return self._would_stall and self._receives_writes
+
+    def _update_stall(self, is_outdated: bool) -> None:
+        if self.is_stalled and not self._would_stall:
+            self._end_stall()
+        elif is_outdated:
+            self.stall_if_applying()
+
+    def _end_stall(self) -> None:
+        server = self.server
+        self.stall.clear()
+        self.is_stalled = False
+        if server.process.alive and not server.recovery.running:
+            if self.stops_after_stall:
+                server.stop_slave()
+            server.set_applying(server.sql_running)
+        self.stops_after_stall = False
+
+    def stall_left_ns(self) -> int:
+        """Return the time until the stall ends, in ns; 0 if there is none."""
+        return self.stall_end_ns - self.kernel.now if self.stalls_after_start else 0
+
+    def has_left_backlog(self) -> bool:
+        """Return whether the SQL thread has applied nothing since a stall, and is still behind."""
+        thread = self.server.sql_thread
+        is_idle = not thread.running and thread.stopped_ns <= self.stall_end_ns
+        return self.has_restarted and is_idle and self.server.has_backlog()
+
+    def clear_stall(self) -> None:
+        """Turn semi-sync off and apply the backlog, as an operator does before a promotion."""
+        if self.server.replication_faults.applier:
+            return
+        if self.stalls_after_start or self.has_left_backlog():
+            self.stops_after_stall = False
+            self._fall_back(due=True)
+            self.server.set_applying(True)
+            self.server.sql_thread.clear_backlog()
 
     # Transactions in flight --------------------------------------------------------------------
 

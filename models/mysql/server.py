@@ -9,6 +9,8 @@ from collections.abc import Callable, Hashable
 from typing import ClassVar, Final, Literal, NamedTuple
 
 from sengu.models.base.hosts.process import Process
+from sengu.models.base.stores.cause import Cause
+from sengu.models.base.stores.replication_faults import ReplicationFaults
 from sengu.models.mysql.acked_writes import AckedWrites
 from sengu.models.mysql.crash_recovery import CrashRecovery
 from sengu.models.mysql.gtid import EMPTY
@@ -40,6 +42,7 @@ class MySqlServer(Transactions):
         failover_console: the monitor registered in ``mysql.failover_console``, or "". It survives
             restarts.
         sql_running: ``Slave_SQL_Running``; meaningless on a master.
+        has_sql_error: whether a fault, and not a statement, has stopped the SQL thread.
         attempted_per_s: the rate of incoming writes, whether or not they are accepted.
     """
 
@@ -47,6 +50,7 @@ class MySqlServer(Transactions):
     io_thread: Final[IoThread]
     semisync: Final[SemiSync]
     recovery: Final[CrashRecovery]
+    replication_faults: Final[ReplicationFaults]
     group: tuple[MySqlServer, ...] = state(())
     persisted_read_only: bool | None = hidden(None)
     read_only: bool = state(False)
@@ -54,6 +58,7 @@ class MySqlServer(Transactions):
     stays_fenced: bool = hidden(False)
     failover_console: str = hidden("")
     sql_running: bool = state(True)
+    has_sql_error: bool = hidden(False)
     attempted_per_s: float = state(0.0)
 
     def __init__(
@@ -63,6 +68,7 @@ class MySqlServer(Transactions):
         self.read_only = spec.starts_read_only
         acked_writes.on_loss(self.address, self._on_writes_lost)
         self.recovery = CrashRecovery(self)
+        self.replication_faults = ReplicationFaults(self, self._on_replication_fault)
         self.semisync = SemiSync(self)
         self.io_thread = IoThread(self)
         process.program = self
@@ -88,6 +94,12 @@ class MySqlServer(Transactions):
     def is_connected_to_master(self) -> bool:
         """Whether ``Slave_IO_Running`` is Yes."""
         return self.io_thread.running == "Yes"
+
+    @property
+    def is_replicating(self) -> bool:
+        """Whether the server is receiving its master's transactions, and applying them."""
+        applies = self.sql_running and not self.semisync.stalls_after_start
+        return applies and self.io_thread.is_receiving
 
     @property
     def is_eligible(self) -> bool:
@@ -160,8 +172,7 @@ class MySqlServer(Transactions):
     def is_sql_thread_blocked(self) -> bool:
         """Whether the SQL thread is stuck in a commit, so that STOP SLAVE does not return.
 
-        :meth:`stop_slave` assumes that its caller turns semi-sync off for the moment, as an
-        operator would. Programs do not, so they must check this first.
+        :meth:`stop_slave` returns at once, so a program must check this first.
         """
         waits_for_disk = self.has_stalled_disk and self.master is not None and self.sql_running
         return self.process.alive and (waits_for_disk or self.semisync.blocks_sql_thread)
@@ -190,7 +201,14 @@ class MySqlServer(Transactions):
         if self.master is not None:
             self.io_thread.stop()
             self.sql_thread.stop(self.received, self.kernel.now)
-            self.sql_running = False
+            self.sql_running = self.has_sql_error = False
+
+    def request_stop_slave(self) -> None:
+        """Send STOP SLAVE without waiting. A stalled SQL thread stops after its commit."""
+        if self.semisync.stalls_after_start:
+            self.semisync.stops_after_stall = True
+        elif not self.is_sql_thread_blocked:
+            self.stop_slave()
 
     def start_slave(self) -> None:
         """Handle START SLAVE: start both threads and clear their errors."""
@@ -199,17 +217,34 @@ class MySqlServer(Transactions):
 
     def _start_threads(self) -> None:
         if self.master is not None:
-            self.sql_thread.start(self.kernel.now)
-            self.sql_running = True
+            self._start_sql_thread()
             self.io_thread.start()
+
+    def _start_sql_thread(self) -> None:
+        self.has_sql_error = self.replication_faults.applier > 0
+        self.sql_running = not self.has_sql_error
+        self.semisync.stall_if_applying()
+        self.set_applying(self.sql_running and not self.semisync.is_stalled)
 
     def stop_sql_thread(self) -> None:
         """Stop the SQL thread with an error. The relay log grows until START SLAVE."""
-        self.stop_receiving()
-        self.sql_thread.stop(self.received, self.kernel.now)
+        self.set_applying(False)
         self.sql_running = False
-        if self.io_thread.is_receiving:
-            self.start_receiving()
+
+    def start_receiving(self) -> None:
+        """Start receiving. The first transaction may stall the SQL thread."""
+        self.semisync.stall_if_applying()
+        super().start_receiving()
+
+    def _on_replication_fault(self) -> None:
+        """Stop the threads that a fault breaks, and start those that are repaired."""
+        if not self.process.alive or self.recovery.running:
+            return
+        is_broken = self.replication_faults.applier > 0
+        if self.sql_running if is_broken else self.has_sql_error:
+            self._start_sql_thread()
+            self.record("Slave_SQL_Running", value="Yes" if self.sql_running else "No")
+        self.io_thread.on_fault_change()
 
     def change_master(self, master: MySqlServer) -> None:
         """Handle STOP SLAVE and CHANGE MASTER with auto-position, which purges the relay log.
@@ -249,6 +284,13 @@ class MySqlServer(Transactions):
         if self.master is None:
             return
         self.stop_slave()
+        if self.semisync.has_left_backlog():
+            text = (
+                "{} is promoted without applying its relay log: with rpl_semi_sync_master_enabled, "
+                "it applies nothing for rpl_semi_sync_master_timeout after a restart"
+            )
+            self.replication_faults.loss_cause = Cause(text, (self.process.host.name,))
+        self.replication_faults.on_promotion()
         self.purge_relay_log()
         self.master = None
         self.acked_writes.make_authoritative(self)
@@ -258,11 +300,14 @@ class MySqlServer(Transactions):
     def fetch_from(self, other: MySqlServer) -> int:
         """Replicate from ``other``, and return the time to catch up with it, in ns.
 
-        Return :data:`NEVER_NS` if ``other`` is unreachable.
+        Return :data:`NEVER_NS` if ``other`` is unreachable. If the SQL thread fails, the wait
+        ends at once, and nothing is applied.
         """
         self.change_master(other)
         before = self.received_gtids()
         self.start_slave()
+        if self.has_sql_error:
+            return 0
         if not self.io_thread.is_receiving:
             return NEVER_NS
         own_host, other_host = self.process.host.name, other.process.host.name
@@ -275,18 +320,19 @@ class MySqlServer(Transactions):
             takes_ns += self.sql_lag_ns()
             self.received = self.received.union(offered)
             self.sql_thread.fall_behind(before, takes_ns, self.kernel.now)
-        return takes_ns
+        return takes_ns + self.semisync.stall_left_ns()
 
     def relay_wait_ns(self) -> int | None:
         """Return the time to apply the relay log in ns, or None if the SQL thread is stopped."""
-        if not self.sql_thread.running:
+        is_stalled = self.semisync.stalls_after_start
+        if not (self.sql_thread.running or is_stalled):
             return None
-        if self.semisync.stall.is_pending and not self.has_stalled_disk:
-            return self.semisync.stall_end_ns - self.kernel.now
-        if self.is_sql_thread_blocked:
+        if self.is_sql_thread_blocked and (self.has_stalled_disk or not is_stalled):
             return NEVER_NS
         waits_ns = self.sql_thread.wait_ns(self.kernel.now)
-        return max(waits_ns, self.sql_lag_ns()) if self.receiving else waits_ns
+        if self.receiving:
+            waits_ns = max(waits_ns, self.sql_lag_ns())
+        return waits_ns + self.semisync.stall_left_ns()
 
     def count_missing_sources(self, other: MySqlServer) -> int:
         """Count the sources from which ``other`` has applied more transactions."""
@@ -400,7 +446,7 @@ class MySqlServer(Transactions):
         """
         if self.spec.skip_slave_start and self.process.incarnation > 1:
             if self.master is not None:
-                self.sql_running = False
+                self.sql_running = self.has_sql_error = False
             return
         self._start_threads()
 

@@ -14,10 +14,11 @@ class SqlThread:
     Its state is not observable, so guards must read the server's ``sql_running`` instead.
     """
 
-    __slots__ = ("_applied", "_backlog_ns", "_since_ns", "running")
+    __slots__ = ("_applied", "_backlog_ns", "_since_ns", "running", "stopped_ns")
 
     def __init__(self) -> None:
         self.running = True
+        self.stopped_ns = 0
         self._applied: GtidSet | None = None
         self._since_ns = 0
         self._backlog_ns = 0
@@ -29,7 +30,7 @@ class SqlThread:
         self._backlog_ns = max(lag_ns, 0)
 
     def clear_backlog(self) -> None:
-        """Drop the backlog, because the relay log has been purged."""
+        """Drop the backlog, because the relay log has been purged or applied."""
         self._applied = None
         self._backlog_ns = 0
 
@@ -57,6 +58,7 @@ class SqlThread:
             return
         executed, backlog_ns = self.executed_gtids(received, now_ns), self.wait_ns(now_ns)
         self.running = False
+        self.stopped_ns = now_ns
         if backlog_ns:
             self.fall_behind(executed, backlog_ns, now_ns)
         else:

@@ -40,9 +40,9 @@ class MySqlGroup:
         master.semisync.settle()
 
     def is_in_sync(self, slave: MySqlServer) -> bool:
-        """Return whether a replica is receiving from a master that accepts writes."""
+        """Return whether a replica receives and applies the writes of a working master."""
         master = slave.master
-        return slave.io_thread.is_receiving and master is not None and master.accepts_writes
+        return slave.is_replicating and master is not None and master.accepts_writes
 
     def make_authoritative(self, master: MySqlServer) -> None:
         """Make an old master authoritative again, after operators have sent clients back to it."""

@@ -97,6 +97,10 @@ class Transactions(Server):
             executed = executed.union(self.master.offered_gtids_at(now - lag_ns))
         return self._add_own_stream(executed, now)
 
+    def has_backlog(self) -> bool:
+        """Return whether the relay log has a transaction that is not applied yet."""
+        return self.received_gtids().count_ahead_of(self.executed_gtids()) > 0
+
     def offered_gtids_at(self, at_ns: int) -> GtidSet:
         """Return the transactions that the binary log offered to replicas at a recent time."""
         gtids = self.received if self.master is None else self.executed_gtids()
@@ -149,10 +153,21 @@ class Transactions(Server):
         if self._applies_immediately:
             executed = executed.union(master.offered_gtids_at(now - io_ns - sql_ns))
         self.received = self.received.union(master.offered_gtids_at(now - io_ns))
-        if self.sql_thread.running:
-            self.sql_thread.fall_behind(executed, max(sql_ns, self.sql_thread.wait_ns(now)), now)
+        self.sql_thread.fall_behind(executed, max(sql_ns, self.sql_thread.wait_ns(now)), now)
         self.receiving = False
         self.received_until_ns = now
+
+    def set_applying(self, applies: bool) -> None:
+        """Resume or halt the SQL thread. While it is halted, the relay log keeps growing."""
+        if applies == self.sql_thread.running:
+            return
+        was_receiving = self.receiving
+        self.stop_receiving()  # This brings the backlog up to date.
+        if applies:
+            self.sql_thread.start(self.kernel.now)
+        else:
+            self.sql_thread.stop(self.received, self.kernel.now)
+        self.receiving = was_receiving
 
     def skip(self, stream: Stream, count: float) -> None:
         """Skip the first ``count`` transactions of a stream, whose numbers were reused."""

@@ -56,6 +56,7 @@ class Orchestrator(Entity):
     Attributes:
         operation: the failover or takeover in progress, if any.
         demotion: the goroutine that sets the old source read-only after a failover.
+        late_stop: a STOP REPLICA that the new source still executes after its timeout.
         logged_analysis: the analysis that was logged last.
         warmed_up: due once the process has run for three poll intervals.
         grace_period: due when the grace period after a replication restart is over.
@@ -69,6 +70,7 @@ class Orchestrator(Entity):
     probes: Final[Mapping[MySqlServer, Probe]]
     thread: Final[Thread]
     demotion: Final[Thread]
+    late_stop: Final[Thread]
     warmed_up: Final[Alarm]
     grace_period: Final[Alarm]
     restart_cooldown: Final[Alarm]
@@ -87,6 +89,7 @@ class Orchestrator(Entity):
         }
         self.thread = Thread(f"{self.path}/recovery", process, lambda reason: None)
         self.demotion = Thread(f"{self.path}/demotion", process, lambda reason: None)
+        self.late_stop = Thread(f"{self.path}/late-stop", process, lambda reason: None)
         self.warmed_up = Alarm(kernel, f"{self.path}/ripe")
         self.grace_period = Alarm(kernel, f"{self.path}/graced")
         self.restart_cooldown = Alarm(kernel, f"{self.path}/may-restart")
@@ -239,12 +242,13 @@ class Orchestrator(Entity):
             self.cluster.block_recoveries(started_ns)
             return
         probes = self._replicas
-        if not is_manual and self.cluster.has_blocked_replica:
-            probes = yield from self._await_sql_threads(probes)
+        if is_manual:
+            for probe in probes:
+                probe.server.semisync.clear_stall()
         if self.probes[dead].outcome in ("silent", "hung"):
             yield Wait(self.kernel.now + _STOP_REPLICA_NS)
         if len(probes) > 1:
-            yield from self._stop_replicas_gracefully(probes)
+            yield from self._stop_replicas_gracefully(probes, is_manual)
         replicas = [
             probe.server for probe in probes if probe.is_responsive and probe.server.master is dead
         ]
@@ -263,17 +267,46 @@ class Orchestrator(Entity):
         if chosen is None or not self.probes[chosen].is_responsive:
             self.process.record("no-replica-promoted", server=dead.address)
             return
-        if is_manual or self.spec.completes_promotion:
+        if is_manual:
             self._promote(chosen)
+        elif self.spec.completes_promotion:
+            yield from self._stop_and_promote(dead, chosen)
         if applies:
             self.demotion.run(self._demote_old_source(dead))
         yield from self._run_hook(list_actions(self.spec.post_failover_processes), dead, chosen)
 
-    def _await_sql_threads(self, replicas: Sequence[Probe]) -> Work[list[Probe]]:
-        """Wait until STOP REPLICA returns or times out; return the replicas where it returned."""
-        timeout_ns = self.kernel.now + _STATEMENT_TIMEOUT_NS
-        yield Wait(timeout_ns, lambda: not self.cluster.has_blocked_replica)
-        return [probe for probe in replicas if not probe.server.is_sql_thread_blocked]
+    def _stop_and_promote(self, dead: MySqlServer, chosen: MySqlServer) -> Work[None]:
+        """Promote a replica (``ResetReplicationOperation``), whose STOP REPLICA may block.
+
+        The reset is tried twice. If both time out, the recovery continues without it.
+        """
+        yield from self._stop_replicas([self.probes[chosen]], 2 * _STATEMENT_TIMEOUT_NS)
+        if not self.probes[chosen].is_responsive:
+            return
+        if not chosen.is_sql_thread_blocked:
+            self._promote(chosen)
+            return
+        self._announce(chosen)
+        self.late_stop.run(self._await_late_stop(dead, chosen))
+
+    def _await_late_stop(self, dead: MySqlServer, chosen: MySqlServer) -> Work[None]:
+        """Treat a promoted replica as a source once it has stopped, unless it was replaced."""
+        yield Wait(None, lambda: not chosen.sql_running or self.cluster.downtimed is not dead)
+        if self.cluster.downtimed is dead and not self.operation:
+            chosen.reset_slave_all()
+
+    def _stop_replicas(self, replicas: Sequence[Probe], timeout_ns: int) -> Work[None]:
+        """Send STOP REPLICA, and wait until it has returned everywhere or has timed out."""
+        reached = [probe for probe in replicas if probe.is_responsive]
+        for probe in reached:
+            probe.server.request_stop_slave()
+        yield Wait(
+            self.kernel.now + timeout_ns,
+            lambda: not any(probe.server.is_sql_thread_blocked for probe in reached),
+        )
+        for probe in reached:
+            if probe.is_responsive:
+                probe.server.request_stop_slave()
 
     def _run_pre_failover_hook(self, old: MySqlServer, *, fences: bool) -> Work[bool]:
         """Run ``PreFailoverProcesses``, and return whether the recovery continues."""
@@ -298,7 +331,7 @@ class Orchestrator(Entity):
                 return False
         return True
 
-    def _stop_replicas_gracefully(self, replicas: Sequence[Probe]) -> Work[None]:
+    def _stop_replicas_gracefully(self, replicas: Sequence[Probe], is_manual: bool) -> Work[None]:
         """Stop the IO threads, and wait a limited time for the relay logs to be applied."""
         reached = [probe.server for probe in replicas if probe.is_responsive]
         for server in reached:
@@ -306,18 +339,29 @@ class Orchestrator(Entity):
             server.io_thread.stop()
         timeout_ns = self.spec.instance_bulk_operations_wait_timeout_seconds
         applied_ns = max(
-            (min(server.relay_wait_ns() or 0, timeout_ns) for server in reached), default=0
+            (min(self._relay_wait_ns(server), timeout_ns) for server in reached), default=0
         )
         until = Wait(self.kernel.now + applied_ns)
         if any(probe.outcome in ("silent", "hung") for probe in replicas):
             yield self._sleep(_SILENT_REPLICA_DELAY)
         yield until
+        if not is_manual:
+            yield from self._stop_replicas(replicas, _STATEMENT_TIMEOUT_NS)
+            return
         for probe in replicas:
             if probe.is_responsive:
-                probe.server.stop_slave()
+                probe.server.stop_slave()  # The operator turns semi-sync off for the moment.
+
+    def _relay_wait_ns(self, server: MySqlServer) -> int:
+        """Return the duration of ``WaitForSQLThreadUpToDate``, which needs steady progress."""
+        stale_ns = self.spec.reasonable_replication_lag_seconds
+        resumes_in_time = 0 < server.semisync.stall_left_ns() <= stale_ns
+        if _is_stuck(server) and not resumes_in_time:
+            return stale_ns
+        return server.relay_wait_ns() or 0
 
     def _regroup(self, dead: MySqlServer, replicas: list[MySqlServer]) -> Work[MySqlServer | None]:
-        """Repoint the replicas to the candidate, except those that are ahead of it."""
+        """Repoint the replicas to the candidate, except those that are ahead or blocked."""
         choice = self.cluster.candidate_selector(dead)
         most_advanced = choice.find_most_advanced(replicas)
         if most_advanced is None:
@@ -326,8 +370,10 @@ class Orchestrator(Entity):
             replica
             for replica in replicas
             if replica is not most_advanced and not most_advanced.count_missing_sources(replica)
+            if not replica.is_sql_thread_blocked
         ]
-        chosen = choice.find_replacement(most_advanced, others)
+        able = [replica for replica in others if not replica.replication_faults.is_active]
+        chosen = choice.find_replacement(most_advanced, able)
         if chosen is not most_advanced:
             yield Wait(
                 self.kernel.now + min(chosen.fetch_from(most_advanced), _MAX_TAKEOVER_LAG_NS)
@@ -343,14 +389,24 @@ class Orchestrator(Entity):
         """Return whether the promotion may proceed (``overrideMasterPromotion``)."""
         if not self.cluster.candidate_selector(dead).allows(chosen):
             return False
-        behind_ns = chosen.sql_thread.wait_ns(self.kernel.now)
-        if behind_ns and self.spec.delay_master_promotion_if_sql_thread_not_up_to_date:
-            chosen.sql_thread.start(self.kernel.now)
-            yield Wait(self.kernel.now + behind_ns)
-        return not (behind_ns and self.spec.fail_master_promotion_if_sql_thread_not_up_to_date)
+        delays = self.spec.delay_master_promotion_if_sql_thread_not_up_to_date
+        fails = self.spec.fail_master_promotion_if_sql_thread_not_up_to_date
+        if delays and _is_stuck(chosen):
+            stale_ns = self.kernel.now + self.spec.reasonable_replication_lag_seconds
+            yield Wait(stale_ns, lambda: not _is_halted(chosen))
+        if _is_halted(chosen):
+            return not (_is_stuck(chosen) and (delays or fails))
+        is_behind = chosen.sql_thread.wait_ns(self.kernel.now) or chosen.semisync.has_left_backlog()
+        if delays and is_behind:
+            chosen.set_applying(True)
+            yield Wait(self.kernel.now + chosen.sql_thread.wait_ns(self.kernel.now))
+        return not (fails and is_behind)
 
     def _promote(self, chosen: MySqlServer) -> None:
         chosen.reset_slave_all()
+        self._announce(chosen)
+
+    def _announce(self, chosen: MySqlServer) -> None:
         chosen.set_read_only(False)
         self.process.record("promoted", server=chosen.address)
         self.cluster.publish(chosen, self.process.host.name)
@@ -380,7 +436,7 @@ class Orchestrator(Entity):
         if not (
             self.probes[old].is_responsive
             and self.probes[chosen].is_responsive
-            and chosen.io_thread.is_receiving
+            and chosen.is_replicating
         ):
             return
         self.process.record("graceful-master-takeover", server=chosen.address)
@@ -434,9 +490,21 @@ class Orchestrator(Entity):
         """Abandon any failover; without Raft, the next leader starts it again."""
         self.thread.stop()
         self.demotion.stop()
+        self.late_stop.stop()
         self.operation = ""
 
     def on_resume(self, paused_ns: int) -> None:
         """Continue any failover after a suspension."""
         self.thread.on_resume()
         self.demotion.on_resume()
+        self.late_stop.on_resume()
+
+
+def _is_halted(replica: MySqlServer) -> bool:
+    """Return whether a replica's SQL thread cannot make progress, even if it is started."""
+    return replica.is_sql_thread_blocked or replica.replication_faults.applier > 0
+
+
+def _is_stuck(replica: MySqlServer) -> bool:
+    """Return whether a replica has transactions that its SQL thread cannot apply now."""
+    return replica.is_sql_thread_blocked or (_is_halted(replica) and replica.has_backlog())

@@ -104,9 +104,7 @@ class Orchestrators(ManagerOf[MySqlStore]):
         alarm = Alarm(self.kernel, f"{self.path}/lag/{server.address}")
 
         def is_stalled() -> bool:
-            return server.master is not None and not (
-                server.io_thread.is_receiving and server.sql_running
-            )
+            return server.master is not None and not server.is_replicating
 
         def on_stall_change(stalled: bool) -> None:
             alarm.disarm()

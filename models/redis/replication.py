@@ -115,6 +115,7 @@ class Replication(Entity):
             and self.server.process.running
             and master.process.running
             and route.open
+            and not self.server.replication_faults.receiver
         )
 
     @property
@@ -154,7 +155,7 @@ class Replication(Entity):
         """Whether the replica knows that the connection is lost, by a reset or a timeout."""
         if self.phase not in ("syncing", "streaming"):
             return False
-        if self.silence.due:
+        if self.silence.due or self.server.replication_faults.receiver:
             return True
         master = self.server.master
         if master is None or not self.server.process.running:

@@ -13,6 +13,7 @@ from sengu.models.base.hosts.process import Process
 from sengu.models.base.stores.branches import EMPTY, Head
 from sengu.models.base.stores.receive_buffer import ReceiveBuffer
 from sengu.models.base.stores.replicated_data import ReplicatedData
+from sengu.models.base.stores.replication_faults import ReplicationFaults
 from sengu.models.redis.append_only_file import AppendOnlyFile
 from sengu.models.redis.history import NO_BACKLOG, History
 from sengu.models.redis.resync import Snapshots, bytes_since
@@ -44,6 +45,7 @@ class RedisServer(ReplicatedData):
     """Whether a role change disconnects its clients (CLIENT KILL)."""
     spec: Final[RedisSpec]
     snapshots: Final[Snapshots]
+    replication_faults: Final[ReplicationFaults]
     socket: Final[ReceiveBuffer]
     append_only_file: Final[AppendOnlyFile | None]
     history: History = hidden(History())
@@ -76,6 +78,7 @@ class RedisServer(ReplicatedData):
         self.spec = spec
         self.history = history
         self.snapshots = Snapshots()
+        self.replication_faults = ReplicationFaults(self)
         self.socket = ReceiveBuffer(self, spec.dataset.write_size)
         self.load_timer = Timer(self.kernel, f"{self.path}/load")
         self.stop_timer = Timer(self.kernel, f"{self.path}/stop")
@@ -165,6 +168,7 @@ class RedisServer(ReplicatedData):
             self.stop_receiving()
             self.head = self.history.fork(self.head, keeps_offset=self.has_offset)
             self.role, self.master, self.has_offset = "master", None, True
+            self.replication_faults.on_promotion()
             self.process.reveal_latent_faults()
             self._on_role_changed()
 

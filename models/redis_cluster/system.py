@@ -22,7 +22,9 @@ REDIS_CLUSTER: Final = System(
         "redis-cli --cluster call <host>:6379 INFO replication | grep -E 'role|link_status'"
         "   # a master for each shard, and up for all replicas"
     ),
-    faults=FaultCoverage(simulated="delay slow fsync stall latent logins", unmodelled="loss"),
+    faults=FaultCoverage(
+        simulated="delay slow fsync stall latent logins replication", unmodelled="loss"
+    ),
     omits="Slot migration is left out.",
     lanes={
         "cluster-bus": {

@@ -57,6 +57,7 @@ class Failover(Entity):
     stage: Stage = state("none")
     chosen: RedisView | None = state(None)
     forced: bool = state(False)
+    found_no_replica: bool = state(False)
     epoch: int = state(0)
     start_ns: int = hidden(0)
 
@@ -169,6 +170,7 @@ class Failover(Entity):
 
     def _select_replica(self) -> None:
         self.chosen = self.best_replica()
+        self.found_no_replica = self.chosen is None
         if self.chosen is None:
             self._abort("-failover-abort-no-good-slave")
             return

@@ -92,7 +92,7 @@ class Sentinels(ManagerOf[RedisStore]):
         stages = {sentinel.failover.stage for sentinel in alive}
         if stages - {"none", "wait-start"}:
             return "promote"
-        if not any(_could_win(sentinel) for sentinel in alive):
+        if not any(_could_win(sentinel) for sentinel in alive) or self._rejected_replicas:
             return "repair"
         if "wait-start" in stages or any(sentinel.odown for sentinel in alive):
             return "elect"
@@ -104,11 +104,23 @@ class Sentinels(ManagerOf[RedisStore]):
         return "repair" if has_master else "detect"
 
     @property
+    def _rejected_replicas(self) -> tuple[str, ...]:
+        """The hosts of the spares, if all have stopped replicating and a leader found none fit."""
+        spares = self.store.spares
+        is_aborted = any(each.odown and each.failover.found_no_replica for each in self.programs)
+        if is_aborted and all(spare.replication_faults.is_active for spare in spares):
+            return tuple(spare.process.host.name for spare in spares)
+        return ()
+
+    @property
     def obstacle(self) -> Cause:
-        """The reason why the Sentinels lack the votes to fail over, if they do."""
+        """The reason why the Sentinels lack the votes or the replica to fail over, if they do."""
         alive = [sentinel for sentinel in self.group.members if sentinel.process.alive]
         if not alive:
             return Cause("no Sentinel is running")
+        if hosts := self._rejected_replicas:
+            text = "Sentinel does not promote {}, whose replication has been down for too long"
+            return Cause(text, (hosts,))
         if any(map(_could_win, alive)):
             return NO_CAUSE
         best = max(alive, key=_reachable_votes)

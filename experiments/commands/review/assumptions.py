@@ -61,6 +61,8 @@ _EFFECTS: Final = {
     "loss": "loses packets",
     "delay": "delays packets",
     "latent": "gets a hidden defect",
+    "partition": "is partitioned from the rest, in addition to any cut of its links,",
+    "stop-replication": "stops replicating unnoticed",
     "logins": "refuses logins",
 }
 """Verb phrases for the common fault kinds; other kinds are shown by name."""

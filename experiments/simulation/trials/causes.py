@@ -589,6 +589,9 @@ class CauseRecorder:
             return Cause(
                 "the old master becomes master again, but lacks the writes of its successor"
             )
+        for stale in filter(None, (store.stale_promotion for store in stores)):
+            is_written = split and trial.recorder.written.totals_ns.get(True)
+            return Cause("{}; {}", (stale, split)) if is_written else stale
         was_alone = self._alone.totals_ns.get(True, 0) > NS_PER_S
         if split and (was_alone or trial.recorder.written.totals_ns.get(True)):
             return split

@@ -11,7 +11,12 @@ from collections.abc import Callable
 from dataclasses import dataclass
 from typing import Final
 
-from sengu.models.assembly.faults.kinds import FAULT_KINDS, build_effect, resolve_target
+from sengu.models.assembly.faults.kinds import (
+    FAULT_KINDS,
+    build_effect,
+    check_applier,
+    resolve_target,
+)
 from sengu.models.assembly.faults.operations import boot_time_ns
 from sengu.models.assembly.faults.options import FaultOptions
 from sengu.models.assembly.faults.targets import TargetNames, Targets, TargetType
@@ -49,6 +54,7 @@ _KEYWORDS: Final[dict[str, tuple[str, ...]]] = {
     "added_delay_ns": ("by",),
     "share": ("share",),
     "fenced": ("fenced",),
+    "applier": ("applier",),
     "period_ns": ("every",),
     # Scripted faults page nobody.
     "noticed": (),
@@ -165,6 +171,7 @@ def _parse(words: list[str], names: TargetNames) -> FaultCommand:
     lasts_ns, options = _parse_fault_duration(verb, clauses), _parse_options(verb, clauses)
     if options.period_ns and (lasts_ns or 0) > MAX_CYCLES * options.period_ns:
         raise ValueError(f"a link can flap at most {MAX_CYCLES:,} times; make 'every' longer")
+    check_applier(target, options, names)
     return FaultCommand(verb, target, at_ns, lasts_ns, options)
 
 
@@ -276,6 +283,7 @@ def _parse_options(verb: str, clauses: dict[str, str]) -> FaultOptions:
         "added_delay_ns": _parse_positive_duration,
         "share": _parse_probability,
         "fenced": _parse_flag,
+        "applier": _parse_flag,
         "period_ns": _parse_positive_duration,
     }
     values = {

@@ -159,6 +159,18 @@ def _build_groups(
 
 def resolve_targets(spec: FaultSpec | PlannedSpec, design: DesignSpec) -> tuple[str, ...]:
     """Return the sorted targets of a fault or of planned work in a design; there may be none."""
+    targets = _select_targets(spec, design)
+    if not isinstance(spec, FaultSpec) or spec.fault != "partition":
+        return targets
+    if spec.on == "sites" and len(targets) == 1:
+        return ()
+    if len(design.sites) == 2 and {*design.sites} <= {*targets} and not spec.one_way:
+        # Either site names the same partition.
+        return tuple(target for target in targets if target != design.sites[1])
+    return targets
+
+
+def _select_targets(spec: FaultSpec | PlannedSpec, design: DesignSpec) -> tuple[str, ...]:
     if not isinstance(spec.on, str):
         return tuple(sorted(spec.on))
     targets_stores = isinstance(spec, FaultSpec) and "store" in FAULT_KINDS[spec.fault].rows

@@ -22,6 +22,7 @@ from sengu.models.base.people.on_call import (
     start_dead_programs,
 )
 from sengu.models.base.people.operator import DAILY_CHECK, DEFAULT_OPERATOR, Operator, RestoreSpec
+from sengu.models.base.stores.replication_faults import STOP_REPLICATION
 from sengu.models.base.stores.runbook import Runbook
 from sengu.models.consul.services import add_deregistration_alert
 from sengu.sim.distributions import Fixed
@@ -97,7 +98,9 @@ def start_operators(
         restore = restore or DAILY_CHECK
         _attend_dead_programs(world, on_call, restore)
         find_harm, last_resort = partial(_find_harm, world.service), partial(restore_service, world)
-        world.operators.append(Escalation(on_call, people.escalation, find_harm, last_resort))
+        awaits_repair = partial(_awaits_repair, world)
+        team = Escalation(on_call, people.escalation, find_harm, last_resort, awaits_repair)
+        world.operators.append(team)
         if world.consul is not None:
             add_deregistration_alert(on_call, world.consul)
     for name, runbook in sorted(runbooks.items()):
@@ -170,6 +173,22 @@ def _attend_dead_programs(world: World, on_call: OnCall, routine: RestoreSpec) -
             )
 
     Watch(world.kernel, f"{operator.path}/dead", lambda: bool(find_dead()), on_change, False)
+
+
+def _awaits_repair(world: World) -> bool:
+    """Return whether an active fault may explain a harm.
+
+    Stopped replication does so only if a master refuses writes for lack of that replica.
+    """
+    kinds = set(world.board.active_kinds)
+    if kinds != {STOP_REPLICATION}:
+        return bool(kinds)
+    return any(
+        server.is_healthy_master and not server.read_only
+        for store in world.stores.values()
+        if store.broken_replicas and not store.writable_masters
+        for server in store.servers.values()
+    )
 
 
 def _find_harm(service: ServiceState) -> str:

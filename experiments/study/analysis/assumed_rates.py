@@ -331,14 +331,26 @@ def _describe_sites(guess: SiteKindGuess, name: str, profile: ProfileSpec) -> st
     return f"{rates}."  # A user who chose a non-cloud profile did so on purpose.
 
 
+def _count_cuts(fault: FaultSpec, design: DesignSpec) -> Counter[str]:
+    """Count, for each link between sites, the independent targets of a fault that cut it."""
+    targets = set(resolve_targets(fault, design))
+    counts = Counter[str]()
+    for ends in combinations(design.sites, 2):
+        link = "-".join(ends)
+        names = {"cut": {link}, "partition": set(ends)}.get(fault.fault, set())
+        if matches := names & targets:
+            counts[link] = 1 if fault.together else len(matches)
+    return counts
+
+
 def _describe_links(design: DesignSpec, profile: ProfileSpec) -> str:
     """Describe how often a link between sites fails, or return "" if there is only one site."""
     pairs = [f"{first}-{second}" for first, second in combinations(design.sites, 2)]
     rates_per_s, causes = dict.fromkeys(pairs, 0.0), Counter[str]()
     for fault in profile.faults.values():
-        if fault.fault == "cut" and fault.every is not None:
-            for pair in rates_per_s.keys() & {*resolve_targets(fault, design)}:
-                rates_per_s[pair] += 1 / fault.every.mean_s
+        if fault.every is not None:
+            for pair, count in _count_cuts(fault, design).items():
+                rates_per_s[pair] += count / fault.every.mean_s
                 causes[pair] += 1
     if not pairs:
         return ""

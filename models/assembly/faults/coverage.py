@@ -44,6 +44,7 @@ SYMPTOMS: Final = {
     # By its definition, this fault loses only the names that the design publishes.
     "names": Symptom("a lost resolv.conf", "resolv-conf", default="harmless"),
     "logins": Symptom("refused logins", "logins", default="simulated"),
+    "replication": Symptom("stopped replication", "stop-replication", default="simulated"),
     "full": Symptom("full disks", "disk-full", default="simulated"),
     "backend": Symptom("killed backends", "kill-backend", default="simulated"),
 }

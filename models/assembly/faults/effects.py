@@ -12,6 +12,7 @@ from typing import Final, TypeVar
 
 from sengu.models.assembly.faults.registry import FaultContext, combine_effects, register_effect
 from sengu.models.assembly.faults.targets import Target
+from sengu.models.base.stores.replication_faults import STOP_REPLICATION, get_replication_faults
 from sengu.sim.engine import Kernel
 from sengu.sim.faults import Effect
 from sengu.sim.network import Path
@@ -454,6 +455,32 @@ def disk_full(fault: FaultContext) -> Effect:
         process.disk_full += count
 
     return Effect(lambda: add(1), lambda: add(-1))
+
+
+@register_effect(
+    STOP_REPLICATION,
+    "process",
+    during="a MySQL or Redis replica cannot log in to any master, as with a wrong password. With "
+    "`applier` (MySQL), it receives, but its SQL thread stops with a recurring error. Programs see "
+    "this, but operators do not. A promotion ends the fault, and a master is not affected",
+    after="the replica catches up",
+)
+def stop_replication(fault: FaultContext) -> Effect:
+    """Break the receiver or the applier of a replica."""
+    faults = get_replication_faults(fault.process.program)
+    applier = fault.options.applier
+    token: int | None = None
+
+    def begin() -> None:
+        nonlocal token
+        if faults is not None:
+            token = faults.begin(applier=applier)
+
+    def end() -> None:
+        if faults is not None:
+            faults.end(token, applier=applier)
+
+    return Effect(begin, end)
 
 
 @register_effect(

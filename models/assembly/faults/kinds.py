@@ -28,6 +28,7 @@ from sengu.models.assembly.faults.registry import EFFECTS, EffectDefinition, Fau
 from sengu.models.assembly.faults.targets import Target, TargetNames, Targets, TargetType
 from sengu.models.assembly.systems import SYSTEMS
 from sengu.models.base.hosts.host import Host
+from sengu.models.base.stores.replication_faults import STOP_REPLICATION
 from sengu.sim.faults import Effect
 
 Duration = Literal["at once", "needed", "open", "a boot"]
@@ -108,6 +109,7 @@ _KINDS: Final = (
     FaultKind("disk-full", "open", programs=("postgresql",)),
     FaultKind("partition", "open", options=("refuse", "one_way")),
     FaultKind("flap", "needed", options=("period_ns",), needs=(("period_ns",),)),
+    FaultKind(STOP_REPLICATION, "open", options=("applier",), programs=("mysql", "redis")),
 )
 
 FAULT_KINDS: Final[dict[str, FaultKind]] = {kind.name: kind for kind in _KINDS}
@@ -148,6 +150,11 @@ def resolve_target(kind: str, text: str, names: TargetNames) -> Target:
     if fault_kind.programs and names.program_of(target.text) not in fault_kind.programs:
         programs = " or ".join(dict.fromkeys(fault_kind.programs))
         raise ValueError(f"{kind} applies only to {programs} processes, not to '{target.text}'")
+    if kind == STOP_REPLICATION and target.text in names.without_replication_faults:
+        raise ValueError(
+            f"{kind} applies only to the replicas of a MySQL or Redis master, but "
+            f"'{target.text}' is a member of a Galera or Group Replication cluster"
+        )
     if kind in POD_KINDS and target.text not in names.pods:
         raise ValueError(
             f"{kind} applies only to pods, but '{target.text}' is not marked 'pod: yes'; use reboot"
@@ -163,6 +170,12 @@ def resolve_target(kind: str, text: str, names: TargetNames) -> Target:
             f"for a single switchover, write switchover {target.text}"
         )
     return target
+
+
+def check_applier(target: str, options: FaultOptions, names: TargetNames) -> None:
+    """Raise ValueError if the options stop an applier, but the target has none."""
+    if options.applier and names.program_of(target) != "mysql":
+        raise ValueError(f"'applier' applies only to MySQL; omit it for '{target}'")
 
 
 def _require_process(kind: str, host: str, names: TargetNames) -> None:
@@ -201,6 +214,7 @@ def build_effect(
     options = options or FaultOptions()
     check_options(kind, options)
     resolved = resolve_target(kind, target, targets.names)
+    check_applier(resolved.text, options, targets.names)
     if options.share is not None and resolved.sort != "site":
         raise ValueError(f"share applies only to a site, but '{target}' is a {resolved.sort}")
     return (

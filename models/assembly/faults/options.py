@@ -43,6 +43,8 @@ class FaultOptions:
     """Stop writes before a switchover, and close connections that remain on the old master."""
     period_ns: int | None = None
     """The length of one cycle of a flapping link, in ns."""
+    applier: bool = False
+    """Stop the applier of a MySQL replica instead of its receiver."""
 
     def __post_init__(self) -> None:
         if self.factor is not None and not 1 <= self.factor <= MAX_FACTOR:

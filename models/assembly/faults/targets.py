@@ -15,7 +15,9 @@ from typing import Final, Literal, NamedTuple
 from sengu.models.base.hosts.host import Host
 from sengu.models.base.hosts.infrastructure import PUBLIC
 from sengu.models.base.hosts.process import Process
+from sengu.models.base.network.server import Server
 from sengu.models.base.spec.quantities import did_you_mean
+from sengu.models.base.stores.replication_faults import get_replication_faults
 from sengu.sim.network import Network, Path
 
 TargetType = Literal["process", "host", "site", "pair", "store", "group"]
@@ -57,6 +59,7 @@ class TargetNames:
         pods: The hosts that are Kubernetes pods.
         members: The hosts of each data store.
         leaders: The hosts that each leader alias, such as ``consul-leader``, can refer to.
+        without_replication_faults: The servers whose models cannot break replication.
     """
 
     site_of: Mapping[str, str]
@@ -68,6 +71,7 @@ class TargetNames:
     pods: tuple[str, ...] = ()
     members: Mapping[str, tuple[str, ...]] = field(default_factory=dict)
     leaders: Mapping[str, tuple[str, ...]] = field(default_factory=dict)
+    without_replication_faults: tuple[str, ...] = ()
 
     def find_leader_alias(self, text: str) -> str | None:
         """Return the leader alias in ``text``, or None.
@@ -268,8 +272,22 @@ class Targets:
         runs = {name: process.runs for name, process in self.processes.items()}
         site_of, pods = self.network.site_of, self.pods.names
         leaders = {alias: leader.candidates for alias, leader in self.leaders.items()}
+        unbreakable = tuple(
+            name
+            for name, process in self.processes.items()
+            if isinstance(process.program, Server) and not get_replication_faults(process.program)
+        )
         return TargetNames(
-            site_of, processes, stores, self.also, swapped, runs, pods, self.members, leaders
+            site_of,
+            processes,
+            stores,
+            self.also,
+            swapped,
+            runs,
+            pods,
+            self.members,
+            leaders,
+            unbreakable,
         )
 
     def processes_on(self, host: Host) -> list[Process]:

@@ -30,7 +30,8 @@ class Escalation(Operator):
 
     ``find_harm`` returns the current availability class, or an empty string if users are served by
     one master. ``restore`` is called ``repair_time`` after the escalation, and again with
-    exponential backoff until the harm ends; ``attempts`` counts the earlier calls.
+    exponential backoff until the harm ends; ``attempts`` counts the earlier calls. The team
+    does not act while ``awaits_repair()``, which means that an active fault may explain the harm.
 
     ``initial_harm`` is the harm that the design has without any fault, such as an overload. No
     restoration can end it, so it does not escalate.
@@ -42,6 +43,7 @@ class Escalation(Operator):
     on_call: Final[OnCall]
     repair_time: Final[Distribution]
     find_harm: Final[Callable[[], str]]
+    awaits_repair: Final[Callable[[], bool]]
     restore: Final[Callable[[Escalation], object]]
     phase: Phase = state("idle")
     attempts: int = hidden(0)
@@ -56,22 +58,24 @@ class Escalation(Operator):
         repair_time: Distribution,
         find_harm: Callable[[], str],
         restore: Callable[[Escalation], object],
+        awaits_repair: Callable[[], bool],
     ) -> None:
         super().__init__(on_call.crew.kernel, "escalation", on_call.trace)
         self.on_call, self.repair_time = on_call, repair_time
         self.find_harm, self.restore = find_harm, restore
+        self.awaits_repair = awaits_repair
         self.closing = Timer(self.kernel, f"{self.path}/closing")
         Watch(self.kernel, f"{self.path}/harm", self._observe, self._on_change, ("", False))
 
     @property
     def is_awaited(self) -> bool:
         """Whether the incident has escalated and all its faults are repaired."""
-        return self.phase in ("escalated", "restoring") and not self.on_call.board.active
+        return self.phase in ("escalated", "restoring") and not self.awaits_repair()
 
     def _observe(self) -> tuple[str, bool]:
         """Return the harm, and whether it persists without a fault."""
         harm = self.find_harm()
-        return harm, bool(harm) and not self.on_call.board.active
+        return harm, bool(harm) and not self.awaits_repair()
 
     def _on_change(self, observed: tuple[str, bool]) -> None:
         harm, is_repaired = observed
@@ -106,7 +110,7 @@ class Escalation(Operator):
     @property
     def _must_wait(self) -> bool:
         """Whether a new fault is active, or the harm has ended for now."""
-        return bool(self.on_call.board.active) or self.closing.is_pending
+        return self.awaits_repair() or self.closing.is_pending
 
     def _escalate(self) -> bool:
         if self._must_wait or (self.on_call.is_responding and not self.has_relapsed):

@@ -13,7 +13,9 @@ from typing import TYPE_CHECKING, Any, ClassVar, Final, Generic, TypeAlias, Type
 
 from sengu.models.base.network.server import Server
 from sengu.models.base.stores.branches import Branches
+from sengu.models.base.stores.cause import NO_CAUSE, Cause
 from sengu.models.base.stores.replicated_data import ReplicatedData, WriteMeter
+from sengu.models.base.stores.replication_faults import ReplicationFaults, get_replication_faults
 from sengu.models.base.system import Lane
 from sengu.sim.engine import Kernel
 from sengu.sim.state import Entity, computed
@@ -120,6 +122,22 @@ class StoreOf(Entity, Generic[S_co]):
     def total_losses(self) -> int:
         """How often it was emptied, or rolled back to a dump that nothing refreshes."""
         return 0
+
+    @property
+    def replication_faults(self) -> list[ReplicationFaults]:
+        """The replication faults of each server; empty if the model has none."""
+        return [*filter(None, map(get_replication_faults, self.servers.values()))]
+
+    @property
+    def broken_replicas(self) -> list[Server]:
+        """The replicas whose replication a fault has stopped."""
+        return [faults.server for faults in self.replication_faults if faults.is_active]
+
+    @property
+    def stale_promotion(self) -> Cause:
+        """The reason why a promoted replica lacked more than its usual lag, if one did."""
+        causes = (faults.loss_cause for faults in self.replication_faults)
+        return next(filter(None, causes), NO_CAUSE)
 
     @property
     def diverged_replicas(self) -> list[str]:

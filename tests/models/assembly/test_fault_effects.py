@@ -161,6 +161,7 @@ ROWS = [
     ("resolv-conf", "a01", 30.0, WELL, WELL, WELL, []),
     ("latent", "redis@a01", 30.0, WELL, WELL, WELL, []),
     ("logins", "mysql@a02", 30.0, WELL, WELL, WELL, []),
+    ("stop-replication", "redis@a01", 30.0, WELL, WELL, WELL, []),
     ("swap", "foo", 0.0, WELL, WELL, WELL, []),
     ("kill-backend", "postgresql@a02", 0.0, WELL, WELL, WELL, []),
     ("disk-full", "postgresql@a02", 30.0, WELL, WELL, WELL, []),

@@ -19,7 +19,7 @@ _KINDS: Final[dict[Family, str]] = {
     "network": "isolate cut partition flap loss delay detour",
     "disk": "slow starve disk-stall disk-full",
     "switchover": "switchover swap",
-    "defect": "resolv-conf latent logins",
+    "defect": "resolv-conf latent logins stop-replication",
 }
 
 FAMILY_OF: Final = {kind: family for family, kinds in _KINDS.items() for kind in kinds.split()}

@@ -68,7 +68,10 @@ VARIANTS: Final = (
     Variant("detour", "pair", 0.05, "by 200ms p 10%"),
     Variant("resolv-conf", "host", 0.05),
 )
-"""Every fault kind. The chosen weights favour clean faults, which are easy to reproduce."""
+"""Every fault kind but ``stop-replication``, which occurs only where a user asks for it.
+
+The chosen weights favour clean faults, which are easy to reproduce.
+"""
 
 MAX_TWINS: Final = 4
 """Heuristic: the number of interchangeable hosts that get faults, besides their replicas."""
