@@ -1,7 +1,7 @@
 """Warnings about a trial: faults without effect, diverged replicas, an unfinished recovery.
 
 A fault's effect is tested, not guessed. Random numbers are keyed by entity, so the same trial
-without the fault has an identical trace if and only if the fault had no effect.
+without the fault has an identical trace and harm if and only if the fault had no effect.
 """
 
 from __future__ import annotations
@@ -75,6 +75,10 @@ def _explain_no_effect(trial: Trial, fault: FaultCommand) -> str:
             before = f"{earlier.kind} {earlier.target} at {format_duration(earlier.at_ns)}"
             lasts = format_duration(fault.at_ns - earlier.at_ns)
             return f"{before} never ends. To end that fault at this time: {before} for {lasts}"
+    if fault.kind == "stop-replication":
+        return "it affects only a server that is a replica when the fault begins"
+    if fault.kind == "latent":
+        return "it shows only when the server is promoted"
     if fault.kind in _LINK_FAULTS and _affects_no_link(trial, fault):
         return "no programs of the design communicate across this link"
     return "to try other timer phases: --repeat 100"
@@ -106,9 +110,13 @@ def _has_no_effect(trial: Trial, index: int, fault: FaultCommand) -> bool:
     if any(event.time_ns == at_ns and event.entity == fault.target for event in events):
         return False
     others = trial.config.faults[:index] + trial.config.faults[index + 1 :]
-    return (
-        _list_logged_events(run_trial(replace(trial.config, faults=others), trace_names)) == events
-    )
+    without = run_trial(replace(trial.config, faults=others), trace_names)
+    return _list_logged_events(without) == events and _measure(without) == _measure(trial)
+
+
+def _measure(trial: Trial) -> tuple[object, ...]:
+    """Return the harm of a trial, which a fault can cause without any program logging it."""
+    return trial.class_seconds(), [store.lost_writes for store in trial.world.stores.values()]
 
 
 def _list_logged_events(trial: Trial) -> list[Record]:
