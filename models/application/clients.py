@@ -31,8 +31,8 @@ class Client:
         is_jvm: Whether the client caches DNS answers as the JVM does.
         fetches_slots: The order in which the client queries nodes for a new slot map while a
             cluster is down (``slot_map.py``).
-        leaves_on_loading: Whether the client leaves a Redis server that replies LOADING: always,
-            or only with resolver ``sentinel``.
+        leaves_on_loading: Whether the client leaves a Redis server that replies LOADING.
+        subscribes_to: The Sentinels on which the client subscribes to ``+switch-master``.
         sentinel_overrides: The values that differ with resolver ``sentinel``.
         connect_timeout: The timeout of a connection attempt.
         read_timeout: How long the client waits for a reply.
@@ -45,7 +45,8 @@ class Client:
         *,
         is_jvm: bool = False,
         fetches_slots: Literal["never", "in order", "in random order"] = "never",
-        leaves_on_loading: Literal["never", "sentinel", "always"] = "never",
+        leaves_on_loading: bool = False,
+        subscribes_to: Literal["none", "one", "all"] = "none",
         sentinel_overrides: Mapping[str, object] = MappingProxyType({}),
         connect_timeout: str = SYN_TIMEOUT,
         read_timeout: str = _TCP_TIMEOUT,
@@ -55,6 +56,7 @@ class Client:
         self.is_jvm = is_jvm
         self.fetches_slots = fetches_slots
         self.leaves_on_loading = leaves_on_loading
+        self.subscribes_to = subscribes_to
         self.sentinel_overrides = sentinel_overrides
         timeouts = {"connect_timeout": connect_timeout, "read_timeout": read_timeout}
         self.values = {name.replace("_", "-"): value for name, value in (timeouts | values).items()}
@@ -180,7 +182,7 @@ CLIENTS: Final[dict[str, Client]] = {
         pool_size=100,
         sentinel_overrides=_RECONNECT_ON_READ_ONLY,
         fetches_slots="in random order",
-        leaves_on_loading="always",
+        leaves_on_loading=True,
     ),
     # redis-py 4 to 7, redis/connection.py: socket_timeout is None.
     "redis-py-7": Client(
@@ -188,7 +190,7 @@ CLIENTS: Final[dict[str, Client]] = {
         pool_size=_NO_LIMIT,
         sentinel_overrides=_RECONNECT_ON_READ_ONLY,
         fetches_slots="in order",
-        leaves_on_loading="always",
+        leaves_on_loading=True,
     ),
     # ioredis 6, lib/redis/RedisOptions.ts: connectTimeout, reconnectOnError null. It has one
     # connection. retryStrategy waits 50 ms, doubling up to 5 s, plus up to 0.2 s of jitter.
@@ -233,7 +235,7 @@ CLIENTS: Final[dict[str, Client]] = {
         read_timeout="3s",
         leaves_on_read_only=True,
         pool_size=40,
-        leaves_on_loading="sentinel",
+        subscribes_to="one",
     ),
     # lettuce 5 to 7, SocketOptions.java: connectTimeout, tcpUserTimeout off. A command timeout
     # leaves the single connection open. DefaultClientResources.java: Delay.exponential.
@@ -253,7 +255,7 @@ CLIENTS: Final[dict[str, Client]] = {
         read_timeout="2s",
         pool_size=8,
         is_jvm=True,
-        leaves_on_loading="sentinel",
+        subscribes_to="all",
     ),
     # redis-rb 5 and 6, redis_client/config.rb: DEFAULT_TIMEOUT for all timeouts; redis_client.rb: a
     # ReadOnlyError is a ConnectionError, which closes the single connection.

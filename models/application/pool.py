@@ -4,7 +4,7 @@ The pool is modelled as one connection with a write rate. It resolves the master
 has no connection. An error reply (READONLY, LOADING, NOREPLICAS, or MySQL's read_only) leaves the
 connection open. The pool therefore stays on a demoted master until CLIENT KILL, a crash or an
 operator closes the connection, unless ``max-lifetime`` or ``leaves-on-read-only`` is set.
-Some libraries also leave a server that is loading.
+Some libraries also leave a server that is loading, or that Sentinel has announced as replaced.
 """
 
 from __future__ import annotations
@@ -136,6 +136,8 @@ class Pool(Entity):
             self._reschedule,
             NextAttempt(),
         )
+        if spec.subscribes_to != "none":
+            Watch(kernel, f"{self.path}/switched", self._is_switched, self._on_switched, False)
         Watch(kernel, f"{self.path}/unblocked", self._is_unblocked, self._on_unblocked, False)
         Watch(kernel, f"{self.path}/broken", lambda: self.is_broken, self._on_broken, initial=False)
         Watch(
@@ -344,6 +346,17 @@ class Pool(Entity):
         if server is None or not server.is_loading:
             return False
         return self._resolves_elsewhere() or any(map(self._is_served_by, self.resolution.servers))
+
+    def _is_switched(self) -> bool:
+        """Return whether another master was announced. A request in progress still waits."""
+        is_idle = self.reached_server is not None
+        return is_idle and self.resolution.is_announced and self._resolves_elsewhere()
+
+    def _on_switched(self, is_switched: bool) -> None:
+        if is_switched:
+            self.disconnect("switch-master")
+            if self._should_connect():
+                self._try_connect()
 
     def _replace(self) -> None:
         """Replace a connection that has reached its maximum lifetime."""

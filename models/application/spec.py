@@ -324,8 +324,14 @@ class StoreUseSpec(StrictModel):
     @property
     def leaves_on_loading(self) -> bool:
         """Whether the client leaves a Redis server that is loading, once another is the master."""
-        when = CLIENTS[self.client].leaves_on_loading if self.client else "never"
-        return when in ("always", self.resolver)
+        return self.client is not None and CLIENTS[self.client].leaves_on_loading
+
+    @property
+    def subscribes_to(self) -> Literal["none", "one", "all"]:
+        """The Sentinels from which the client receives ``+switch-master``."""
+        if self.client is None or self.resolver != "sentinel":
+            return "none"
+        return CLIENTS[self.client].subscribes_to
 
     @property
     def concurrent_attempts(self) -> int:

@@ -7,6 +7,7 @@ and ``sentinelRefreshInstanceInfo`` write the file before they log; a master swi
 
 from __future__ import annotations
 
+from functools import partial
 from typing import TYPE_CHECKING, Final
 
 from sengu.sim.state import Entity, state
@@ -43,6 +44,11 @@ class ClientView(Entity):
     def update(self) -> None:
         """Report the Sentinel's current master from now on."""
         self.master = self.sentinel.current_master
+
+    def publish_switch(self, master: str) -> None:
+        """Send +switch-master to the subscribed clients."""
+        for subscriber in self.sentinel.group.subscribers:
+            self.sentinel.event_loop.make_visible(partial(subscriber, self.sentinel, master))
 
     def record(self, event: str, subject: RedisView | PeerView | None, **details: object) -> None:
         """Trace an event under its name in the real log."""

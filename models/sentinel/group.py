@@ -24,11 +24,13 @@ class SentinelGroup(Entity):
         all_members: all Sentinels that were ever added, including removed ones.
         instances: the Redis servers, by address.
         reconfig_script: the ``client-reconfig-script``, called with a host and the new master.
+        subscribers: called with a Sentinel and the new master when it publishes +switch-master.
     """
 
     members: tuple[Sentinel, ...] = state(())
     all_members: tuple[Sentinel, ...] = hidden(())
     instances: dict[str, Instance] = hidden({})
+    subscribers: tuple[Callable[[Sentinel, str], object], ...] = hidden(())
     first_master: Final[str]
     reconfig_script: Final[Callable[[str, str], object]]
 

@@ -316,6 +316,7 @@ class Sentinel(Entity):
             record.reset(max(1, wait_ns) if record is view else 1)
         view.inherit_schedules(info_ns, last_published_ns)
         self.event_loop.flush_config()
+        self.client_view.publish_switch(address)
 
     def adopt_epoch(self, epoch: int) -> None:
         """Adopt a higher epoch."""

@@ -7,6 +7,7 @@ from functools import partial
 from typing import ClassVar, Final
 
 from sengu.models.base.hosts.infrastructure import Infrastructure
+from sengu.models.base.hosts.process import Process
 from sengu.models.base.network.resolution import Resolution
 from sengu.models.base.network.server import Server
 from sengu.models.base.people.on_call import PROMOTE, OnCall
@@ -24,6 +25,7 @@ from sengu.models.sentinel.group import SentinelGroup
 from sengu.models.sentinel.operators import SentinelMover, rejoin_second_master
 from sengu.models.sentinel.sentinel import Sentinel
 from sengu.models.sentinel.spec import SentinelSpec
+from sengu.models.sentinel.subscription import Subscription
 from sengu.models.sentinel.timers import HELLO_NS
 from sengu.sim.clock import NS_PER_S
 from sengu.sim.network import Network
@@ -188,13 +190,25 @@ class Sentinels(ManagerOf[RedisStore]):
 
     # For clients -------------------------------------------------------------------------------
 
-    def ask(self, host: str) -> Resolution:
+    def ask(self, host: str, preferred: Sentinel | None = None) -> Resolution:
         """Send SENTINEL get-master-addr-by-name to the first Sentinel that answers."""
-        for sentinel in self.group.members:
+        sentinel = self.find_answering(host, preferred)
+        if sentinel is None:
+            return Resolution(checks_role=True)
+        return Resolution((self.store.servers[sentinel.reported_master],), checks_role=True)
+
+    def find_answering(self, host: str, preferred: Sentinel | None) -> Sentinel | None:
+        """Return the first Sentinel that answers a client on ``host``, trying one of them first."""
+        members = self.group.members
+        for sentinel in members if preferred is None else (preferred, *members):
             route = self.network.route(host, sentinel.process.host.name)
             if sentinel.process.running and route.tcp and not sentinel.event_loop.waits_for_disk:
-                return Resolution((self.store.servers[sentinel.reported_master],), checks_role=True)
-        return Resolution(checks_role=True)
+                return sentinel
+        return None
+
+    def subscribe(self, client: Process, *, to_all: bool) -> Callable[[], Resolution]:
+        """Subscribe to +switch-master on one Sentinel or on all, and return the client's lookup."""
+        return Subscription(self, client, to_all=to_all).resolve
 
     # For scripts and operators --------------------------------------------------------------------
 

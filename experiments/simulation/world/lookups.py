@@ -134,6 +134,8 @@ class Directory:
             return lambda: Resolution((static_address.read(process.host.name),))
         if use.keeps_slots:
             return partial(self._resolve_static_slots, store, process)
+        if use.subscribes_to != "none":
+            return self.managers[store.name].subscribe(process, to_all=use.subscribes_to == "all")
         if use.resolver in ("sentinel", "cluster"):
             return partial(self.managers[store.name].ask, process.host.name)
         if use.resolver == "hosts":

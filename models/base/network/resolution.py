@@ -28,6 +28,7 @@ class Resolution(NamedTuple):
         address: the floating address through which the servers are reached, if any.
         proxy: the proxy process that accepts the connections, if known.
         silent_first: the number of unresponsive hosts that are tried first.
+        is_announced: whether the client was notified of this master, and so leaves any other.
     """
 
     servers: tuple[Server, ...] = ()
@@ -38,6 +39,7 @@ class Resolution(NamedTuple):
     address: Address | None = None
     proxy: Process | None = None
     silent_first: int = 0
+    is_announced: bool = False
 
     def has_same_destination(self, later: Resolution) -> bool:
         """Return whether ``later`` resolves to the same network destination as this result."""

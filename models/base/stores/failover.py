@@ -6,7 +6,7 @@ several stores, such as the shards of a cluster, has a manager object for each.
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterable, Mapping
+from collections.abc import Callable, Collection, Iterable, Mapping
 from typing import TYPE_CHECKING, Any, ClassVar, Final, Generic, Self, TypeAlias, TypeVar
 
 from sengu.models.base.hosts.infrastructure import Infrastructure
@@ -170,6 +170,10 @@ class ManagerOf(Entity, Generic[D_co]):
     def ask(self, host: str) -> Resolution:
         """Look up the master as a client on ``host`` would, by querying the manager."""
         return Resolution()
+
+    def subscribe(self, client: Process, *, to_all: bool) -> Callable[[], Resolution]:
+        """Return the lookup of a client that listens to one or all programs for a new master."""
+        return lambda: self.ask(client.host.name)
 
     @property
     def labelled_host(self) -> str | None:

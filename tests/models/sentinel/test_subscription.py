@@ -1,0 +1,49 @@
+"""Clients that subscribe to +switch-master leave the old master when it is announced."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+
+import pytest
+
+from sengu.experiments.simulation.trials.trial import run_trial
+from tests.support.short_trials import run_faults
+
+DESIGN = """
+hosts: [a, b, c, web]
+redis: {shop: [a, b, c]}
+sentinel: {shop: {down-after-milliseconds: 5s, processes: [a, b, c]}}
+applications: {app: {instances: [web], stores: {shop: {resolver: sentinel, client: %s}}}}
+"""
+SWITCHOVER = ("switchover shop at 10s",)
+PARTITION = ("cut a-b at 10s for 60s", "cut a-c at 10s for 60s")
+
+
+@pytest.mark.parametrize(
+    ("client", "faults", "least", "most"),
+    [
+        # Jedis 3.10 with Redis 8.8.0, at 50 writes a second, lost 49 to 54, and 346 and 357.
+        ("jedis", SWITCHOVER, 40, 65),
+        ("jedis", PARTITION, 280, 400),
+        ("jedis", ("partition a,web at 10s for 60s",), 3000, 4000),
+        # Its one Sentinel is cut off with the old master.
+        ("go-redis", PARTITION, 3000, 4000),
+        ("redis-py", SWITCHOVER, 500, 600),
+    ],
+)
+def test_writes_are_lost_until_the_announcement(
+    client: str, faults: tuple[str, ...], least: int, most: int
+) -> None:
+    """If this fails, a client ignores an announcement, or follows one that it cannot receive."""
+    trial = run_faults(DESIGN % client, *faults, until_s=120)
+    assert least < trial.world.stores["shop"].lost_writes < most
+    naive = run_trial(replace(trial.config, engine="naive"))
+    assert naive.world.trace.records == trial.world.trace.records
+
+
+def test_go_redis_follows_only_its_own_sentinel() -> None:
+    """If this fails, go-redis leaves at another Sentinel's message, or not at its own."""
+    records = run_faults(DESIGN % "go-redis", *SWITCHOVER, until_s=60).world.trace.records
+    switches = {each.entity[-1]: each.time_ns for each in records if each.event == "+switch-master"}
+    (left_ns,) = (each.time_ns for each in records if each.event == "disconnected")
+    assert switches["b"] < switches["a"] <= left_ns < switches["a"] + 100_000_000
