@@ -7,6 +7,7 @@ figure must have its final width.
 from __future__ import annotations
 
 from collections.abc import Sequence
+from dataclasses import replace
 from itertools import chain
 from typing import TYPE_CHECKING, Final, NamedTuple
 
@@ -96,6 +97,7 @@ def plot_timeline(
     rows: int = MAX_ROWS,
     grow: bool = False,
     shorten: bool = False,
+    named: Sequence[str] = (),
 ) -> Axes:
     """Draw the lanes, with the users on top and the length of each outage on its bar.
 
@@ -109,6 +111,7 @@ def plot_timeline(
         rows: the maximum number of lanes. A footnote counts the omitted ones.
         grow: enlarge the figure if the lanes need it.
         shorten: omit long intervals without events if they would dwarf the outages.
+        named: the lanes to prefer, such as those of the programs that caused the harm.
 
     Raises NotDrawable if there are no intervals, or if a mark is on a lane that has no intervals.
     """
@@ -122,7 +125,7 @@ def plot_timeline(
     marks = merge_repeats(marks)
     lanes = [
         _build_lane(name, intervals, marks, origin_s, unit_s)
-        for name in select_lanes(intervals, marks, rows)
+        for name in select_lanes(intervals, marks, rows, named)
     ]
     names = ["users" if lane.kind == USERS_KIND else lane.name for lane in lanes]
     with figure_style(em(ax)):
@@ -323,7 +326,8 @@ def draw_timeline(
     """Draw a `Timeline` on the axes of ``target``; see `plot_timeline` for the options."""
     return plot_timeline(timeline.intervals, timeline.marks, target.axes(), title=title,
                          origin_s=timeline.origin_s, subtitle=subtitle, rows=rows,
-                         grow=target.is_resizable, shorten=shorten)  # fmt: skip
+                         grow=target.is_resizable, shorten=shorten,
+                         named=timeline.named)  # fmt: skip
 
 
 def harm_title(down_s: float, split_brain_s: float, writes_lost: float) -> str:
@@ -350,7 +354,7 @@ def draw_trial(
     title = capitalise_first(harm_title(trial.unserved_s, seconds.get("split-brain", 0.0), lost))
     if trial.world.service.availability_class in ("down", "split-brain"):
         title += "; not recovered when the trial ends"
-    from_fault = Timeline(timeline.intervals, timeline.marks, to_seconds(trial.fault_ns))
+    from_fault = replace(timeline, origin_s=to_seconds(trial.fault_ns))
     subtitle = f"{design_title}: {_describe_faults(config)}"
     ax = draw_timeline(from_fault, target, title=title, subtitle=subtitle, rows=rows, shorten=True)
     return to_picture(ax, subtitle)

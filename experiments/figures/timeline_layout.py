@@ -27,6 +27,8 @@ _SHORT_SHARE: Final = 0.1
 _MAX_BREAKS: Final = 5
 
 _SERVER_KINDS: Final = ("process", "postgresql", "galera", "group-replication")
+_DECISIVE_KINDS: Final = ("monitor", "consul", "etcd", "kubernetes")
+"""The kinds whose one lane is a whole service, without which there is no failover."""
 _MAX_SERVERS: Final = 6
 """The number of data servers that get priority, because their lanes show which one was master."""
 _MAX_REPEATS: Final = 4
@@ -42,17 +44,21 @@ class Label(NamedTuple):
     is_flipped: bool
 
 
-def select_lanes(intervals: pd.DataFrame, marks: pd.DataFrame, limit: int) -> list[str]:
+def select_lanes(
+    intervals: pd.DataFrame, marks: pd.DataFrame, limit: int, named: Sequence[str] = ()
+) -> list[str]:
     """Select the ``limit`` most informative lanes: users first, the others in their given order.
 
-    Old and new masters come first, then the first faulty host, the lane with the most marks and
-    the other data servers. The other lane kinds are served round-robin, starting with the lanes
-    that were unhealthy the longest.
+    The ``named`` lanes have priority, and old and new masters. Then come the first faulty host,
+    the lane with the most marks, a failed lane of `_DECISIVE_KINDS`, and the other data servers.
+    The other lane kinds are served round-robin, starting with those unhealthy the longest.
     """
     mark_counts = Counter(marks["lane"])
     dead_hosts = intervals["lane"][(intervals["kind"] == "host") & (intervals["state"] == "down")]
     on_dead_host = tuple(f"@{lane.removeprefix('host ')}" for lane in dead_hosts)
-    lanes, masters = [], set()
+    lanes = []
+    masters = set()
+    decisive = set()
     for name, rows in intervals.groupby("lane", sort=False):
         kind = str(rows["kind"].iloc[0])
         styles = rows["state"].map(dict(STATES.get(kind, {})))
@@ -62,10 +68,13 @@ def select_lanes(intervals: pd.DataFrame, marks: pd.DataFrame, limit: int) -> li
         is_quiet |= kind not in _SERVER_KINDS and str(name).endswith(on_dead_host)
         if kind in _SERVER_KINDS and not is_quiet and styles.isin(("leading", "doubled")).any():
             masters.add(name)
+        if kind in _DECISIVE_KINDS and styles.isin(("failed", "frozen")).any():
+            decisive.add(name)
         lanes.append((is_quiet, -unhealthy_s, -mark_counts[name], kind, str(name)))
     # Consul logs each member that fails, which says little about the failover.
     monitors = (name for *_, kind, name in lanes if kind not in (*HARM_KINDS, "consul"))
     busiest = max(filter(mark_counts.get, monitors), key=mark_counts.__getitem__, default="")
+    decisive.add(busiest)
     kind_counts: Counter[str] = Counter()
     rank = {}
     for is_quiet, *_, kind, name in sorted(lanes, key=lambda lane: lane[:3]):
@@ -76,11 +85,13 @@ def select_lanes(intervals: pd.DataFrame, marks: pd.DataFrame, limit: int) -> li
             rank[name] = -1
         elif kind in _SERVER_KINDS and kind_counts[kind] <= _MAX_SERVERS:
             rank[name] = 1
-        elif name == busiest or (kind == "host" and kind_counts[kind] == 1 and not is_quiet):
+        elif name in decisive or (kind == "host" and kind_counts[kind] == 1 and not is_quiet):
             rank[name] = 0
         else:
             rank[name] = 1 + kind_counts[kind] + len(lanes) * is_quiet
-    selected = sorted(rank, key=rank.__getitem__)[:limit]
+    selected = sorted(rank, key=lambda name: (min(rank[name], -1), name not in named, rank[name]))[
+        :limit
+    ]
     return sorted(
         (name for *_, name in lanes if name in selected), key=lambda name: min(rank[name], -1)
     )

@@ -48,15 +48,15 @@ def clip_rows(collector: Collector, start_ns: int, end_ns: int) -> dict[str, lis
 def select_rows(
     rows: Mapping[str, list[Row]], groups: Mapping[str, str], marked: Collection[str]
 ) -> list[Row]:
-    """Return the bars of the lanes to show, in drawing order. ``marked`` are the lanes with marks.
+    """Return the bars of the lanes to show, in drawing order. The ``marked`` lanes always stay.
 
     If there are too many lanes, uneventful ones are dropped, and then hosts that duplicate an
     earlier host. The lanes of one group are shown together or not at all.
     """
-    lanes = [lane for lane in rows if lane != SPLIT_BRAIN_LANE or _is_eventful(rows[lane])]
+    lanes = [lane for lane in rows if lane != SPLIT_BRAIN_LANE or is_eventful(rows[lane])]
     if len(lanes) > MAX_LANES:
         eventful = {
-            groups.get(lane, lane) for lane in lanes if lane in marked or _is_eventful(rows[lane])
+            groups.get(lane, lane) for lane in lanes if lane in marked or is_eventful(rows[lane])
         }
         lanes = [lane for lane in lanes if groups.get(lane, lane) in eventful]
     if len(lanes) > MAX_LANES:
@@ -66,7 +66,8 @@ def select_rows(
     return [row for lane in lanes for row in rows[lane]]
 
 
-def _is_eventful(rows: Sequence[Row]) -> bool:
+def is_eventful(rows: Sequence[Row]) -> bool:
+    """Return whether a lane changes its state, is unhealthy, or is that of the users."""
     styles = [STATES[row.kind].get(row.state) for row in rows]
     is_calm = all(style in HEALTHY_STYLES for style in styles)
     return (

@@ -9,16 +9,21 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from typing import TYPE_CHECKING
 
+from sengu.experiments.results.metrics import LONG_SPLIT_BRAIN_S
 from sengu.experiments.simulation.timeline.collector import Collector
 from sengu.experiments.simulation.timeline.lanes import CLASS_LANE, SPLIT_BRAIN_LANE
 from sengu.experiments.simulation.timeline.marks import LaneMap, MarkedEvent, collect_marks
+from sengu.experiments.simulation.timeline.named_lanes import find_named_lanes
 from sengu.experiments.simulation.timeline.selection import (
     clip_rows,
     merge_identical_lanes,
     select_rows,
 )
+from sengu.experiments.simulation.trials.causes import CauseRecorder
+from sengu.experiments.simulation.trials.harm import harm_of
 from sengu.experiments.simulation.trials.still_failing import describe_failures
 from sengu.experiments.simulation.trials.trial import Trial, TrialConfig, run_trial
+from sengu.models.base.stores.cause import Factor
 from sengu.sim.clock import NS_PER_S, to_seconds
 
 if TYPE_CHECKING:
@@ -27,11 +32,15 @@ if TYPE_CHECKING:
 
 @dataclass(frozen=True)
 class Timeline:
-    """The lanes and marks of an incident. ``origin_s`` is the time shown as 0."""
+    """The lanes and marks of an incident. ``origin_s`` is the time shown as 0.
+
+    ``named`` are the lanes of the programs that the causes of its harm name.
+    """
 
     intervals: pd.DataFrame
     marks: pd.DataFrame
     origin_s: float
+    named: tuple[str, ...] = ()
 
 
 def record_timeline(config: TrialConfig) -> tuple[Trial, Timeline]:
@@ -42,7 +51,12 @@ def record_timeline(config: TrialConfig) -> tuple[Trial, Timeline]:
     is still failing.
     """
     collectors: list[Collector] = []
-    trial = run_trial(config, lambda trial: collectors.append(Collector(trial.world)))
+    recorders: list[CauseRecorder] = []
+    trial = run_trial(
+        config,
+        lambda trial: collectors.append(Collector(trial.world)),
+        lambda trial: recorders.append(CauseRecorder(trial)),
+    )
     (collector,) = collectors
     collector.close()
     last_ns = max(
@@ -56,7 +70,21 @@ def record_timeline(config: TrialConfig) -> tuple[Trial, Timeline]:
     last_marks = _build_final_marks(collector, start_ns)
     if last_marks or trial.world.service.availability_class == "split-brain":
         end_ns = trial.end_ns
-    return trial, build_timeline(collector, start_ns, end_ns, trial.start_ns, last_marks)
+    causes = _list_causes(trial, recorders[0]) if config.faults else []
+    return trial, build_timeline(collector, start_ns, end_ns, trial.start_ns, last_marks, causes)
+
+
+def _list_causes(trial: Trial, recorder: CauseRecorder) -> list[Factor]:
+    """Return the causes of the outage and of a harmful split brain, each with its data store."""
+    causes = recorder.causes(trial)
+    factors: list[Factor] = []
+    if outage := causes.get("outage"):
+        factors += outage.factors or [Factor(min(recorder.blocking_stores, default=""), outage)]
+    if split := causes.get("split brain"):
+        longest = max(harm_of(trial), key=lambda harm: harm.two_masters_s)
+        if longest.two_masters_s > LONG_SPLIT_BRAIN_S or longest.lost >= 1:
+            factors += split.factors or [Factor(longest.store, split)]
+    return factors
 
 
 def _build_final_marks(collector: Collector, start_ns: int) -> list[MarkedEvent]:
@@ -87,6 +115,7 @@ def build_timeline(
     end_ns: int,
     origin_ns: int,
     more_marks: Sequence[MarkedEvent] = (),
+    causes: Sequence[Factor] = (),
 ) -> Timeline:
     """Build the timeline between two simulated times from a closed collector."""
     import pandas as pd
@@ -96,7 +125,8 @@ def build_timeline(
     all_rows = clip_rows(collector, start_ns, end_ns)
     own_marks = [*collect_marks(records, collector.lanes, LaneMap.from_world(world)), *more_marks]
     all_rows, marks = merge_identical_lanes(all_rows, own_marks, world.applications)
-    rows = select_rows(all_rows, collector.groups, {mark.lane for mark in marks})
+    named = find_named_lanes(world, causes, all_rows, marks)
+    rows = select_rows(all_rows, collector.groups, {*named, *(mark.lane for mark in marks)})
     lanes = {row.lane for row in rows}
     intervals = pd.DataFrame(
         [
@@ -109,4 +139,4 @@ def build_timeline(
         [(mark.lane, to_seconds(mark.time_ns), mark.label) for mark in marks if mark.lane in lanes],
         columns=["lane", "time_s", "label"],
     )
-    return Timeline(intervals, table, to_seconds(origin_ns))
+    return Timeline(intervals, table, to_seconds(origin_ns), tuple(named))
