@@ -19,7 +19,13 @@ from sengu.experiments.fmea.clauses import describe_any
 from sengu.experiments.fmea.evaluator import FixEvaluator, Scenario
 from sengu.experiments.fmea.examples import SIMILAR, Example, find_example
 from sengu.experiments.fmea.fault import Fault
-from sengu.experiments.fmea.findings import SHOWN, AnnualShare, Finding, describe_harm
+from sengu.experiments.fmea.findings import (
+    SHOWN,
+    AnnualShare,
+    Finding,
+    describe_harm,
+    is_lost_by_split_brain,
+)
 from sengu.experiments.fmea.harm_groups import ANNUAL_HARMS, HarmGroup, group_incidents
 from sengu.experiments.fmea.rates import RARE_PER_YEAR
 from sengu.experiments.fmea.verdict import DesignVerdict, design_verdict
@@ -311,7 +317,7 @@ def _describe_group(annual: AnnualShare, example: Example, evaluator: FixEvaluat
             reason=NO_CAUSE,
             annual=annual,
         )
-    if harm == "lost writes" and outcome.reason_of(harm) == outcome.reason_of("split brain"):
+    if harm == "lost writes" and is_lost_by_split_brain(outcome):
         harm = "split brain"  # It includes the writes that it loses.
     is_timed = mode.lasts_ns not in (0, evaluator.lasts_ns) and len(mode.faults) == 1
     finding = describe_harm(outcome, harm, design, placement, with_duration=is_timed)

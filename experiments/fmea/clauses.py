@@ -150,29 +150,51 @@ def describe_fault(
 def describe_effect(outcome: FaultOutcome, harm: HarmKind) -> str:
     """Describe one harm of a fault, or its absence, as a clause."""
     row = fault_row(outcome)
-    lost = f"{short_number(row.writes_lost)} acknowledged writes are lost"
-    if harm == "lost writes" and outcome.reason_of(harm).kind == "empty-restart":
-        return "all data is lost"
     if harm == "lost writes":
-        few = {0: "no write is lost", 1: "one acknowledged write is lost"}
-        return few.get(row.writes_lost, f"up to {lost}")
+        return _describe_loss(outcome)
     if harm == "outage":
         return describe_outage(outcome)
     if harm == "lost redundancy" and row.requires_operator:
         return "redundancy stays lost until an operator acts"
     if harm == "lost redundancy":
         return "redundancy returns by itself"
+    return _describe_split_brain(outcome)
+
+
+def _describe_loss(outcome: FaultOutcome) -> str:
+    if not outcome.erased:
+        return _count_lost(fault_row(outcome).writes_lost)
+    if not outcome.several_stores:
+        return "all data is lost"
+    text = f"all data of {join_words(outcome.erased)} is lost"
+    others = [
+        f"{short_number(round(lost))} writes of {store}"
+        for store, lost in outcome.trial_of("lost writes").writes_lost_of.items()
+        if store not in outcome.erased and round(lost) > 1
+    ]
+    return f"{text}, as are {join_words(others)}" if others else text
+
+
+def _count_lost(writes: int) -> str:
+    few = {0: "no write is lost", 1: "one acknowledged write is lost"}
+    return few.get(writes, f"up to {short_number(writes)} acknowledged writes are lost")
+
+
+def _describe_split_brain(outcome: FaultOutcome) -> str:
+    """Describe the worst split brain. Lost writes are mentioned if that very trial has them."""
+    row = fault_row(outcome)
     if not row.two_masters.ends:
         return "there is only one master"
     longest, others = _separate_stores(outcome)
     stores = f" of {join_words(longest)}" if longest else ""
     duration = _duration(row.two_masters, outcome) + others
-    if row.writes_lost <= 1:
+    if round(outcome.trial_of("split brain").split_writes_lost) <= 1:
         use = "but only one is used" if row.worst.is_brief or row.share else "and users are down"
         return f"two masters{stores} are writable {duration}, {use}"
     text = f"two masters{stores} accept writes {duration}"
     if row.two_masters.is_brief:
-        return f"{text}, and up to {lost}"
+        lost = max(trial.split_writes_lost for trial in outcome.trials)
+        return f"{text}, and {_count_lost(round(lost))}"
     return f"{text}, and one of them loses its writes"
 
 

@@ -89,6 +89,7 @@ class Consequences:
         first_outage_s: the downtime until service returned by itself, if it failed again only
             after the repair; otherwise 0.
         still_split: the data stores that have two masters at the end.
+        erased: the data stores that report a total loss.
         is_decided: False if the trial had weighted hosts, and they failed their check.
     """
 
@@ -114,6 +115,7 @@ class Consequences:
     side_effects: SideEffects = field(default_factory=SideEffects, compare=False, repr=False)
     first_outage_s: float = field(default=0.0, compare=False, kw_only=True)
     still_split: tuple[str, ...] = field(default=(), compare=False, repr=False, kw_only=True)
+    erased: tuple[str, ...] = field(default=(), compare=False, repr=False, kw_only=True)
     is_decided: bool = field(default=True, compare=False, repr=False, kw_only=True)
 
     @property
@@ -130,6 +132,13 @@ class Consequences:
         """Downtime outside a split brain: the time in the availability class ``down``."""
         return self.unserved_s - self.both_s
 
+    @property
+    def split_writes_lost(self) -> float:
+        """The lost writes, except those of data stores without a split brain."""
+        losses = self.writes_lost_of.items()
+        unrelated = sum(lost for store, lost in losses if store not in self.two_masters_s_of)
+        return self.writes_lost - unrelated
+
     def amount_of(self, harm: HarmKind) -> float:
         """Return the size of a harm: seconds, writes, or 1 if redundancy stays lost."""
         if harm == "lost redundancy":
@@ -141,7 +150,10 @@ class Consequences:
         """Return the data stores that take part in a harm."""
         if harm in ("outage", "lost redundancy"):
             return self.blocking_stores
-        return self.two_masters_s_of if harm == "split brain" else self.writes_lost_of
+        if harm == "split brain":
+            return self.two_masters_s_of
+        losing = [store for store, lost in self.writes_lost_of.items() if lost >= 1]
+        return losing or self.writes_lost_of
 
     @property
     def service(self) -> Return:
@@ -216,6 +228,7 @@ class ConsequenceRecorder:
                 store.store: store.two_masters_s for store in stores if store.two_masters_s
             },
             writes_lost_of={store.store: store.lost for store in stores if store.lost},
+            erased=tuple(store.store for store in stores if store.is_total),
             both_s=to_seconds(trial.recorder.unserved.totals_ns.get(True, 0)),
             failover_s=self._causes.failover_s(trial),
             reasons=self._causes.causes(trial),

@@ -122,7 +122,7 @@ def _shows(outcome: FaultOutcome, group: HarmGroup, row: IncidentRow) -> bool:
     if not group.is_severe:
         return expected / SIMILAR <= amount < SIMILAR * SEVERE[group.harm]
     duration = fault_row(outcome).duration_of(group.harm)
-    is_total = outcome.reason_of(group.harm).kind == "empty-restart"
+    is_total = group.harm == "lost writes" and bool(outcome.erased)
     return is_total or duration.ends == PERSON or amount >= expected / SIMILAR
 
 

@@ -204,8 +204,7 @@ class Finding(NamedTuple):
             else:
                 yield "Also" if number else "Cause", f"{text}."
         if not factors:
-            trial = self.outcome.trials[self.seed - self.outcome.first_seed]
-            harmed = [*trial.stores_of(self.harm)]
+            harmed = [*self.outcome.trial_of(self.harm).stores_of(self.harm)]
             is_specific = self.reason and self.harm != "lost redundancy" and len(harmed) == 1
             is_named = is_specific and self.outcome.several_stores
             yield f"Cause for {harmed[0]}" if is_named else "Cause", self.cause
@@ -332,8 +331,8 @@ class Finding(NamedTuple):
 
     @property
     def loses_all_data(self) -> bool:
-        """Whether the master restarts empty, and any replicas copy that."""
-        return self.reason.kind == "empty-restart"
+        """Whether its harm is the total loss of a data store."""
+        return self.harm == "lost writes" and bool(self.reason and self.outcome.erased)
 
     @property
     def seed(self) -> int:
@@ -373,15 +372,31 @@ def weaknesses_of(outcome: FaultOutcome) -> list[HarmKind]:
     row = fault_row(outcome)
     harms: list[HarmKind] = []
     is_lag = outcome.reason_of("lost writes").kind == "replication-lag"
-    if row.two_masters >= LONG:
+    is_split = row.two_masters >= LONG
+    is_lossy = row.writes_lost > (MANY_WRITES if is_lag else FEW_WRITES)
+    if is_split:
         harms.append("split brain")
-    elif row.writes_lost > (MANY_WRITES if is_lag else FEW_WRITES):
+    if outcome.erased or (is_lossy and not (is_split and _loses_in_split_stores(outcome))):
         harms.append("lost writes")
     if not row.worst.is_brief or (row.worst >= LONG and outcome.mode.fault.kind != STOP_ALL):
         harms.append("outage")
     if row.unprotected and outcome.reason_of("lost redundancy"):
         harms.append("lost redundancy")
     return harms
+
+
+def _loses_in_split_stores(outcome: FaultOutcome) -> bool:
+    """Return whether most of the worst loss is in data stores with a split brain."""
+    trial = outcome.trial_of("lost writes")
+    return 2 * trial.split_writes_lost >= trial.writes_lost
+
+
+def is_lost_by_split_brain(outcome: FaultOutcome) -> bool:
+    """Return whether the worst split brain loses writes, and has the cause of the worst loss."""
+    split = outcome.reason_of("split brain")
+    causes = [split, *(factor.cause for factor in split.factors)]
+    main = outcome.reason_of("lost writes")._replace(factors=())
+    return main in causes and outcome.trial_of("split brain").split_writes_lost > 0
 
 
 def build_finding(

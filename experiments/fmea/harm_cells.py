@@ -56,14 +56,13 @@ def list_lost_writes(outcome: FaultOutcome) -> list[str]:
     """Format the most writes that each store loses in a trial."""
     if outcome.writes_lost < 1:
         return []
-    is_erased = outcome.reason_of("lost writes").kind == "empty-restart"
-    counts = _find_maxima(trial.writes_lost_of for trial in outcome.trials)
-    texts = {store: short_number(round(count)) for store, count in counts.items() if count >= 1}
-    if not (outcome.several_stores and texts):
-        return ["all data" if is_erased else short_number(round(outcome.writes_lost))]
-    if is_erased and len(texts) == 1:  # The cause does not name its store.
-        texts = dict.fromkeys(texts, "all data")
-    return _label_stores(texts)
+    texts = dict.fromkeys(outcome.erased, "all data")
+    for store, count in _find_maxima(trial.writes_lost_of for trial in outcome.trials).items():
+        if count >= 1:
+            texts.setdefault(store, short_number(round(count)))
+    if outcome.several_stores and texts:
+        return _label_stores(texts)
+    return ["all data" if outcome.erased else short_number(round(outcome.writes_lost))]
 
 
 def summarise_harms(outcome: FaultOutcome | None) -> str:

@@ -58,6 +58,9 @@ PAIR_MARGIN_S: Final = 60.0
 MIN_SPLIT_BRAIN_S: Final = 0.5
 """Heuristic: a shorter split brain is not reported."""
 
+NEARLY_LONGEST: Final = 0.9
+"""Heuristic: a split brain of this share of the longest may be the example instead."""
+
 _HARMFUL: Final = ("down", "split-brain")
 
 
@@ -209,8 +212,31 @@ class FaultOutcome:
         return max(trial.amount_of(harm) for trial in self.trials)
 
     def seed_of(self, harm: HarmKind) -> int:
-        """Return the seed of the trial in which a harm is greatest."""
-        return max(self.seeds, key=lambda seed: self.trials[seed - self.first_seed].amount_of(harm))
+        """Return the seed of the trial in which a harm is greatest.
+
+        A total loss exceeds any other. Of split brains of about the same duration, the greatest is
+        one that loses writes.
+        """
+        long_s = NEARLY_LONGEST * self.split_brain_s
+
+        def measure(seed: int) -> tuple[bool, float]:
+            trial = self.trials[seed - self.first_seed]
+            if harm == "split brain":
+                is_grave = trial.split_brain_s >= long_s and round(trial.split_writes_lost) > 1
+            else:
+                is_grave = harm == "lost writes" and bool(trial.erased)
+            return is_grave, trial.amount_of(harm)
+
+        return max(self.seeds, key=measure)
+
+    def trial_of(self, harm: HarmKind) -> Consequences:
+        """Return the trial with the seed of `seed_of`."""
+        return self.trials[self.seed_of(harm) - self.first_seed]
+
+    @property
+    def erased(self) -> tuple[str, ...]:
+        """The data stores that lose all their data in the trial with the worst loss."""
+        return self.trial_of("lost writes").erased
 
     def cause_of(self, harm: HarmKind, *, hints: bool = False) -> str:
         """Return `reason_of` as a clause; with ``hints``, it includes the suspected options."""
@@ -222,7 +248,7 @@ class FaultOutcome:
 
         Its suspected options are not verified yet.
         """
-        worst = self.trials[self.seed_of(harm) - self.first_seed]
+        worst = self.trial_of(harm)
         return worst.reasons.get(harm, NO_CAUSE) if worst.amount_of(harm) else NO_CAUSE
 
     @property
@@ -336,6 +362,7 @@ def _translate(
         two_masters_s_of=rename_stores(trial.two_masters_s_of),
         writes_lost_of=rename_stores(trial.writes_lost_of),
         blocking_stores=tuple(names.get(store, store) for store in trial.blocking_stores),
+        erased=tuple(names.get(store, store) for store in trial.erased),
         reasons={harm: cause.rename(names) for harm, cause in trial.reasons.items()},
     )
 

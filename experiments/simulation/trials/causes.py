@@ -9,11 +9,11 @@ from __future__ import annotations
 from collections import Counter, defaultdict
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from functools import partial
-from itertools import groupby
-from operator import attrgetter, itemgetter
+from itertools import starmap
+from operator import attrgetter
 from typing import Final, Literal, NamedTuple, TypeVar
 
-from sengu.experiments.simulation.trials.harm import harm_of
+from sengu.experiments.simulation.trials.harm import measure_store
 from sengu.experiments.simulation.trials.rejoining import describe_absent_servers
 from sengu.experiments.simulation.trials.stale_names import (
     describe_halted_agent,
@@ -21,6 +21,7 @@ from sengu.experiments.simulation.trials.stale_names import (
     describe_stale_master_name,
     describe_stale_name,
 )
+from sengu.experiments.simulation.trials.store_history import StoreHistory
 from sengu.experiments.simulation.trials.trial import Trial
 from sengu.experiments.simulation.world.outage_stage import Blocker
 from sengu.models.application.pool import Pool
@@ -100,24 +101,6 @@ class _Outage(NamedTuple):
         return dict(self.by_store).get(store)
 
 
-class _SplitBrain(NamedTuple):
-    """The hosts of a store's two masters; ``restarted`` lists those that have restarted."""
-
-    old: str
-    new: str
-    is_partitioned: bool
-    restarted: tuple[str, ...]
-    fencing_gap: Cause
-
-
-class _StoreState(NamedTuple):
-    """The hosts whose servers accept writes, those whose servers hang, and any split brain."""
-
-    accepting: tuple[str, ...] = ()
-    hung: tuple[str, ...] = ()
-    split: _SplitBrain | None = None
-
-
 class CauseRecorder:
     """A trial recorder that explains each outage, split brain and write loss."""
 
@@ -130,26 +113,20 @@ class CauseRecorder:
         self._outages = StateMeter[_Outage | None](
             kernel, "faults/cause/outage", self._diagnose_outage, None
         )
-        self._alone = StateMeter(kernel, "faults/cause/alone", self._is_unreplicated, False)
         self._stores = {
-            name: StateMeter(
-                kernel, f"faults/cause/{name}", partial(self._read_store, manager), _StoreState()
-            )
+            name: StoreHistory(self._world, manager)
             for name, manager in self._world.managers.items()
         }
-        self._histories = {name: meter.record_intervals() for name, meter in self._stores.items()}
 
     def causes(self, trial: Trial) -> dict[HarmKind, Cause]:
         """Return the cause of each harm in a finished trial."""
         self._outages.close()
-        self._alone.close()
-        for meter in self._stores.values():
-            meter.close()
-        split = self._split_cause()
+        for store in self._stores.values():
+            store.close()
         causes: dict[HarmKind, Cause] = {
-            "split brain": split,
+            "split brain": self._split_cause(),
             "outage": self._outage_cause(trial),
-            "lost writes": self._loss_cause(trial, split),
+            "lost writes": self._loss_cause(trial),
             "lost redundancy": next(describe_absent_servers(self._world), NO_CAUSE),
         }
         # Each Galera node accepts writes: none is the master, and none is replaced.
@@ -511,137 +488,38 @@ class CauseRecorder:
 
     # Split brain and lost writes ---------------------------------------------------------------
 
-    def _read_store(self, manager: Manager) -> _StoreState:
-        store, first, split = manager.store, manager.store.first_master, None
-        if len(store.writable_masters) > 1:
-            old, *_, new = sorted(
-                store.writable_masters,
-                key=lambda server: (not manager.is_superseded(server), server is not first),
-            )
-            split = _SplitBrain(
-                _host(old),
-                _host(new),
-                not self._world.network.route(_host(old), _host(new)).open,
-                tuple(_host(server) for server in (old, new) if server.process.incarnation > 1),
-                manager.fencing_gap,
-            )
-        hung = (
-            _host(server)
-            for server in store.servers.values()
-            if server.process.alive and not server.process.running
-        )
-        return _StoreState(tuple(map(_host, store.writable_masters)), tuple(hung), split)
-
     def _split_cause(self) -> Cause:
         """Return the cause of the longest split brain, and of the long ones of other stores."""
-        splits = sorted(self._split_brains(), key=itemgetter(0), reverse=True)
-        factors = tuple(factor for lasted_ns, factor in splits if lasted_ns >= _LONG_NS)
+        splits = {name: store.find_longest_split() for name, store in self._stores.items()}
+        names = sorted(splits, key=lambda name: -splits[name].lasted_ns)
+        factors = tuple(
+            Factor(name, splits[name].cause) for name in names if splits[name].lasted_ns >= _LONG_NS
+        )
         if len(factors) < 2:
-            return splits[0][1].cause if splits else NO_CAUSE
+            return splits[names[0]].cause if names else NO_CAUSE
         first, *others = (factor.cause for factor in factors)
         # A second mechanism says more than the same one in another store.
         second = min(others, key=lambda cause: cause.mechanism == first.mechanism)
         return Cause("{}; {}", (first, second), factors=factors)
 
-    def _split_brains(self) -> Iterator[tuple[int, Factor]]:
-        """Yield each store's longest split brain: its duration in ns, and its initial cause."""
-        for name, history in self._histories.items():
-            states, episodes = list[_StoreState](), list[tuple[int, Cause]]()
-            for is_split, group in groupby(history, key=lambda entry: entry[0].split is not None):
-                episode = [*group]
-                (onset, start_ns, _), (_, _, end_ns) = episode[0], episode[-1]
-                if is_split:
-                    # At the onset, the manager may not have declared the new master yet.
-                    settled, _, _ = max(episode, key=lambda entry: entry[2] - entry[1])
-                    cause = _describe_split(self._world.managers[name], [*states, onset], settled)
-                    episodes.append((end_ns - start_ns, cause))
-                states += (state for state, _, _ in episode)
-            if episodes:
-                lasted_ns, cause = max(episodes, key=itemgetter(0))
-                yield lasted_ns, Factor(name, cause)
+    def _loss_cause(self, trial: Trial) -> Cause:
+        """Return the cause of the worst loss, with a factor for each store if several lose writes.
 
-    def _is_unreplicated(self) -> bool:
-        """Return whether an initial master accepts writes while no replica receives them."""
-        return any(
-            store.first_master in store.writable_masters
-            and not store.in_sync_replicas(store.first_master)
-            for store in self._world.stores.values()
-            if len(store.servers) > 1
-        )
-
-    def _loss_cause(self, trial: Trial, split: Cause) -> Cause:
-        """Return why writes are lost, in the data store that loses the most."""
-        names = [*self._world.stores]
-        if len(trial.config.design.used_stores) > 1:
-            worst = max(harm_of(trial), key=attrgetter("lost")).store
-            names = [name for name in names if self._names[name] == self._names[worst]]
-            if not any(factor.store in names for factor in split.factors):
-                own = (factor.cause for _, factor in self._split_brains() if factor.store in names)
-                split = next(own, NO_CAUSE)
-        for name in names:
-            if cause := self._world.managers[name].failback_cause:
-                return cause
-        has_failed_over = any(self.failover_s(trial, name) is not None for name in names)
-        stores = [self._world.stores[name] for name in names]
-        if has_failed_over and all(
-            store.writable_masters == (store.first_master,) for store in stores
-        ):
-            return Cause(
-                "the old master becomes master again, but lacks the writes of its successor"
-            )
-        for stale in filter(None, (store.stale_promotion for store in stores)):
-            is_written = split and trial.recorder.written.totals_ns.get(True)
-            return Cause("{}; {}", (stale, split)) if is_written else stale
-        was_alone = self._alone.totals_ns.get(True, 0) > NS_PER_S
-        if split and (was_alone or trial.recorder.written.totals_ns.get(True)):
-            return split
-        if has_failed_over and was_alone:
-            return Cause(
-                "the master keeps acknowledging writes that reach no replica, and is then replaced",
-                kind="partitioned-master",
-            )
-        if has_failed_over:
-            text = "the promoted replica had not received the last writes"
-            return Cause(text, kind="replication-lag")
-        for manager in (self._world.managers[name] for name in names):
-            if manager.needs_bootstrap:
-                text = "members diverge, and one side's writes are dropped: {}"
-                return Cause(text, (manager.fencing_gap,))
-        is_copied = any(len(store.servers) > 1 and store.lost_writes for store in stores)
-        if any(store.is_volatile and store.lost_writes for store in stores):
-            copies = ", and its replicas copy the empty data set" if is_copied else ""
-            return Cause(f"the master restarts without data{copies}", kind="empty-restart")
-        if all(len(store.servers) == 1 for store in stores):
-            return Cause("the server restarts without the writes that it had not saved to disk")
-        return Cause(
-            "the master restarts with stale or no data, and its replicas resynchronise from it"
-        )
-
-
-def _describe_split(manager: Manager, states: Sequence[_StoreState], settled: _StoreState) -> Cause:
-    """Describe how a split brain arose; the last of ``states`` is its onset.
-
-    ``settled``, the longest-lasting state, identifies the old and the new master.
-    """
-    onset = states[-1].split
-    assert onset is not None and settled.split is not None
-    old, new, gap = settled.split.old, settled.split.new, settled.split.fencing_gap
-    if manager.needs_bootstrap:  # Such a cluster promotes no one without a majority.
-        return Cause("{} and {} both accept writes: {}", (old, new, gap))
-    promotion = states[-1]
-    for state in reversed(states):
-        if new not in state.accepting:
-            break
-        promotion = state
-    promotes = f"{manager.title} promotes {{}}"
-    if old in promotion.hung:
-        text = promotes + " while {} hangs, {} resumes as a master, and {}"
-        return Cause(text, (new, old, old, gap))
-    if old in onset.restarted and old not in promotion.accepting:
-        text = promotes + ", {} restarts as a master, and {}"
-        return Cause(text, (new, old, gap), "restarted-master")
-    condition = "is unreachable" if onset.is_partitioned else "is still a master"
-    return Cause(f"{promotes} while {{}} {condition}, and {{}}", (new, old, gap))
+        The worst shard of a cluster stands for it.
+        """
+        harms = [measure_store(trial, manager) for manager in self._world.managers.values()]
+        harms.sort(key=attrgetter("is_total", "lost"), reverse=True)
+        causes: dict[str, Cause] = {}
+        for harm in harms:
+            name = self._names.get(harm.store, harm.store)
+            if not causes or (harm.lost >= 1 and name not in causes):
+                has_failed_over = self.failover_s(trial, harm.store) is not None
+                store = self._stores[harm.store]
+                causes[name] = store.explain_loss(trial, harm, has_failed_over=has_failed_over)
+        main = next(iter(causes.values()), NO_CAUSE)
+        if len(causes) < 2:
+            return main
+        return main._replace(factors=tuple(starmap(Factor, causes.items())))
 
 
 def _describe_read_only_successor(manager: Manager) -> Cause:

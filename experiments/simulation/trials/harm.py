@@ -35,6 +35,7 @@ class Harm(NamedTuple):
         only_on: acknowledged writes that exist on a single server, by address. That server is
             down, has been replaced, or is one of two masters.
         where: a description of ``only_on``; empty if there are no such writes.
+        is_total: the store reports that it has lost all its data.
     """
 
     store: str
@@ -43,6 +44,7 @@ class Harm(NamedTuple):
     lost_at_worst: float
     only_on: Mapping[str, float]
     where: str
+    is_total: bool = False
 
     @property
     def row(self) -> dict[str, object]:
@@ -60,7 +62,7 @@ def harm_of(trial: Trial) -> list[Harm]:
     managers, design = trial.world.managers, trial.config.design
     parts = {name: design.parts_of(name) for name in design.stores}
     return [
-        _merge_shards(name, [_store_harm(trial, managers[shard]) for shard in shards])
+        _merge_shards(name, [measure_store(trial, managers[shard]) for shard in shards])
         for name, shards in parts.items()
     ]
 
@@ -74,10 +76,12 @@ def _merge_shards(name: str, parts: Sequence[Harm]) -> Harm:
         sum(part.lost_at_worst for part in parts),
         only_on,
         "; ".join(part.where for part in parts if part.where),
+        is_total=any(part.is_total for part in parts),
     )
 
 
-def _store_harm(trial: Trial, manager: Manager) -> Harm:
+def measure_store(trial: Trial, manager: Manager) -> Harm:
+    """Return the harm to one data store or shard in a finished trial."""
     store = manager.store
     masters = [server for server in store.writable_masters if not manager.is_superseded(server)]
     divergent = _divergent_writes(store) if store.writable_masters and len(masters) != 1 else {}
@@ -121,6 +125,9 @@ def _store_harm(trial: Trial, manager: Manager) -> Harm:
         min(max_lost, acked),
         only_on,
         where,
+        is_total=store.is_volatile
+        and store.lost_writes > 0
+        and store.writable_masters == (store.first_master,),
     )
 
 

@@ -1,0 +1,217 @@
+"""The history of one data store in a trial, which explains its split brains and lost writes."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from itertools import groupby
+from typing import Final, NamedTuple
+
+from sengu.experiments.simulation.trials.harm import Harm
+from sengu.experiments.simulation.trials.trial import Trial
+from sengu.experiments.simulation.world.world import World
+from sengu.models.base.network.server import Server
+from sengu.models.base.stores.cause import NO_CAUSE, Cause
+from sengu.models.base.stores.failover import Manager
+from sengu.sim.clock import NS_PER_S
+from sengu.sim.metering import StateMeter
+
+_STALE_NS: Final = 60 * NS_PER_S
+"""Heuristic: a replica that has missed the writes of this long a time is stale, not lagging."""
+
+
+class SplitEpisode(NamedTuple):
+    """The duration of a split brain, and its initial cause."""
+
+    lasted_ns: int = 0
+    cause: Cause = NO_CAUSE
+
+
+class _SplitBrain(NamedTuple):
+    """The hosts of a store's two masters; ``restarted`` lists those that have restarted."""
+
+    old: str
+    new: str
+    is_partitioned: bool
+    restarted: tuple[str, ...]
+    fencing_gap: Cause
+
+
+class _StoreState(NamedTuple):
+    """The hosts whose servers accept writes, those whose servers hang, and any split brain."""
+
+    accepting: tuple[str, ...] = ()
+    hung: tuple[str, ...] = ()
+    split: _SplitBrain | None = None
+
+
+class _Replication(NamedTuple):
+    """Who receives the writes of a store.
+
+    Attributes:
+        masters: the hosts whose servers accept writes.
+        behind: the hosts of the other servers that do not get those writes.
+        is_alone: the initial master accepts writes, and no replica gets them.
+    """
+
+    masters: tuple[str, ...] = ()
+    behind: tuple[str, ...] = ()
+    is_alone: bool = False
+
+
+class StoreHistory:
+    """Records the masters and the replication of a data store, or of one shard."""
+
+    def __init__(self, world: World, manager: Manager) -> None:
+        self._network = world.network
+        self._manager = manager
+        self._store = manager.store
+        path = f"faults/cause/{self._store.name}"
+        states = StateMeter(world.kernel, path, self._read_state, _StoreState())
+        replication = StateMeter(
+            world.kernel, f"{path}/replication", self._read_replication, _Replication()
+        )
+        self._states = states.record_intervals()
+        self._replication = replication.record_intervals()
+        self._meters = states, replication
+
+    def close(self) -> None:
+        """Finish the open intervals."""
+        for meter in self._meters:
+            meter.close()
+
+    def find_longest_split(self) -> SplitEpisode:
+        """Return the longest split brain; one without a cause if there was none."""
+        states: list[_StoreState] = []
+        episodes = []
+        for is_split, group in groupby(self._states, key=lambda entry: entry[0].split is not None):
+            entries = [*group]
+            if is_split:
+                onset, start_ns, _ = entries[0]
+                _, _, end_ns = entries[-1]
+                # At the onset, the manager may not have declared the new master yet.
+                settled, _, _ = max(entries, key=lambda entry: entry[2] - entry[1])
+                cause = _describe_split(self._manager, [*states, onset], settled)
+                episodes.append(SplitEpisode(end_ns - start_ns, cause))
+            states += (state for state, _, _ in entries)
+        return max(episodes, key=lambda episode: episode.lasted_ns, default=SplitEpisode())
+
+    def explain_loss(self, trial: Trial, harm: Harm, *, has_failed_over: bool) -> Cause:
+        """Return why the store has lost writes in a finished trial."""
+        if harm.is_total:
+            return self._describe_total_loss()
+        if cause := self._manager.failback_cause or self._describe_stale_promotion(trial):
+            return cause
+        if has_failed_over and self._store.writable_masters == (self._store.first_master,):
+            return Cause(
+                "the old master becomes master again, but lacks the writes of its successor"
+            )
+        alone_ns = sum(end - start for state, start, end in self._replication if state.is_alone)
+        was_alone = alone_ns > NS_PER_S
+        split = self.find_longest_split().cause
+        if split and (was_alone or trial.recorder.written.totals_ns.get(True)):
+            return split
+        if not has_failed_over:
+            return self._describe_rollback()
+        if was_alone:
+            text = "the master keeps acknowledging writes that reach no replica"
+            return Cause(f"{text}, and is then replaced", kind="partitioned-master")
+        text = "the promoted replica had not received the last writes"
+        return Cause(text, kind="replication-lag")
+
+    def _describe_total_loss(self) -> Cause:
+        text = "the master restarts without data"
+        if len(self._store.servers) > 1:
+            text += ", and its replicas copy the empty data set"
+        return Cause(text, kind="empty-restart")
+
+    def _describe_rollback(self) -> Cause:
+        """Return why writes are lost although no replica was promoted."""
+        if self._manager.needs_bootstrap:
+            text = "members diverge, and one side's writes are dropped: {}"
+            return Cause(text, (self._manager.fencing_gap,))
+        if len(self._store.servers) == 1:
+            return Cause("the server restarts without the writes that it had not saved to disk")
+        return Cause(
+            "the master restarts with stale or no data, and its replicas resynchronise from it"
+        )
+
+    def _describe_stale_promotion(self, trial: Trial) -> Cause:
+        """Report the promotion of a replica that was already stale when the last fault began."""
+        last_fault_ns = trial.start_ns + max(
+            (each.at_ns for each in trial.config.faults), default=0
+        )
+        missed_ns: dict[str, int] = {}
+        for state, start_ns, end_ns in self._replication:
+            stale = [host for host in state.masters if missed_ns.get(host, 0) >= _STALE_NS]
+            if stale and start_ns >= last_fault_ns:
+                text = "{} is promoted, although it lacks the writes since the earlier fault"
+                return Cause(text, (stale[0],))
+            if state.masters:
+                lasted_ns = max(0, min(end_ns, last_fault_ns) - max(start_ns, trial.fault_ns))
+                missed_ns = {host: missed_ns.get(host, 0) + lasted_ns for host in state.behind}
+        return NO_CAUSE
+
+    def _read_state(self) -> _StoreState:
+        accepting = tuple(map(_host, self._store.writable_masters))
+        hung = tuple(
+            _host(server)
+            for server in self._store.servers.values()
+            if server.process.alive and not server.process.running
+        )
+        return _StoreState(accepting, hung, self._read_split() if len(accepting) > 1 else None)
+
+    def _read_split(self) -> _SplitBrain:
+        first = self._store.first_master
+        old, *_, new = sorted(
+            self._store.writable_masters,
+            key=lambda server: (not self._manager.is_superseded(server), server is not first),
+        )
+        return _SplitBrain(
+            old=_host(old),
+            new=_host(new),
+            is_partitioned=not self._network.route(_host(old), _host(new)).open,
+            restarted=tuple(_host(each) for each in (old, new) if each.process.incarnation > 1),
+            fencing_gap=self._manager.fencing_gap,
+        )
+
+    def _read_replication(self) -> _Replication:
+        store = self._store
+        if len(store.servers) == 1:
+            return _Replication()
+        replicas = {master: [*store.in_sync_replicas(master)] for master in store.writable_masters}
+        current = set(replicas).union(*replicas.values())
+        return _Replication(
+            masters=tuple(map(_host, replicas)),
+            behind=tuple(_host(each) for each in store.servers.values() if each not in current),
+            is_alone=replicas.get(store.first_master) == [],
+        )
+
+
+def _describe_split(manager: Manager, states: Sequence[_StoreState], settled: _StoreState) -> Cause:
+    """Describe how a split brain arose; the last of ``states`` is its onset.
+
+    ``settled``, the longest-lasting state, identifies the old and the new master.
+    """
+    onset = states[-1].split
+    assert onset is not None and settled.split is not None
+    old, new, gap = settled.split.old, settled.split.new, settled.split.fencing_gap
+    if manager.needs_bootstrap:  # Such a cluster promotes no one without a majority.
+        return Cause("{} and {} both accept writes: {}", (old, new, gap))
+    promotion = states[-1]
+    for state in reversed(states):
+        if new not in state.accepting:
+            break
+        promotion = state
+    promotes = f"{manager.title} promotes {{}}"
+    if old in promotion.hung:
+        text = promotes + " while {} hangs, {} resumes as a master, and {}"
+        return Cause(text, (new, old, old, gap))
+    if old in onset.restarted and old not in promotion.accepting:
+        text = promotes + ", {} restarts as a master, and {}"
+        return Cause(text, (new, old, gap), "restarted-master")
+    condition = "is unreachable" if onset.is_partitioned else "is still a master"
+    return Cause(f"{promotes} while {{}} {condition}, and {{}}", (new, old, gap))
+
+
+def _host(server: Server) -> str:
+    return server.process.host.name
