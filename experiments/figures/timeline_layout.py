@@ -29,6 +29,8 @@ _MAX_BREAKS: Final = 5
 _SERVER_KINDS: Final = ("process", "postgresql", "galera", "group-replication")
 _DECISIVE_KINDS: Final = ("monitor", "consul", "etcd", "kubernetes")
 """The kinds whose one lane is a whole service, without which there is no failover."""
+_ELECTION_S: Final = 60.0
+"""Heuristic: such a service may be unavailable for this long in an election or a restart."""
 _MAX_SERVERS: Final = 6
 """The number of data servers that get priority, because their lanes show which one was master."""
 _MAX_REPEATS: Final = 4
@@ -62,13 +64,15 @@ def select_lanes(
     for name, rows in intervals.groupby("lane", sort=False):
         kind = str(rows["kind"].iloc[0])
         styles = rows["state"].map(dict(STATES.get(kind, {})))
-        unhealthy_s = float((rows["end_s"] - rows["start_s"])[~styles.isin(HEALTHY_STYLES)].sum())
+        lengths_s = rows["end_s"] - rows["start_s"]
+        unhealthy_s = float(lengths_s[~styles.isin(HEALTHY_STYLES)].sum())
+        failed_s = float(lengths_s[styles.isin(("failed", "frozen"))].sum())
         is_quiet = rows["state"].nunique() == 1 and not unhealthy_s and not mark_counts[name]
         # A monitor or client that dies with its host adds no information.
         is_quiet |= kind not in _SERVER_KINDS and str(name).endswith(on_dead_host)
         if kind in _SERVER_KINDS and not is_quiet and styles.isin(("leading", "doubled")).any():
             masters.add(name)
-        if kind in _DECISIVE_KINDS and styles.isin(("failed", "frozen")).any():
+        if kind in _DECISIVE_KINDS and failed_s > _ELECTION_S:
             decisive.add(name)
         lanes.append((is_quiet, -unhealthy_s, -mark_counts[name], kind, str(name)))
     # Consul logs each member that fails, which says little about the failover.
@@ -89,9 +93,8 @@ def select_lanes(
             rank[name] = 0
         else:
             rank[name] = 1 + kind_counts[kind] + len(lanes) * is_quiet
-    selected = sorted(rank, key=lambda name: (min(rank[name], -1), name not in named, rank[name]))[
-        :limit
-    ]
+    ordered = sorted(rank, key=lambda name: (min(rank[name], -1), name not in named, rank[name]))
+    selected = ordered[:limit]
     return sorted(
         (name for *_, name in lanes if name in selected), key=lambda name: min(rank[name], -1)
     )

@@ -7,8 +7,10 @@ survey.py            injects each fault with several seeds
 consequences.py      the effects of a fault in one trial
 table.py             the FMEA table; wording.py: its cells
 source_table.py      the share of each fault of the profile in the annual figures
-analysis.py          chooses and ranks the findings; findings.py: one finding
+analysis.py          explains the annual figures by findings; findings.py: one finding
+ranking.py           orders the findings; worst_loss.py: the fatal loss that is always among them
 harm_groups.py       the annual incidents by source and harm; examples.py: a trial for each group
+pair_examples.py     a trial for each group of overlapping faults
 weaknesses.py        the findings of the table, whatever their rates
 verdict.py           what the design survives, and its worst fault; violations.py: its rules
 verdict_table.py     the faults that support the verdict; harm_cells.py: their cells

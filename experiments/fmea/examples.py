@@ -40,11 +40,15 @@ ATTENDED_NS: Final = from_seconds(3600)
 
 
 class Example(NamedTuple):
-    """A trial of a group's fault; unless it ``shows_harm``, it explains nothing."""
+    """A trial of a group's fault; unless it ``shows_harm``, it explains nothing.
+
+    If it ``is_required``, another finding with the same cause does not replace it.
+    """
 
     outcome: FaultOutcome
     placement: Placement
     shows_harm: bool
+    is_required: bool = False
 
 
 class _Attempt(NamedTuple):
@@ -171,11 +175,11 @@ def _list_attempts(
             weight = amount * share / 2 ** (len(placement.moves) + bool(stand_ins))
             starts.append((weight, row, placement, stand_ins))
     for _, row, placement, stand_ins in sorted(starts, key=lambda start: -start[0]):
-        for faults in _list_faults(row, stand_ins, evaluator):
+        for faults in list_faults(row, stand_ins, evaluator):
             yield _Attempt(row, placement, faults)
 
 
-def _list_faults(
+def list_faults(
     row: IncidentRow, stand_ins: Mapping[str, str], evaluator: FixEvaluator
 ) -> Iterator[list[Fault]]:
     """Yield the faults of an incident: a profile's, a step of planned work, or a switchover."""
@@ -206,6 +210,16 @@ def _choose_duration_ns(attempt: _Attempt, spec: FaultSpec | None) -> int | None
     if seconds is None and spec and spec.lasts:
         seconds = spec.lasts.mean_s
     if seconds is None:
-        return {"reboot": None, "restart": 5 * NS_PER_S}.get(attempt.faults[0].kind, REPAIRED_NS)
+        return default_duration_ns(attempt.faults[0])
+    return round_duration_ns(seconds)
+
+
+def default_duration_ns(fault: Fault) -> int | None:
+    """Return the duration of a fault for which the profile has none; None for that of a boot."""
+    return {"reboot": None, "restart": 5 * NS_PER_S}.get(fault.kind, REPAIRED_NS)
+
+
+def round_duration_ns(seconds: float) -> int:
+    """Round the duration of an example's fault for the reader."""
     unit_s = 60 if seconds > 3 * LONG_S else 1 if seconds > 3 else 0.1
     return from_seconds(max(1, round(seconds / unit_s)) * unit_s)

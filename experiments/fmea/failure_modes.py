@@ -205,6 +205,11 @@ def build_boot_failure(
     return _combine((reboot.fault, fault), (reboot, later))._replace(passes=False)
 
 
+def build_overlap(first: FailureMode, second: FailureMode) -> FailureMode:
+    """Return two faults as one failure mode; each keeps its start and its duration."""
+    return _combine((first.fault, second.fault), (first, second))
+
+
 def quick_restarts(design: DesignSpec, faults: Iterable[FailureMode]) -> Iterator[FailureMode]:
     """Yield a quick variant of each restart of a master among ``faults``."""
     servers = [program for program in design.programs() if program.system.stores_data]
@@ -282,7 +287,7 @@ def possible_pairs(design: DesignSpec, lasts_ns: int) -> tuple[FailureMode, ...]
                 second = _build_mode(
                     second_kind, second_target, clause, names, BEGINS_NS + half_ns, half_ns
                 )
-                pairs.append(_combine((first.fault, second.fault), (first, second)))
+                pairs.append(build_overlap(first, second))
     return tuple(pairs)
 
 

@@ -42,6 +42,8 @@ SHOWN: Final = QUICK.findings
 
 NOT_REPRODUCED: Final = "unknown, since no trial of one fault does this harm"
 
+PAIR_NOT_REPRODUCED: Final = "unknown, since no trial with their mean durations does this harm"
+
 NO_FIX: Final = "A short search found none; sengu improve tries more changes."
 
 NOT_SEARCHED: Final = "No search for a fix was run."
@@ -67,12 +69,14 @@ class AnnualShare(NamedTuple):
         totals: the annual figures of the whole design, in seconds or writes.
         others: the same incidents on other targets, and the writes that its split brains lose.
         event: the fault and all its targets, as a clause.
+        second_event: the same for the second of two overlapping faults.
     """
 
     group: HarmGroup
     totals: Mapping[HarmKind, float]
     others: tuple[HarmGroup, ...] = ()
     event: str = ""
+    second_event: str = ""
 
     @property
     def groups(self) -> tuple[HarmGroup, ...]:
@@ -159,6 +163,7 @@ class Finding(NamedTuple):
         blamed: further options that are shown to cause the harm.
         inherent: why a sound design has this weakness; empty if it is a flaw.
         is_searched: changes were tried against it.
+        part_of: the profile's fault that includes it, if its own share is not known.
     """
 
     harm: HarmKind
@@ -177,12 +182,13 @@ class Finding(NamedTuple):
     rejected: Remedy | None = None
     inherent: str = ""
     is_searched: bool = False
+    part_of: str = ""
 
     @property
     def cause(self) -> str:
         """The mechanism in words. It is printed after a label, since it may begin in lower case."""
         if not self.reason:
-            return f"{NOT_REPRODUCED}."
+            return f"{PAIR_NOT_REPRODUCED if self.is_pair else NOT_REPRODUCED}."
         return f"{self.reason.describe(self._list_settings())}."
 
     def _list_settings(self) -> dict[str, tuple[str, ...]]:
@@ -218,9 +224,12 @@ class Finding(NamedTuple):
     def heading(self) -> str:
         """What the annual estimate says about it, as a sentence; without a rate, its `title`."""
         if self.annual is None:
-            return f"{self.title.removesuffix('.')} (no rate)."
+            rate = f"part of {self.part_of}" if self.part_of else "no rate"
+            return f"{self.title.removesuffix('.')} ({rate})."
         annual = self.annual
         event = f"{capitalise_first(annual.event)} ({annual.group.source.cause})"
+        if self.is_pair:
+            event += f", and meanwhile {annual.second_event} ({annual.group.causes[1]})"
         return f"{event}: {annual.share}, {annual.frequency}."
 
     @property
@@ -240,6 +249,8 @@ class Finding(NamedTuple):
         """Return a label and the trial's effect, with its fault unless the heading states that."""
         mode = self.outcome.mode
         label = "Example"
+        if self.is_pair:
+            return label, f"{lowercase_first(self.when)}, {self.effect}."
         if mode.lasts_ns:
             label += f", lasting {format_seconds(to_seconds(mode.lasts_ns))}"
         if annual.event == describe_any(mode.faults[:1]) and not self.placement.moves:
@@ -285,7 +296,24 @@ class Finding(NamedTuple):
         is_total = "client-partition" in cause.kinds and not fault_row(self.outcome).share
         root = cause if self.harm == "outage" and not is_total else cause.root
         is_restart = "restarted-master" in cause.kinds and not root.option
-        return self.harm, cause.subject or root.mechanism, is_restart, self.assumed
+        return self.harm, cause.subject or root.mechanism, is_restart, self.assumed, self.is_pair
+
+    @property
+    def is_pair(self) -> bool:
+        """Whether it is the harm of two overlapping faults of the profile."""
+        return bool(self.annual and self.annual.group.pairs)
+
+    @property
+    def sources(self) -> tuple[str, ...]:
+        """The faults of the profile that its heading names."""
+        return self.annual.group.causes if self.annual else (*filter(None, [self.part_of]),)
+
+    def has_example_of(self, other: Finding) -> bool:
+        """Return whether two findings describe the same harm in the same trials."""
+        is_same_trial = (
+            self.outcome.mode == other.outcome.mode and self.placement == other.placement
+        )
+        return is_same_trial and self.harm == other.harm and bool(self.reason)
 
     @property
     def is_flaw(self) -> bool:

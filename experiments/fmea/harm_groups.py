@@ -12,10 +12,10 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import TYPE_CHECKING, Final, NamedTuple
 
 from sengu.experiments.annual.distribution import DrawnYears
-from sengu.experiments.annual.harm import MEASURED
+from sengu.experiments.annual.harm import MEASURED, NEGLIGIBLE
 from sengu.experiments.annual.incident_rows import IncidentRow, list_incident_rows
 from sengu.experiments.fmea.consequences import LONG_S
-from sengu.experiments.study.analysis.materiality import MANY_WRITES
+from sengu.experiments.study.analysis.materiality import MANY_WRITES, NOTEWORTHY
 from sengu.experiments.study.analysis.year_totals import SimulatedYears
 
 if TYPE_CHECKING:
@@ -47,6 +47,16 @@ _NOUNS: Final[Mapping[HarmKind, tuple[str, str]]] = {
 _LEAST: Final = 0.5
 """The table of single faults rounds a smaller amount, in seconds or writes, to none."""
 
+MAJOR_SHARE: Final = 0.1
+"""Heuristic: the share of a harm from which two overlapping faults are a group."""
+
+
+class FaultPair(NamedTuple):
+    """A fault that begins during the incident of ``row``, whose harm is the excess of the two."""
+
+    row: IncidentRow
+    second: IncidentSource
+
 
 class HarmGroup(NamedTuple):
     """The incidents of one source that do one harm, either all severe or all not.
@@ -56,6 +66,7 @@ class HarmGroup(NamedTuple):
         rows: the incidents.
         targets: the source's target, and the interchangeable ones that it stands for.
         rate: the faults a year on those targets.
+        pairs: the second fault of each row, if the group is one of overlapping faults.
     """
 
     source: IncidentSource
@@ -65,6 +76,12 @@ class HarmGroup(NamedTuple):
     rows: Sequence[IncidentRow]
     targets: tuple[str, ...] = ()
     rate: float = math.inf
+    pairs: Sequence[FaultPair] = ()
+
+    @property
+    def causes(self) -> tuple[str, ...]:
+        """The names of its one or two faults in the profile."""
+        return self.source.cause, *(pair.second.cause for pair in self.pairs[:1])
 
     @property
     def noun(self) -> str:
@@ -72,9 +89,9 @@ class HarmGroup(NamedTuple):
         return _NOUNS[self.harm][self.is_severe]
 
     @property
-    def family(self) -> tuple[str, HarmKind, bool]:
+    def family(self) -> tuple[tuple[str, ...], HarmKind, bool]:
         """A key that is equal for groups that differ only in their targets."""
-        return self.source.cause, self.harm, self.is_severe
+        return self.causes, self.harm, self.is_severe
 
     @property
     def per_year(self) -> float:
@@ -111,13 +128,24 @@ def group_incidents(year: YearlyTotal) -> list[HarmGroup]:
     for row in _list_rows(year):
         if row.per_year > 0:
             by_source[row.source.name].append(row)
-    faults, groups = _collect_interchangeable(year), list[HarmGroup]()
+    by_causes = defaultdict[object, list[FaultPair]](list)
+    for pair in _list_pairs(year):
+        by_causes[pair.row.source.cause, pair.second.cause].append(pair)
+    faults = _collect_interchangeable(year)
+    groups: list[HarmGroup] = []
     for harm in ANNUAL_HARMS:
-        own = (
-            each for name, rows in by_source.items() for each in _group(rows, harm, faults[name])
-        )
+        own: list[HarmGroup] = []
+        for name, rows in by_source.items():
+            own += _group(rows, harm, faults[name])
+        for pairs in by_causes.values():
+            own += _group_pairs(pairs, harm, year)
         groups += sorted(own, key=lambda group: -group.amount)
     return groups
+
+
+def is_negligible(harm: HarmKind, totals: Mapping[HarmKind, float]) -> bool:
+    """Return whether nobody would change a design for its annual total of a harm."""
+    return totals[harm] < NEGLIGIBLE[ANNUAL_HARMS[harm]]
 
 
 def _collect_interchangeable(year: YearlyTotal) -> Mapping[str, Sequence[YearlyFault]]:
@@ -140,6 +168,43 @@ def _list_rows(year: YearlyTotal) -> Iterable[IncidentRow]:
     return list_incident_rows(years) if isinstance(years, DrawnYears) else ()
 
 
+def _list_pairs(year: YearlyTotal) -> Iterator[FaultPair]:
+    """Yield the overlaps of the annual model; whole years do not record them."""
+    if not isinstance(year.distribution, DrawnYears):
+        return
+    model = year.distribution.model
+    singles = sum(cell.size for cell in model.table.cells)
+    for index, (first, second) in enumerate(model.table.overlaps.sources.tolist(), singles):
+        if (per_year := float(model.frequencies[index])) > 0:
+            row = IncidentRow(model.sources[first], per_year, model.harms[index], None)
+            yield FaultPair(row, model.sources[second])
+
+
+def _group_pairs(
+    pairs: Sequence[FaultPair], harm: HarmKind, year: YearlyTotal
+) -> Iterator[HarmGroup]:
+    """Yield the severe and the other overlaps of two faults, if they have a major share."""
+    name = ANNUAL_HARMS[harm]
+    least = max(MAJOR_SHARE * year.mean_of(name), NOTEWORTHY[name])
+    source = pairs[0].row.source
+    booked = sum(each.mean_of(name) for each in year.faults if each.source.cause == source.cause)
+    net = min(booked, _sum_harm((pair.row for pair in pairs), harm))
+    harmful = [pair for pair in pairs if _measure(pair.row, harm) >= _LEAST]
+    if net < least or not harmful:
+        return
+    scale = min(1.0, net / _sum_harm((pair.row for pair in harmful), harm))
+    for is_severe in (True, False):
+        own = [each for each in harmful if (_measure(each.row, harm) >= SEVERE[harm]) == is_severe]
+        rows = [pair.row for pair in own]
+        if (amount := scale * _sum_harm(rows, harm)) >= least:
+            targets = tuple(sorted({row.source.target for row in rows}))
+            yield HarmGroup(rows[0].source, harm, is_severe, amount, rows, targets, pairs=own)
+
+
+def _sum_harm(rows: Iterable[IncidentRow], harm: HarmKind) -> float:
+    return sum(row.per_year * _measure(row, harm) for row in rows)
+
+
 def _group(
     rows: Sequence[IncidentRow], harm: HarmKind, faults: Sequence[YearlyFault]
 ) -> Iterator[HarmGroup]:
@@ -148,10 +213,7 @@ def _group(
     for row in rows:
         if (amount := _measure(row, harm)) >= _LEAST:
             members[amount >= SEVERE[harm]].append(row)
-    amounts = {
-        is_severe: sum(row.per_year * _measure(row, harm) for row in group)
-        for is_severe, group in members.items()
-    }
+    amounts = {is_severe: _sum_harm(group, harm) for is_severe, group in members.items()}
     total = sum(fault.mean_of(ANNUAL_HARMS[harm]) for fault in faults)
     if not (total and members):
         return

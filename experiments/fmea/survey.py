@@ -215,17 +215,18 @@ class FaultOutcome:
         """Return the seed of the trial in which a harm is greatest.
 
         A total loss exceeds any other. Of split brains of about the same duration, the greatest is
-        one that loses writes.
+        one that outlasts its trial, and then one that loses writes.
         """
         long_s = NEARLY_LONGEST * self.split_brain_s
 
-        def measure(seed: int) -> tuple[bool, float]:
+        def measure(seed: int) -> tuple[tuple[int, ...], float]:
             trial = self.trials[seed - self.first_seed]
-            if harm == "split brain":
-                is_grave = trial.split_brain_s >= long_s and round(trial.split_writes_lost) > 1
-            else:
-                is_grave = harm == "lost writes" and bool(trial.erased)
-            return is_grave, trial.amount_of(harm)
+            gravity: tuple[int, ...] = ()
+            if harm == "lost writes":
+                gravity = (len(trial.erased),)
+            elif harm == "split brain" and trial.split_brain_s >= long_s:
+                gravity = len(trial.still_split), round(trial.split_writes_lost) > 1
+            return gravity, trial.amount_of(harm)
 
         return max(self.seeds, key=measure)
 

@@ -38,17 +38,29 @@ ABSENT: Final = " (not there)"
 """The label of a fault whose host, site, link or program the design does not have."""
 
 
+def select_shown(findings: Sequence[Finding], *, everything: bool) -> Sequence[Finding]:
+    """Return the findings to print."""
+    return findings if everything else findings[:SHOWN]
+
+
 def format_findings(
-    findings: Sequence[Finding], *, is_rated: bool = True, everything: bool = False
+    findings: Sequence[Finding],
+    design: Sequence[str] = (),
+    *,
+    is_rated: bool = True,
+    everything: bool = False,
 ) -> Iterator[str]:
     """Yield the first findings and the number of the others, or else all findings.
 
     Without an annual estimate, ``is_rated`` is false, and no finding is marked as lacking a rate.
+    A pair of faults has its command, if ``design`` gives the arguments that select the design.
     """
-    shown = findings if everything else findings[:SHOWN]
+    shown = select_shown(findings, everything=everything)
     for number, finding in enumerate(shown, 1):
         yield wrap_item(f"{number}. {finding.heading if is_rated else finding.title}")
         yield from (wrap_item(f"   {label}: {text}") for label, text in finding.details)
+        if design and finding.is_pair and finding.reason:
+            yield Verbatim(f"   Replay: {finding_command(finding, design)}")
     if others := len(findings) - len(shown):
         yield f"{pluralise(others, 'more finding')} (--all)."
 

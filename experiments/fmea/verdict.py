@@ -72,6 +72,8 @@ def design_verdict(
     neither it nor its ``files`` break a rule of `sengu check`, and sengu invented no part of it.
     The ``rated`` findings of the annual estimate matter only if the table shows no flaw.
     """
+    has_pair = any(finding.is_pair and finding.reason for finding in rated)
+    rated = [finding for finding in rated if not finding.is_pair]
     rows = _select_losses(outcomes)
     fatal = _find_fatal_losses(design, rows, weaknesses)
     is_fragile = any(row.is_lasting for lost, row in rows.items() if (lost,) != design.sites)
@@ -90,6 +92,8 @@ def design_verdict(
     survives = _describe_survival(design, fatal, flaws)
     if is_sound:
         text = f"The design is sound: it {survives}"
+        if has_pair:
+            text += " But much of its harm comes from two faults at once."
     else:
         text = f"{_qualify_survival(design, survives, fatal)} {caveat}".rstrip()
     return DesignVerdict(text, table, fatal, is_sound, worst_flaw=cases[0] if flaws else None)

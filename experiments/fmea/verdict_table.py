@@ -99,6 +99,9 @@ def build_verdict_table(
             placed.setdefault(INITIAL, VerdictRow("", initial[row.outcome.mode]))
         if row.remark or row.placement not in placed:
             placed[row.placement] = row
+    for row in _list_moved(weaknesses):
+        if [*by_fault.get(row.outcome.mode, ())] == [INITIAL]:
+            by_fault[row.outcome.mode][row.placement] = row
     rows: list[VerdictRow] = []
     for alike in _group_equal_hosts(design, by_fault):
         first = next(iter(by_fault[alike[0]].values()))
@@ -137,14 +140,20 @@ def _select_fatal_losses(
 ) -> Iterator[VerdictRow]:
     """Yield each loss that is not survived, in the first placement in which it is not."""
     candidates = [VerdictRow("", loss) for loss in losses]
-    for finding in weaknesses:
-        candidates += (VerdictRow("", each, finding.placement) for each in finding.outcomes)
+    candidates += _list_moved(weaknesses)
     fatal: dict[str, VerdictRow] = {}
     for row in candidates:
         if row.outcome.mode.fault.is_loss and fault_row(row.outcome).is_lasting:
             fatal.setdefault(row.outcome.mode.fault.target, row)
     sites = design.sites if len(design.sites) > 1 else ()
     return (fatal[target] for target in (*design.hosts, *sites) if target in fatal)
+
+
+def _list_moved(weaknesses: Sequence[Finding]) -> Iterator[VerdictRow]:
+    """Yield the faults that are worse after a failover, the most severe first."""
+    for finding in weaknesses:
+        if finding.placement != INITIAL:
+            yield from (VerdictRow("", each, finding.placement) for each in finding.outcomes)
 
 
 def _remark_on(case: Finding) -> str:

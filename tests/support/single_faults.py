@@ -10,11 +10,11 @@ from sengu.experiments.fmea.analysis import (
     analyse,
     estimate_baseline,
     find_weaknesses,
-    rank_findings,
 )
 from sengu.experiments.fmea.evaluator import BASELINE, FixEvaluator
 from sengu.experiments.fmea.failure_modes import REPAIRED_NS, FailureMode, possible_faults
 from sengu.experiments.fmea.fault import Fault
+from sengu.experiments.fmea.ranking import rank_findings
 from sengu.experiments.fmea.survey import FaultOutcome, sort_worst_first, survey_faults
 from sengu.experiments.fmea.verdict import DesignVerdict
 from sengu.experiments.fmea.weaknesses import list_weaknesses

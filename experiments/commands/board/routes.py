@@ -163,7 +163,7 @@ def _handle_findings(board: BoardState, body: Body, send: Send) -> None:
     send(
         {
             "verdict": verdict.summary,
-            "sources": list_share_rows(year) if year else [],
+            "sources": list_share_rows(year, findings[:SHOWN]) if year else [],
             "findings": [serialise_finding(each, is_rated=bool(year)) for each in findings[:SHOWN]],
         }
     )

@@ -11,7 +11,7 @@ from collections.abc import Callable, Iterator, Sequence
 from operator import itemgetter
 from typing import TYPE_CHECKING, Any, Final
 
-from sengu.experiments.fmea.analysis import find_weaknesses, rank_findings
+from sengu.experiments.fmea.analysis import find_weaknesses
 from sengu.experiments.fmea.changes import Change
 from sengu.experiments.fmea.clauses import build_clause, hosts_of_masters
 from sengu.experiments.fmea.counterparts import match_faults
@@ -27,6 +27,7 @@ from sengu.experiments.fmea.findings import (
     Finding,
     build_finding,
 )
+from sengu.experiments.fmea.ranking import rank_findings
 from sengu.experiments.fmea.survey import FaultOutcome, survey_with
 from sengu.experiments.fmea.verdict import design_verdict
 from sengu.experiments.fmea.weaknesses import list_weaknesses

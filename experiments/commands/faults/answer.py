@@ -65,6 +65,7 @@ from sengu.experiments.fmea.table import (
     group_equal_outcomes,
     partial_table,
     row_of,
+    select_shown,
     short_table,
 )
 from sengu.experiments.fmea.weaknesses import list_weaknesses
@@ -514,8 +515,11 @@ class Faults(Rows):
             profile = choose_profile(self.design, None)
             yield from describe_profile_guess([self.design.spec])
             yield f"An average year under {profile.name}, without operator mistakes:"
-            yield from format_sources(self._year, profile.spec)
-        yield from format_findings(findings, is_rated=bool(self._year), everything=everything)
+            shown = select_shown(findings, everything=everything)
+            yield from format_sources(self._year, profile.spec, shown)
+        yield from format_findings(
+            findings, self._called, is_rated=bool(self._year), everything=everything
+        )
 
     def table_parts(self) -> Iterable[Table | str]:
         """Yield the full table of harmful faults, and the number of harmless ones."""

@@ -20,7 +20,7 @@ from sengu.experiments.fmea.evaluator import FixEvaluator
 from sengu.experiments.fmea.findings import Finding
 from sengu.experiments.fmea.safeguards import describe_safeguards
 from sengu.experiments.fmea.source_table import format_sources
-from sengu.experiments.fmea.table import format_findings
+from sengu.experiments.fmea.table import format_findings, select_shown
 from sengu.experiments.results.formatting import (
     format_percent,
 )
@@ -121,13 +121,14 @@ class FirstLook:
                 verdict, findings = find_causes(evaluator, outcomes, weaknesses, year)
                 emit(verdict.text, *verdict.table.parts())
             emit(*describe_safeguards(evaluator), "")
-            emit(*self._describe_year(year, everything), "", *format_sources(year, profile))
+            emit(*self._describe_year(year, everything), "")
             if is_early:
                 _, findings = find_causes(evaluator, outcomes, weaknesses, year)
         except BaseException:
             emit(*format_findings(findings, is_rated=False, everything=everything))
             raise
-        emit(*format_findings(findings, everything=everything))
+        emit(*format_sources(year, profile, select_shown(findings, everything=everything)))
+        emit(*format_findings(findings, self._called, everything=everything))
         return findings
 
     def _print_chain(self, everything: bool) -> str:

@@ -15,6 +15,7 @@ import numpy as np
 from sengu.experiments.api.annual_table import HEADLINE, formatter_for
 from sengu.experiments.figures.labels import log_tick_values
 from sengu.experiments.figures.palette import DESIGNS
+from sengu.experiments.fmea.findings import Finding
 from sengu.experiments.fmea.source_table import format_shares, split_by_source
 from sengu.experiments.results.formatting import (
     format_percent,
@@ -216,12 +217,14 @@ def place_labels(series: Sequence[Series]) -> list[tuple[Series, Point, str]]:
     return placed
 
 
-def list_source_bars(years: Sequence[YearlyTotal]) -> dict[str, dict[str, list[Bar]]]:
+def list_source_bars(
+    years: Sequence[YearlyTotal], findings: Sequence[Finding] = ()
+) -> dict[str, dict[str, list[Bar]]]:
     """Return the table of sources by fault and harm, with a bar for each design.
 
     One design has shares. Several have amounts, since their totals differ.
     """
-    labels, amounts = split_by_source(years)
+    labels, amounts = split_by_source(years, findings=findings)
     table = {label: {HEADLINE[harm]: list[Bar]() for harm in amounts} for label in labels}
     for harm, columns in amounts.items():
         longest = max(map(max, columns))

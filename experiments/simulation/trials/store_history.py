@@ -137,9 +137,8 @@ class StoreHistory:
 
     def _describe_stale_promotion(self, trial: Trial) -> Cause:
         """Report the promotion of a replica that was already stale when the last fault began."""
-        last_fault_ns = trial.start_ns + max(
-            (each.at_ns for each in trial.config.faults), default=0
-        )
+        starts_ns = (trial.start_ns + fault.at_ns for fault in trial.config.faults)
+        last_fault_ns = max(starts_ns, default=0)
         missed_ns: dict[str, int] = {}
         for state, start_ns, end_ns in self._replication:
             stale = [host for host in state.masters if missed_ns.get(host, 0) >= _STALE_NS]

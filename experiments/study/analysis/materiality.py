@@ -23,6 +23,9 @@ MANY_WRITES: Final = 1000
 WEIGHTS_S: Final = {"down_s": 1.0, "split_brain_s": 1.0, "writes_lost": 60 / MANY_WRITES}
 """The seconds of downtime that one unit of each harm is worth."""
 
+NOTEWORTHY: Final = NEGLIGIBLE | {"writes_lost": 100.0}
+"""Heuristic: less of a harm a year gets no room on the first screen."""
+
 
 class Margin(NamedTuple):
     """A difference matters if it exceeds both this share of the larger value and this amount."""

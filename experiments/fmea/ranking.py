@@ -1,0 +1,118 @@
+"""The order of the findings, and the choice of those that are printed by default."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from operator import itemgetter
+
+from sengu.experiments.fmea.findings import SHOWN, Finding
+from sengu.experiments.fmea.harm_groups import ANNUAL_HARMS, is_negligible
+from sengu.experiments.study.analysis.materiality import (
+    ANNUAL_SHARE,
+    MANY_WRITES,
+    NOTEWORTHY,
+    WEIGHTS_S,
+)
+
+
+def rank_findings(
+    weaknesses: Sequence[Finding], rated: Sequence[Finding] = (), worst_loss: Finding | None = None
+) -> list[Finding]:
+    """Return one finding for each root cause: the costliest first, then those without a rate.
+
+    As far as there is room, the first `SHOWN` include the ``worst_loss`` of a host or site, a flaw,
+    and the largest source of each harm that matters. A limit with a small part of the annual harm
+    gives its place among them to any flaw. A few dozen lost writes a year come last, and only if
+    they are a flaw.
+    """
+    least_s = ANNUAL_SHARE * sum(map(_weigh, rated))
+
+    def is_minor(finding: Finding) -> bool:
+        return not (finding.is_flaw or (finding.annual and _weigh(finding) >= least_s))
+
+    ranked = [finding for finding in rated if finding.is_flaw or not _is_trivial(finding)]
+    ranked.sort(key=_weigh, reverse=True)
+    _add_weaknesses(ranked, weaknesses)
+    required = [_add_loss(ranked, worst_loss)] if worst_loss else []
+    ranked.sort(key=lambda finding: (finding.assumed, _is_trivial(finding), is_minor(finding)))
+    main = sorted(_list_main_sources(ranked, least_s), key=itemgetter(0), reverse=True)
+    required += (finding for _, finding in main)
+    first_flaw = [finding for finding in ranked if finding.is_flaw][:1]
+    if not any(finding.is_flaw for finding in required):
+        required[:0] = first_flaw
+    numbers = [*dict.fromkeys(map(ranked.index, (*required, *first_flaw, *ranked)))]
+    shown = sorted(
+        numbers[:SHOWN],
+        key=lambda number: (ranked[number].assumed, not ranked[number].annual, number),
+    )
+    return [ranked[number] for number in (*shown, *sorted(numbers[SHOWN:]))]
+
+
+def covers(known: Finding, weakness: Finding) -> bool:
+    """Return whether a weakness would only repeat a finding."""
+    if weakness.inherent and not known.annual:
+        return weakness.inherent == known.inherent
+    is_lossier = known.outcome.writes_lost < MANY_WRITES <= weakness.outcome.writes_lost
+    if is_lossier and weakness.annual and weakness.annual.group.harm == "lost writes":
+        return False
+    is_as_bad = known.is_flaw >= weakness.is_flaw
+    return bool(known.reason) and known.root_cause == weakness.root_cause and is_as_bad
+
+
+def _add_weaknesses(ranked: list[Finding], weaknesses: Sequence[Finding]) -> None:
+    """Append each weakness, or add its faults to the finding that covers it."""
+    for weakness in sorted(weaknesses, key=lambda each: (not each.is_flaw, each.is_rare)):
+        index = next((n for n, known in enumerate(ranked) if covers(known, weakness)), None)
+        if index is None:
+            ranked.append(weakness)
+        elif ranked[index].annual:
+            ranked[index] = _add_faults(ranked[index], weakness)
+
+
+def _add_loss(ranked: list[Finding], loss: Finding) -> Finding:
+    """Return the finding with the example of a loss; if there is none, add it."""
+    for known in ranked:
+        if known.annual and known.has_example_of(loss):
+            return known
+    for index, known in enumerate(ranked):
+        if not known.annual and covers(known, loss):
+            ranked[index] = _add_faults(loss, known) if known.placement == loss.placement else loss
+            return ranked[index]
+    ranked.append(loss)
+    return loss
+
+
+def _add_faults(finding: Finding, other: Finding) -> Finding:
+    members = {each.mode: each for each in (*finding.outcomes, *other.outcomes)}
+    return finding._replace(others=tuple(members.values())[1:])
+
+
+def _list_main_sources(
+    findings: Sequence[Finding], least_s: float
+) -> Iterator[tuple[float, Finding]]:
+    """Yield the largest finding of each harm that matters, after that harm's weighted amount."""
+    for harm, name in ANNUAL_HARMS.items():
+        amounts = [
+            (WEIGHTS_S[name] * annual.amounts[harm], finding)
+            for finding in findings
+            if (annual := finding.annual) and harm in annual.amounts
+            if harm == "outage" or not is_negligible(harm, annual.totals)
+        ]
+        if not amounts:
+            continue
+        amount_s, largest = max(amounts, key=itemgetter(0))
+        is_costly = largest.is_flaw or _weigh(largest) >= least_s
+        if harm != "lost writes" or (is_costly and not _is_trivial(largest)):
+            yield amount_s, largest
+
+
+def _is_trivial(finding: Finding) -> bool:
+    """Return whether a finding is about a few dozen lost writes a year."""
+    annual = finding.annual
+    if annual is None or finding.loses_all_data or [*annual.amounts] != ["lost writes"]:
+        return False
+    return annual.amounts["lost writes"] < NOTEWORTHY["writes_lost"]
+
+
+def _weigh(finding: Finding) -> float:
+    return finding.annual.weighted_s if finding.annual else 0.0
