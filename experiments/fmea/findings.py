@@ -89,6 +89,17 @@ class AnnualShare(NamedTuple):
         return sorted({target for group in self.groups for target in group.targets})
 
     @property
+    def faults(self) -> str:
+        """Its one or two faults as a clause, each with its name in the profile."""
+        first = f"{self.event} ({self.group.causes[0]})"
+        if not self.second_event:
+            return first
+        second = f"{self.second_event} ({self.group.causes[1]})"
+        if second == first:
+            second = "a second such fault occurs"
+        return f"{first}, and meanwhile {second}"
+
+    @property
     def amounts(self) -> dict[HarmKind, float]:
         """Its harms in a year, in seconds or writes."""
         amounts: dict[HarmKind, float] = {}
@@ -227,10 +238,7 @@ class Finding(NamedTuple):
             rate = f"part of {self.part_of}" if self.part_of else "no rate"
             return f"{self.title.removesuffix('.')} ({rate})."
         annual = self.annual
-        event = f"{capitalise_first(annual.event)} ({annual.group.source.cause})"
-        if self.is_pair:
-            event += f", and meanwhile {annual.second_event} ({annual.group.causes[1]})"
-        return f"{event}: {annual.share}, {annual.frequency}."
+        return f"{capitalise_first(annual.faults)}: {annual.share}, {annual.frequency}."
 
     @property
     def details(self) -> list[tuple[str, str]]:
@@ -250,6 +258,8 @@ class Finding(NamedTuple):
         mode = self.outcome.mode
         label = "Example"
         if self.is_pair:
+            delay_s = to_seconds(mode.script[-1].at_ns - mode.script[0].at_ns)
+            label += f", {format_seconds(delay_s)} apart"
             return label, f"{lowercase_first(self.when)}, {self.effect}."
         if mode.lasts_ns:
             label += f", lasting {format_seconds(to_seconds(mode.lasts_ns))}"

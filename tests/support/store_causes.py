@@ -1,14 +1,15 @@
-"""Check the printed causes of an outage against meters of their own in the replayed trial."""
+"""Check the printed causes of a finding against meters of their own in the replayed trial."""
 
 from __future__ import annotations
 
 import re
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Container, Iterator
 from functools import partial
 from typing import Final
 
 import sengu
 from sengu.experiments.fmea.findings import Finding
+from sengu.experiments.simulation.trials.harm import harm_of
 from sengu.experiments.simulation.trials.trial import Trial, TrialConfig, parse_script, run_trial
 from sengu.experiments.simulation.world.world import World
 from sengu.sim.clock import parse_duration, to_seconds
@@ -34,10 +35,16 @@ def list_false_causes(finding: Finding, design: sengu.Design) -> Iterator[str]:
         for host in re.findall(r"(?:the master on|promotes) ([\w-]+)", text):
             if host in spec.hosts and host not in hosts:
                 yield f"{host} is no server of {store}"
-    if finding.harm != "outage":
+    if finding.harm == "split brain":
         return
     script = parse_script(spec, finding.outcome.orders)
-    config = TrialConfig(spec, script, parse_duration(finding.outcome.until), finding.seed)
+    operators = finding.outcome.mode.operators
+    people = sengu.profile(operators).spec.people if operators else None
+    until_ns = parse_duration(finding.outcome.until)
+    config = TrialConfig(spec, script, until_ns, finding.seed, people=people)
+    if finding.harm == "lost writes":
+        yield from _list_false_losses(config, named)
+        return
     conditions = {name: partial(_fails, spec.parts_of(name)) for name in spec.used_stores}
     seconds = _measure(config, {**conditions, "": _lacks_consul_leader})
     for store in spec.used_stores:
@@ -48,6 +55,14 @@ def list_false_causes(finding: Finding, design: sengu.Design) -> Iterator[str]:
             yield f"{store} fails for {seconds[store]:.0f} s without a cause"
     if "could be published" in finding.cause and not seconds[""]:
         yield "Consul has a leader"
+
+
+def _list_false_losses(config: TrialConfig, named: Container[str]) -> Iterator[str]:
+    for harm in harm_of(run_trial(config)):
+        if harm.store in named and not harm.lost:
+            yield f"{harm.store} has a cause, but loses nothing"
+        if harm.store not in named and harm.lost >= 1:
+            yield f"{harm.store} loses {harm.lost:.0f} writes without a cause"
 
 
 def _fails(parts: tuple[str, ...], world: World) -> bool:

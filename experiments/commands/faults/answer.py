@@ -547,7 +547,7 @@ class Faults(Rows):
 
     def printed(self) -> Iterable[Table | str]:
         yield from self.parts()
-        if not self._has_pairs and self.findings:
+        if not self._has_pairs and self.findings and not self.findings[0].is_pair:
             yield Verbatim(f"Replay 1: {finding_command(self.findings[0], self._called)}")
         elif self._has_pairs and self.outcomes:
             yield Verbatim(f"Replay: {command(self.outcomes[0], self._called)}")

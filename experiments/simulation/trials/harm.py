@@ -125,9 +125,7 @@ def measure_store(trial: Trial, manager: Manager) -> Harm:
         min(max_lost, acked),
         only_on,
         where,
-        is_total=store.is_volatile
-        and store.lost_writes > 0
-        and store.writable_masters == (store.first_master,),
+        is_total=store.total_losses > 0,
     )
 
 

@@ -99,16 +99,19 @@ class StoreHistory:
         """Return why the store has lost writes in a finished trial."""
         if harm.is_total:
             return self._describe_total_loss()
-        if cause := self._manager.failback_cause or self._describe_stale_promotion(trial):
+        if cause := self._manager.failback_cause:
             return cause
         if has_failed_over and self._store.writable_masters == (self._store.first_master,):
             return Cause(
                 "the old master becomes master again, but lacks the writes of its successor"
             )
+        split = self.find_longest_split().cause
+        is_written = split and trial.recorder.written.totals_ns.get(True)
+        if stale := self._store.stale_promotion or self._describe_stale_promotion(trial):
+            return Cause("{}; {}", (stale, split)) if is_written else stale
         alone_ns = sum(end - start for state, start, end in self._replication if state.is_alone)
         was_alone = alone_ns > NS_PER_S
-        split = self.find_longest_split().cause
-        if split and (was_alone or trial.recorder.written.totals_ns.get(True)):
+        if split and (was_alone or is_written):
             return split
         if not has_failed_over:
             return self._describe_rollback()
@@ -122,7 +125,7 @@ class StoreHistory:
         text = "the master restarts without data"
         if len(self._store.servers) > 1:
             text += ", and its replicas copy the empty data set"
-        return Cause(text, kind="empty-restart")
+        return Cause(text)
 
     def _describe_rollback(self) -> Cause:
         """Return why writes are lost although no replica was promoted."""
@@ -143,7 +146,7 @@ class StoreHistory:
         for state, start_ns, end_ns in self._replication:
             stale = [host for host in state.masters if missed_ns.get(host, 0) >= _STALE_NS]
             if stale and start_ns >= last_fault_ns:
-                text = "{} is promoted, although it lacks the writes since the earlier fault"
+                text = "{} is promoted although it lacks the writes since the earlier fault"
                 return Cause(text, (stale[0],))
             if state.masters:
                 lasted_ns = max(0, min(end_ns, last_fault_ns) - max(start_ns, trial.fault_ns))

@@ -18,7 +18,6 @@ CauseKind = Literal[
     "restarted-master",
     "replication-lag",
     "partitioned-master",
-    "empty-restart",
 ]
 """The mechanisms that findings treat specially; empty for all others."""
 

@@ -36,6 +36,13 @@ def test_the_main_source_of_each_harm_has_a_row():
     assert [(label, *(bar.text for (bar,) in cells.values())) for label, cells in bars] == rows[1:]
 
 
+def test_the_other_faults_are_not_the_largest_row():
+    """Most of the downtime would come from faults that the table does not name."""
+    times_s = (16, 14, 13, 12, 11, 10, 9, 8, 7)
+    year = year_of(**{f"cut{n}": {"down_s": down_s} for n, down_s in enumerate(times_s)})
+    assert list_share_rows(year)[-2:] == [("cut6", "9 %"), ("all other faults", "15 %")]
+
+
 def test_the_bars_of_each_design_add_up_to_its_downtime():
     """A cause that only one design has would be missing from the comparison."""
     many = year_of(**{f"cut{n}": {"down_s": 10 - n} for n in range(6)})

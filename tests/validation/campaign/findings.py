@@ -16,9 +16,11 @@ from sengu.experiments.annual.harm import MEASURED, NEGLIGIBLE
 from sengu.experiments.commands.board.year import describe_yearly_change
 from sengu.experiments.fmea.findings import SHOWN
 from sengu.experiments.fmea.harm_groups import ANNUAL_HARMS, SEVERE, HarmGroup
-from sengu.experiments.fmea.source_table import list_share_rows
+from sengu.experiments.fmea.source_table import OTHERS, list_share_rows, split_by_source
 from sengu.experiments.fmea.table import finding_command
-from sengu.experiments.study.analysis.materiality import WEIGHTS_S
+from sengu.experiments.fmea.wording import fault_row
+from sengu.experiments.results.wording import cause_label
+from sengu.experiments.study.analysis.materiality import NOTEWORTHY, WEIGHTS_S
 from sengu.experiments.study.annual_study import estimate_year
 from tests.support.claim_audit import replay_command
 from tests.support.generated_designs import to_yaml
@@ -32,6 +34,7 @@ if TYPE_CHECKING:
     from sengu.experiments.annual.estimate import YearlyTotal
     from sengu.experiments.fmea.analysis import Analysis
     from sengu.experiments.fmea.findings import Finding
+    from sengu.experiments.fmea.survey import FaultOutcome
 
 _MAJOR: Final = 0.4
 """A finding with this share of the downtime must have a counterpart in a renamed design."""
@@ -45,6 +48,7 @@ def check_findings(case: Case) -> Figures:
     analysis, year = analyse_under(design, profile.spec)
     _check_main_sources(analysis, year)
     _check_shares(analysis, year)
+    check_screen(analysis, year)
     rated = [finding for finding in analysis.findings if finding.annual]
     for finding in rated:
         _check_frequency(finding, year)
@@ -59,10 +63,38 @@ def check_findings(case: Case) -> Figures:
             harms = replay_command(command := finding_command(finding, [str(path)]))
             if harms is None or harms[finding.harm] < 0.9 * finding.amount:
                 raise Disagreement("an example does not replay", f"{command}: {harms}")
+            if re.search("lost|loses its writes", finding.effect) and not harms["lost writes"]:
+                raise Disagreement("an example loses no writes", f"{command}: {finding.effect}")
     _check_renamed(case, profile, analysis)
     unexplained = sum(not finding.reason for finding in analysis.findings[:SHOWN])
     several = sum(bool(finding.reason.factors) for finding in analysis.findings)
-    return {"findings": len(rated), "unexplained": unexplained, "several causes": several}
+    return {
+        "findings": len(rated),
+        "unexplained": unexplained,
+        "several causes": several,
+        "pairs": sum(finding.is_pair for finding in rated),
+    }
+
+
+def check_screen(analysis: Analysis, year: YearlyTotal) -> None:
+    """Check that the verdict, the table of sources and the printed findings agree."""
+    shown = analysis.findings[:SHOWN]
+    fatal = [row.label for row in analysis.verdict.table.rows if _is_fatal_loss(row.outcome)]
+    if fatal and not any(each.reason and _is_fatal_loss(each.outcome) for each in shown):
+        raise Disagreement("no fatal loss is a finding", str(fatal))
+    labels, amounts = split_by_source([year], findings=shown)
+    for finding in shown:
+        for name in re.findall(r"\((?:part of )?([\w-]+)\)[:,.]", finding.heading):
+            if (finding.annual or name == finding.part_of) and cause_label(name) not in labels:
+                raise Disagreement("a finding has no source", f"{finding.heading} {labels}")
+    for harm, (column,) in amounts.items():
+        if sum(column) >= NOTEWORTHY[harm] and labels[np.argmax(column)] == OTHERS:
+            raise Disagreement("the other faults are the largest source", harm)
+
+
+def _is_fatal_loss(outcome: FaultOutcome) -> bool:
+    is_loss = len(outcome.mode.faults) == 1 and outcome.mode.fault.is_loss
+    return is_loss and not fault_row(outcome).longest_harm.is_brief
 
 
 def check_causes(finding: Finding, design: sengu.Design) -> None:
@@ -74,15 +106,21 @@ def check_causes(finding: Finding, design: sengu.Design) -> None:
 
 
 def _check_main_sources(analysis: Analysis, year: YearlyTotal) -> None:
-    """For each harm, a printed finding must name faults that cost as much as the costliest."""
+    """For each harm, a printed finding must name faults that cost as much as the costliest.
+
+    If all three harms matter, a fatal loss may take the place of one.
+    """
     shown = [finding.annual for finding in analysis.findings[:SHOWN] if finding.annual]
     total_s = sum(weight * year.mean_of(name) for name, weight in WEIGHTS_S.items())
+    explained = []
+    missing = []
     for harm, name in ANNUAL_HARMS.items():
         if year.mean_of(name) < NEGLIGIBLE[name]:
             continue
         means = {fault.name: fault.mean_of(name) for fault in year.faults}
         largest = max(means, key=means.__getitem__)
-        if harm == "lost writes" and WEIGHTS_S[name] * means[largest] < 0.1 * total_s:
+        is_small = WEIGHTS_S[name] * means[largest] < 0.1 * total_s
+        if harm == "lost writes" and (is_small or means[largest] < NOTEWORTHY[name]):
             continue
         named = (
             sum(means[f"{annual.group.source.cause} {target}"] for target in annual.targets)
@@ -91,7 +129,13 @@ def _check_main_sources(analysis: Analysis, year: YearlyTotal) -> None:
         )
         # The share of overlaps can decide a close race.
         if max(named, default=0.0) < 0.8 * means[largest]:
-            raise Disagreement(f"the largest source of {name} is not shown", largest)
+            missing.append((name, largest))
+        else:
+            explained.append(name)
+    has_loss = any(_is_fatal_loss(each.outcome) for each in analysis.findings[:SHOWN])
+    if missing and not (has_loss and len(explained) == SHOWN - 1):
+        name, largest = missing[0]
+        raise Disagreement(f"the largest source of {name} is not shown", largest)
 
 
 def _check_shares(analysis: Analysis, year: YearlyTotal) -> None:
@@ -108,9 +152,13 @@ def _check_shares(analysis: Analysis, year: YearlyTotal) -> None:
 
 def _check_group(group: HarmGroup, year: YearlyTotal, heading: str) -> None:
     names = {f"{group.source.cause} {target}" for target in group.targets}
+    if group.pairs:  # They are booked under any interchangeable target.
+        names = {fault.name for fault in year.faults if fault.source.cause == group.source.cause}
     faults = [fault for fault in year.faults if fault.name in names]
     if group.amount > 1.001 * sum(fault.mean_of(ANNUAL_HARMS[group.harm]) for fault in faults):
         raise Disagreement("a share exceeds that of its fault", heading)
+    if group.pairs:  # One long fault can meet several others.
+        faults = [fault for fault in year.faults if fault.source.cause == group.causes[1]]
     rate = sum(fault.source.per_year for fault in faults)
     tolerance = 0.001 * rate
     if not isinstance(year.distribution, DrawnYears):  # four standard errors of a Poisson count
@@ -126,15 +174,17 @@ def _check_frequency(finding: Finding, year: YearlyTotal) -> None:
         return
     model, first = year.distribution.model, finding.annual.group
     singles = sum(cell.size for cell in model.table.cells)
-    amounts = model.harms[:singles, MEASURED.index(ANNUAL_HARMS[first.harm])]
-    own = {(f"{first.source.cause} {target}", first.is_severe) for target in finding.annual.targets}
-    expected = sum(
-        frequency
-        for frequency, origin, amount in zip(
-            model.frequencies, model.origins, amounts, strict=False
-        )
-        if amount >= 0.5 and (model.sources[origin].name, amount >= SEVERE[first.harm]) in own
-    )
+    amounts = model.harms[:, MEASURED.index(ANNUAL_HARMS[first.harm])]
+    is_own = (amounts >= 0.5) & ((amounts >= SEVERE[first.harm]) == first.is_severe)
+    if finding.is_pair:
+        causes = np.array([source.cause for source in model.sources])
+        is_own[:singles] = False
+        is_own[singles:] &= (causes[model.table.overlaps.sources] == first.causes).all(axis=1)
+    else:
+        names = {f"{first.source.cause} {target}" for target in finding.annual.targets}
+        is_own &= [model.sources[origin].name in names for origin in model.origins]
+        is_own[singles:] = False
+    expected = model.frequencies[is_own].sum()
     if not np.isclose(finding.per_year or 0.0, expected):
         raise Disagreement("a frequency differs", f"{finding.title} {finding.per_year}, {expected}")
 
