@@ -102,7 +102,9 @@ def unserved_minutes(sample: Sample) -> Interval:
         with       .999  .998  .997
     """
     is_small = round(float(sample.years.sum())) < FEW_YEARS
-    return _estimate_minutes(sample, "unserved_s", sample.longest_incident_s if is_small else 0.0)
+    unseen_s = sample.longest_incident_s if is_small else 0.0
+    minutes = _estimate_minutes(sample, "unserved_s", unseen_s)
+    return sample.unseen_overlaps.widen_downtime(minutes)
 
 
 def downtime_minutes(sample: Sample) -> Interval:
@@ -120,12 +122,13 @@ def _estimate_minutes(sample: Sample, column: str, unseen_s: float = 0.0) -> Int
 
 def split_brain_s(sample: Sample) -> Interval:
     """Estimate the mean seconds of split brain per year."""
-    return sample.estimate_outage_mean(
+    seconds = sample.estimate_outage_mean(
         sample.per_year("split_brain_s"),
         "split_brain_s",
         largest=YEAR_S,
         per_s=sample.annual_factor,
     )
+    return sample.unseen_overlaps.widen_split_brain(seconds)
 
 
 def split_brain_unserved_s(sample: Sample) -> Interval:
@@ -149,13 +152,14 @@ def p_split_brain(sample: Sample) -> Interval:
 
 def p_long_split_brain(sample: Sample, longer_than_s: float) -> Interval:
     """Estimate the split-brain risk: the probability of a long split brain in a run."""
-    is_long = sample.outages.longest_s("split_brain_s") > longer_than_s
+    is_long = sample.outages.longest_s("longest_split_s") > longer_than_s
     return sample.probability(is_long)
 
 
 def writes_lost(sample: Sample) -> Interval:
     """Estimate the number of acknowledged writes that are lost per year."""
-    return sample.estimate_run_mean(sample.per_year("writes_lost"))
+    writes = sample.estimate_run_mean(sample.per_year("writes_lost"))
+    return sample.unseen_overlaps.widen_lost_writes(writes)
 
 
 def recovery_debt_s(sample: Sample) -> Interval:
@@ -299,8 +303,9 @@ def estimate_harm_by_store(sample: Sample) -> dict[str, StoreHarm]:
     def estimate_annual(causes: Causes, column: str) -> Interval:
         values = sum(causes[column].values(), np.zeros(sample.runs)) / sample.years
         if column == "writes_lost":
-            return sample.estimate_run_mean(values)
-        return sample.estimate_run_mean(values, largest=YEAR_S, per_s=sample.annual_factor)
+            return sample.unseen_overlaps.widen_lost_writes(sample.estimate_run_mean(values))
+        seconds = sample.estimate_run_mean(values, largest=YEAR_S, per_s=sample.annual_factor)
+        return sample.unseen_overlaps.widen_split_brain(seconds)
 
     return {
         store: StoreHarm(

@@ -127,6 +127,9 @@ SPLIT_BRAIN_RISK: Final = Metric(
 )
 """The probability of a long split brain in a year; it is in summaries, but has no column."""
 
+LONG_FAULT_S: Final = 6 * 3600.0
+"""Heuristic: the intervals of whole years allow for unseen overlaps with faults this long."""
+
 LONG_SPLIT_BRAIN_S: Final = 60.0
 """The duration above which a split brain counts as long (a design choice).
 

@@ -28,6 +28,8 @@ FAILING_CLASSES: Final = ("downtime_s", "split_brain_s")
 _WEIGHTS: Final[tuple[Columns, ...]] = (
     *(("downtime_s",), ("split_brain_s",), ("unserved_s",)),
     FAILING_CLASSES,
+    ("longest_split_s",),
+    ("failover_fault_s",),
 )
 
 
@@ -56,10 +58,12 @@ class Outages:
     def add(self, replications: Ints, seconds: dict[str, Floats]) -> None:
         """Add incidents, given their replication numbers and their seconds by column.
 
-        Incidents from runs outside this set are ignored.
+        Incidents from runs outside this set are ignored, and a missing column counts as zero.
         """
         indices, is_known = self.find_indices(replications)
         for columns, sums in self._sums.items():
+            if not seconds.keys() >= set(columns):
+                continue
             weight = np.sum([seconds[name][is_known] for name in columns], axis=0)
             is_positive = weight > 0
             run, weight = indices[is_positive], weight[is_positive]
@@ -100,6 +104,11 @@ class Outages:
     def longest_s(self, column: str) -> Floats:
         """Return the largest value of a column in any incident of each run; shape (runs,)."""
         return self._sums[column,].longest
+
+    def tally(self, column: str) -> tuple[int, float]:
+        """Return the number of incidents with a positive value in a column, and their sum."""
+        sums = self._sums[column,]
+        return int(sums.events.sum()), float(sums.total.sum())
 
     def parts(self, values: Floats, *columns: str) -> Parts:
         """Split one value per run into positive parts, one per incident.

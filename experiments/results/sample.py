@@ -14,6 +14,7 @@ from typing import Any, Final
 import numpy as np
 from numpy.typing import NDArray
 
+from sengu.experiments.results.metrics import LONG_FAULT_S
 from sengu.experiments.results.outages import FAILING_CLASSES, Outages
 from sengu.experiments.results.schema import CLASS_COLUMNS
 from sengu.experiments.results.statistics.clustering import widen_for_clustering
@@ -21,6 +22,7 @@ from sengu.experiments.results.statistics.compound_poisson import rare_event_mea
 from sengu.experiments.results.statistics.interval import Interval
 from sengu.experiments.results.statistics.means import mean
 from sengu.experiments.results.statistics.rates import proportion
+from sengu.experiments.results.unseen_overlaps import LongFault, UnseenOverlaps
 from sengu.sim.clock import YEAR_S
 
 Floats = NDArray[np.float64]
@@ -65,6 +67,10 @@ NEEDED: Final = {
         "cause",
         "writes_lost",
         "duration_s",
+        "failovers_true",
+        "failovers_false",
+        "longest_split_s",
+        *LongFault._fields,
     ),
     "causes": ("replication", "cause", "downtime_s", "unserved_s"),
     "stores": ("replication", "store", "cause", "split_brain_s", "writes_lost"),
@@ -90,6 +96,7 @@ class Sample:
         stores: the same as ``causes``, for each data store; empty unless every run recorded
             per-store data.
         longest_incident_s: the longest time from a fault to full recovery.
+        long_faults: those of at least `LONG_FAULT_S`; none in a study that did not record them.
     """
 
     def __init__(
@@ -100,6 +107,8 @@ class Sample:
         causes: Causes,
         stores: dict[str, Causes] | None = None,
         longest_incident_s: float = 0.0,
+        *,
+        long_faults: Sequence[LongFault] = (),
     ) -> None:
         self.failed = failed
         self.columns = columns
@@ -107,6 +116,7 @@ class Sample:
         self.causes = causes
         self.stores = stores or {}
         self.longest_incident_s = longest_incident_s
+        self.long_faults = long_faults
 
     @property
     def runs(self) -> int:
@@ -150,6 +160,12 @@ class Sample:
     def annual_factor(self) -> float:
         """The factor that converts seconds in the shortest run to seconds per year."""
         return 1.0 / float(self.years.min())
+
+    @cached_property
+    def unseen_overlaps(self) -> UnseenOverlaps:
+        """The allowance for pairs of faults that the runs may have missed."""
+        failovers, fault_s = self.outages.tally("failover_fault_s")
+        return UnseenOverlaps(self.long_faults, float(self.years.sum()), failovers, fault_s)
 
     def per_year(self, column: str) -> Floats:
         """Return a column scaled to a year; shape (runs,)."""
@@ -222,7 +238,8 @@ class Sample:
         failed = sum(piece.failed for piece in pieces)
         outages = Outages.concatenate([piece.outages for piece in pieces])
         longest_s = max(piece.longest_incident_s for piece in pieces)
-        return cls(failed, columns, outages, causes, longest_incident_s=longest_s)
+        faults = [fault for piece in pieces for fault in piece.long_faults]
+        return cls(failed, columns, outages, causes, None, longest_s, long_faults=faults)
 
 
 def read_sample(
@@ -244,14 +261,10 @@ def read_sample(
         column: {} for column in ("downtime_s", "unserved_s", *ATTRIBUTED_COLUMNS)
     }
     longest_s = 0.0
+    long_faults: list[LongFault] = []
     for batch in incidents:
-        seconds = {name: _to_numpy(batch[name], np.float64) for name in FAILING_CLASSES}
-        # Earlier versions did not record unserved_s; use its upper bound as the weight.
-        upper_bound = compute.add(batch["downtime_s"], batch["split_brain_s"])
-        seconds["unserved_s"] = _to_numpy(
-            compute.coalesce(batch["unserved_s"], upper_bound), np.float64
-        )
-        outages.add(_to_numpy(batch["replication"], np.int64), seconds)
+        outages.add(_to_numpy(batch["replication"], np.int64), _read_seconds(batch))
+        long_faults += _read_long_faults(batch)
         longest_s = _to_numpy(batch["duration_s"], np.float64).max(initial=longest_s)
         for column in ATTRIBUTED_COLUMNS:
             harmful = batch.filter(compute.greater(batch[column], 0))
@@ -262,8 +275,42 @@ def read_sample(
     if "split_brain_unserved_s" in columns:
         _attribute_remainder(attributed["unserved_s"], columns)
     return Sample(
-        failed, columns, outages, attributed, _read_stores(stores, outages), float(longest_s)
+        failed,
+        columns,
+        outages,
+        attributed,
+        _read_stores(stores, outages),
+        float(longest_s),
+        long_faults=long_faults,
     )
+
+
+def _read_seconds(incidents: Any) -> dict[str, Floats]:
+    """Return the durations that `Outages` accumulates.
+
+    Earlier versions did not record ``unserved_s`` and ``longest_split_s``. The totals of the
+    availability classes take their place.
+    """
+    from pyarrow import compute
+
+    columns = {name: incidents[name] for name in FAILING_CLASSES}
+    failing_s = compute.add(incidents["downtime_s"], incidents["split_brain_s"])
+    columns["unserved_s"] = compute.coalesce(incidents["unserved_s"], failing_s)
+    episode_s = incidents["longest_split_s"]
+    columns["longest_split_s"] = compute.coalesce(episode_s, incidents["split_brain_s"])
+    failovers = compute.add(incidents["failovers_true"], incidents["failovers_false"])
+    # A fault that is over at once, such as a kill, lasts as long as its outage.
+    fault_s = compute.max_element_wise(incidents["longest_fault_s"], incidents["downtime_s"])
+    columns["failover_fault_s"] = compute.if_else(compute.greater(failovers, 0), fault_s, 0.0)
+    return {name: _to_numpy(column, np.float64) for name, column in columns.items()}
+
+
+def _read_long_faults(incidents: Any) -> list[LongFault]:
+    from pyarrow import compute
+
+    is_long = compute.greater_equal(incidents["longest_fault_s"], LONG_FAULT_S)
+    rows = incidents.select(LongFault._fields).filter(is_long).to_pylist()
+    return [LongFault(**row) for row in rows]
 
 
 def _fill_unserved(batch: Any) -> Any:

@@ -203,6 +203,18 @@ INCIDENTS = (
         "unserved_s", "time during which users were not served, including during a split brain"
     ),
     _ESCALATED,
+    _seconds(
+        "longest_split_s",
+        "longest split-brain episode of one data store; splits under 15 min apart are summed",
+    ),
+    _seconds("longest_fault_s", "duration of the longest fault that ended during the incident"),
+    _seconds("stale_s", "longest fault of 6 h or more that left a running replica behind"),
+    Column(
+        "backlog_writes",
+        "number",
+        "writes",
+        "writes that a stale or dead replica missed during a fault of 6 h or more",
+    ),
 )
 
 STAGES = (
@@ -265,6 +277,10 @@ ADDED: Final[Mapping[tuple[str, str], float | str | None]] = {
     ("runs", "escalated_s"): None,
     ("runs", "masters"): None,
     ("incidents", "escalated_s"): None,
+    ("incidents", "longest_split_s"): None,
+    ("incidents", "longest_fault_s"): None,
+    ("incidents", "stale_s"): None,
+    ("incidents", "backlog_writes"): None,
     ("causes", "unserved_s"): None,
     ("loads", "takeover_per_s"): None,
 }

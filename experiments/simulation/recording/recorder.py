@@ -8,7 +8,10 @@ from functools import partial
 from itertools import chain
 from typing import NamedTuple
 
+from sengu.experiments.results.metrics import LONG_FAULT_S
 from sengu.experiments.simulation.recording.failovers import FailoverCounter
+from sengu.experiments.simulation.recording.redundancy import read_redundancy
+from sengu.experiments.simulation.recording.split_episodes import SplitEpisode
 from sengu.experiments.simulation.world.lookups import NameState
 from sengu.experiments.simulation.world.outage_stage import OutageStage
 from sengu.experiments.simulation.world.service_state import AvailabilityClass
@@ -32,6 +35,8 @@ class Incident:
     ``seconds_ns`` is the time in each availability class, ``stages_ns`` the downtime in each stage,
     and ``split_ns`` the duration of split brain in each store. ``escalated_ns`` is the downtime
     after an escalation, and ``was_restored`` whether the last resort was then needed.
+    ``episode_ns`` is the longest `SplitEpisode` of each store; it may have begun earlier. The last
+    three fields are columns of ``incidents``.
     """
 
     start_ns: int
@@ -54,6 +59,10 @@ class Incident:
     split_unserved_ns: int = 0
     escalated_ns: int = 0
     was_restored: bool = False
+    episode_ns: dict[str, int] = field(default_factory=dict)
+    longest_fault_s: float = 0.0
+    stale_s: float = 0.0
+    backlog_writes: float = 0.0
 
     @property
     def escalated_s(self) -> float:
@@ -192,6 +201,7 @@ class Recorder:
             )
             for name, store in world.stores.items()
         }
+        self._episodes = {name: SplitEpisode() for name in world.stores}
         for name, meter in self.two_masters.items():
             meter.listen(partial(self._add_split_time, name))
         self.success = Integral(kernel, "meter/success", lambda: service.success_share)
@@ -223,6 +233,7 @@ class Recorder:
         self.start_ns, self._baseline = kernel.now, self._counters()
         self._earlier_controls = kernel.controls.values(kernel.now)
         self.earlier_runs += 1
+        self._episodes = {name: SplitEpisode() for name in self._episodes}
         for meter in (
             self.classes,
             self.stages,
@@ -326,12 +337,31 @@ class Recorder:
 
     def _on_fault(self, fault: Fault, began: bool) -> None:
         if not began:
+            self._record_fault_end(fault)
             return
         self.counts.begun += 1
         if self.open is None:
             self._begin_incident(fault.cause, fault.target)
         assert self.open is not None
         self.open.faults += 1
+
+    def _record_fault_end(self, fault: Fault) -> None:
+        """Record the longest fault of the incident, and how far replicas fell behind during it."""
+        incident = self.open
+        if incident is None:
+            return
+        # A dormant fault is older than its incident.
+        lasts_s = to_seconds(self.world.kernel.now - max(fault.start_ns, incident.start_ns))
+        incident.longest_fault_s = max(incident.longest_fault_s, lasts_s)
+        if lasts_s < LONG_FAULT_S:
+            return
+        backlog = 0.0
+        for store in read_redundancy(self.world):
+            if store.has_stale_replica:
+                incident.stale_s = max(incident.stale_s, lasts_s)
+            if store.has_stale_replica or store.has_dead_server:
+                backlog += store.writes_per_s * lasts_s
+        incident.backlog_writes = max(incident.backlog_writes, backlog)
 
     def _close_incident_meters(self) -> None:
         self.classes.close()
@@ -412,6 +442,10 @@ class Recorder:
         if self.open is not None and is_split:
             totals_ns = self.open.split_ns
             totals_ns[store] = totals_ns.get(store, 0) + end_ns - start_ns
+            episode = self._episodes[store]
+            episode.add(start_ns, end_ns)
+            longest_ns = self.open.episode_ns
+            longest_ns[store] = max(longest_ns.get(store, 0), episode.split_ns)
 
     def _add_split_unserved_time(self, unserved: bool, start_ns: int, end_ns: int) -> None:
         if self.open is not None and unserved:

@@ -108,6 +108,10 @@ def _incident_row(point: Point, number: int, incident: Incident, origin_ns: int)
         "failovers_false": incident.failovers_false,
         "unserved_s": incident.unserved_s,
         "escalated_s": incident.escalated_s,
+        "longest_split_s": to_seconds(max(incident.episode_ns.values(), default=0)),
+        "longest_fault_s": incident.longest_fault_s,
+        "stale_s": incident.stale_s,
+        "backlog_writes": incident.backlog_writes,
     }
 
 

@@ -257,7 +257,7 @@ def _read_years(study: sengu.Results) -> Years:
         # The model counts an after-effect as part of the incident that caused it.
         cause = cause if row["cause"] == "aftermath" else row["cause"]
         years.setdefault(cause, [0.0] * len(runs))[row["replication"]] += row["unserved_s"]
-        if row["split_brain_s"] > LONG_SPLIT_BRAIN_S:
+        if row["longest_split_s"] > LONG_SPLIT_BRAIN_S:
             years[_RISK][row["replication"]] = 1.0
     return years
 
