@@ -35,10 +35,12 @@ chains.py        explores the states of one part of a design; joint.py: those of
 strata.py        a state, and the worlds that are verified to be in it; routes.py leads them there
 ageing.py        gives each incident its own, aged world where the saved worlds disagree
 cells.py         the incidents of one fault in one state
-overlaps.py      the correction for two faults at once
+overlaps.py      the correction for two faults at once; pairs.py simulates one pair
+second_faults.py the harm that pairs could do, which guides their sample
 sampling.py      quasi-random points, and the durations that they select
 batches.py       spreads incidents over workers, and remembers their outcomes
 incidents.py     simulates one incident; injector.py starts its fault; setup.py: its inputs
+meter.py         measures its harm
 weighting.py     moves an incident to a few weighted application hosts
 
 table.py         the simulated incidents as arrays; incident_rows.py: one by one

@@ -12,13 +12,15 @@ from sengu.experiments.annual.batches import Steps
 from sengu.experiments.annual.harm import (
     COUNTS,
     DOWN,
+    FAILOVERS,
     LONG,
     LOST,
     MEASURED,
     SPLIT,
     Columns,
     Floats,
-    count_long_split_brains,
+    assume_single_episodes,
+    subtract_harms,
     to_vector,
 )
 from sengu.experiments.annual.incidents import History, Incident, Outcome
@@ -37,7 +39,7 @@ _PROBE: Final = -1
 _MAX_FIRST_AGED: Final = 16
 """Heuristic: a sample in aged worlds begins at half the size of the one before, or at most this."""
 
-_PLAUSIBLE: Final = 1 / 3
+PLAUSIBLE: Final = 1 / 3
 """Heuristic: a sample of n incidents may hide an outcome that has a probability of this / n.
 
 This applies to an outage if the fault caused any downtime or affects random hosts, and to a
@@ -45,7 +47,7 @@ split brain if it caused a failover. For example, mysqlfailover exits in 1 failo
 outage lasts until the repair.
 """
 
-_IMPLAUSIBLE: Final = 0.005
+IMPLAUSIBLE: Final = 0.005
 """Heuristic: the same for an outcome of which the sample shows no sign."""
 
 _MISSED: Final = 1.5
@@ -61,7 +63,6 @@ _MIN_RESPONSES: Final = 8
 """Heuristic: fewer incidents do not show how much an operator's response time varies."""
 
 _INTERVENTIONS: Final = MEASURED.index("interventions")
-_FAILOVERS: Final = [MEASURED.index(name) for name in ("failovers_true", "failovers_false")]
 
 Numbering = Callable[[RestState], int]
 """Returns the index of a state in the table."""
@@ -205,16 +206,15 @@ class Cell:
             harm = without.get(incident, both).harm
             state = both.state
             if self.source.follows:
-                harm = both.harm - harm
+                harm = subtract_harms(both.harm, [harm])
                 state = self.stratum.state
-                harm[LONG] = count_long_split_brains(harm)
             outcomes.append(both._replace(harm=harm, state=state))
         return outcomes
 
     @property
     def is_harmless(self) -> bool:
         """Whether no incident so far had any effect."""
-        harms = _FAILOVERS if self.moves_only else slice(None)
+        harms = FAILOVERS if self.moves_only else slice(None)
         outcomes = (self.probe, *(point.outcome for point in self.points))
         return not any(out.harm[harms].any() or out.state != self.stratum.state for out in outcomes)
 
@@ -235,6 +235,22 @@ class Cell:
         # Timers that a long fault leaves running are not started by one that is over at once.
         settling_s = max(0.0, rested_s - self._probed_s)
         return min(rested_s, duration.mean_s + min(settling_s, 10 * duration.mean_s))
+
+    @property
+    def mean_disturbance_s(self) -> float:
+        """The mean duration of the fault, and of the recovery from it."""
+        duration = self.source.duration
+        if duration is None:
+            return self.mean_duration_s
+        if not self.points:
+            return max(duration.mean_s, self.mean_duration_s)
+        recoveries_s = [max(0.0, point.outcome.duration_s - point.lasts_s) for point in self.points]
+        return duration.mean_s + float(self.weights @ recoveries_s)
+
+    @property
+    def p_failover(self) -> float:
+        """The probability that the fault causes a failover."""
+        return float(self.weights @ [point.outcome.harm[FAILOVERS].any() for point in self.points])
 
     @property
     def undecided(self) -> Floats:
@@ -327,7 +343,7 @@ class Cell:
         These are an outage until the fault's end, a split brain, and last a move to another state.
         """
         seen = np.vstack([harms, self.probe.harm])
-        fails_over = bool(seen[:, _FAILOVERS].any())
+        fails_over = bool(seen[:, FAILOVERS].any())
         may_stop = fails_over or self._has_random_hosts or seen[:, DOWN].any()
         intervention_s = _INTERVENTION_S if fails_over else 0.0
 
@@ -337,12 +353,12 @@ class Cell:
         vectors = np.array(
             [to_vector(harm, columns.stores) for harm in (outage, split_brain, move)]
         )
-        vectors[:, LONG] = count_long_split_brains(vectors)
+        assume_single_episodes(vectors)
 
         counts = [
-            _PLAUSIBLE if may_stop else _IMPLAUSIBLE,
-            _PLAUSIBLE if fails_over else _IMPLAUSIBLE,
-            _PLAUSIBLE if fails_over else 0.0,
+            PLAUSIBLE if may_stop else IMPLAUSIBLE,
+            PLAUSIBLE if fails_over else IMPLAUSIBLE,
+            PLAUSIBLE if fails_over else 0.0,
         ]
         # The incidents in saved worlds have looked for them too.
         share = (len(harms) + 1) / (len(harms) + 1 + self._discarded)

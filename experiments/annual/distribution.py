@@ -142,7 +142,7 @@ class DrawnYears(HarmDistribution):
 
     def estimate_risk(self, longer_than_s: float, store: str | None = None) -> Estimate:
         """Return the probability that a year has a long split brain, in one data store or any."""
-        harm = "split_brain_s" if store is None else f"split_brain_s:{store}"
+        harm = "episode_s" if store is None else f"episode_s:{store}"
         column = index_of(harm, self.model.table.stores)
         count = partial(count_long_split_brains, longer_than_s=longer_than_s, column=column)
         risk = self.probability(_AT_LEAST_ONE, per_year=1, measure=count)

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Container
+from collections.abc import Container, Sequence
 from functools import cache
 from typing import Final, NamedTuple
 
@@ -39,6 +39,8 @@ MEASURED: Final = (
     "escalated_s",
     *COUNTS,
     *(f"stage:{stage}" for stage in STAGES),
+    "episode_s",
+    "subtracted_episode_s",
 )
 """The first entries of a harm vector; `harm_names` adds those of the data stores.
 
@@ -46,15 +48,28 @@ MEASURED: Final = (
 stages divide the rest. ``split_written_s`` is the part of a split brain in which clients write to
 both masters, and ``escalated_s`` the downtime after an escalation. ``long_split_brains`` is the
 result of `count_long_split_brains`.
+
+The last two do not add up. ``episode_s`` is the longest split-brain episode of one data store. In
+a result of `subtract_harms`, ``subtracted_episode_s`` is that of the subtracted incidents.
 """
 
-_BY_STORE: Final = ("writes_lost", "split_brain_s", "data_lost")
+_BY_STORE: Final = (
+    "writes_lost",
+    "split_brain_s",
+    "data_lost",
+    "episode_s",
+    "subtracted_episode_s",
+)
 """The harms of each data store. ``data_lost`` are its lost writes if it lost all its data."""
 
-_MEAN_AGE_S: Final = SERVICE_LIFE_YEARS * YEAR_S / 2
+MEAN_AGE_S: Final = SERVICE_LIFE_YEARS * YEAR_S / 2
+"""The seconds of writes that a total loss takes."""
 
 DOWN, SPLIT, LOST, LONG = range(4)
 """The indices of the headline harms."""
+
+FAILOVERS: Final = [MEASURED.index(name) for name in ("failovers_true", "failovers_false")]
+EPISODE: Final = MEASURED.index("episode_s")
 
 _DERIVED: Final = {
     "class_down_s": {"down_s": 1.0, "split_unserved_s": -1.0},
@@ -101,23 +116,55 @@ def _embedding(simulated: tuple[str, ...], stores: tuple[str, ...]) -> Floats:
 
 
 def count_long_split_brains(
-    harms: Floats, longer_than_s: float = LONG_SPLIT_BRAIN_S, column: int = SPLIT
+    harms: Floats, longer_than_s: float = LONG_SPLIT_BRAIN_S, column: int = EPISODE
 ) -> Floats:
-    """Return 1 for each harm vector with a long split brain, and 0 for the others.
+    """Return 1 for each harm vector with a long split-brain episode, and 0 for the others.
 
-    ``column`` is the entry with the seconds of split brain; by default, those of any data store.
-    The excess of overlapping faults counts -1 if they shorten a split brain by that much.
+    ``column`` is the entry with the episode; by default, that of any data store. The excess of
+    overlapping faults counts 0 if one of them has a long episode alone, and -1 if only then.
     """
-    split_s = harms[..., column]
-    counts: Floats = np.sign(split_s) * (np.abs(split_s) > longer_than_s)
+    place = _find_columns(harms, "episode_s").index(column)
+    subtracted = _find_columns(harms, "subtracted_episode_s")[place]
+    counts: Floats = np.subtract(
+        harms[..., column] > longer_than_s, harms[..., subtracted] > longer_than_s, dtype=np.float64
+    )
     return counts
+
+
+def subtract_harms(together: Floats, apart: Sequence[Floats]) -> Floats:
+    """Return the harm that some faults do ``together``, beyond that of each one ``apart``.
+
+    The risk only asks whether there is any long episode, so the longest one is subtracted.
+    """
+    episodes = _find_columns(together, "episode_s")
+    excess: Floats = together - np.sum(apart, axis=0)
+    excess[episodes] = together[episodes]
+    excess[_find_columns(together, "subtracted_episode_s")] = np.max(apart, axis=0)[episodes]
+    excess[LONG] = count_long_split_brains(excess)
+    return excess
+
+
+def mark_episodes(harm: Floats, episodes_s: Sequence[float]) -> None:
+    """Enter the longest split-brain episode of each data store."""
+    _by_store(harm, "episode_s")[:] = episodes_s
+    harm[EPISODE] = max(episodes_s, default=0.0)
+    harm[LONG] = count_long_split_brains(harm)
+
+
+def assume_single_episodes(harms: Floats) -> None:
+    """Count all split brain of each harm vector as one episode."""
+    split_s = harms[..., _find_columns(harms, "split_brain_s")]
+    harms[..., _find_columns(harms, "episode_s")] = np.maximum(split_s, 0.0)
+    harms[..., _find_columns(harms, "subtracted_episode_s")] = np.maximum(-split_s, 0.0)
+    harms[..., LONG] = count_long_split_brains(harms)
 
 
 def mark_data_loss(harm: Floats, write_rates: dict[str, float], erased: Container[str]) -> None:
     """Count the total losses of the ``erased`` stores as half a service life, at any age."""
-    lost, _, data_lost = _split_by_store(harm)
+    lost = _by_store(harm, "writes_lost")
+    data_lost = _by_store(harm, "data_lost")
     rates = [rate if store in erased else 0.0 for store, rate in write_rates.items()]
-    data_lost[:] = _MEAN_AGE_S * np.array(rates)
+    data_lost[:] = MEAN_AGE_S * np.array(rates)
     lost[:] = np.where(data_lost, data_lost, lost)
     harm[LOST] = lost.sum()
 
@@ -128,18 +175,27 @@ def limit_data_loss(harms: Floats, frequencies: Floats, years: float) -> None:
     At a rate r, the last such loss in T years is expected at T - (1 - exp(-rT)) / r, and all writes
     before it are lost.
     """
-    lost, _, data_lost = _split_by_store(harms)
+    lost = _by_store(harms, "writes_lost")
+    data_lost = _by_store(harms, "data_lost")
     counts = np.maximum(years * frequencies @ np.sign(data_lost), 1e-4)
     ages_s = years * YEAR_S * (1 + np.expm1(-counts) / counts) / counts
-    excess = data_lost * (1 - ages_s / _MEAN_AGE_S)
+    excess = data_lost * (1 - ages_s / MEAN_AGE_S)
     lost -= excess
     data_lost -= excess
     harms[:, LOST] -= excess.sum(axis=1)
 
 
-def _split_by_store(harms: Floats) -> list[Floats]:
-    """Return a view of each harm of `_BY_STORE`, with an entry for each store."""
-    return np.split(harms[..., len(MEASURED) :], len(_BY_STORE), axis=-1)
+def _by_store(harms: Floats, name: str) -> Floats:
+    """Return a view of one harm of `_BY_STORE`, with an entry for each store."""
+    stores = (harms.shape[-1] - len(MEASURED)) // len(_BY_STORE)
+    first = len(MEASURED) + stores * _BY_STORE.index(name)
+    return harms[..., first : first + stores]
+
+
+def _find_columns(harms: Floats, name: str) -> list[int]:
+    """Return the place of a harm of all data stores, followed by that of each one."""
+    places = np.arange(harms.shape[-1], dtype=np.float64)
+    return [MEASURED.index(name), *map(int, _by_store(places, name))]
 
 
 def read_harm(recorder: Recorder) -> Floats:

@@ -2,20 +2,16 @@
 
 from __future__ import annotations
 
-from collections import Counter
 from functools import partial
 from typing import Final, NamedTuple
 
 import numpy as np
 
 from sengu.experiments.annual.harm import (
-    LONG,
     Floats,
-    count_long_split_brains,
-    mark_data_loss,
-    read_harm,
 )
-from sengu.experiments.annual.injector import count_boot_faults, inject
+from sengu.experiments.annual.injector import Armed, count_boot_faults, inject
+from sengu.experiments.annual.meter import IncidentMeter
 from sengu.experiments.annual.routes import Goal, Subjects, pursue
 from sengu.experiments.annual.sampling import Injection
 from sengu.experiments.annual.setup import Setup
@@ -28,10 +24,14 @@ from sengu.experiments.simulation.recording.driven_world import (
     build_run,
 )
 from sengu.experiments.simulation.recording.garbage import collect_after_run, collect_after_trial
+from sengu.experiments.simulation.recording.redundancy import (
+    Redundancy,
+    read_redundancy,
+    read_write_rates,
+)
 from sengu.experiments.simulation.recording.rest_state import RestState, read_rest_state
 from sengu.experiments.simulation.recording.side_effects import read_baseline
 from sengu.experiments.simulation.recording.weights import Undecided, Weights
-from sengu.experiments.simulation.world.world import World
 from sengu.experiments.spec.parts import SideEffects
 from sengu.experiments.spec.profile import DAY_NS
 from sengu.sim.clock import FOREVER_NS, YEAR_NS, YEAR_S, to_seconds
@@ -53,7 +53,7 @@ _MAX_FAULT_NS: Final = 100 * YEAR_NS
 _GAP_NS: Final = (DAY_NS, 13 * DAY_NS)
 """Heuristic: the range of the time between two incidents. It randomises the timers' phases."""
 
-_GRID_NS: Final = 30 * DAY_NS
+GRID_NS: Final = 30 * DAY_NS
 """A gap starts at the next multiple of this, so that similar designs meet the same timer phases."""
 
 _MAX_OBJECTS: Final = 2_000_000
@@ -92,6 +92,7 @@ class Incident(NamedTuple):
     Attributes:
         second: an overlapping fault, after a delay in ns.
         needs_all_hosts: weighted hosts have failed their check for one of its faults.
+        omits_first: only the second fault occurs, at the same time as with the first.
     """
 
     setup: Setup
@@ -100,6 +101,7 @@ class Incident(NamedTuple):
     first: Injection
     second: tuple[int, Injection] | None = None
     needs_all_hosts: bool = False
+    omits_first: bool = False
 
     @property
     def injections(self) -> tuple[Injection, ...]:
@@ -120,6 +122,7 @@ class Outcome(NamedTuple):
         boot_faults: the number of at-boot faults on the hosts that its fault booted.
         missed: the result of `pursue`. If the world missed its goals, nothing was simulated.
         undecided: the downtime and the lost writes of which weighted hosts cannot be sure.
+        redundancy: the condition of the data stores just before a fault first ended.
     """
 
     harm: Floats
@@ -131,6 +134,7 @@ class Outcome(NamedTuple):
     boot_faults: int = 0
     missed: frozenset[Subjects] = frozenset()
     undecided: Undecided = Undecided()
+    redundancy: tuple[Redundancy, ...] = ()
 
 
 _NOT_SIMULATED: Final = Outcome(
@@ -167,16 +171,8 @@ def read_outline(setup: Setup, subjects: Subjects) -> Outline:
     return Outline(
         state=read_rest_state(run.world, subjects),
         sources=frozenset(weighting.sources if weighting else stage.sources),
-        write_rates=_write_rates(run.world),
+        write_rates=read_write_rates(run.world),
     )
-
-
-def _write_rates(world: World) -> dict[str, float]:
-    rates = dict.fromkeys(world.stores, 0.0)
-    for instance in world.instances:
-        for pool in instance.pools:
-            rates[pool.store] += instance.weight * pool.spec.write_rate
-    return rates
 
 
 @exclusive
@@ -202,10 +198,11 @@ def simulate(incident: Incident) -> Outcome:
     _wait(run, incident.first)
     start_ns = run.kernel.now
     events_before = run.kernel.events
-    harm_before = _harm_so_far(run)
-    losses_before = _count_total_losses(run.world)
+    meter = IncidentMeter(run)
 
-    armed = inject(run, stage.sources[injections[0].source], injections[0])
+    armed: Armed = {}
+    if not incident.omits_first:
+        armed = inject(run, stage.sources[injections[0].source], injections[0])
     if incident.second:
         delay_ns, _ = incident.second
         run.kernel.run_until(start_ns + delay_ns)
@@ -218,7 +215,7 @@ def simulate(incident: Incident) -> Outcome:
         _run_to_rest(run)
 
     return Outcome(
-        harm=_harm_since(run, harm_before, losses_before),
+        harm=meter.read_harm(),
         state=read_rest_state(run.world, incident.subjects),
         duration_s=to_seconds(run.kernel.now - start_ns),
         active_s=active_s,
@@ -226,6 +223,7 @@ def simulate(incident: Incident) -> Outcome:
         side_effects=baseline.find_side_effects(run.world),
         boot_faults=count_boot_faults(armed),
         undecided=_read_undecided(weights),
+        redundancy=meter.redundancy or read_redundancy(run.world),
     )
 
 
@@ -314,28 +312,9 @@ def _wait(run: DrivenWorld, injection: Injection) -> None:
         store.redraw_tiebreakers()
     if run.world.names:
         run.world.names.reshuffle()
-    start_ns = (run.kernel.now // _GRID_NS + 1) * _GRID_NS
+    start_ns = (run.kernel.now // GRID_NS + 1) * GRID_NS
     gap_ns = run.kernel.stream("annual", "gap").between(*_GAP_NS)
     run.kernel.run_until(start_ns + gap_ns)
-
-
-def _harm_so_far(run: DrivenWorld) -> Floats:
-    run.recorder.close()
-    return read_harm(run.recorder)
-
-
-def _count_total_losses(world: World) -> Counter[str]:
-    return Counter({name: store.total_losses for name, store in world.stores.items()})
-
-
-def _harm_since(run: DrivenWorld, before: Floats, losses_before: Counter[str]) -> Floats:
-    """Return the harm vector of an incident, given the totals before it."""
-    # Differences of running totals leave rounding errors.
-    harm = (_harm_so_far(run) - before).round(6)
-    harm[LONG] = count_long_split_brains(harm)
-    if erased := _count_total_losses(run.world) - losses_before:
-        mark_data_loss(harm, _write_rates(run.world), erased)
-    return harm
 
 
 def _run_until_faults_end(run: DrivenWorld, start_ns: int) -> None:

@@ -26,6 +26,7 @@ from sengu.experiments.annual.cells import FIRST_SIZE, Cell
 from sengu.experiments.annual.chains import Chain
 from sengu.experiments.annual.harm import (
     DOWN,
+    EPISODE,
     LONG,
     LOST,
     MEASURED,
@@ -38,10 +39,11 @@ from sengu.experiments.annual.incidents import NotIntegrable
 from sengu.experiments.annual.joint import JointStrata
 from sengu.experiments.annual.model import HIDDEN_STATE_ERROR, AnnualModel, pool_rates
 from sengu.experiments.annual.overlaps import Overlaps
+from sengu.experiments.annual.second_faults import SecondFaults
 from sengu.experiments.annual.setup import Setup
 from sengu.experiments.annual.sources import IncidentSource
 from sengu.experiments.annual.strata import Ageing, Stratum
-from sengu.experiments.annual.table import CellSample, IncidentTable, OverlapSample
+from sengu.experiments.annual.table import CellSample, IncidentTable, OverlapSample, error_factor
 from sengu.experiments.results.metrics import LONG_SPLIT_BRAIN_S
 from sengu.experiments.simulation.maps import MapInOrder
 from sengu.experiments.simulation.recording.driven_world import SERVICE_LIFE_YEARS
@@ -81,8 +83,8 @@ _MAX_TABLE_STATES: Final = 500
 _RARE_STATES: Final = 10
 """Heuristic: the states that are not simulated may together count as much as so many rare ones."""
 
-_NEGLIGIBLE_OVERLAP: Final = 0.001
-"""Heuristic: overlaps are not simulated if their exposure is below this share of the downtime."""
+_MOSTLY_PAIRS: Final = 0.25
+"""Heuristic: pairs that do this share of a harm have a budget of their own."""
 
 
 class Effort(NamedTuple):
@@ -199,7 +201,7 @@ class Integration:
                     self._use_all_hosts(cause)
                 elif cause := self._find_cause_to_age(effort, model):
                     self._use_aged_worlds(cause, model)
-                elif not self._refine(effort, model):
+                elif not (self._refine(effort, model) or self._refine_pairs(effort, model)):
                     return
             except _Coupled as error:
                 self._divide(self.parts.with_couplings(error.couplings))
@@ -214,23 +216,21 @@ class Integration:
             samples.extend(chain.to_samples(start=len(masters)))
             masters.extend(state.masters for state in chain.strata)
         samples.extend(self._joint.to_samples(start=len(masters)))
+        pairs = OverlapSample.of([], [], [], width=len(harm_names(self._stores)))
+        details = None
+        if self._overlaps:
+            pairs = self._overlaps.to_sample(self._stores)
+            details = self._overlaps.describe(self._stores, self._strata())
         return IncidentTable(
             stores=self._stores,
             masters=tuple(masters),
             representatives=self._representatives,
             cells=tuple(samples),
-            overlaps=self._overlap_sample(),
+            overlaps=pairs,
             size=self._count_incidents(),
             starts=tuple(starts),
             joint=self._joint.number(starts),
-        )
-
-    def _overlap_sample(self) -> OverlapSample:
-        if self._overlaps:
-            return self._overlaps.to_sample()
-        width = len(harm_names(self._stores))
-        return OverlapSample(
-            sources=np.zeros((0, 2), np.int64), weights=np.zeros(0), harms=np.zeros((0, width))
+            pair_details=details,
         )
 
     def _solve(self) -> AnnualModel:
@@ -257,17 +257,21 @@ class Integration:
         self._explore_parts(effort, rates)
         model = self._solve()
         if len(self._chains) > 1 and self._joint.is_outdated(model):
+            self._overlaps = None
             self._run_exploration(self._joint.explore(model, effort.joint_worlds), rates)
             model = self._solve()
         self._require_reproducible_states(effort, model)
-        if self._overlaps is None:
-            overlaps = self._plan_overlaps(model)
-            down_s = model.frequencies @ model.harms[:, DOWN]
-            if overlaps.exposure_s > _NEGLIGIBLE_OVERLAP * down_s:
-                self._runner.run([overlaps.refine()])
-                self._overlaps = overlaps
-                model = self._solve()
-        return model
+        shares = dict(zip(self._strata(), model.occupancy.tolist(), strict=True))
+        whole = {stratum: shares[stratum] for stratum in self._joint.strata.values()} or shares
+        if self._overlaps and self._overlaps.covers(whole):
+            steps = self._overlaps.explore(_TOLERANCES * _levels(model))
+            if not steps:
+                return model
+        else:
+            self._overlaps = self._plan_overlaps(shares, whole)
+            steps = self._overlaps.explore(_TOLERANCES * _levels(model))
+        self._runner.run(steps)
+        return self._solve()
 
     def _explore_parts(self, effort: Effort, rates: Floats) -> None:
         """Add states to each part, until no further one is likely."""
@@ -366,25 +370,23 @@ class Integration:
                     steps.append(cell.refine())
         self._simulate(steps)
 
-    def _plan_overlaps(self, model: AnnualModel) -> Overlaps:
-        """Return an empty sample of overlapping faults, in the states of the whole design."""
-        shares = dict(zip(self._strata(), model.occupancy.tolist(), strict=True))
-        durations_s = np.zeros(len(self.sources))
-        is_harmful = np.zeros(len(self.sources), np.bool_)
-        for cell in self._cells():
-            if not cell.moves_only:
-                durations_s[cell.number] += shares[cell.stratum] * cell.mean_duration_s
-                is_harmful[cell.number] |= not cell.is_harmless
-        whole = {stratum: shares[stratum] for stratum in self._joint.strata.values()} or shares
-        twins = list(self._representatives)
-        are_related = self._touches.T @ self._touches
-        return Overlaps(whole, self.sources, durations_s[twins], is_harmful[twins], are_related)
+    def _plan_overlaps(self, shares: dict[Stratum, float], whole: dict[Stratum, float]) -> Overlaps:
+        """Return empty samples of overlapping faults, in the states of the ``whole`` design."""
+        cells = {cell: shares[cell.stratum] for cell in self._cells() if not cell.moves_only}
+        seconds = SecondFaults(
+            design=self._setup.design,
+            sources=self.sources,
+            representatives=self._representatives,
+            shares=cells,
+            are_related=self._touches.T @ self._touches,
+        )
+        return Overlaps(seconds, self._representatives, cells, whole)
 
     # Allocation -----------------------------------------------------------------------------------
 
     def _refine(self, effort: Effort, model: AnnualModel) -> bool:
         """Double the samples that matter most; return False if the effort is spent."""
-        candidates = list(self._candidates(model))
+        candidates = [*self._candidates(model), *self._pair_candidates(model)]
         variances = sum((candidate.variances for candidate in candidates), np.zeros(len(_TARGETED)))
         goals = (effort.error_share * _TOLERANCES * _levels(model, effort)) ** 2
 
@@ -408,24 +410,50 @@ class Integration:
         self._refinement_cost += self.cost - spent
         return bool(steps)
 
+    def _refine_pairs(self, effort: Effort, model: AnnualModel) -> bool:
+        """Spend extra work on pairs that do much of a harm; return False if none needs it."""
+        candidates = list(self._pair_candidates(model))
+        if not (self._overlaps and candidates):
+            return False
+        levels = _levels(model)
+        rows = slice(-self._overlaps.size, None)
+        from_pairs = model.frequencies[rows] @ model.harms[rows][:, _TARGETED]
+        goals = _ACCEPTABLE * (effort.error_share * _TOLERANCES * levels) ** 2
+        goals[from_pairs < _MOSTLY_PAIRS * levels] = np.inf
+        variances = np.sum([candidate.variances for candidate in candidates], axis=0)
+        spent = sum(candidate.cost for candidate in candidates)
+        chosen = _allocate(candidates, variances, goals, spent=spent, budget=effort.max_events)
+        steps = [candidate.refine() for candidate in chosen]
+        self._simulate(steps)
+        return bool(steps)
+
     def _candidates(self, model: AnnualModel) -> Iterator[_Candidate]:
-        """Yield each sample that can be doubled."""
+        """Yield each sample of single faults that can be doubled."""
         shifts = model.gradient @ model.state_rewards()[:, _TARGETED]
         for cell, sample in zip(self._cells(), model.table.cells, strict=True):
             variances = _cell_variances(model, sample, shifts[sample.state])
             per_year = model.frequency_of(sample)
             for error in (cell.duration_error, cell.agreement_error):
                 variances += (per_year * error[_TARGETED]) ** 2
-            variances[LONG] += (per_year * sample.tail_error(SPLIT, LONG_SPLIT_BRAIN_S)) ** 2
+            variances[LONG] += (per_year * sample.tail_error(EPISODE, LONG_SPLIT_BRAIN_S)) ** 2
             yield _Candidate(variances, cell.refinement_cost, cell.refine)
-        overlaps = self._overlaps
-        if overlaps is not None:
-            pairs = slice(-overlaps.size, None)
-            terms = model.frequencies[pairs, None] * model.harms[pairs][:, _TARGETED]
-            variances = overlaps.size * terms.var(axis=0)
-            # The sample may have missed one pair that is an outage throughout.
-            variances[DOWN] += (overlaps.exposure_s / overlaps.size) ** 2
-            yield _Candidate(variances, overlaps.refinement_cost, overlaps.refine)
+
+    def _pair_candidates(self, model: AnnualModel) -> Iterator[_Candidate]:
+        """Yield each sample of pairs that can be doubled."""
+        if self._overlaps is None:
+            return
+        end = model.frequencies.size - self._overlaps.size
+        for cell in self._overlaps.cells:
+            if not cell.pairs:
+                continue
+            rows = slice(end, end + len(cell.pairs))
+            end = rows.stop
+            parts = model.frequencies[rows, None] * model.harms[rows]
+            errors = np.diff(parts, axis=0) * error_factor(len(parts))
+            hidden = cell.list_hidden(self._stores)
+            missed = model.scale_to_rates(hidden)[:, None] * hidden.harms
+            terms = np.concatenate([errors, missed])[:, _TARGETED]
+            yield _Candidate((terms**2).sum(axis=0), cell.cost, cell.refine)
 
 
 def _choose_representatives(design: DesignSpec, sources: list[IncidentSource]) -> tuple[int, ...]:

@@ -22,7 +22,7 @@ import numpy as np
 
 from sengu.experiments.annual.harm import Floats, Ints, limit_data_loss
 from sengu.experiments.annual.sources import IncidentSource
-from sengu.experiments.annual.table import CellSample, IncidentTable
+from sengu.experiments.annual.table import CellSample, IncidentTable, OverlapSample, error_factor
 from sengu.experiments.annual.walk import draw_joint_states
 from sengu.experiments.results.statistics.markov_chain import occupancy, occupancy_gradient
 from sengu.experiments.simulation.recording.driven_world import SERVICE_LIFE_YEARS
@@ -49,6 +49,16 @@ def pool_rates(representatives: Sequence[int], sources: Sequence[IncidentSource]
     """Return the faults a year of each representative source and its twins; 0 for the twins."""
     rates = [source.effective_per_year for source in sources]
     return np.bincount(representatives, rates, len(sources)).astype(np.float64)
+
+
+def _perturb_strata(sizes: dict[str, int]) -> Floats:
+    """Return relative deviations of the pairs' weights, as `CellSample.error_terms` implies."""
+    blocks = [np.zeros((REPLICATES, 0))]
+    for key, size in sizes.items():
+        if size:
+            signs = random_signs(size - 1, "overlaps", key)
+            blocks.append(np.diff(signs, prepend=0.0, append=0.0) * error_factor(size))
+    return np.concatenate(blocks, axis=1)
 
 
 class AnnualModel:
@@ -80,6 +90,7 @@ class AnnualModel:
         self.years = years
         self.tilt = np.ones((table.state_count, len(sources))) if tilt is None else tilt
         self.rates = pool_rates(table.representatives, sources)
+        self._own_rates = np.array([source.effective_per_year for source in sources])
         self.transitions = self._sum_transitions()
         self.joint = draw_joint_states(table, sources, years) if len(table.starts) > 1 else None
         self.occupancy = self._solve_occupancy()
@@ -91,21 +102,38 @@ class AnnualModel:
 
         pairs = table.overlaps
         pair_origins = np.array(table.representatives)[pairs.sources[:, 0]]
-        own_rates = np.array([source.effective_per_year for source in sources])
-        self._pair_frequencies = pairs.weights * own_rates[pairs.sources].prod(axis=1)
+        self._pair_frequencies = self._rate_pairs()
 
         self.harms: Floats = np.concatenate([*cell_harms, pairs.harms])
         self.origins: Ints = np.concatenate([*cell_origins, pair_origins])
         self.frequencies: Floats = np.concatenate([*cell_frequencies, self._pair_frequencies])
         limit_data_loss(self.harms, self.frequencies, years)
 
-        self.hidden_harms: Floats = np.concatenate([cell.hidden_harms for cell in cells])
-        self.hidden_origins: Ints = np.concatenate(
-            [np.full(cell.hidden_counts.size, cell.source) for cell in cells]
-        )
-        self.hidden_frequencies: Floats = np.concatenate(
-            [self.frequency_of(cell) * cell.hidden_weights for cell in cells]
-        )
+        hidden_harms = [cell.hidden_harms for cell in cells]
+        hidden_origins = [np.full(cell.hidden_counts.size, cell.source) for cell in cells]
+        hidden_frequencies = [self.frequency_of(cell) * cell.hidden_weights for cell in cells]
+        if table.pair_details:
+            hidden = table.pair_details.hidden
+            hidden_harms.append(hidden.harms)
+            hidden_origins.append(np.array(table.representatives)[hidden.sources[:, 0]])
+            hidden_frequencies.append(self.scale_to_rates(hidden))
+        self.hidden_harms: Floats = np.concatenate(hidden_harms)
+        self.hidden_origins: Ints = np.concatenate(hidden_origins)
+        self.hidden_frequencies: Floats = np.concatenate(hidden_frequencies)
+
+    def scale_to_rates(self, pairs: OverlapSample) -> Floats:
+        """Return the weights of some pairs at the rates of their sources."""
+        frequencies: Floats = pairs.weights * self._own_rates[pairs.sources].prod(axis=1)
+        return frequencies
+
+    def _rate_pairs(self) -> Floats:
+        """Return the times a year that each sampled pair occurs."""
+        pairs = self.table.overlaps
+        frequencies = self.scale_to_rates(pairs)
+        if details := self.table.pair_details:
+            p_no_rival = np.exp(-details.rivals * self._own_rates[pairs.sources[:, 1]])
+            frequencies *= self.occupancy[details.states] * p_no_rival
+        return frequencies
 
     def _sum_transitions(self) -> Floats:
         """Return the rate matrix of the Markov chain, with zeros on its diagonal."""
@@ -188,7 +216,13 @@ class AnnualModel:
             rates = self._rate_in(cell) * cell.weights
             from_occupancy = np.outer(occupancy_errors[:, cell.state], rates)
             blocks.append(from_weights + from_occupancy)
-        blocks.append(self._pair_errors())
+        if details := self.table.pair_details:
+            shares = np.maximum(self.occupancy[details.states], 1e-12)
+            from_occupancy = occupancy_errors[:, details.states] / shares
+            from_weights = _perturb_strata(details.sizes)
+            blocks.append((from_weights + from_occupancy) * self._pair_frequencies)
+        else:
+            blocks.append(self._pair_errors())
 
         from_worlds = HIDDEN_STATE_ERROR * random_signs(1, "hidden state") * self.frequencies
         deviations: Floats = np.concatenate(blocks, axis=1) + from_worlds

@@ -1,148 +1,239 @@
-"""The correction for overlapping faults: their joint harm minus the harm of each alone.
+"""The correction for overlapping faults, as a stratified sample of pairs.
 
 This is the second term of an expansion in the fault rates. Three faults at once are left out; their
 share is smaller again by the fraction of time in which a fault is active.
+
+Each cause of a first fault has two samples: one of second faults that hit a master, and one of all
+others. A long fault that is harmless alone is thus sure to meet a failover.
 """
 
 from __future__ import annotations
 
+from collections import Counter, defaultdict
 from collections.abc import Mapping, Sequence
-from typing import Final, NamedTuple
+from typing import Final
 
 import numpy as np
-from numpy.typing import NDArray
 
 from sengu.experiments.annual.batches import Steps, in_parallel
-from sengu.experiments.annual.harm import LONG, Floats, count_long_split_brains
-from sengu.experiments.annual.sampling import Injection, PointSequence, select_injection
-from sengu.experiments.annual.sources import IncidentSource
-from sengu.experiments.annual.strata import Draw, Stratum
-from sengu.experiments.annual.table import OverlapSample
-from sengu.sim.clock import YEAR_S, from_seconds
+from sengu.experiments.annual.cells import IMPLAUSIBLE, PLAUSIBLE, Cell
+from sengu.experiments.annual.harm import (
+    LONG,
+    Floats,
+    assume_single_episodes,
+    harm_names,
+    to_vector,
+)
+from sengu.experiments.annual.pairs import Opening, Pair, PairSampler, choose, to_shares
+from sengu.experiments.annual.sampling import PointSequence, find_mean_age_s
+from sengu.experiments.annual.second_faults import FirstFault, Potential, SecondFaults
+from sengu.experiments.annual.strata import Stratum
+from sengu.experiments.annual.table import OverlapSample, PairDetails
 
-_FIRST_SIZE: Final = 16
+_FIRST_SIZES: Final = ((0.005, 4), (0.3, 8), (3.0, 16))
+"""Heuristic: the first size of a sample whose pairs could add more than a share of some harm."""
 
-_MIN_DURATION_S: Final = 1.0
-"""Heuristic: even a fault that is over at once can disturb another incident."""
+_P_ESCAPE: Final = 0.75
+"""Heuristic: the probability that one pair of two sources misses a harm that they can do."""
 
-_UNRELATED: Final = 0.1
-"""Heuristic: faults of different parts share only the operators, so they are sampled less often."""
+_MAX_UNCOVERED: Final = 0.05
+"""Heuristic: the pairs are sampled again if they omit states with this share of the time."""
 
-
-_FIRST_FAULT, _SECOND_FAULT, _DELAY, _WORLD, _STATE = range(5)
-"""The meaning of each coordinate of a quasi-random point."""
-
-
-class _Pair(NamedTuple):
-    """The sources of two faults, their weight in a sample of one, and their excess harm."""
-
-    sources: tuple[int, int]
-    weight: float
-    excess: Floats
+FirstFaults = Mapping[int, Sequence[tuple[float, FirstFault]]]
+"""For each source, its typical incident in each state, with that state's share of the time."""
 
 
-class Overlaps:
-    """An importance sample of pairs of faults.
+class PairCell:
+    """The growing sample of the pairs whose first fault has one cause.
 
-    A pair is drawn in proportion to its *exposure*: the seconds a year in which both are active.
+    ``strata`` are the states of the whole design, with their shares of the time.
 
     Attributes:
-        exposure_s: the exposure of all pairs; roughly the downtime if every overlap were an outage.
-        size: the number of sampled pairs.
-        refinement_cost: the expected cost of doubling the sample, in kernel events.
+        key: the name of its random numbers.
+        main_sources: the first and the second source that overlap for the longest time.
+        pairs: the sample, each with the coordinate that chose its first fault; in that order.
     """
 
     def __init__(
         self,
+        firsts: FirstFaults,
+        seconds: SecondFaults,
         strata: Mapping[Stratum, float],
-        sources: Sequence[IncidentSource],
-        durations_s: Floats,
-        is_harmful: NDArray[np.bool_],
-        are_related: NDArray[np.bool_],
+        *,
+        hits_master: bool,
     ) -> None:
-        """Create an empty sample.
+        numbers = list(firsts)
+        self.key = f"{seconds.sources[numbers[0]].cause} {'master' if hits_master else 'other'}"
+        self._sequence = PointSequence(next(iter(strata)).setup.seed, "overlaps", self.key)
+        self._sampler = PairSampler(seconds, self._sequence, hits_master=hits_master)
+        self._potential = _sum_potentials(firsts, seconds, hits_master=hits_master)
+        row, second = divmod(int(self._potential.down_s.argmax()), len(seconds.sources))
+        self.main_sources = numbers[row], second
+        self._main_rate = float(seconds.rates[list(self.main_sources)].prod())
 
-        ``strata`` are the states of the whole design with their shares of the time.
-        ``durations_s`` is the mean duration of each source's incidents, and ``is_harmful`` whether
-        any of them had an effect. ``are_related`` says which pairs of sources touch a common part.
-        """
-        self._strata = list(strata)
-        self._sources = sources
-        self._is_harmful = is_harmful
-        self._cumulative_shares = np.cumsum(list(strata.values()))
-        self._sequence = PointSequence(self._strata[0].setup.seed, "overlaps")
-        self._rates = np.array([source.effective_per_year for source in sources])
-        first_s = np.maximum(durations_s, _MIN_DURATION_S)[:, None]
-        relevance = np.where(are_related, 1.0, _UNRELATED)
-        self._potential_s2 = first_s * np.minimum(first_s, first_s.T) * relevance
-        exposures = np.outer(self._rates, self._rates) * self._potential_s2 / YEAR_S
-        is_planned = [bool(source.planned) for source in sources]
-        exposures *= ~np.outer(is_planned, is_planned)  # Their windows are known to be apart.
-        is_primary = [not source.follows for source in sources]
-        exposures *= np.outer(is_primary, is_primary)  # A pair includes its at-boot faults.
-        self._cumulative_s = exposures.cumsum()
-        self.exposure_s = float(self._cumulative_s[-1])
-        self._pairs: dict[int, _Pair] = {}
-        self.size = 0
-        self.refinement_cost = 0
+        by_source = to_shares(self._potential.down_s.sum(axis=1))
+        by_source += to_shares(self._potential.writes_lost.sum(axis=1))
+        self._scores = np.outer(by_source, list(strata.values())).ravel()
+        self._openings = []
+        for number, incidents in firsts.items():
+            stores = (store for _, first in incidents for store in first.stores)
+            is_stale = hits_master and any(store.has_stale_replica for store in stores)
+            for stratum in strata:
+                self._openings.append(Opening(number, stratum, "age" if is_stale else "length"))
+        self.pairs: list[tuple[float, Pair]] = []
 
-    def to_sample(self) -> OverlapSample:
-        """Return the sample as arrays."""
-        pairs = [self._pairs[index] for index in range(self.size)]
-        return OverlapSample(
-            sources=np.array([pair.sources for pair in pairs]),
-            weights=np.array([pair.weight for pair in pairs]) / self.size,
-            harms=np.array([pair.excess for pair in pairs]),
-        )
+    @property
+    def possible_harms(self) -> Floats:
+        """The downtime, split brain and lost writes a year if every pair did its worst."""
+        potential = self._potential
+        harms: Floats = np.sum([potential.down_s, potential.split_s, potential.writes_lost], (1, 2))
+        return harms
 
-    def refine(self) -> Steps:
+    @property
+    def cost(self) -> int:
+        """The work so far, in kernel events; doubling the sample takes as much again."""
+        return sum(pair.cost for _, pair in self.pairs)
+
+    def refine(self, min_size: int = 0) -> Steps:
         """Double the sample."""
-        indices = range(self.size, max(_FIRST_SIZE, 2 * self.size))
-        yield from in_parallel(map(self._simulate, indices))
-        self.size = len(self._pairs)
+        size = len(self.pairs)
+        yield from in_parallel(map(self._simulate, range(size, max(min_size, 2 * size))))
+        self.pairs.sort(key=lambda point: point[0])
 
     def _simulate(self, index: int) -> Steps:
-        """Add the pair at a point of the sequence."""
-        numbers = self._select_sources(index)
-        first_number, second_number = numbers
-        first, first_ratio = self._injection(first_number, index, _FIRST_FAULT)
-        second, second_ratio = self._injection(second_number, index, _SECOND_FAULT)
-        draw = Draw(first, place=0, coordinate=self._sequence.coordinate(index, _WORLD))
-        simulated = yield from self._select_stratum(index).simulate([draw])
-        incident, alone = simulated[0]
-        self.refinement_cost += alone.cost
+        position = self._sequence.position(index)
+        place, p_opening = choose(self._scores, position)
+        pair = yield from self._sampler.simulate(self._openings[place], index)
+        self.pairs.append((position, pair._replace(weight=pair.weight / p_opening)))
 
-        delay_s = alone.duration_s * self._sequence.coordinate(index, _DELAY)
-        excess = np.zeros_like(alone.harm)
-        # A source cannot fail again while its fault lasts, and its rate already allows for that.
-        if first_number != second_number or delay_s >= alone.active_s:
-            incidents = [incident._replace(second=(from_seconds(delay_s), second))]
-            if self._is_harmful[second_number]:
-                incidents.append(incident._replace(first=second._replace(nonce=first.nonce)))
-            outcomes = yield incidents
-            self.refinement_cost += sum(outcome.cost for outcome in outcomes)
-            both, *second_alone = outcomes
-            excess = both.harm - alone.harm - sum(outcome.harm for outcome in second_alone)
-            excess[LONG] = count_long_split_brains(excess)
+    def list_hidden(self, stores: tuple[str, ...]) -> OverlapSample:
+        """Return what the sample may have missed: an outage, and a failover that goes wrong."""
+        pairs, down_s, failovers, split_s, writes_lost = map(np.sum, self._potential)
+        failover = {}
+        for name, total in (("split_brain_s", split_s), ("writes_lost", writes_lost)):
+            for key in (name, *(f"{name}:{store}" for store in stores)):
+                failover[key] = float(total / (failovers or 1.0))
+        outage = {"down_s": float(down_s / pairs)}
+        harms = np.array([to_vector(outage, stores), to_vector(failover, stores)])
+        assume_single_episodes(harms)
+        weights = np.array([pairs, failovers]) * self._hidden_share() / self._main_rate
+        return OverlapSample(np.array([self.main_sources] * 2), weights, harms)
 
-        # The importance weight: how often the pair occurs, over the probability of drawing it.
-        weight = self.exposure_s * alone.duration_s * first_ratio * second_ratio
-        weight /= self._potential_s2[numbers]
-        weight /= self._rates[first_number] * self._rates[second_number]
-        self._pairs[index] = _Pair(numbers, weight, excess)
+    def _hidden_share(self) -> float:
+        """Return the probability of a hidden outcome; it falls as pairs of sources recur."""
+        counts = Counter((pair.opening, pair.second) for _, pair in self.pairs)
+        escapes = sum(count * _P_ESCAPE ** (count - 1) for count in counts.values())
+        p_escaped = escapes / len(self.pairs) if self.pairs else 1.0
+        return max(IMPLAUSIBLE, PLAUSIBLE * p_escaped) / (len(self.pairs) + 1)
 
-    def _select_sources(self, index: int) -> tuple[int, int]:
-        position_s = self._sequence.position(index) * self.exposure_s
-        place = int(np.searchsorted(self._cumulative_s, position_s))
-        return divmod(place, len(self._sources))
 
-    def _select_stratum(self, index: int) -> Stratum:
-        share = self._sequence.coordinate(index, _STATE) * self._cumulative_shares[-1]
-        return self._strata[int(np.searchsorted(self._cumulative_shares, share))]
+class Overlaps:
+    """The samples of all pairs.
 
-    def _injection(self, number: int, index: int, dimension: int) -> tuple[Injection, float]:
-        nonce = self._sequence.nonce(2 * index + dimension)
-        position = self._sequence.coordinate(index, dimension)
-        return select_injection(
-            self._sources[number], position, hosts_position=nonce / 2**52, nonce=nonce
+    ``shares`` has the occupancy of each cell's state, and ``strata`` that of each state of the
+    whole design.
+    """
+
+    def __init__(
+        self,
+        seconds: SecondFaults,
+        representatives: Sequence[int],
+        shares: Mapping[Cell, float],
+        strata: Mapping[Stratum, float],
+    ) -> None:
+        self._strata = strata
+        self.cells = []
+        for firsts in _group_first_faults(seconds, representatives, shares):
+            for hits_master in (True, False):
+                cell = PairCell(firsts, seconds, strata, hits_master=hits_master)
+                if cell.possible_harms.any():
+                    self.cells.append(cell)
+
+    @property
+    def size(self) -> int:
+        """The number of sampled pairs."""
+        return sum(len(cell.pairs) for cell in self.cells)
+
+    def covers(self, strata: Mapping[Stratum, float]) -> bool:
+        """Return whether the pairs are drawn from nearly all these states."""
+        uncovered = sum(share for stratum, share in strata.items() if not self._strata.get(stratum))
+        return uncovered <= _MAX_UNCOVERED
+
+    def explore(self, levels: Floats) -> list[Steps]:
+        """Return the first work on the samples that could matter beside these headline harms."""
+        steps = []
+        for cell in self.cells:
+            share = (cell.possible_harms / levels[:LONG]).max()
+            sizes = [size for min_share, size in _FIRST_SIZES if share > min_share]
+            if sizes and not cell.pairs:
+                steps.append(cell.refine(max(sizes)))
+        return steps
+
+    def to_sample(self, stores: tuple[str, ...]) -> OverlapSample:
+        """Return the pairs as arrays, cell by cell."""
+        sources = []
+        weights = []
+        harms = []
+        for cell in self.cells:
+            for _, pair in cell.pairs:
+                sources.append((pair.opening.number, pair.second))
+                weights.append(pair.weight / len(cell.pairs))
+                harms.append(pair.excess)
+        return OverlapSample.of(sources, weights, harms, len(harm_names(stores)))
+
+    def describe(self, stores: tuple[str, ...], states: Sequence[Stratum]) -> PairDetails:
+        """Return the details of `to_sample`; ``states`` are in the order of the table."""
+        numbers = {stratum: number for number, stratum in enumerate(states)}
+        pairs = [pair for cell in self.cells for _, pair in cell.pairs]
+        hidden = [cell.list_hidden(stores) for cell in self.cells]
+        return PairDetails(
+            sizes={cell.key: len(cell.pairs) for cell in self.cells},
+            states=np.array([numbers[pair.opening.stratum] for pair in pairs], np.int64),
+            times_s=np.reshape([pair.times_s for pair in pairs], (-1, 3)),
+            rivals=np.array([pair.rivals for pair in pairs]),
+            hidden=OverlapSample.of(
+                sources=[sample.sources for sample in hidden],
+                weights=[sample.weights for sample in hidden],
+                harms=[sample.harms for sample in hidden],
+                width=len(harm_names(stores)),
+            ),
         )
+
+
+def _group_first_faults(
+    seconds: SecondFaults, representatives: Sequence[int], shares: Mapping[Cell, float]
+) -> list[FirstFaults]:
+    """Return the first faults of each cause."""
+    typical = defaultdict[int, list[tuple[float, FirstFault]]](list)
+    for cell, share in shares.items():
+        typical[cell.number].append((share, _describe_first_fault(cell)))
+    by_cause = defaultdict[str, dict[int, list[tuple[float, FirstFault]]]](dict)
+    for number, source in enumerate(seconds.sources):
+        if not source.follows:
+            by_cause[source.cause][number] = [
+                (share, first._replace(number=number))
+                for share, first in typical[representatives[number]]
+            ]
+    return list(by_cause.values())
+
+
+def _describe_first_fault(cell: Cell) -> FirstFault:
+    """Return a cell's mean incident, with the effect of its probe."""
+    duration = cell.source.duration
+    return FirstFault(
+        number=cell.number,
+        active_s=duration.mean_s if duration else cell.probe.active_s,
+        duration_s=cell.mean_disturbance_s,
+        age_s=max(find_mean_age_s(cell.source), cell.mean_disturbance_s / 2),
+        stores=cell.probe.redundancy,
+    )
+
+
+def _sum_potentials(firsts: FirstFaults, seconds: SecondFaults, *, hits_master: bool) -> Potential:
+    """Return the annual potential; each field has the shape (first sources, second sources)."""
+    sums = np.zeros((len(Potential._fields), len(firsts), len(seconds.sources)))
+    for row, (number, incidents) in enumerate(firsts.items()):
+        for share, first in incidents:
+            potential = seconds.assess(first, hits_master=hits_master)
+            sums[:, row] += share * seconds.rates[number] * np.array(potential)
+    return Potential(*sums)

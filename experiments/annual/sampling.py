@@ -9,12 +9,13 @@ from __future__ import annotations
 
 from functools import lru_cache
 from math import sqrt
-from typing import Final, NamedTuple
+from typing import Final, Literal, NamedTuple
 
 import numpy as np
 
 from sengu.experiments.annual.harm import Floats
 from sengu.experiments.annual.sources import IncidentSource
+from sengu.sim.clock import YEAR_S
 from sengu.sim.streams import Stream, Streams
 
 _QUANTILES: Final[Floats] = 1.0 - 2.0 ** (-np.arange(121) / 4)
@@ -28,6 +29,18 @@ _FINEST_STRATUM: Final = 2.0**-8
 """Heuristic: few samples are large enough to stratify an outcome that is less likely than this."""
 
 _IRRATIONALS: Final = ((sqrt(5) - 1) / 2, sqrt(2) - 1, sqrt(3) - 1, sqrt(7) - 2, sqrt(11) - 3)
+
+_RECOVERY_S: Final = 60.0
+"""Heuristic: an incident outlasts even the shortest fault by about this long."""
+
+Proposal = Literal["defensive", "length", "age"]
+"""The importance sampling of durations.
+
+defensive: half follow their distribution, and half are drawn in proportion to their length, as the
+    harm of many faults is.
+length: all are drawn in proportion to their length, as is the chance of meeting another fault.
+age: half are drawn like that, and half by their square, as is the loss from a stale replica.
+"""
 
 
 class Injection(NamedTuple):
@@ -92,17 +105,17 @@ def _scrambled_point(stream: Stream, index: int) -> float:
 
 
 def select_injection(
-    source: IncidentSource, position: float, hosts_position: float, nonce: int
+    source: IncidentSource,
+    position: float,
+    hosts_position: float,
+    nonce: int,
+    proposal: Proposal = "defensive",
 ) -> tuple[Injection, float]:
-    """Return the injection at two coordinates, and the likelihood ratio of its duration.
-
-    Half of the durations follow their distribution, and half are drawn in proportion to their
-    length, as the harm of many faults is (importance sampling with a defensive mixture).
-    """
+    """Return the injection at two coordinates, and the likelihood ratio of its duration."""
     spared = select_spared_hosts(source, hosts_position)
     if source.duration is None:
         return Injection(source.name, None, spared, nonce), 1.0
-    cumulative = _proposal_cdf(source)
+    cumulative = _proposal_cdf(source, proposal)
     step = min(int(np.searchsorted(cumulative, position, side="right")), len(cumulative) - 1)
     ratio = (_QUANTILES[step] - _QUANTILES[step - 1]) / (cumulative[step] - cumulative[step - 1])
     quantile = float(_QUANTILES[step - 1] + (position - cumulative[step - 1]) * ratio)
@@ -118,6 +131,15 @@ def select_probe(source: IncidentSource, nonce: int) -> Injection:
     return Injection(source.name, quantile, (), nonce)
 
 
+def find_mean_age_s(source: IncidentSource) -> float:
+    """Return a fault's mean age at a random moment of it; 0 if its duration is constant."""
+    if source.duration is None:
+        return 0.0
+    durations_s = np.minimum(_durations(source), YEAR_S)
+    times_s = np.diff(_QUANTILES) * durations_s
+    return float(times_s @ durations_s / 2 / (times_s.sum() or 1.0))
+
+
 @lru_cache(maxsize=1024)
 def _durations(source: IncidentSource) -> Floats:
     """Return the duration in the middle of each step of the grid, in seconds."""
@@ -127,12 +149,18 @@ def _durations(source: IncidentSource) -> Floats:
 
 
 @lru_cache(maxsize=1024)
-def _proposal_cdf(source: IncidentSource) -> Floats:
+def _proposal_cdf(source: IncidentSource, proposal: Proposal) -> Floats:
     """Return the cumulative probability of the proposal at each quantile of the grid."""
     natural = np.diff(_QUANTILES)
-    biased = natural * _durations(source)
-    length_biased = biased / biased.sum() if biased.any() else natural
-    cumulative = np.cumsum(natural + length_biased)
+    if proposal == "defensive":
+        biased = natural * _durations(source)
+        density = natural + (biased / biased.sum() if biased.any() else natural)
+    else:
+        lengths_s = np.minimum(_durations(source), YEAR_S) + _RECOVERY_S
+        density = natural * lengths_s / (natural @ lengths_s)
+        if proposal == "age":
+            density += density * lengths_s / (density @ lengths_s)
+    cumulative = np.cumsum(density)
     return np.concatenate([[0.0], cumulative / cumulative[-1]])
 
 

@@ -9,6 +9,7 @@ from math import sqrt
 from typing import NamedTuple
 
 import numpy as np
+from numpy.typing import ArrayLike
 
 from sengu.experiments.annual.harm import Floats, Ints
 
@@ -82,18 +83,19 @@ class CellSample:
         Wolter, "Introduction to Variance Estimation", 2007, chapter 8). That is conservative.
         """
         contributions = self.weights[:, None] * (values - values[:1])
-        terms: Floats = np.diff(contributions, axis=0) * self._error_factor
+        terms: Floats = np.diff(contributions, axis=0) * error_factor(self.size)
         return terms
 
     def perturb_weights(self, signs: Floats) -> Floats:
         """Return weight changes whose product with any values is ``signs @ error_terms``."""
         changes: Floats = -np.diff(signs, prepend=0.0, append=0.0) * self.weights
         changes[:, 0] = -changes[:, 1:].sum(axis=1)
-        return changes * self._error_factor
+        return changes * error_factor(self.size)
 
-    @property
-    def _error_factor(self) -> float:
-        return sqrt(self.size / (2 * max(1, self.size - 1)))
+
+def error_factor(size: int) -> float:
+    """Return the factor that turns the successive differences of a sample into error terms."""
+    return sqrt(size / (2 * max(1, size - 1)))
 
 
 def weigh(ratios: Floats) -> Floats:
@@ -112,12 +114,45 @@ class OverlapSample(NamedTuple):
     Attributes:
         sources: the indices of the first and the second source; shape (pairs, 2).
         weights: the times a year that a pair represents if both sources have a rate of 1 a year.
+            With `PairDetails`, this holds while the design is in the pair's state.
         harms: the joint harm minus the harm of each fault alone; it may be negative.
     """
 
     sources: Ints
     weights: Floats
     harms: Floats
+
+    @classmethod
+    def of(
+        cls, sources: ArrayLike, weights: ArrayLike, harms: ArrayLike, width: int
+    ) -> OverlapSample:
+        """Build a sample from lists, which may be empty; ``width`` is that of a harm vector."""
+        return cls(
+            sources=np.array(sources, np.int64).reshape(-1, 2),
+            weights=np.array(weights, np.float64).ravel(),
+            harms=np.array(harms, np.float64).reshape(-1, width),
+        )
+
+
+@dataclass(frozen=True, eq=False)
+class PairDetails:
+    """The strata and the timing of an `OverlapSample`.
+
+    Attributes:
+        sizes: the number of pairs in each stratum, by the name of its random numbers; in order.
+        states: the index of the state before each pair.
+        times_s: the duration of the first fault, the delay of the second, and the second's
+            duration; shape (pairs, 3). A constant second duration includes the recovery.
+        rivals: if the pair promotes a stale replica, the expected number of failovers that would
+            have done so earlier, at a rate of 1 a year of the second source. Only the first counts.
+        hidden: the two outcomes that each stratum may have missed, in any state.
+    """
+
+    sizes: dict[str, int]
+    states: Ints
+    times_s: Floats
+    rivals: Floats
+    hidden: OverlapSample
 
 
 @dataclass(frozen=True, eq=False)
@@ -138,6 +173,7 @@ class IncidentTable:
         starts: the first state of each part; it is that of the design file.
         joint: the state of each part in each joint state. An empty tuple stands for all joint
             states that are not listed. A design of one part has none.
+        pair_details: more about ``overlaps``; None in a stored table that lacks it.
     """
 
     stores: tuple[str, ...]
@@ -148,6 +184,7 @@ class IncidentTable:
     size: int
     starts: tuple[int, ...] = (0,)
     joint: tuple[tuple[int, ...], ...] = ()
+    pair_details: PairDetails | None = None
 
     @property
     def parts(self) -> list[slice]:

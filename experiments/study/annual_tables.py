@@ -25,10 +25,10 @@ from sengu.experiments.annual.estimator import (
     require_integrable,
     summarise_table,
 )
-from sengu.experiments.annual.harm import harm_names
+from sengu.experiments.annual.harm import Floats, assume_single_episodes, harm_names
 from sengu.experiments.annual.incidents import NotIntegrable
 from sengu.experiments.annual.sources import IncidentSource, list_sources
-from sengu.experiments.annual.table import CellSample, IncidentTable, OverlapSample
+from sengu.experiments.annual.table import CellSample, IncidentTable, OverlapSample, PairDetails
 from sengu.experiments.results.atomic_write import atomic_write
 from sengu.experiments.results.checksums import digest
 from sengu.experiments.simulation.maps import MapInOrder
@@ -281,8 +281,15 @@ def _read_table(document: dict[str, Any]) -> IncidentTable:
     stores = tuple(document["stores"])
     to_current = np.equal.outer(document["harms"], harm_names(stores))
 
-    def read_harms(rows: list[list[float]]) -> Any:
-        return np.array(rows).reshape(-1, len(to_current)) @ to_current
+    def read_harms(rows: list[list[float]]) -> Floats:
+        harms: Floats = np.array(rows).reshape(-1, len(to_current)) @ to_current
+        if "episode_s" not in document["harms"]:
+            assume_single_episodes(harms)
+        return harms
+
+    def read_pairs(stored: list[Any]) -> OverlapSample:
+        sources, weights, harms = stored
+        return OverlapSample.of(sources, weights, read_harms(harms), len(harm_names(stores)))
 
     cells = tuple(
         CellSample(
@@ -299,15 +306,22 @@ def _read_table(document: dict[str, Any]) -> IncidentTable:
         )
         for cell in document["cells"]
     )
-    pairs, weights, harms = document["overlaps"]
+    details = None
+    if stored := document.get("pair_details"):
+        details = PairDetails(
+            sizes=stored["sizes"],
+            states=np.array(stored["states"], np.int64),
+            times_s=np.reshape(stored["times_s"], (-1, 3)),
+            rivals=np.array(stored["rivals"]),
+            hidden=read_pairs(stored["hidden"]),
+        )
     return IncidentTable(
         stores=stores,
         masters=tuple(map(tuple, document["masters"])),
         representatives=tuple(document["representatives"]),
         cells=cells,
-        overlaps=OverlapSample(
-            np.array(pairs, np.int64).reshape(-1, 2), np.array(weights), read_harms(harms)
-        ),
+        overlaps=read_pairs(document["overlaps"]),
+        pair_details=details,
         size=document["size"],
         starts=tuple(document.get("starts", [0])),  # Tables of format 6 have one part.
         joint=tuple(map(tuple, document.get("joint", []))),

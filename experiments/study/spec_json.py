@@ -30,7 +30,7 @@ SPEC: Final = "spec.json"
 Document = dict[str, Any]
 """The contents of the file."""
 
-FORMAT: Final = 8
+FORMAT: Final = 9
 """The format that this version writes. Files from sengu 0.1.0 state none, and have format 1."""
 
 MIGRATIONS: Final[Mapping[int, Callable[[Document], Document]]] = {
@@ -41,6 +41,7 @@ MIGRATIONS: Final[Mapping[int, Callable[[Document], Document]]] = {
     5: lambda document: {**document, "estimator": "years"},
     6: dict,
     7: dict,
+    8: dict,
 }
 """Functions that convert a document of format n to format n + 1, by n.
 

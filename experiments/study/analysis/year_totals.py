@@ -188,6 +188,8 @@ def _read_harm(
     harms["split_written_s"] = split_share * run["split_brain_written_s"]
     own, total = (part["failovers_true"] + part["failovers_false"] for part in (row, run))
     harms["needless_failovers"] = own / (total or 1) * run["failovers_needless"]
+    episode_s = row["longest_split_s"]
+    harms["episode_s"] = row["split_brain_s"] if episode_s is None else episode_s
     vector = to_vector(harms | store_harms, stores)
     vector[LONG] = count_long_split_brains(vector)
     return vector

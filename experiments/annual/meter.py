@@ -1,0 +1,57 @@
+"""Measure one incident in a world that has had others before."""
+
+from __future__ import annotations
+
+from collections import Counter
+
+from sengu.experiments.annual.harm import Floats, mark_data_loss, mark_episodes, read_harm
+from sengu.experiments.simulation.recording.driven_world import DrivenWorld
+from sengu.experiments.simulation.recording.redundancy import (
+    Redundancy,
+    read_redundancy,
+    read_write_rates,
+)
+from sengu.sim.clock import to_seconds
+from sengu.sim.faults import Fault
+
+
+class IncidentMeter:
+    """The harm in a world from now on.
+
+    Attributes:
+        redundancy: the condition of the data stores just before a fault first ended.
+    """
+
+    def __init__(self, run: DrivenWorld) -> None:
+        self._world = run.world
+        self._recorder = run.recorder
+        self._harm_before = self._read_totals()
+        self._losses_before = self._count_total_losses()
+        self._incidents_before = len(run.recorder.incidents)
+        self.redundancy: tuple[Redundancy, ...] = ()
+        run.world.board.listen(self._on_fault)
+
+    def read_harm(self) -> Floats:
+        """Return the harm vector."""
+        # Differences of running totals leave rounding errors.
+        harm = (self._read_totals() - self._harm_before).round(6)
+        mark_episodes(harm, [self._find_episode_s(store) for store in self._world.stores])
+        if erased := self._count_total_losses() - self._losses_before:
+            mark_data_loss(harm, read_write_rates(self._world), erased)
+        return harm
+
+    def _on_fault(self, fault: Fault, began: bool) -> None:
+        if not (began or self.redundancy):
+            self.redundancy = read_redundancy(self._world)
+
+    def _read_totals(self) -> Floats:
+        self._recorder.close()
+        return read_harm(self._recorder)
+
+    def _count_total_losses(self) -> Counter[str]:
+        return Counter({name: store.total_losses for name, store in self._world.stores.items()})
+
+    def _find_episode_s(self, store: str) -> float:
+        incidents = self._recorder.incidents[self._incidents_before :]
+        longest_ns = max((incident.episode_ns.get(store, 0) for incident in incidents), default=0)
+        return to_seconds(longest_ns)
