@@ -50,6 +50,9 @@ outage lasts until the repair.
 IMPLAUSIBLE: Final = 0.005
 """Heuristic: the same for an outcome of which the sample shows no sign."""
 
+_MAX_IMPLAUSIBLE_S: Final = 6 * 3600.0
+"""Heuristic: the longest such outcome. A harmless fault of weeks would else take all the work."""
+
 _MISSED: Final = 1.5
 """By the rule of three, a sample can miss three outcomes; that is two standard errors of this."""
 
@@ -347,8 +350,12 @@ class Cell:
         may_stop = fails_over or self._has_random_hosts or seen[:, DOWN].any()
         intervention_s = _INTERVENTION_S if fails_over else 0.0
 
-        outage = self._hidden_outage(harms, intervention_s)
-        split_brain = self._hidden_split_brain(harms, intervention_s, columns.write_rates)
+        fault_s = self.source.duration.mean_s if self.source.duration else self.mean_duration_s
+        if not may_stop:
+            fault_s = min(fault_s, _MAX_IMPLAUSIBLE_S)
+
+        outage = self._hidden_outage(harms, fault_s, intervention_s)
+        split_brain = self._hidden_split_brain(harms, fault_s, intervention_s, columns.write_rates)
         move: dict[str, float] = {}
         vectors = np.array(
             [to_vector(harm, columns.stores) for harm in (outage, split_brain, move)]
@@ -364,13 +371,11 @@ class Cell:
         share = (len(harms) + 1) / (len(harms) + 1 + self._discarded)
         return vectors, share * np.array(counts)
 
-    @property
-    def _mean_fault_s(self) -> float:
-        return self.source.duration.mean_s if self.source.duration else self.mean_duration_s
-
-    def _hidden_outage(self, harms: Floats, intervention_s: float) -> dict[str, float]:
+    def _hidden_outage(
+        self, harms: Floats, fault_s: float, intervention_s: float
+    ) -> dict[str, float]:
         """Return the harm that an outage until the fault's end would add."""
-        missed_s = self._mean_fault_s
+        missed_s = fault_s
         # If the affected hosts are random, a fault may also be milder than all that were sampled.
         if not self._has_random_hosts:
             mean_down_s = float(self.weights @ harms[:, DOWN])
@@ -378,14 +383,14 @@ class Cell:
         return {"down_s": missed_s + intervention_s}
 
     def _hidden_split_brain(
-        self, harms: Floats, intervention_s: float, write_rates: dict[str, float]
+        self, harms: Floats, fault_s: float, intervention_s: float, write_rates: dict[str, float]
     ) -> dict[str, float]:
         """Return the harm of a split brain that the sample may have missed.
 
         Only a transient fault leaves two masters with clients for its whole duration.
         """
         if self.source.is_transient:
-            split_s = self._mean_fault_s
+            split_s = fault_s
             mean_split_s = float(self.weights @ harms[:, SPLIT])
             written_s = min(split_s, mean_split_s + _SWITCHING_S)
         else:

@@ -264,12 +264,12 @@ class Integration:
         shares = dict(zip(self._strata(), model.occupancy.tolist(), strict=True))
         whole = {stratum: shares[stratum] for stratum in self._joint.strata.values()} or shares
         if self._overlaps and self._overlaps.covers(whole):
-            steps = self._overlaps.explore(_TOLERANCES * _levels(model))
+            steps = self._overlaps.explore(_TOLERANCES * _levels(model, effort))
             if not steps:
                 return model
         else:
             self._overlaps = self._plan_overlaps(shares, whole)
-            steps = self._overlaps.explore(_TOLERANCES * _levels(model))
+            steps = self._overlaps.explore(_TOLERANCES * _levels(model, effort))
         self._runner.run(steps)
         return self._solve()
 
@@ -415,7 +415,7 @@ class Integration:
         candidates = list(self._pair_candidates(model))
         if not (self._overlaps and candidates):
             return False
-        levels = _levels(model)
+        levels = _levels(model, effort)
         rows = slice(-self._overlaps.size, None)
         from_pairs = model.frequencies[rows] @ model.harms[rows][:, _TARGETED]
         goals = _ACCEPTABLE * (effort.error_share * _TOLERANCES * levels) ** 2

@@ -210,7 +210,7 @@ INCIDENTS = (
     _seconds("longest_fault_s", "duration of the longest fault that ended during the incident"),
     _seconds("stale_s", "longest fault of 6 h or more that left a running replica behind"),
     Column(
-        "backlog_writes",
+        "writes_missed",
         "number",
         "writes",
         "writes that a stale or dead replica missed during a fault of 6 h or more",
@@ -280,7 +280,7 @@ ADDED: Final[Mapping[tuple[str, str], float | str | None]] = {
     ("incidents", "longest_split_s"): None,
     ("incidents", "longest_fault_s"): None,
     ("incidents", "stale_s"): None,
-    ("incidents", "backlog_writes"): None,
+    ("incidents", "writes_missed"): None,
     ("causes", "unserved_s"): None,
     ("loads", "takeover_per_s"): None,
 }

@@ -39,7 +39,7 @@ class LongFault(NamedTuple):
     target: str
     longest_fault_s: float
     stale_s: float
-    backlog_writes: float
+    writes_missed: float
 
 
 class _Pairs(NamedTuple):
@@ -65,7 +65,7 @@ class UnseenOverlaps:
         self._master_fault_s = failover_fault_s / max(1, failovers)
         self._lasts_s = np.array([fault.longest_fault_s for fault in faults])
         self._stale_s = np.array([fault.stale_s for fault in faults])
-        self._backlogs = np.array([fault.backlog_writes for fault in faults])
+        self._backlogs = np.array([fault.writes_missed for fault in faults])
 
     def widen_downtime(self, minutes: Interval) -> Interval:
         """Allow for outages while a long fault and a master's, or two long ones, are active."""

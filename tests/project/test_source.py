@@ -53,6 +53,7 @@ WITHOUT_UNIT = {
     "high": "as estimate",
     "writes_lost": "a count of writes; the name says so",
     "writes_lost_before": "as writes_lost",
+    "writes_missed": "as writes_lost",
     "needless_failovers": "as writes_lost",
 }
 

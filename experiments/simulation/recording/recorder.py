@@ -62,7 +62,7 @@ class Incident:
     episode_ns: dict[str, int] = field(default_factory=dict)
     longest_fault_s: float = 0.0
     stale_s: float = 0.0
-    backlog_writes: float = 0.0
+    writes_missed: float = 0.0
 
     @property
     def escalated_s(self) -> float:
@@ -361,7 +361,7 @@ class Recorder:
                 incident.stale_s = max(incident.stale_s, lasts_s)
             if store.has_stale_replica or store.has_dead_server:
                 backlog += store.writes_per_s * lasts_s
-        incident.backlog_writes = max(incident.backlog_writes, backlog)
+        incident.writes_missed = max(incident.writes_missed, backlog)
 
     def _close_incident_meters(self) -> None:
         self.classes.close()

@@ -111,7 +111,7 @@ def _incident_row(point: Point, number: int, incident: Incident, origin_ns: int)
         "longest_split_s": to_seconds(max(incident.episode_ns.values(), default=0)),
         "longest_fault_s": incident.longest_fault_s,
         "stale_s": incident.stale_s,
-        "backlog_writes": incident.backlog_writes,
+        "writes_missed": incident.writes_missed,
     }
 
 
