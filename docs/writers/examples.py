@@ -26,14 +26,13 @@ from tempfile import TemporaryDirectory
 from typing import Final, NamedTuple
 
 from docs.writers.markdown import BLOCK, LINK, ROOT, fenced
-from sengu.experiments.study.workers import KILLED
 
 PAGES: Final = {
     "readme": ROOT / "README.md",
     "tutorial": ROOT / "docs/tutorial.md",
     "gallery": ROOT / "docs/gallery.md",
 }
-_FAILURES: Final = ("Traceback", "sengu: internal error", KILLED)
+_FAILURES: Final = ("Traceback", "sengu: internal error", "sengu: a worker process")
 _COLUMNS: Final = "100"
 # Figures have few flat colours: a palette makes the file a third of its size.
 _COLOURS: Final = 256

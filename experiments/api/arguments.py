@@ -149,9 +149,9 @@ def read_integer(name: str, value: object, least: int = 0, most: int | None = No
 
 def read_workers(value: object) -> int:
     """Return the number of worker processes; 0 means one for each CPU."""
-    from sengu.experiments.study.workers import count_processors
+    from sengu.experiments.study.workers import count_processors, limit_workers
 
-    return read_integer("workers", value, 0, 1024) or count_processors()
+    return limit_workers(read_integer("workers", value, 0, 1024)) or count_processors()
 
 
 def read_duration(name: str, text: object, *, least_ns: int = 1) -> int:

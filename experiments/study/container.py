@@ -1,12 +1,15 @@
-"""CPU and memory limits of this process, from its control groups.
+"""CPU and memory limits of this process, from its control groups and its machine.
 
-Linux exposes them in files: ``cpu.max`` and ``memory.max`` of version 2 (Documentation/admin-guide/
+Linux has a file for each: ``cpu.max`` and ``memory.max`` of version 2 (Documentation/admin-guide/
 cgroup-v2.rst), ``cpu.cfs_quota_us`` and ``memory.limit_in_bytes`` of version 1 (scheduler/
 sched-bwc.rst, cgroup-v1/memory.rst). The limits of all ancestor groups also apply.
 """
 
 from __future__ import annotations
 
+import ctypes
+import os
+import sys
 from collections.abc import Iterator
 from contextlib import suppress
 from math import inf
@@ -25,6 +28,19 @@ def read_limits(root: Path = Path("/")) -> Limits:
     """Return the limits of this process, reading the files below ``root``."""
     by_group = [(_cpu_limit(group), _memory_limit(group)) for group in _cgroup_directories(root)]
     return Limits(*(min(values) for values in zip(*by_group, (inf, inf), strict=True)))
+
+
+def read_machine_memory_bytes() -> float:
+    """Return the size of the physical memory, or infinity if the system does not report it."""
+    size_bytes = 0
+    if sys.platform == "win32":
+        kibibytes = ctypes.c_ulonglong()
+        ctypes.windll.kernel32.GetPhysicallyInstalledSystemMemory(ctypes.byref(kibibytes))
+        size_bytes = 1024 * kibibytes.value
+    else:
+        with suppress(ValueError, OSError):
+            size_bytes = os.sysconf("SC_PHYS_PAGES") * os.sysconf("SC_PAGE_SIZE")
+    return size_bytes if size_bytes > 0 else inf
 
 
 def _cgroup_directories(root: Path) -> Iterator[Path]:

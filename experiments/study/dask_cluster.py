@@ -164,7 +164,7 @@ def _copy_outcome(future: Future[T], remote: Future[T]) -> None:
     if error is None:
         future.set_result(remote.result())
     elif type(error).__name__ == "KilledWorker":
-        future.set_exception(ClusterLost("Dask workers were killed repeatedly (out of memory?)"))
+        future.set_exception(ClusterLost("Dask workers were killed repeatedly; see their logs"))
     elif type(error).__module__.startswith("distributed."):
         future.set_exception(
             ClusterLost(f"lost the connection to the Dask cluster: {_summarise_error(error)}")

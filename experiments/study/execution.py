@@ -38,7 +38,6 @@ from sengu.experiments.study.storage import (
 from sengu.experiments.study.stored_years import Scratch, StoredYears
 from sengu.experiments.study.version_check import require_code, verify_saved_chunks
 from sengu.experiments.study.workers import (
-    KILLED,
     InlineExecutor,
     LocalFirstExecutor,
     WorkStopped,
@@ -249,8 +248,9 @@ def execute(
             return scheduler.run(executor, in_flight)
         except BrokenExecutor as error:
             scheduler.save_running()
-            message = str(error) if isinstance(error, ClusterLost) else KILLED
-            raise StudyError(message) from None
+            if isinstance(error, ClusterLost):
+                raise StudyError(str(error)) from None
+            raise  # `process_pool` reports how its worker ended.
         except (KeyboardInterrupt, RunFailed, StudyRefused) as error:
             if isinstance(error, KeyboardInterrupt) and isinstance(executor, LocalFirstExecutor):
                 executor.stop_work()

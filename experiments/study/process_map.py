@@ -14,6 +14,7 @@ from dataclasses import dataclass, field
 from multiprocessing.connection import wait
 from typing import Any, Final, TypeVar
 
+from sengu.experiments.study.errors import StudyError
 from sengu.experiments.study.interruption import defer_interruptions
 from sengu.experiments.study.worker_process import Reply, WorkerProcess
 
@@ -88,7 +89,10 @@ class ProcessMap:
         items: Iterable[T],
         on_progress: Callable[[float], object] = lambda items: None,
     ) -> Iterator[R]:
-        """Map on the workers. ``on_progress`` gets the work that is done but not yet yielded."""
+        """Map on the workers. ``on_progress`` gets the work that is done but not yet yielded.
+
+        Raises StudyError if a worker dies, or if `stop` discards an item of this call.
+        """
         job = _Job(work, items)
         with defer_interruptions():
             while len(self._pool) < min(self.workers, len(job.items)):
@@ -140,7 +144,10 @@ class ProcessMap:
 
     def _collect(self) -> None:
         """Wait for messages, and record each with its job, which may be that of another call."""
-        ready = wait([worker.process.connection for worker in self._pool if worker.task])
+        busy = [worker.process.connection for worker in self._pool if worker.task]
+        if not busy:
+            raise StudyError("the worker processes were stopped before their work was done")
+        ready = wait(busy)
         for worker in self._pool:
             if worker.task is None or worker.process.connection not in ready:
                 continue

@@ -20,8 +20,8 @@ from sengu.experiments.spec.profile import ProfileSpec
 from sengu.experiments.study.errors import StudyError
 from sengu.experiments.study.pace import REPORT_TO_PARENT
 from sengu.experiments.study.workers import (
-    KILLED,
     WorkStopped,
+    describe_exit,
     init_worker,
     prepare_spawn,
     run_abortable,
@@ -62,20 +62,20 @@ class WorkerProcess:
             self._process.start()
 
     def send(self, work: Callable[[Any], object], item: object) -> None:
-        """Start ``work(item)``; raises StudyError if the process was killed."""
+        """Start ``work(item)``; raises StudyError if the process has died."""
         pickled = BytesIO()
         _SpecPickler(pickled).dump((work, (item,), {}))
         try:
             self.connection.send_bytes(pickled.getvalue())
         except OSError:
-            raise StudyError(KILLED) from None
+            raise StudyError(self._describe_failure()) from None
 
     def receive(self) -> Reply | float:
         """Return the reply, or the share of the call that is done; raises StudyError as `send`."""
         try:
             message: Reply | float = self.connection.recv()
         except (EOFError, OSError):
-            raise StudyError(KILLED) from None
+            raise StudyError(self._describe_failure()) from None
         return message
 
     def stop(self) -> None:
@@ -86,6 +86,12 @@ class WorkerProcess:
     def join(self) -> None:
         """Wait until the process has exited."""
         self._process.join()
+
+    def _describe_failure(self) -> str:
+        """Say how the process ended, once its connection has broken."""
+        self.stop()
+        self.join()
+        return describe_exit(self._process.exitcode)
 
 
 def _serve(calls: Connection, stop: Connection) -> None:

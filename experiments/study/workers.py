@@ -36,7 +36,7 @@ from typing import Any, Final, ParamSpec, TypeVar
 
 from sengu.experiments.simulation.recording.garbage import collect_between_runs, freeze_modules
 from sengu.experiments.study.command_scope import stop_shared_workers
-from sengu.experiments.study.container import read_limits
+from sengu.experiments.study.container import read_limits, read_machine_memory_bytes
 from sengu.experiments.study.errors import StudyError
 from sengu.experiments.study.interruption import call_interruptibly, defer_interruptions
 from sengu.experiments.study.safe_path import safe_path
@@ -46,6 +46,15 @@ T = TypeVar("T")
 R = TypeVar("R")
 
 KILLED: Final = "a worker process was killed (out of memory?)"
+
+_SIGKILL: Final = 9
+"""The signal with which a system that is out of memory ends a process; Windows lacks its name."""
+
+_MAX_WINDOWS_WORKERS: Final = 61
+"""The limit of a pool on Windows, from Python 3.11's ``concurrent/futures/process.py``."""
+
+_MEMORY_SHARE: Final = 0.5
+"""Heuristic: the share of a machine's memory to use; other programs need the rest."""
 
 _STARTUP_S: Final = 2.0
 """The approximate start-up time of new processes."""
@@ -78,14 +87,31 @@ _BLOCKED_IN_WORKERS: Final = (
 def count_processors() -> int:
     """Return the number of processors to use, which is 1 in a worker process.
 
-    In a container, the CPU quota and the memory per worker also limit this number.
+    The machine's memory and a container's quotas also limit this number.
     """
     if multiprocessing.parent_process() is not None:
         return 1
     available = len(os.sched_getaffinity(0)) if hasattr(os, "sched_getaffinity") else os.cpu_count()
     allowed = read_limits()
-    workers = (allowed.memory_bytes - _PARENT_BYTES) / _WORKER_BYTES
-    return max(1, floor(min(ceil(min(available or 1, allowed.processors)), workers)))
+    processors = ceil(min(available or 1, allowed.processors))
+    memory_bytes = min(allowed.memory_bytes, _MEMORY_SHARE * read_machine_memory_bytes())
+    fitting = (memory_bytes - _PARENT_BYTES) / _WORKER_BYTES
+    return limit_workers(max(1, floor(min(processors, fitting))))
+
+
+def limit_workers(workers: int) -> int:
+    """Reduce a number of workers to the most that this platform can wait for."""
+    return min(workers, _MAX_WINDOWS_WORKERS) if sys.platform == "win32" else workers
+
+
+def describe_exit(code: int | None) -> str:
+    """Say how a worker died, given its `multiprocessing.Process.exitcode` if that is known."""
+    if code == -_SIGKILL:
+        return KILLED
+    if code is not None and code < 0:
+        return f"a worker process was ended by signal {-code}"
+    detail = "" if code is None else f" with code {code}"
+    return f"a worker process exited unexpectedly{detail}; to run without workers: --workers 1"
 
 
 class InlineExecutor(Executor):
@@ -138,6 +164,8 @@ class Workers(ProcessPoolExecutor):
         # This starts multiprocessing's resource tracker, which must outlive a closed terminal.
         with safe_path(), block_signals(_TERMINAL_SIGNALS):
             super().__init__(workers, context, init_worker, (stop, patient))
+        # The base class drops its reference on shutdown.
+        self._started = self._processes
 
     def submit(self, fn: Callable[P, T], /, *args: P.args, **kwargs: P.kwargs) -> Future[T]:
         """Submit ``fn``; any workers started for it ignore Ctrl-C and SIGTERM."""
@@ -149,6 +177,13 @@ class Workers(ProcessPoolExecutor):
     def stop_work(self) -> None:
         """Abort all work with `WorkStopped`."""
         self._stop.close()
+
+    def describe_failure(self) -> str:
+        """Say how the worker that broke the pool ended; call this after `shutdown`."""
+        codes = {process.exitcode for process in self._started.values()}
+        # The pool itself ends the other workers, with these codes.
+        own_codes = codes - {None, 0, 1, -signal.SIGTERM}
+        return describe_exit(next(iter(own_codes), None))
 
 
 class LocalFirstExecutor(Executor):
@@ -204,7 +239,7 @@ def process_pool(workers: int) -> Iterator[Workers]:
 
     The workers are not killed, because one that dies while sending a result would block this
     process. The shutdown cannot be interrupted, because the workers would then wait for work
-    forever. Raises StudyError if a worker was killed.
+    forever. Raises StudyError if a worker died.
     """
     stop_shared_workers()  # The memory budget allows for only one set of workers.
     pool = Workers(workers)
@@ -215,7 +250,7 @@ def process_pool(workers: int) -> Iterator[Workers]:
         with defer_interruptions():
             pool.shutdown(cancel_futures=True)
         if isinstance(error, BrokenExecutor):
-            raise StudyError(KILLED) from None
+            raise StudyError(pool.describe_failure()) from None
         raise
     with defer_interruptions():
         pool.shutdown()

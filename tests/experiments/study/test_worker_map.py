@@ -4,6 +4,7 @@ import multiprocessing
 import os
 import signal
 import time
+from contextlib import suppress
 from functools import partial
 from typing import NamedTuple
 
@@ -110,3 +111,20 @@ def test_a_killed_worker_is_reported(eager_pool):
     """A command would hang after the system has killed a worker for lack of memory."""
     with pytest.raises(StudyError, match="was killed"), worker_map(2) as map_over:
         list(map_over(signal.raise_signal, [signal.SIGKILL] * 2))
+
+
+def test_a_worker_that_exits_does_not_suggest_memory(eager_pool):
+    """A user would look for a lack of memory that does not exist."""
+    with (
+        pytest.raises(StudyError, match="exited unexpectedly with code 3"),
+        worker_map(2) as map_over,
+    ):
+        list(map_over(os._exit, [3, 3]))
+
+
+def test_a_map_whose_workers_were_stopped_raises():
+    """The outer map would wait forever."""
+    with pytest.raises(StudyError, match="were stopped"), worker_map(2, long=True) as outer:
+        for _ in outer(abs, range(10_000)):
+            with suppress(ValueError), worker_map(2):
+                raise ValueError

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import gc
+import os
 import subprocess
 import sys
 import time
@@ -13,10 +14,13 @@ from pathlib import Path
 
 import pytest
 
+from sengu.experiments.api.arguments import read_workers
 from sengu.experiments.simulation.recording import garbage
 from sengu.experiments.simulation.recording.driven_world import Resettable
 from sengu.experiments.simulation.recording.garbage import collect_after_run, collect_between_runs
+from sengu.experiments.study import workers
 from sengu.experiments.study.container import Limits, read_limits
+from sengu.experiments.study.errors import StudyError
 from sengu.experiments.study.workers import (
     KILLED,
     WorkStopped,
@@ -185,6 +189,7 @@ def test_the_limits_of_a_container_are_read(
 def test_a_small_container_gets_few_workers(monkeypatch: pytest.MonkeyPatch) -> None:
     """If this fails, a study in a small container would start too many workers and be killed."""
     monkeypatch.setattr("os.sched_getaffinity", lambda _: range(64), raising=False)
+    monkeypatch.setattr(workers, "read_machine_memory_bytes", lambda: inf)
     for allowed, number in (((inf, inf), 64), ((1.5, inf), 2), ((8, 1.2e9), 2), ((8, 1e8), 1)):
         monkeypatch.setattr(
             "sengu.experiments.study.workers.read_limits", lambda a=allowed: Limits(*a)
@@ -215,3 +220,24 @@ def test_a_killed_worker_ends_the_others_although_work_was_cancelled() -> None:
     command = [sys.executable, "-c", KILL_WITH_CANCELLED_WORK]
     ended = subprocess.run(command, capture_output=True, text=True, timeout=120, check=False)
     assert (ended.returncode, ended.stderr) == (1, f"{KILLED}\n")
+
+
+def test_a_pool_reports_the_exit_code_of_its_worker() -> None:
+    """If this fails, a worker that exits by itself is blamed on memory."""
+    with (
+        pytest.raises(StudyError, match="exited unexpectedly with code 3"),
+        process_pool(1) as pool,
+    ):
+        submit(pool, os._exit, 3).result()
+
+
+def test_memory_and_windows_limit_the_workers(monkeypatch: pytest.MonkeyPatch) -> None:
+    """If this fails, a laptop swaps, or Windows refuses the pool of a large machine."""
+    assert 1e8 < workers.read_machine_memory_bytes() < inf
+    monkeypatch.setattr("os.sched_getaffinity", lambda _: range(128), raising=False)
+    monkeypatch.setattr(workers, "read_limits", lambda: Limits(inf, inf))
+    monkeypatch.setattr(workers, "read_machine_memory_bytes", lambda: 8e9)
+    assert count_processors() == 9
+    monkeypatch.setattr(workers, "read_machine_memory_bytes", lambda: 1e12)
+    monkeypatch.setattr(sys, "platform", "win32")
+    assert count_processors() == read_workers(100) == 61
