@@ -5,6 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import TYPE_CHECKING, Final
 
+from sengu.experiments.simulation.trials.quiet_minute import is_protected_without_faults
+
 if TYPE_CHECKING:
     from sengu.experiments.study.plan import Study
     from sengu.experiments.study.result import StudyResult
@@ -15,23 +17,27 @@ _UNATTENDED_SHARE: Final = 0.1
 
 def describe_missing_operators(study: Study, result: StudyResult) -> Iterator[str]:
     """Yield a warning for each profile whose lack of `people` leaves the system unrepaired."""
-    unattended = {point.profile_name for point in study.points if point.profile.people is None}
+    unattended = [point for point in study.points if point.profile.people is None]
     if not unattended or result.stored_years is None:
         return
     failovers = ["failovers_true", "failovers_false"]
-    runs = result.stored_years.load_columns(
-        "runs", ("profile", "status", "good_s", "horizon_s", *failovers)
-    )
-    for name in sorted(unattended):
-        profile_runs = runs[(runs["profile"] == name) & (runs["status"] == "ok")]
-        share = (
-            1 - profile_runs["good_s"].sum() / profile_runs["horizon_s"].sum()
-            if len(profile_runs)
-            else 0.0
-        )
-        if share > _UNATTENDED_SHARE and profile_runs[failovers].sum().sum():
+    columns = ("design", "profile", "status", "good_s", "unprotected_s", "horizon_s", *failovers)
+    all_runs = result.stored_years.load_columns("runs", columns)
+    for name in sorted({point.profile_name for point in unattended}):
+        runs = all_runs[(all_runs["profile"] == name) & (all_runs["status"] == "ok")]
+        if not runs[failovers].sum().sum():
+            continue
+        # No operator can restore redundancy that a design never had.
+        never_redundant = [
+            point.design_name
+            for point in unattended
+            if point.profile_name == name and not is_protected_without_faults(point.design)
+        ]
+        by_design_s = runs[runs["design"].isin(never_redundant)]["unprotected_s"].sum()
+        share = 1 - (runs["good_s"].sum() + by_design_s) / runs["horizon_s"].sum()
+        if share > _UNATTENDED_SHARE:
             yield (
                 f"{name} has no `people`, so no operator is on call: the system was down, split or "
-                f"without redundancy for {100 * share:.0f} % of the time. Add a `people` block to "
-                "the profile, unless that is intended"
+                f"without its redundancy for {100 * share:.0f} % of the time. Add a `people` block "
+                "to the profile, unless that is intended"
             )

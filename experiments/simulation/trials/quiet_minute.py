@@ -38,6 +38,11 @@ def failure_without_faults(design: DesignSpec) -> Failure | None:
     return Failure(f"the availability class is {world.service.availability_class}", ())
 
 
+def is_protected_without_faults(design: DesignSpec) -> bool:
+    """Return whether a healthy design would survive the loss of any one master or backend host."""
+    return run_trial(TrialConfig(design, (), _LASTS_NS)).world.service.is_protected
+
+
 def splits_without_faults(design: DesignSpec) -> bool:
     """Return whether clients cause a split brain merely by renewing their connections."""
     uses = (use for each in design.applications.values() for use in each.stores.values())

@@ -7,6 +7,7 @@ import re
 
 import pytest
 
+import sengu
 from sengu.experiments.cli import main
 from sengu.experiments.study.analysis.sweep import Variation, combinations, label, read_variation
 
@@ -79,6 +80,20 @@ def test_a_profile_without_operators_is_named(tmp_path, capsys: pytest.CaptureFi
     words = ["--profile", str(profile), "--years", "2", "--horizon", "60d", "--workers", "1"]
     assert main(["sweep", str(design), *words, "--vary", "mysqlfailover.monitor.pings=2,3"]) == 0
     assert "unattended has no `people`, so no operator is on call" in capsys.readouterr().err
+
+
+def test_a_store_without_a_replica_is_not_blamed_on_operators() -> None:
+    """If this fails, users are told to add operators, who cannot add a replica."""
+    design = {
+        "hosts": ["a", "b", "c"],
+        "redis": {"cache": ["a", "b"], "queue": ["c"]},
+        "sentinel": {"cache": ["a", "b", "c"]},
+        "applications": {"web": {"instances": ["c"], "stores": ["cache", "queue"]}},
+    }
+    crash = {"fault": "down", "on": ["a"], "every": "100d", "lasts": "5min"}
+    results = sengu.run(design, {"faults": {"crash": crash}}, years=1, workers=1)
+    assert results.tables.runs["failovers_true"].sum() > 0
+    assert not [note for note in results.notes if "no operator" in note]
 
 
 def test_too_few_years_are_not_reported_as_no_difference(
