@@ -79,6 +79,12 @@ class Verbatim(str):
     __slots__ = ()
 
 
+class YamlText(Verbatim):
+    """A design or a profile, which users redirect to a file."""
+
+    __slots__ = ()
+
+
 def format_paragraph(sentences: Sequence[str]) -> Iterable[str]:
     """Yield one sentence per line, with a blank line after the last."""
     yield from sentences[:-1]

@@ -14,7 +14,7 @@ from sengu.experiments.cli import output
 from sengu.experiments.cli.completion import complete_design
 from sengu.experiments.cli.errors import UsageError
 from sengu.experiments.cli.options import Overrides, Profile, refuse_repeated_paths
-from sengu.experiments.cli.output import show_json
+from sengu.experiments.cli.output import show_json, use_utf_8_if_redirected
 
 if TYPE_CHECKING:
     from sengu.experiments.spec.profile import FaultSpec, PeopleSpec, ProfileSpec
@@ -99,6 +99,7 @@ def show(
     from sengu.models.assembly.design.design import DesignSpec
     from sengu.models.base.files.errors import SpecError
 
+    use_utf_8_if_redirected()
     if design not in shipped("design") and os.path.isfile(os.path.join(design, SPEC)):
         if overrides:
             raise UsageError(f"--set applies to a design, but {design} is a results directory")

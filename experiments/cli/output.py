@@ -5,6 +5,7 @@ from __future__ import annotations
 import json
 import sys
 from collections.abc import Iterable
+from io import TextIOWrapper
 from typing import TYPE_CHECKING
 
 import typer
@@ -17,15 +18,23 @@ if TYPE_CHECKING:
 
 def show(parts: Iterable[Table | str]) -> None:
     """Print tables and paragraphs, fitted to the width of the terminal."""
-    from sengu.experiments.api.display import Verbatim, fit_parts, print_part, width
+    from sengu.experiments.api.display import Verbatim, YamlText, fit_parts, print_part, width
 
     for part in fit_parts(parts, width()):
+        if isinstance(part, YamlText):
+            use_utf_8_if_redirected()
         if isinstance(part, Verbatim) and part.replace("\n", "").isprintable():
             typer.echo(wrap_softly(part, sys.stdout))  # rich is slow to import
         else:
             from rich.console import Console
 
             print_part(Console(width=width()), part)
+
+
+def use_utf_8_if_redirected() -> None:
+    """Prepare stdout for YAML, which sengu reads as UTF-8 whatever the locale."""
+    if isinstance(sys.stdout, TextIOWrapper) and not sys.stdout.isatty():
+        sys.stdout.reconfigure(encoding="utf-8", errors=sys.stdout.errors)
 
 
 def show_json(document: object) -> None:

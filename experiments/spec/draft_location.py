@@ -19,9 +19,17 @@ _NAME: Final = re.compile(rf"{DRAFT_NAME}(?:-(\d{{1,6}}))?\.yaml")
 _NOTE: Final = "# Directory of the configuration files: "
 
 
+def shorten_path(path: str | Path, start: str | Path = os.curdir) -> str:
+    """Return a path relative to ``start``, or an absolute one on another Windows drive."""
+    try:
+        return os.path.relpath(path, start)
+    except ValueError:
+        return os.path.abspath(path)
+
+
 def append_source_note(text: str, source: Path, destination: Path) -> str:
     """Append a comment with the path of the source directory, relative to the draft."""
-    return f"{text}\n{_NOTE}{os.path.relpath(source.resolve(), destination.resolve())!r}\n"
+    return f"{text}\n{_NOTE}{shorten_path(source.resolve(), destination.resolve())!r}\n"
 
 
 def find_moved_draft(argument: str) -> Path | None:

@@ -7,7 +7,7 @@ from collections.abc import Iterator
 from sengu.experiments.api.answer import Answer, ExitStatus
 from sengu.experiments.api.arguments import read_choice
 from sengu.experiments.api.designs import parse_design
-from sengu.experiments.api.display import Verbatim
+from sengu.experiments.api.display import YamlText
 from sengu.experiments.spec.configs.drafts.build import template, templates
 from sengu.models.base.files.errors import SpecError
 
@@ -23,7 +23,7 @@ class Drafted(Answer):
             self.ending = ExitStatus(1, (f"correct this before you run the design: {error}",))
 
     def parts(self) -> Iterator[str]:
-        yield Verbatim(self.text.removesuffix("\n"))
+        yield YamlText(self.text.removesuffix("\n"))
 
     def json(self) -> object:
         """Return the text under the key ``design``."""

@@ -21,7 +21,7 @@ from sengu.experiments.api.arguments import (
     read_workers,
 )
 from sengu.experiments.api.designs import Design, Profile
-from sengu.experiments.api.display import Verbatim
+from sengu.experiments.api.display import YamlText
 from sengu.experiments.api.progress import show_progress
 from sengu.experiments.commands.learn.causes import NO_FAULT
 from sengu.experiments.commands.learn.columns import ROLES
@@ -54,7 +54,7 @@ class LearnedProfile(Profile, Answer):
     """A profile estimated from outage records, with a summary of the records as its description."""
 
     def parts(self) -> Iterator[str]:
-        yield Verbatim(resolved_yaml(self.spec, brief=True).removesuffix("\n"))
+        yield YamlText(resolved_yaml(self.spec, brief=True).removesuffix("\n"))
 
     def json(self) -> object:
         return YAML(typ="safe").load(resolved_yaml(self.spec, brief=True))

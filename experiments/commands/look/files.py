@@ -8,6 +8,7 @@ from itertools import chain, count
 from pathlib import Path
 from shlex import quote
 from tempfile import mkdtemp
+from uuid import uuid4
 
 from sengu.experiments.api.arguments import report_write_errors
 from sengu.experiments.api.designs import Design
@@ -78,17 +79,30 @@ def write_draft(
 
 
 def _choose_directory(arguments: Sequence[str]) -> Path:
-    """Return the current directory or, if it is an input, a temporary directory.
+    """Return the current directory or, if it is an input or read-only, a temporary directory.
 
     A draft must not be saved among the inputs, because Patroni reads all YAML files in its
     directory.
     """
-    if not any(Path.cwd().is_relative_to(Path(word).resolve()) for word in arguments):
+    if any(Path.cwd().is_relative_to(Path(word).resolve()) for word in arguments):
+        reason = "this directory is an input"
+    elif not _is_writable(Path()):
+        reason = "this directory is read-only"
+    else:
         return Path()
-    print_status(
-        "this directory is an input, so the draft goes to a temporary one; to save it: --out FILE"
-    )
+    print_status(f"{reason}, so the draft goes to a temporary one; to save it: --out FILE")
     return Path(mkdtemp(prefix=TEMPORARY_PREFIX))
+
+
+def _is_writable(directory: Path) -> bool:
+    """Try to create a file, since `os.access` ignores the access control lists of Windows."""
+    probe = directory / f".{TEMPORARY_PREFIX}{uuid4().hex}"
+    try:
+        probe.touch(exist_ok=False)
+    except OSError:
+        return False
+    probe.unlink()
+    return True
 
 
 def _unused_path(first: Path, text: str) -> Path:

@@ -15,6 +15,7 @@ from typing import Final
 
 from sengu.experiments.spec.configs.compose_projects import find_compose_projects
 from sengu.experiments.spec.configs.walk import DirectoryWalk
+from sengu.experiments.spec.draft_location import shorten_path
 from sengu.experiments.spec.shipped import shipped
 from sengu.models.assembly.configs.ansible.project import read_project
 from sengu.models.assembly.configs.config import Config
@@ -120,7 +121,7 @@ class FileSet:
         if gaps and self.skipped and not self.configs and not self.designs:
             reason = f"found no failover settings, but had to guess {describe_gaps(gaps)[0]}"
             raise ForeignFileError(
-                os.path.commonpath([os.path.relpath(error.file) for error in self.skipped]) or ".",
+                os.path.commonpath([shorten_path(error.file) for error in self.skipped]) or ".",
                 0,
                 0,
                 reason,
@@ -139,7 +140,7 @@ class FileSet:
             for name, path in find_mentions(self.paths).items()
         )
         reason = f"no file here has failover settings that sengu reads; {next(hints, SUPPORTED)}"
-        return ForeignFileError(os.path.relpath(directory), 0, 0, reason)
+        return ForeignFileError(shorten_path(directory), 0, 0, reason)
 
 
 def _error_rank(error: ForeignFileError) -> tuple[bool, bool, bool]:
