@@ -175,6 +175,7 @@ def _format_profile(name: str, profile: ProfileSpec, design: DesignSpec) -> Iter
 
 def _format_fault(cause: str, fault: FaultSpec, design: DesignSpec) -> Iterator[str]:
     from sengu.experiments.simulation.world.faults import resolve_targets
+    from sengu.experiments.spec.provenance import find_provenance
 
     yield ""
     yield f"{cause}: {fault.summary}"
@@ -183,11 +184,12 @@ def _format_fault(cause: str, fault: FaultSpec, design: DesignSpec) -> Iterator[
     affected = f"{', '.join(targets)}{together}" if targets else "nothing in this design"
     yield f"  affects {affected}"
     yield f"  {', '.join(filter(None, (fault.frequency_text, fault.duration_text)))}"
-    yield f"  source: {fault.source}"
+    yield f"  source: {find_provenance(cause, fault).source}"
 
 
 def _format_operators(people: PeopleSpec) -> Iterator[str]:
     from sengu.experiments.commands.review.assumptions import list_operator_tasks
+    from sengu.experiments.spec.provenance import find_provenance
     from sengu.sim.distributions import distribution_to_text
 
     yield ""
@@ -196,7 +198,7 @@ def _format_operators(people: PeopleSpec) -> Iterator[str]:
         f"  {task}: {distribution_to_text(distribution)}"
         for task, distribution in list_operator_tasks(people).items()
     )
-    yield f"  source: {people.source}"
+    yield f"  source: {find_provenance('people', people).source}"
 
 
 def schema(

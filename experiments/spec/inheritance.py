@@ -1,13 +1,23 @@
-"""Merge a profile with the base profile that it ``extends``."""
+"""Merge a profile with the base profile that it ``extends``.
+
+A fault with a new rate does not inherit the old source, whether a file or ``--set`` changed it.
+"""
 
 from __future__ import annotations
 
+from typing import Final
+
 from sengu.experiments.spec.nodes import Entry, MappingNode, Node
 from sengu.experiments.spec.overrides import set_value
-from sengu.experiments.spec.profile import FaultSpec
+from sengu.experiments.spec.profile import FaultSpec, ProfileSpec
 from sengu.experiments.spec.short_forms import expand_short_forms
 from sengu.models.base.spec.quantities import did_you_mean, file_key, format_value
 from sengu.models.base.spec.shapes import known_key, known_keys
+
+ASSUMED: Final = "assumed"
+"""The source of an entry that states none."""
+
+RATE_KEYS: Final = frozenset({"every", "at-boot"})
 
 
 def merge_profiles(base: MappingNode, derived: MappingNode) -> dict[str, Entry]:
@@ -61,6 +71,17 @@ def _change_fault(inherited: Node, changes: MappingNode) -> Node:
     for key, entry in stated.items():
         # Validation must see the keys that are unknown, or conflict with each other.
         entries[key] = Entry(entry.mark, entries.get(key, entry).node)
-    if stated.keys() & {"every", "at-boot"} and "source" not in stated:
+    if stated.keys() & RATE_KEYS and "source" not in stated:
         entries.pop("source", None)
     return MappingNode(entries, changes.mark)
+
+
+def drop_outdated_sources(base: ProfileSpec, overridden: ProfileSpec) -> ProfileSpec:
+    """Remove the source of each fault that overrides have given a new rate, but no new source."""
+    faults = dict(overridden.faults)
+    for name in faults.keys() & base.faults.keys():
+        old = base.faults[name]
+        new = faults[name]
+        if new.source == old.source and (new.every, new.at_boot) != (old.every, old.at_boot):
+            faults[name] = new.model_copy(update={"source": ASSUMED})
+    return overridden.model_copy(update={"faults": faults})

@@ -8,8 +8,9 @@ from __future__ import annotations
 
 import json
 from collections.abc import Sequence
+from contextlib import suppress
 from pathlib import Path
-from typing import Any, TypeVar
+from typing import Any, TypeVar, cast
 
 from pydantic import ValidationError
 
@@ -20,6 +21,7 @@ from sengu.experiments.spec.error_wording import (
     describe_missing_keys,
     describe_unknown_key,
 )
+from sengu.experiments.spec.inheritance import drop_outdated_sources
 from sengu.experiments.spec.nodes import (
     ListNode,
     MappingNode,
@@ -31,6 +33,7 @@ from sengu.experiments.spec.nodes import (
 from sengu.experiments.spec.overrides import apply_override, override_mark, set_value
 from sengu.experiments.spec.phrases import join_words
 from sengu.experiments.spec.positions import Place, key_mark, locate, root_place
+from sengu.experiments.spec.profile import ProfileSpec
 from sengu.experiments.spec.publishing import REASON
 from sengu.experiments.spec.ranges import expand_ranges
 from sengu.experiments.spec.short_forms import expand_short_forms
@@ -84,12 +87,17 @@ def read_spec(
     _reject_conflicts(overrides, versions)
     result = complete_document(versions[-1], model, short=short)
     try:
-        return _validate(result.document, model, folder), result
+        spec = _validate(result.document, model, folder)
     except SpecError as error:
         documents = [
             complete_document(version, model, short=short).document for version in versions
         ]
         raise _attribute_error(error, documents, model, overrides, folder) from None
+    if overrides and isinstance(spec, ProfileSpec):
+        with suppress(SpecError):  # The document may be valid only with its overrides.
+            base, _ = read_spec(document, ProfileSpec, folder=folder)
+            return cast(M, drop_outdated_sources(base, spec)), result
+    return spec, result
 
 
 def _reject_conflicts(overrides: Sequence[str], versions: Sequence[MappingNode]) -> None:

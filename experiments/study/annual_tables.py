@@ -93,7 +93,7 @@ def group_points(points: Sequence[StudyPoint]) -> list[list[int]]:
     groups: list[tuple[object, list[int]]] = []
     for number, point in enumerate(points):
         faults = {
-            cause: (fault.model_copy(update={"every": None}), fault.every is None)
+            cause: (fault.model_copy(update={"every": None, "source": ""}), fault.every is None)
             for cause, fault in point.profile.faults.items()
         }
         rest = point.profile.model_copy(update={"faults": {}})

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import re
 from collections.abc import Iterator
 from typing import TYPE_CHECKING, Final, NamedTuple
 
@@ -23,11 +22,11 @@ from sengu.experiments.simulation.trials.trial import list_targets
 from sengu.experiments.simulation.world.faults import resolve_targets
 from sengu.experiments.simulation.world.unmodelled import describe_unmodelled_faults
 from sengu.experiments.spec.phrases import capitalise_first, join_words, pluralise
+from sengu.experiments.spec.provenance import Provenance, find_provenance
 from sengu.experiments.study.analysis.assumed_rates import (
     TARGET_LABELS,
     describe_assumed_sites,
     describe_mistakes,
-    is_guessed_rate,
 )
 from sengu.experiments.study.analysis.first_year import (
     describe_data_loss,
@@ -42,12 +41,6 @@ if TYPE_CHECKING:
     from sengu.experiments.commands.review.review import Review
     from sengu.experiments.spec.profile import FaultSpec, PeopleSpec, ProfileSpec
     from sengu.sim.distributions import Distribution
-
-_ASSUMED: Final = re.compile(r"\bassum", re.IGNORECASE)
-_CITED: Final = re.compile(
-    r"\(\d{4}\)|\b\d{4} to \d{4}\b|://|\b[\w-]+\.md\b|\bslide|\bmeasured\b", re.IGNORECASE
-)
-"""Matches a citation: a year as in "Dean (2008)", a URL, a file, a slide, or a measurement."""
 
 _EFFECTS: Final = {
     "kill": "crashes",
@@ -73,15 +66,7 @@ class Assumption(NamedTuple):
 
     name: str
     text: str
-    source: str
-
-    @property
-    def status(self) -> str:
-        """The kind of source: ``assumed``, ``partly assumed``, ``sourced`` or ``as stated``."""
-        is_cited = _CITED.search(self.source)
-        if _ASSUMED.search(self.source):
-            return "partly assumed" if is_cited else "assumed"
-        return "sourced" if is_cited else "as stated"
+    provenance: Provenance
 
 
 def list_caveats(review: Review) -> Iterator[tuple[str, str]]:
@@ -181,8 +166,7 @@ def main_cause(year: YearlyTotal, profile: ProfileSpec) -> str:
         return ""
     entry = max(entries, key=lambda entry: seconds[entry.name])
     share = format_percent(round(seconds[entry.name] / year.mean_of("down_s"), 2))
-    fault = profile.faults.get(entry.name)
-    doubt = " Its rate is a guess." if fault and is_guessed_rate(entry.name, fault) else ""
+    doubt = " Its rate is a guess." if entry.provenance.is_guess else ""
     return f"{cause_label(entry.name)}, with {share} of the downtime.{doubt}"
 
 
@@ -195,16 +179,16 @@ def list_profile_entries(
     """
     for name, fault in profile.faults.items():
         if review is None or any(resolve_targets(fault, d.spec) for d in review.designs.values()):
-            yield Assumption(name, _describe_fault(fault), fault.source)
+            yield Assumption(name, _describe_fault(fault), find_provenance(name, fault))
     for name, planned in profile.planned.items():
-        yield Assumption(name, f"planned work {planned.summary}", planned.source)
+        yield Assumption(name, f"planned work {planned.summary}", find_provenance(name, planned))
     if people := profile.people:
         tasks = [
             f"{task} in {_format_typical(duration)}"
             for task, duration in list_operator_tasks(people).items()
         ]
         text = f"a crew of {people.crew}; they {join_words(tasks)}"
-        yield Assumption("operators", text, people.source)
+        yield Assumption("operators", text, find_provenance("people", people))
 
 
 def list_operator_tasks(people: PeopleSpec) -> dict[str, Distribution]:
@@ -230,8 +214,7 @@ def _describe_fault(fault: FaultSpec) -> str:
         rate = format_rate(YEAR_S / fault.every.mean_s)
     lasts = f", typically for {_format_typical(fault.lasts)}" if fault.lasts is not None else ""
     ends = ", until an operator repairs it" if fault.repaired_by else lasts
-    share = fault.options.share if fault.on == "sites" else None
-    part = f", affecting {format_percent(share)} of its hosts" if share else ""
+    part = f", affecting {format_percent(fault.share)} of its hosts" if fault.share else ""
     return f"{target} {effect} {rate}{', all at once' if fault.together else ''}{part}{ends}"
 
 

@@ -9,13 +9,17 @@ from __future__ import annotations
 import re
 from collections import Counter
 from collections.abc import Iterable, Iterator, Mapping, Sequence
-from functools import cache
 from itertools import combinations
 from typing import TYPE_CHECKING, Final, NamedTuple
 
 from sengu.experiments.results.formatting import format_percent, format_seconds
 from sengu.experiments.simulation.world.faults import resolve_targets
-from sengu.experiments.spec.catalogue import find, load_profile
+from sengu.experiments.spec.provenance import (
+    find_provenance,
+    has_shipped_title,
+    list_shipped_profiles,
+    load_shipped_profile,
+)
 from sengu.experiments.spec.shipped import shipped
 from sengu.models.assembly.systems import SYSTEMS
 from sengu.models.base.spec.assumed import NETWORK
@@ -93,11 +97,6 @@ _SHORT_TARGETS: Final = {
 
 _MISTAKES: Final = "mistakes"
 """The only shipped profile that includes operator mistakes."""
-
-_ASSUMED_RATE: Final = re.compile(
-    r"^assumed|assumed: \w+ (a year|in \d+ years)|% is assumed", re.IGNORECASE
-)
-"""Matches a shipped source that assumes the rate, and not only the duration."""
 
 
 class SiteKindGuess(NamedTuple):
@@ -178,39 +177,13 @@ def describe_profile_mismatch(design: DesignSpec, name: str, profile: ProfileSpe
 def describe_mistakes(profiles: Iterable[ProfileSpec]) -> Iterator[str]:
     """Say that operator mistakes are excluded, unless a profile has the shipped ones."""
     causes = {cause for profile in profiles for cause in profile.faults}
-    holders = [_list_shipped_profiles(cause) for cause in causes]
+    holders = [list_shipped_profiles(cause) for cause in causes]
     if not causes or any(_MISTAKES in names for names in holders):
         return
     if all(holders):
         yield f"Operator mistakes are excluded; --profile {_MISTAKES} estimates them separately."
     else:
         yield "Operator mistakes are excluded, unless your profile lists them."
-
-
-@cache
-def _list_shipped_profiles(cause: str) -> tuple[str, ...]:
-    """Return the shipped profiles that define a fault. Parsing them all would slow each answer."""
-    line = f"  {cause}:"
-    return tuple(
-        name for name in shipped("profile") if line in find("profile", name).text.splitlines()
-    )
-
-
-@cache
-def _load_shipped_faults(name: str) -> Mapping[str, FaultSpec]:
-    return load_profile(name)[1].faults
-
-
-def is_guessed_rate(cause: str, fault: FaultSpec) -> bool:
-    """Return whether a fault has an unchanged shipped rate that its source calls assumed."""
-    if not _ASSUMED_RATE.search(fault.source):
-        return False
-    originals = (_load_shipped_faults(name).get(cause) for name in _list_shipped_profiles(cause))
-    return any(
-        (original.every, original.at_boot, original.source)
-        == (fault.every, fault.at_boot, fault.source)
-        for original in filter(None, originals)
-    )
 
 
 def merge_faults(points: Sequence[StudyPoint]) -> ProfileSpec | None:
@@ -237,13 +210,14 @@ def describe_frequency(cause: str, profile: ProfileSpec) -> str:
         targets = _SHORT_TARGETS.get(fault.on, TARGET_LABELS[fault.on])
     else:
         targets = fault.on[0] if len(fault.on) == 1 else f"each of {len(fault.on)} targets"
+    targets = _add_share(targets, fault)
     if fault.together:
         targets += " at once"
     if fault.every is None:
         text = f"{format_percent(fault.at_boot or 0.0)} of boots"
     else:
         text = f"{targets}, {format_seconds(fault.every.mean_s)}"
-    return f"{text} (guess)" if is_guessed_rate(cause, fault) else text
+    return f"{text} (guess)" if find_provenance(cause, fault).is_guess else text
 
 
 def describe_rates(
@@ -298,9 +272,8 @@ def describe_study_rates(stored: StudyResult) -> list[str]:
 def profile_site_kind(name: str, profile: ProfileSpec) -> Sites | None:
     """Return the kind of sites that a profile is for, judging by its name, title or base."""
     by_profile = {sites.profile: sites for sites in KINDS.values()}
-    # A changed or renamed copy keeps its title. Parsing these profiles would slow each answer.
-    line = f"title: {profile.title}"
-    copied = (other for other in by_profile if line in find("profile", other).text.splitlines())
+    # A changed or renamed copy keeps its title.
+    copied = (other for other in by_profile if has_shipped_title(profile, other))
     return by_profile.get(name) or by_profile.get(next(copied, profile.extends or ""))
 
 
@@ -371,7 +344,7 @@ def _describe_main_cause(cause: str, name: str, profile: ProfileSpec) -> str:
     if fault is None or fault.every is None:
         return ""
     rate = f"MTBF {format_seconds(fault.every.mean_s)} for {describe_targets(fault)}"
-    if is_guessed_rate(cause, fault):
+    if find_provenance(cause, fault).is_guess:
         rate += ", a guess"
     return "\n".join([f"{cause} ({rate}).", *suggest_own_rate(cause, name, profile)])
 
@@ -381,7 +354,7 @@ def suggest_own_rate(cause: str, name: str, profile: ProfileSpec) -> Iterator[st
     fault = profile.faults.get(cause)
     if fault is None or fault.every is None or name not in shipped("profile"):
         return
-    original = _load_shipped_faults(name).get(cause)
+    original = load_shipped_profile(name).faults.get(cause)
     if original and original.every == fault.every:
         mean_s = fault.every.mean_s
         example = next((text for text, least_s in _EXAMPLE_MTBFS.items() if mean_s > least_s), "1h")
@@ -401,7 +374,15 @@ _EXAMPLE_MTBFS: Final = {"1y": 730 * _DAY_S, "30d": 60 * _DAY_S, "1d": 2 * _DAY_
 
 def describe_targets(fault: FaultSpec) -> str:
     """Describe what a fault affects: ``each host``, or a list of names."""
-    return TARGET_LABELS[fault.on] if isinstance(fault.on, str) else ", ".join(fault.on)
+    targets = TARGET_LABELS[fault.on] if isinstance(fault.on, str) else ", ".join(fault.on)
+    return _add_share(targets, fault)
+
+
+def _add_share(targets: str, fault: FaultSpec) -> str:
+    """Say which part of a site fails, unless all of it does: ``24 % of each site``."""
+    if fault.share is None or fault.share == 1:
+        return targets
+    return f"{format_percent(fault.share)} of {targets}"
 
 
 def format_frequency(mean_s: float) -> str:

@@ -103,8 +103,6 @@ def test_a_partial_fault_is_applied_like_an_override(name: str, key: str, value:
     """If this fails, a new rate needs the whole fault, or keeps the source of the old rate."""
     spec = parse_profile(f"extends: own-rooms\nfaults: {{{name}: {{{key}: {value}}}}}").spec
     overrides = [f"faults.{name}.{key}={value}"]
-    if key in ("mtbf", "at_boot"):
-        overrides.append(f"faults.{name}.source=assumed")
     assert spec.faults == load_profile("own-rooms", overrides)[1].faults
 
 

@@ -8,7 +8,6 @@ from sengu.experiments.annual.sources import list_sources
 from sengu.experiments.api.designs import parse_design
 from sengu.experiments.api.planning import StudyRequest
 from sengu.experiments.commands.review.assumptions import (
-    Assumption,
     list_profile_entries,
     main_cause,
 )
@@ -84,21 +83,6 @@ def test_durations_are_formatted_for_readers(seconds: float, clock: str, elapsed
     """If this fails, a time is off by a unit."""
     assert format_clock(seconds) == clock
     assert format_elapsed(seconds) == elapsed
-
-
-@pytest.mark.parametrize(
-    ("source", "mark"),
-    [
-        ("assumed: one crash a year and Redis", "assumed"),
-        ("Dean (2008): 1,000 failures in the first year of 1,800 servers", "sourced"),
-        ("lasts: Turner et al. (2010); assumed: 4 a year", "partly assumed"),
-        ("GitLab's incidents, 2017 to 2023: 3 in about 20 years", "sourced"),
-        ("our own log of 2014", "as stated"),
-    ],
-)
-def test_assumptions_are_marked(source: str, mark: str) -> None:
-    """If this fails, an assumed rate looks like a measured one."""
-    assert Assumption("a fault", "", source).status == mark
 
 
 @pytest.mark.parametrize("text", ["a.b", "a.b=1", "a.b=1,2,3", "=1,2", "a.b=,2"])
