@@ -4,30 +4,30 @@
 # Govindan et al., SIGCOMM (2016): "Evolve or Die"; four failures in five last 10 to 100 min.
 title: A test lab with crashes, but no pauses or network faults
 description: >-
-  What a design is usually tested under: machines and processes die now and then, the network is
-  perfect, nothing ever pauses or slows down.
+  Typical test conditions: hosts and processes crash occasionally, the network is perfect, and nothing pauses
+  or slows down.
 faults:
   host-crash:
     fault: down
     on: hosts
     every: {law: exponential, mean: 652d}
     repaired-by: crew
-    source: "J. Dean, Google I/O (2008): 1,000 failures in the first year of 1,800 servers"
+    source: "J. Dean, Google I/O (2008): 1,000 failures among 1,800 servers in their first year"
   process-crash:
     fault: kill
     on: redis
     every: {law: exponential, mean: 365.25d}
-    source: "assumed: one crash a year and Redis"
+    source: "assumed: one crash a year per process"
   mysqld-crash:
     fault: kill
     on: mysql
     every: {law: exponential, mean: 365.25d}
-    source: "assumed: one crash a year and mysqld, as of Redis"
+    source: "assumed: one crash a year per process, as for Redis"
   mysqlfailover-crash:
     fault: kill
     on: mysqlfailover
     every: {law: exponential, mean: 365.25d}
-    source: "assumed: one crash a year and daemon, as of Redis"
+    source: "assumed: one crash a year per process, as for Redis"
   latent-fault:
     fault: latent
     on: mysql
@@ -35,13 +35,13 @@ faults:
     repaired-by: crew
     noticed: at-once
     fix: {law: lognormal, median: 44min, log-sd: 1.482}
-    source: "assumed: one a year, and that somebody notices at once; fix: human errors at Los Alamos
-      (2005)"
+    source: "assumed: one a year, detected immediately. Repair time: human errors at Los Alamos (2005)"
 people:
   crew: 1
   acknowledge: {law: lognormal, median: 4min, log-sd: 0.7}
   fix: {law: lognormal, median: 75min, log-sd: 1.253}
   restart: {law: lognormal, median: 3min, log-sd: 0.7}
   manual-failover: {law: lognormal, median: 31.6min, log-sd: 0.9}
-  source: "fix: repairs of hardware at Los Alamos (2005). Assumed: acknowledge, restart, and that a
-    failover by hand takes as long as a network failure at Google, Govindan et al., SIGCOMM (2016)"
+  source: "Repair time: hardware repairs at Los Alamos (2005). Assumed: the times to acknowledge and to
+    restart, and that a manual failover takes as long as a network failure at Google, from Govindan et al.,
+    SIGCOMM (2016)"

@@ -3,24 +3,24 @@
 # Ruprecht et al., VEE (2018): "VM Live Migration At Scale".
 # Amazon (2012): messages about a zone of US East without power, AWS status page, 15 June 2012: power was
 #   lost at 20:57, and most instances were back by 22:50.
-title: A cloud of today, with zones close to each other
+title: Cloud availability zones, with mostly assumed rates
 description: >-
-  Hosts crash and start again by themselves on other hardware. Machines move while they run, disks
-  stall, programs crash, and now and then a zone loses its power or its way to another one.
+  Crashed hosts restart automatically on other hardware. VMs are live-migrated, disks stall and processes
+  crash. Occasionally a zone loses power, or its link to another zone.
 faults:
   host-crash:
     fault: down
     on: hosts
     every: {law: exponential, mean: 652d}
     lasts: {law: lognormal, median: 5min, log-sd: 0.7}
-    source: "J. Dean, Google I/O (2008): 1,000 failures in the first year of 1,800 servers; assumed: 5 min
-      until the machine is on other hardware"
+    source: "J. Dean, Google I/O (2008): 1,000 failures among 1,800 servers in their first year. Assumed: 5
+      min to restart on other hardware"
   live-migration:
     fault: hang
     on: hosts
     every: {law: exponential, mean: 30.44d}
     lasts: {law: lognormal, median: 50ms, log-sd: 0.77}
-    source: "lasts: Ruprecht et al., VEE (2018), median 50 ms, 99 % within 300 ms; assumed: 12 a year"
+    source: "assumed: 12 a year. Duration: median 50 ms, 99 % within 300 ms, from Ruprecht et al., VEE (2018)"
   pause:
     fault: hang
     on: hosts
@@ -37,58 +37,58 @@ faults:
     fault: kill
     on: stores
     every: {law: exponential, mean: 365.25d}
-    source: "assumed: one crash a year and server"
+    source: "assumed: one crash a year per process"
   sentinel-crash:
     fault: kill
     on: sentinels
     every: {law: exponential, mean: 365.25d}
-    source: "assumed: one crash a year and Sentinel"
+    source: "assumed: one crash a year per process"
   patroni-crash:
     fault: kill
     on: patroni
     every: {law: exponential, mean: 365.25d}
-    source: "assumed: one crash a year and Patroni"
+    source: "assumed: one crash a year per process"
   etcd-crash:
     fault: kill
     on: etcd
     every: {law: exponential, mean: 365.25d}
-    source: "assumed: one crash a year and member"
+    source: "assumed: one crash a year per process"
   consul-crash:
     fault: kill
     on: consul-agents
     every: {law: exponential, mean: 365.25d}
-    source: "assumed: one crash a year and agent"
+    source: "assumed: one crash a year per process"
   haproxy-crash:
     fault: kill
     on: haproxy
     every: {law: exponential, mean: 365.25d}
-    source: "assumed: one crash a year and HAProxy"
+    source: "assumed: one crash a year per process"
   keepalived-crash:
     fault: kill
     on: keepalived
     every: {law: exponential, mean: 365.25d}
-    source: "assumed: one crash a year and keepalived"
+    source: "assumed: one crash a year per process"
   vip-manager-crash:
     fault: kill
     on: vip-manager
     every: {law: exponential, mean: 365.25d}
-    source: "assumed: one crash a year and vip-manager"
+    source: "assumed: one crash a year per process"
   zone-outage:
     fault: down
     on: sites
     every: {law: exponential, mean: 7305d}
     lasts: {law: lognormal, median: 113min, log-sd: 0.7}
-    source: "lasts: Amazon (2012); assumed: one in 20 years and zone"
+    source: "assumed: once in 20 years per zone. Duration: a power outage at Amazon (2012)"
   zone-cut:
     fault: cut
     on: site-paths
     every: {law: exponential, mean: 365.25d}
     lasts: {law: lognormal, median: 1min, log-sd: 1.2}
-    source: "assumed: one a year between two zones, 1 in 10 longer than 5 min"
+    source: "assumed: one a year per pair of zones, 1 in 10 longer than 5 min"
 people:
   crew: 1
   acknowledge: {law: lognormal, median: 4min, log-sd: 0.7}
   fix: {law: lognormal, median: 44min, log-sd: 1}
   restart: {law: lognormal, median: 3min, log-sd: 0.7}
   manual-failover: {law: lognormal, median: 31.6min, log-sd: 0.9}
-  source: "assumed, with the times of a failover by hand as in cloud-2015"
+  source: "assumed; the manual failover time is that of cloud-2015"

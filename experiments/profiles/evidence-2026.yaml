@@ -1,31 +1,32 @@
 # Rates and durations come with their sample sizes; docs/profiles.md lists the records. An entry marked
 # "assumed" has no published data, and its range is a judgement.
-title: A cloud of today, as often as public records say
+title: Cloud availability zones, with rates from public records
 description: >-
-  Machines and zones fail as often as public records say, and each rate comes with how surely it is known. Where there is
-  no record, the value is a guess with a wide range.
+  Failure rates of hosts and zones come from public incident records, each with its uncertainty. A rate
+  without such records is a guess with a wide range.
 faults:
   host-crash:
     fault: down
     on: hosts
     every: {law: exponential, mean: 3650d, low: 406d, high: 86y}
     lasts: {law: lognormal, median: 5min, log-sd: 1}
-    source: "GitLab's incidents, 2017 to 2023: 3 in about 20 years of machines on Azure, and 4 in about 350 on Google, where
-      not all were found; up again within minutes"
+    source: "GitLab's incidents, 2017 to 2023: 3 crashes in about 20 host-years on Azure, and 4 in about 350
+      on Google (an incomplete count). The hosts recovered within minutes"
   live-migration:
     fault: hang
     on: hosts
     every: {law: exponential, mean: 30.44d, low: 7.8d, high: 120d}
     lasts: {law: lognormal, median: 50ms, log-sd: 0.77}
     felt-from: 200ms
-    source: "assumed: 12 a year; Google says 26, the others nothing. lasts: Ruprecht et al., VEE (2018). felt-from: TCP
-      sends again after 200 ms at the least (TCP_RTO_MIN of Linux)"
+    source: "assumed: 12 a year; Google states 26, and other providers give no figure. Duration: Ruprecht et
+      al., VEE (2018). Pauses under 200 ms are not simulated, as that is the minimum TCP retransmission
+      timeout (TCP_RTO_MIN in Linux)"
   migration-stall:
     fault: disk-stall
     on: hosts
     every: {law: exponential, events: 3, years: 37}
     lasts: {law: lognormal, median: 1min, log-sd: 0.7}
-    source: "GitLab's incidents, 2021 to 2022: 3 in about 37 years of database hosts on Google"
+    source: "GitLab's incidents, 2021 to 2022: 3 stalls in about 37 database host-years on Google"
   pause:
     fault: hang
     on: hosts
@@ -43,85 +44,88 @@ faults:
     on: hosts
     every: {law: exponential, events: 2, years: 75}
     lasts: {law: lognormal, median: 12min, log-sd: 1.2}
-    source: "GitLab's incidents, 2018 to 2024: 2 in about 75 years of database hosts on Google"
+    source: "GitLab's incidents, 2018 to 2024: 2 outages in about 75 database host-years on Google"
   cut-off:
     fault: isolate
     on: hosts
     every: {law: exponential, mean: 730.5d, low: 125d, high: 4270d}
     lasts: {law: lognormal, median: 15s, log-sd: 0.7}
-    source: "assumed: 0.5 a year; GitLab had 4 in 2.6 years of one primary, in a bad time; lasts: assumed"
+    source: "assumed: 0.5 a year, and the duration. One GitLab primary had 4 in 2.6 years, during an unstable
+      period"
   data-store-crash:
     fault: kill
     on: stores
     every: {law: exponential, events: 3, years: 9.1}
-    source: "GitLab's incidents, 2018 to 2021: 3 in 9.1 years of primaries, all 3 Redis without memory, none PostgreSQL"
+    source: "GitLab's incidents, 2018 to 2021: 3 crashes in 9.1 primary-years. In all 3, Redis ran out of
+      memory; none involved PostgreSQL"
   sentinel-crash:
     fault: kill
     on: sentinels
     every: {law: exponential, mean: 1217d, low: 64d, high: 63y}
-    source: "assumed: 0.3 a year, as data stores"
+    source: "assumed: 0.3 crashes a year, as for data stores"
   patroni-crash:
     fault: kill
     on: patroni
     every: {law: exponential, mean: 1217d, low: 64d, high: 63y}
-    source: "assumed: 0.3 a year, as data stores"
+    source: "assumed: 0.3 crashes a year, as for data stores"
   etcd-crash:
     fault: kill
     on: etcd
     every: {law: exponential, mean: 1217d, low: 64d, high: 63y}
-    source: "assumed: 0.3 a year, as data stores"
+    source: "assumed: 0.3 crashes a year, as for data stores"
   consul-crash:
     fault: kill
     on: consul-agents
     every: {law: exponential, mean: 1217d, low: 64d, high: 63y}
-    source: "assumed: 0.3 a year, as data stores"
+    source: "assumed: 0.3 crashes a year, as for data stores"
   haproxy-crash:
     fault: kill
     on: haproxy
     every: {law: exponential, mean: 1217d, low: 64d, high: 63y}
-    source: "assumed: 0.3 a year, as data stores"
+    source: "assumed: 0.3 crashes a year, as for data stores"
   keepalived-crash:
     fault: kill
     on: keepalived
     every: {law: exponential, mean: 1217d, low: 64d, high: 63y}
-    source: "assumed: 0.3 a year, as data stores"
+    source: "assumed: 0.3 crashes a year, as for data stores"
   vip-manager-crash:
     fault: kill
     on: vip-manager
     every: {law: exponential, mean: 1217d, low: 64d, high: 63y}
-    source: "assumed: 0.3 a year, as data stores"
+    source: "assumed: 0.3 crashes a year, as for data stores"
   application-crash:
     fault: kill
     on: applications
     every: {law: exponential, mean: 1217d, low: 64d, high: 63y}
-    source: "assumed: 0.3 a year, as data stores"
+    source: "assumed: 0.3 crashes a year, as for data stores"
   zone-outage:
     fault: down
     on: sites
     share: 0.24
     every: {law: exponential, events: 27, years: 1046}
     lasts: {law: lognormal, median: 106min, log-sd: 1.26}
-    source: "status pages of AWS and Google, 2016 to 2025: 27 failures of power or cooling in 1,046 years of zones; where it
-      was told, a quarter of the machines was hit"
+    source: "AWS and Google status pages, 2016 to 2025: 27 power or cooling failures in 1,046 zone-years.
+      Where the extent was reported, a quarter of the hosts were affected"
   zone-network:
     fault: isolate
     on: sites
     share: 0.4
     every: {law: exponential, events: 35, years: 1046}
     lasts: {law: lognormal, median: 63min, log-sd: 0.94}
-    source: "the same: 35 failures of a zone's network; where it was told, 60 % and 20 % of the machines were cut off"
+    source: "The same status pages as for zone-outage: 35 zone network failures. Where the extent was
+      reported, 60 % and 20 % of the hosts were unreachable"
   zone-cut:
     fault: cut
     on: site-paths
     every: {law: exponential, events: 2, years: 462}
     lasts: {law: lognormal, median: 5min, log-sd: 1.6}
-    source: "status page of AWS, 2016 to 2022: 2 failures of the path between two zones in 462 years of pairs, of 1 and
-      25 min"
+    source: "AWS status page, 2016 to 2022: 2 failures of a link between zones in 462 pair-years, lasting 1
+      and 25 min"
 people:
   crew: 1
   acknowledge: {law: lognormal, median: 5min, log-sd: 0.7}
   fix: {law: lognormal, median: 44min, log-sd: 1.45}
   restart: {law: lognormal, median: 3min, log-sd: 0.7}
   manual-failover: {law: lognormal, median: 31.6min, log-sd: 0.9}
-  source: "acknowledge: 7 pages of GitLab; fix: mean 126 min (PagerDuty, 2021), median and spread of Los Alamos (2005);
-    assumed: the rest"
+  source: "Time to acknowledge: 7 on-call pages at GitLab. Repair time: a mean of 126 min (PagerDuty, 2021),
+    with the median and spread from Los Alamos (2005). The other times are assumed"

@@ -1,2 +1,3 @@
-title: Nothing goes wrong
-description: For scripted faults, and to see that a design at rest stays at rest.
+title: No faults
+description: >-
+  For scripted faults, and for checking that a design is stable without faults.

@@ -1,7 +1,7 @@
 # The differences from own-rooms for a site that is connected by an ordinary Internet line.
-title: An office or a branch, on an ordinary line
+title: Offices with an ordinary internet connection
 description: >-
-  Offices whose servers stand in a room of their own, and reach the other sites by a business line without a second one.
+  Each office has its own server room, and reaches the other sites over a single business line.
 extends: own-rooms
 faults:
   zone-cut:
@@ -9,6 +9,6 @@ faults:
     on: site-paths
     every: {law: exponential, mean: 182.6d, low: 91d, high: 1y}
     lasts: {law: lognormal, mean: 8h, log-sd: 1.2}
-    source: "reports of Beaming, an Internet provider, on 500 companies in Britain each, asked by Opinium: 2 major failures of the
-      line in 2017 and in 2018, twice as many in 2016; 16 h a year in all (2018). Assumed: log-sd; short failures at night were
-      hardly noticed"
+    source: "Opinium surveys for the internet provider Beaming, each of 500 British companies: 2 major line
+      failures a year in 2017 and 2018, twice as many in 2016, and 16 h of outage a year in total (2018).
+      Short failures at night are probably undercounted. Assumed: the spread of the duration"
