@@ -38,12 +38,12 @@ from sengu.experiments.commands.inject.question import inject as inject
 from sengu.experiments.commands.learn.question import learn as learn
 from sengu.experiments.commands.plan.answer import Plan as Plan
 from sengu.experiments.commands.plan.question import plan as plan
+from sengu.experiments.commands.resume.answer import open_study as open_study
+from sengu.experiments.commands.resume.question import resume as resume
 from sengu.experiments.commands.review.question import review as review
 from sengu.experiments.commands.run.answer import Overview as Overview
 from sengu.experiments.commands.run.answer import Results as Results
 from sengu.experiments.commands.run.answer import Summary as Summary
-from sengu.experiments.commands.run.answer import open_study as open_study
-from sengu.experiments.commands.run.question import resume as resume
 from sengu.experiments.commands.run.question import run as run
 from sengu.experiments.commands.run.rare_events import IncidentMeans as IncidentMeans
 from sengu.experiments.commands.run.rare_events import SplitMeans as SplitMeans

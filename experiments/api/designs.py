@@ -14,7 +14,7 @@ from html import escape
 from inspect import getsource
 from pathlib import Path
 from textwrap import dedent
-from typing import TYPE_CHECKING, Any, ClassVar, Generic, Self, TypeVar, cast
+from typing import TYPE_CHECKING, Any, ClassVar, Final, Generic, Self, TypeVar, cast
 
 from sengu.experiments.api.argument_types import Script
 from sengu.experiments.api.arguments import as_list, expose_to_python, to_builtin
@@ -24,6 +24,7 @@ from sengu.experiments.api.provenance import report_provenance
 from sengu.experiments.spec.catalogue import Document, find, is_path
 from sengu.experiments.spec.completion import Assumption, assumption_comments, format_assumptions
 from sengu.experiments.spec.load import read_spec
+from sengu.experiments.spec.phrases import pluralise
 from sengu.experiments.spec.positions import Place, locate, root_place
 from sengu.experiments.spec.profile import ProfileSpec
 from sengu.experiments.spec.safeguards import assumed_safeguards
@@ -42,6 +43,9 @@ if TYPE_CHECKING:
     from sengu.models.assembly.configs.deployment import Deployment
 
 M = TypeVar("M", bound=StrictModel)
+
+_MAX_CHANGES_LENGTH: Final = 80
+"""Heuristic: a caption only counts the changes if their list has more characters."""
 
 
 @unlisted("error_at", "kind", "model", "of", "whole", "word", "written")
@@ -214,8 +218,12 @@ class Design(Loaded[DesignSpec]):
         from sengu.experiments.spec.rewriting import apply_settings, format_document
 
         text = self.text if self._document.has_lines else format_document(self._document.root())
-        changes = [change for change in self._overrides if change not in self._script_pins]
-        return apply_settings(text, changes) if changes else text
+        return apply_settings(text, self._changes) if self._changes else text
+
+    @property
+    def _changes(self) -> list[str]:
+        """The overrides that the user made."""
+        return [change for change in self._overrides if change not in self._script_pins]
 
     @property
     def _script_pins(self) -> tuple[str, ...]:
@@ -285,9 +293,37 @@ def describe_assumptions(design: Design) -> str:
 
 
 def get_display_title(design: Design) -> str:
-    """Return the title in a design's file or, if it has none, the design's name."""
+    """Return the title in a design's file, with any later changes; without one, its name."""
     is_generated = any(assumption.path == ("title",) for assumption in design.assumptions)
-    return design.name if is_generated else design.title
+    return design.name if is_generated else _append_changes(design.title, design._changes)
+
+
+def caption_changed_design(design: Design, settings: Sequence[str]) -> str:
+    """Return a caption that distinguishes a design from its file; empty if nothing was changed."""
+    changes = [*design._changes, *settings]
+    if not changes:
+        return ""
+    titles = [setting for setting in settings if setting.startswith("title=")]
+    title = _append_changes(Design.of(design, titles).title, changes)
+    is_renamed = design.name.partition(", ")[0] != design._document.name
+    return f"{design.name} ({title})" if is_renamed else title
+
+
+def _append_changes(title: str, overrides: Sequence[str]) -> str:
+    """Return a title with the overrides that came after it: ``Shop, with quorum=1``."""
+    from sengu.experiments.study.analysis.sweep import label
+
+    changes: dict[str, str] = {}
+    for override in overrides:
+        path = override.partition("=")[0].strip()
+        if path == "title":
+            changes.clear()
+        else:
+            changes[path] = override
+    listed = label([*changes.values()])
+    if len(listed) > _MAX_CHANGES_LENGTH:
+        listed = pluralise(len(changes), "change")
+    return f"{title}, with {listed}" if changes else title
 
 
 class Profile(Loaded[ProfileSpec]):

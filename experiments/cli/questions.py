@@ -52,8 +52,9 @@ from sengu.experiments.commands.learn.question import learn
 from sengu.experiments.commands.look.question import look
 from sengu.experiments.commands.plan.question import plan
 from sengu.experiments.commands.plot.question import plot
+from sengu.experiments.commands.resume.question import resume
 from sengu.experiments.commands.review.question import review
-from sengu.experiments.commands.run.question import adjust, resume, run
+from sengu.experiments.commands.run.question import adjust, run
 from sengu.experiments.commands.sensitivity.question import sensitivity
 from sengu.experiments.commands.sweep.question import sweep
 from sengu.experiments.commands.tune.question import tune

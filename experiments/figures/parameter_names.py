@@ -3,10 +3,11 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Iterable, Mapping
 from typing import Any, Final
 
 from sengu.experiments.results.wording import cause_label
+from sengu.experiments.study.analysis.sweep import find_swept_paths
 from sengu.models.assembly.systems import SYSTEMS
 
 _OF_FAULT: Final = re.compile(r"([^.]+)\.(every|mtbf|lasts|mttr)(?:\.(\w+))?")
@@ -54,12 +55,7 @@ def name_distinctly(paths: Iterable[str]) -> list[str]:
 
 def name_swept(document: Mapping[str, Any], keys: Iterable[str]) -> dict[str, str]:
     """Name the parameters of a sweep, given its ``spec.json`` and the ends of their paths."""
-    first, *others = (dict(_flatten(spec)) for spec in document["designs"].values())
-    varied = [path for path in first if any(other.get(path) != first[path] for other in others)]
-    paths = {}
-    for key in keys:
-        matches = [path for path in varied if f".{path}".endswith(f".{key}")]
-        paths[key] = matches[0] if len(matches) == 1 else key
+    paths = find_swept_paths(document, keys)
     return dict(zip(paths, name_distinctly(paths.values()), strict=True))
 
 
@@ -76,10 +72,3 @@ def reword_title(title: str, names: Mapping[str, str]) -> str:
 
 def _as_noun(name: str) -> str:
     return f"“{name}”" if name == _PHRASES["leaves-on-read-only"] else f"the {name}"
-
-
-def _flatten(tree: Mapping[str, Any], prefix: str = "") -> Iterator[tuple[str, object]]:
-    for key, value in tree.items():
-        yield prefix + key, value
-        if isinstance(value, dict):
-            yield from _flatten(value, f"{prefix}{key}.")

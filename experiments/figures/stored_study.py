@@ -126,9 +126,11 @@ class StoredStudy:
             raise NotDrawable(f"the study has several profiles; choose {' or '.join(names)}")
 
 
-def describe_subject(document: Mapping[str, Any]) -> str:
-    """Return the title of a sweep's design, for a subtitle; empty if it has none."""
-    title, *others = {spec.get("title") for spec in document["designs"].values()}
+def describe_subject(result: StudyResult) -> str:
+    """Return the title of a sweep's design and its changes, for a subtitle; it may be empty."""
+    if result.context.caption:
+        return f"Design: {result.context.caption}"
+    title, *others = {spec.get("title") for spec in result.document["designs"].values()}
     return f"Design: {title}" if title and not others else ""
 
 

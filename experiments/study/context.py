@@ -33,6 +33,9 @@ class StudyContext:
         metrics: for a sweep, the requested metrics, as ``--metric`` names them.
         needs_outages: whether ``outages`` are still to be measured.
         outages: for a sweep, the outage per failover at each point.
+        base: for a sweep, the name of its design.
+        paths: for a sweep, the varied keys.
+        caption: for a sweep of a changed design, the text that replaces the design's title.
     """
 
     long_split_brain_s: float = LONG_SPLIT_BRAIN_S
@@ -40,6 +43,9 @@ class StudyContext:
     metrics: tuple[str, ...] = ()
     needs_outages: bool = False
     outages: FailoverOutages | None = None
+    base: str = ""
+    paths: tuple[str, ...] = ()
+    caption: str = ""
 
     def with_threshold(self, long_split_brain_s: float | None) -> StudyContext:
         """Return the context with another threshold of the risk; None changes nothing."""
@@ -82,6 +88,9 @@ def read_context(directory: Path) -> StudyContext:
         metrics=tuple(values["metrics"]),
         needs_outages=values["needs_outages"],
         outages=_read_outages(values["outages"]),
+        base=values.get("base", ""),
+        paths=tuple(values.get("paths", ())),
+        caption=values.get("caption", ""),
     )
 
 

@@ -51,16 +51,29 @@ def group_by_drawing(designs: Mapping[str, DesignSpec]) -> list[tuple[Drawing, l
     return [*groups.values()]
 
 
-def list_own_options(design: DesignSpec, others: Iterable[DesignSpec]) -> list[str]:
-    """List the options in which a design differs from others of the same programs, if few."""
-    options = {
-        f"{name}:{_format_value(new) or (' no' if new is None else ' yes')}": None
-        for other in others
-        if _count_by_system(other).keys() == _count_by_system(design).keys()
-        for path, name, old, new in _find_changed_options(other, design)
-        if len(path) > 1 and path[0] != "network" and not isinstance(old or new, list)
-    }
+def list_own_options(design: DesignSpec, designs: Iterable[DesignSpec]) -> list[str]:
+    """List what sets a design apart from the first one with the same programs, if that is little.
+
+    That first design lists its own values of whatever the others change.
+    """
+    systems = _count_by_system(design).keys()
+    similar = [other for other in designs if _count_by_system(other).keys() == systems]
+    if similar and similar[0] != design:
+        similar = similar[:1]
+    options = {option for other in similar for option in _list_own_values(design, other)}
     return sorted(options) if len(options) <= MAX_OPTIONS else []
+
+
+def _list_own_values(design: DesignSpec, other: DesignSpec) -> Iterator[str]:
+    """Yield a design's sites, placements and options, where another design differs."""
+    for name, host in design.hosts.items():
+        if name in other.hosts and other.hosts[name].site != host.site:
+            yield f"{name} at {host.site}"
+    if design.hosts.keys() == other.hosts.keys():
+        yield from _compare_programs(other, design)
+    for path, name, old, new in _find_changed_options(other, design):
+        if len(path) > 1 and path[0] != "network" and not isinstance(old or new, list):
+            yield f"{name}:{_format_value(new) or (' no' if new is None else ' yes')}"
 
 
 def list_differences(first: DesignSpec, other: DesignSpec) -> list[str]:

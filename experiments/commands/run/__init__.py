@@ -1,6 +1,6 @@
 """`sengu run`: simulate many years of designs, and report the results.
 
-question.py       `sengu.run`, `sengu.resume`, `sengu.adjust` and their commands
+question.py       `sengu.run`, `sengu.adjust` and their commands
 answer.py         `Results`: estimates, tables and figures
 headline.py       the table of the main metrics
 promises.py       SLO compliance

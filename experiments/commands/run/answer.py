@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING, Any, Final, NoReturn, Union
 
 from sengu.experiments.api.annual_results import AnnualResults
 from sengu.experiments.api.answer import ExitStatus
-from sengu.experiments.api.argument_types import DesignLike, ProfileLike, Script
+from sengu.experiments.api.argument_types import DesignLike, ProfileLike
 from sengu.experiments.api.arguments import (
     ArgumentError,
     as_list,
@@ -21,14 +21,10 @@ from sengu.experiments.api.arguments import (
     read_duration,
     read_integer,
 )
-from sengu.experiments.api.designs import load_scripts
 from sengu.experiments.api.display import Renderable, Verbatim, format_notes, format_paragraph
 from sengu.experiments.api.planning import StudyRequest
 from sengu.experiments.api.studies import (
-    complete_context,
-    continue_study,
     derive_exit_status,
-    load_estimates,
     simulate_designs,
 )
 from sengu.experiments.commands.compare.answer import Comparison
@@ -78,7 +74,7 @@ from sengu.experiments.study.analysis.periods import (
 )
 from sengu.experiments.study.analysis.promise import AT_MOST, PERIODS_A_YEAR, Promise
 from sengu.experiments.study.analysis.stages import describe_stuck_clients
-from sengu.experiments.study.analysis.sweep import swept_values
+from sengu.experiments.study.analysis.sweep import list_swept_keys
 from sengu.experiments.study.analysis.sweep_changes import SweptPoints
 from sengu.experiments.study.analysis.sweep_conclusion import conclude
 from sengu.experiments.study.analysis.sweep_metrics import (
@@ -88,16 +84,10 @@ from sengu.experiments.study.analysis.sweep_metrics import (
     read_sweep_points,
 )
 from sengu.experiments.study.annual_tables import estimate_study
-from sengu.experiments.study.context import read_context, save_context
+from sengu.experiments.study.context import read_context
 from sengu.experiments.study.decision import Decision
-from sengu.experiments.study.execution import Execution, end_study
+from sengu.experiments.study.execution import Execution
 from sengu.experiments.study.result import StudyResult
-from sengu.experiments.study.storage import (
-    count_failed_runs,
-    read_document,
-    read_stopping_outcome,
-    require_complete,
-)
 from sengu.experiments.study.stored_years import StoredYears, read_provenance
 from sengu.models.base.aliases import aliases
 from sengu.models.base.spec.remarks import user_stacklevel
@@ -515,12 +505,7 @@ class Results(AnnualResults):
 
     @property
     def _is_sweep(self) -> bool:
-        points = self._stored.estimates.summaries
-        profiles = {point.profile for point in points}
-        parameters = {tuple(swept_values(point.design)) for point in points}
-        if len(points) < 2 or len(profiles) > 1:
-            return False
-        return len(parameters) == 1 and () not in parameters
+        return bool(list_swept_keys([each.point for each in self._stored.estimates.summaries]))
 
     @cached_property
     def _sweep(self) -> SweptPoints:
@@ -618,60 +603,6 @@ def run_designs(
         designs, profile, request.choose_method(), execution, out, force=force, before_start=warn
     )
     return Results(result, notes, asked=slo, lost=site_losses)
-
-
-@expose_to_python
-def open_study(directory: Path | str, *, scripts: Script | Sequence[Script] = ()) -> Results:
-    """Open a results directory, written by ``out`` or ``sengu run --out``.
-
-    ``scripts`` supplies the code of the study's scripts, as for :func:`design`; it is needed only
-    to replay incidents. Raises StudyRefused if there is no complete study.
-    """
-    load_scripts(scripts)
-    path = Path(directory)
-    return Results(StoredYears(path, require_complete(path)))
-
-
-def resume_results(
-    directory: Path,
-    execution: Execution,
-    slo: SloRequest | None,
-    long_split_brain_s: float | None,
-    *,
-    as_is: bool,
-) -> Results:
-    """Resume a study, or load it if it is complete."""
-    document = read_document(directory)
-    failed = count_failed_runs(directory)
-    stopping = read_stopping_outcome(directory)
-    has_more_time = execution.max_time_s is not None
-    if has_more_time and "precision" not in document:
-        problem = "requires --precision or --decide, and this study has neither"
-        raise ArgumentError("max_time", problem)
-    ran_out = stopping is not None and stopping.limit == "time"
-    continues = ran_out and has_more_time and not as_is
-    if failed is None or continues:
-        years = end_study(directory) if as_is else continue_study(directory, execution)
-        return Results(_load_result(years, long_split_brain_s, execution), asked=slo)
-    years = StoredYears(directory, failed)
-    results = Results(_load_result(years, long_split_brain_s, execution), asked=slo)
-    # The stopping outcome was reported when the study finished.
-    message = f"{directory}: the study is already complete"
-    if has_more_time and not ran_out:
-        message += ", so --max-time has no effect"
-    results.ending = ExitStatus(derive_slo_exit_code(results.slo_results), (message,))
-    return results
-
-
-def _load_result(
-    years: StoredYears, long_split_brain_s: float | None, execution: Execution
-) -> StudyResult:
-    """Return the result of a resumed study, after any work that follows its whole years."""
-    context = read_context(years.directory)
-    if context.needs_outages:
-        context = complete_context(context, years.study, execution)
-        save_context(years.directory, context)
-    return load_estimates(years, context.with_threshold(long_split_brain_s), execution)
 
 
 class Summary(Renderable):

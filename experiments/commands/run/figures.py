@@ -193,7 +193,7 @@ def _draw_curve(study: StoredStudy, target: PlotTarget) -> Axes:
     require_stores(metrics, stores, has_model=bool(study.result.estimates.totals))
     words = name_swept(study.document, names)
     title = reword_title(format_conclusion_title(sweep, metrics, [x_parameter]), words)
-    subject = ". ".join(filter(None, (describe_subject(study.document), study.choice.note)))
+    subject = ". ".join(filter(None, (describe_subject(study.result), study.choice.note)))
     text = CurveText(title, subject, words)
     return plot_curve(sweep, target.axes(), metrics, x_parameter, text, seed=study.seed)
 

@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING
 
 from sengu.experiments.api.argument_types import DesignLike, ProfileLike, Varied
 from sengu.experiments.api.arguments import ArgumentError, attribute_errors_to
-from sengu.experiments.api.designs import Design, Profile
+from sengu.experiments.api.designs import Design, Profile, caption_changed_design
 from sengu.experiments.api.display import format_notes
 from sengu.experiments.api.missing_operators import describe_missing_operators
 from sengu.experiments.api.planning import StudyRequest, build_varied_study, read_variations
@@ -96,6 +96,9 @@ def run_sweep(
         current={name: current[path] for name, path in names if path in current},
         metrics=tuple(requested.word for requested in metrics),
         needs_outages=designs_differ or FAILOVER_OUTAGE in metrics,
+        base=design.name,
+        paths=tuple(paths),
+        caption=caption_changed_design(design, request.settings),
     )
     result = simulate_study(study, execution, out, context, force=force)
     if not result.has_years and _needs_loads(study, metrics):

@@ -7,11 +7,11 @@ with the prefix ``profile.``. The points differ in nothing else, so their years 
 from __future__ import annotations
 
 import re
-from collections.abc import Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from itertools import product
 from math import prod
-from typing import Final
+from typing import Any, Final
 
 from sengu.experiments.results.summary import DesignSummary
 from sengu.sim.clock import NS_PER_S, parse_duration
@@ -96,6 +96,33 @@ def swept_values(name: str) -> dict[str, str]:
     """
     pairs = [part.partition("=") for part in re.split(r", (?=[^,=\s]+=)", name)]
     return {key: value for key, equals, value in pairs} if all(p[1] for p in pairs) else {}
+
+
+def list_swept_keys(points: Sequence[tuple[str, str]]) -> tuple[str, ...]:
+    """Return the parameters of some (design, profile) pairs; none unless they form a sweep."""
+    variants = {(tuple(swept_values(design)), profile) for design, profile in points}
+    if len(points) < 2 or len(variants) > 1:
+        return ()
+    keys, _ = variants.pop()
+    return keys
+
+
+def find_swept_paths(document: Mapping[str, Any], keys: Iterable[str]) -> dict[str, str]:
+    """Return each parameter's path in the designs of ``spec.json``, or else the key itself."""
+    first, *others = (dict(_flatten(spec)) for spec in document["designs"].values())
+    varied = [path for path in first if any(other.get(path) != first[path] for other in others)]
+    paths = {}
+    for key in keys:
+        matches = [path for path in varied if f".{path}".endswith(f".{key}")]
+        paths[key] = matches[0] if len(matches) == 1 else key
+    return paths
+
+
+def _flatten(tree: Mapping[str, Any], prefix: str = "") -> Iterator[tuple[str, object]]:
+    for key, value in tree.items():
+        yield prefix + key, value
+        if isinstance(value, dict):
+            yield from _flatten(value, f"{prefix}{key}.")
 
 
 def parse_numeric_values(texts: Sequence[str]) -> Sequence[int] | Sequence[float] | None:

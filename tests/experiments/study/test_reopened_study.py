@@ -11,6 +11,7 @@ import sengu
 from sengu.experiments.annual import estimator
 from sengu.experiments.api import studies
 from sengu.experiments.cli import main
+from sengu.experiments.commands.resume import answer
 from sengu.experiments.figures import tornado
 from sengu.experiments.study import annual_tables, execution
 from sengu.experiments.study.storage import CONTEXT
@@ -58,6 +59,7 @@ def test_a_reopened_sweep_equals_the_new_one(method, request, tmp_path) -> None:
     reopened = sengu.open_study(new.directory)
     assert new.conclusion.startswith("From down-after-milliseconds=30s to 5s")
     assert reopened.conclusion == new.conclusion
+    assert str(reopened) == str(new)
     assert "failover_outage_s" in new.frame
     assert_frame_equal(reopened.frame, new.frame, check_exact=True)
     assert reopened.compare().conclusion == new.compare().conclusion != ""
@@ -94,6 +96,7 @@ def test_a_resumed_sweep_equals_an_uninterrupted_one(by_years, tmp_path, monkeyp
         patch.setattr(execution, "finish", interrupt)
         run_sweep(tmp_path, years=4)
     assert sengu.resume(tmp_path, workers=1).conclusion == by_years.conclusion
+    assert str(sengu.resume(tmp_path)) == str(by_years)
     assert_frame_equal(sengu.open_study(tmp_path).frame, by_years.frame)
 
 
@@ -149,3 +152,31 @@ def test_whole_years_are_simulated_once_and_removed_with_the_results(monkeypatch
         assert not directory.exists()
     finally:
         gc.enable()
+
+
+@pytest.mark.parametrize("options", [[], ["--all"], ["--slo", "50%"]])
+def test_resume_prints_the_conclusion_of_a_sweep(by_model, options, capsys) -> None:
+    """The setting would seem not to matter, since `run` has no outage per failover."""
+    assert main(["resume", str(by_model.directory), *options]) == 0
+    printed = " ".join(capsys.readouterr().out.split())
+    assert by_model.conclusion in printed
+    assert ("50 %" in printed) == ("--slo" in options)
+
+
+def test_a_sweep_of_an_earlier_version_is_recognised(copy, monkeypatch) -> None:
+    """It would print the table of `run`, or its JSON would change its shape."""
+    (copy / CONTEXT).unlink()
+    monkeypatch.setattr(answer, "has_same_source", lambda document: False)
+    resumed = sengu.resume(copy)
+    assert resumed.paths == [*VARY]
+    assert "Conclusion" in str(resumed)
+    assert "summaries" in resumed.json()
+
+
+def test_a_changed_design_is_not_captioned_as_the_original(tmp_path) -> None:
+    """Readers would attribute the numbers to the wrong design."""
+    changed = sengu.design(SHOP | {"title": "Shop"}).set("sentinel.shop.quorum", 1, name="eager")
+    rates = {"profile.faults.alone.mtbf": ["1y", "2y"]}
+    sengu.sweep(changed, PROFILE, rates, years=1, settings=["hosts.a.boot=9s"], out=tmp_path)
+    texts = [text.get_text() for text in sengu.open_study(tmp_path).figure().figure.axes[0].texts]
+    assert "Design: eager (Shop, with quorum=1, boot=9s)" in texts

@@ -4,6 +4,7 @@ import re
 
 import pytest
 
+import sengu
 from sengu.experiments.annual.sources import list_sources
 from sengu.experiments.api.designs import parse_design
 from sengu.experiments.api.planning import StudyRequest
@@ -49,6 +50,14 @@ def test_designs_that_look_the_same_list_their_differences() -> None:
     assert list_own_options(first, [first]) == list_own_options(first, [other]) == []
     assert list_own_options(first, both) == ["down-after-milliseconds: 5s"]
     assert list_own_options(patient, both) == ["down-after-milliseconds: 60s"]
+
+
+def test_a_caption_has_only_the_changes_of_its_design() -> None:
+    """If this fails, a design that moves a host is captioned with another design's options."""
+    first = sengu.design("sentinel-3-hosts")
+    moved = first.set("hosts.a.site", "north").spec
+    patient = first.set(f"sentinel.{next(iter(first.spec.sentinel))}.quorum", 3).spec
+    assert list_own_options(moved, [first.spec, patient, moved]) == ["a at north"]
     two, three = TWO_ROOMS.spec, parse_design(THREE_ROOMS).spec
     third = "a third PostgreSQL server (pg3) at a third site (room-c)"
     assert list_differences(two, three) == [third, "no host witness"]

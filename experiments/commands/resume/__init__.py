@@ -1,0 +1,1 @@
+"""`sengu resume`: continue or reopen a stored study."""

@@ -1,0 +1,131 @@
+"""Reopen a stored study; a sweep prints its tables and its conclusion again."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Sequence
+from pathlib import Path
+from typing import TYPE_CHECKING
+
+from sengu.experiments.api.answer import ExitStatus
+from sengu.experiments.api.argument_types import Script
+from sengu.experiments.api.arguments import (
+    ArgumentError,
+    expose_to_python,
+)
+from sengu.experiments.api.designs import load_scripts
+from sengu.experiments.api.display import format_paragraph
+from sengu.experiments.api.studies import (
+    complete_context,
+    continue_study,
+    load_estimates,
+)
+from sengu.experiments.commands.run.answer import Results
+from sengu.experiments.commands.run.promises import (
+    SloRequest,
+    derive_slo_exit_code,
+)
+from sengu.experiments.commands.sweep.answer import Sweep
+from sengu.experiments.study.analysis.sweep import find_swept_paths, list_swept_keys
+from sengu.experiments.study.context import read_context, save_context
+from sengu.experiments.study.execution import Execution, end_study
+from sengu.experiments.study.result import StudyResult
+from sengu.experiments.study.spec_json import has_same_source
+from sengu.experiments.study.storage import (
+    count_failed_runs,
+    read_document,
+    read_stopping_outcome,
+    require_complete,
+)
+from sengu.experiments.study.stored_years import StoredYears
+
+if TYPE_CHECKING:
+    from rich.table import Table
+
+
+class ReopenedSweep(Sweep):
+    """A stored sweep. Its SLO verdicts, ``--all`` and JSON are those of any stored study."""
+
+    def parts(self) -> Iterable[Table | str]:
+        yield from format_paragraph([verdict.text for verdict in self.slo_results])
+        yield from super().parts()
+
+    def printed(self) -> Iterable[Table | str]:
+        return self.parts()
+
+    def every_number(self) -> Iterable[Table | str]:
+        yield from format_paragraph([verdict.text for verdict in self.slo_results])
+        yield from self.details()
+        yield "\nAll metrics of the whole years:"
+        yield from self.summary().parts()
+
+    def json(self) -> object:
+        return Results.json(self)
+
+
+@expose_to_python
+def open_study(directory: Path | str, *, scripts: Script | Sequence[Script] = ()) -> Results:
+    """Open a results directory, written by ``out`` or ``sengu run --out``.
+
+    ``scripts`` supplies the code of the study's scripts, as for :func:`design`; it is needed only
+    to replay incidents. Raises StudyRefused if there is no complete study.
+    """
+    load_scripts(scripts)
+    path = Path(directory)
+    years = StoredYears(path, require_complete(path))
+    return _wrap(years, years, None)
+
+
+def resume_results(
+    directory: Path,
+    execution: Execution,
+    slo: SloRequest | None,
+    long_split_brain_s: float | None,
+    *,
+    as_is: bool,
+) -> Results:
+    """Resume a study, or load it if it is complete."""
+    document = read_document(directory)
+    failed = count_failed_runs(directory)
+    stopping = read_stopping_outcome(directory)
+    has_more_time = execution.max_time_s is not None
+    if has_more_time and "precision" not in document:
+        problem = "requires --precision or --decide, and this study has neither"
+        raise ArgumentError("max_time", problem)
+    ran_out = stopping is not None and stopping.limit == "time"
+    continues = ran_out and has_more_time and not as_is
+    if failed is None or continues:
+        years = end_study(directory) if as_is else continue_study(directory, execution)
+        return _wrap(_load_result(years, long_split_brain_s, execution), years, slo)
+    years = StoredYears(directory, failed)
+    results = _wrap(_load_result(years, long_split_brain_s, execution), years, slo)
+    # The stopping outcome was reported when the study finished.
+    message = f"{directory}: the study is already complete"
+    if has_more_time and not ran_out:
+        message += ", so --max-time has no effect"
+    results.ending = ExitStatus(derive_slo_exit_code(results.slo_results), (message,))
+    return results
+
+
+def _load_result(
+    years: StoredYears, long_split_brain_s: float | None, execution: Execution
+) -> StudyResult:
+    """Return the result of a resumed study, after any work that follows its whole years."""
+    context = read_context(years.directory)
+    if context.needs_outages:
+        context = complete_context(context, years.study, execution)
+        save_context(years.directory, context)
+    return load_estimates(years, context.with_threshold(long_split_brain_s), execution)
+
+
+def _wrap(source: StudyResult | StoredYears, years: StoredYears, slo: SloRequest | None) -> Results:
+    """Return the results of a sweep, or those of any other study."""
+    context = read_context(years.directory)
+    if context.paths:
+        return ReopenedSweep(source, asked=slo, base=context.base, paths=context.paths)
+    # Before 0.11.0, only the names of its points marked a sweep.
+    document = years.document
+    keys = list_swept_keys([(point["design"], point["profile"]) for point in document["points"]])
+    if not keys or has_same_source(document):
+        return Results(source, asked=slo)
+    paths = find_swept_paths(document, keys)
+    return ReopenedSweep(source, asked=slo, base="sweep", paths=[*paths.values()])
