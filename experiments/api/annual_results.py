@@ -14,14 +14,20 @@ from sengu.experiments.results.metrics import (
     SPLIT_BRAIN,
     SPLIT_BRAIN_RISK,
     WRITES_LOST,
+    Metric,
 )
 from sengu.experiments.results.named_values import NamedValues
 from sengu.experiments.results.statistics.interval import PROBABILITY, Interval
-from sengu.experiments.study.analysis.sweep import parse_numeric_values, swept_values
+from sengu.experiments.study.analysis.sweep import (
+    parse_durations_s,
+    parse_numeric_values,
+    swept_values,
+)
 from sengu.experiments.study.analysis.sweep_metrics import (
     FAILOVER_OUTAGE,
     FALSE_REMOVALS,
     LOAD_METRICS,
+    SWEPT,
 )
 
 if TYPE_CHECKING:
@@ -165,17 +171,22 @@ class AnnualResults(Answer):
         )
         return next(iter(estimates.values())) if len(points) == len(estimates) == 1 else estimates
 
-    def _tabulate(self) -> pd.DataFrame:
+    def _tabulate(self, requested: Sequence[Metric] = ()) -> pd.DataFrame:
         """Return a row for each design and profile; `sengu.Results.frame` describes it."""
         import pandas as pd
 
         points = self._list_points()
         names = {key: [getattr(point, key) for point in points] for key in ("design", "profile")}
-        numbers = pd.DataFrame([_build_row(point.numbers) for point in points], dtype=float)
+        rows = [_build_row(point.numbers, [*SWEPT, *requested]) for point in points]
+        numbers = pd.DataFrame(rows, dtype=float)
         return pd.DataFrame(names | _list_swept_columns(names["design"])).join(numbers)
 
 
-def _build_row(numbers: Mapping[str, Interval]) -> dict[str, float | None]:
+def _build_row(
+    numbers: Mapping[str, Interval], metrics: Sequence[Metric] = ()
+) -> dict[str, float | None]:
+    """Return the standard columns, followed by those of the metrics that they lack."""
+
     def read(name: str, attribute: str = "estimate") -> float | None:
         return getattr(numbers.get(name), attribute, None)
 
@@ -190,6 +201,10 @@ def _build_row(numbers: Mapping[str, Interval]) -> dict[str, float | None]:
     for column, name in _BOUNDED_COLUMNS.items():
         if (ranged := f"{name}_with_unknown_rates") in numbers:
             row |= {f"{column}_rates_{end}": read(ranged, end) for end in ("low", "high")}
+    renamed = {*_BOUNDED_COLUMNS.values(), *_OTHER_COLUMNS.values()}
+    for metric in metrics:
+        if metric.number in numbers and metric.number not in renamed:
+            row.setdefault(metric.number, read(metric.number))
     return row
 
 
@@ -208,9 +223,8 @@ def _list_swept_columns(designs: Sequence[str]) -> dict[str, Sequence[Any]]:
     columns: dict[str, Sequence[Any]] = {}
     for name in points[0] if len({tuple(point) for point in points}) == 1 else ():
         texts = [point[name] for point in points]
-        numbers = parse_numeric_values(texts)
-        if numbers and any(text[-1].isalpha() for text in texts):
-            columns |= {name: texts, f"{name}_s": numbers}
+        if seconds := parse_durations_s(texts):
+            columns |= {name: texts, f"{name}_s": seconds}
         else:
-            columns[name] = numbers or texts
+            columns[name] = parse_numeric_values(texts) or texts
     return columns

@@ -12,6 +12,7 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 
 import numpy as np
 
+from sengu.experiments.results.formatting import format_seconds
 from sengu.experiments.results.statistics.differences import difference_of_means
 from sengu.experiments.results.statistics.quantiles import quantile
 from sengu.experiments.simulation.trials.trial import no_faults
@@ -34,6 +35,10 @@ _FIRST_TRIALS, _TRIALS = 3, 30
 _MAX_OUTAGE_S: Final = 0.99 * FAILURE_DURATION_S
 """A longer outage has lasted until the end of its trial."""
 
+_SLOW_FACTOR: Final = 3.0
+_SLOW_MARGIN_S: Final = 30.0
+"""Heuristic: a trial takes far longer than the median if it exceeds it by both of these."""
+
 
 class FailoverOutages(NamedTuple):
     """A master's host, and the outages after its failure at each point that usually recovers."""
@@ -44,6 +49,28 @@ class FailoverOutages(NamedTuple):
     def median(self, point: str) -> Interval:
         """Return the outage per failover of a point, in seconds."""
         return quantile(self.seconds[point], 0.5, period="trial")
+
+    def describe_slow_trials(self, points: Sequence[str]) -> str:
+        """Warn of the point with the most trials far above its median; "" if none has any."""
+        counts = {point: self._count_slow(point) for point in points if point in self.seconds}
+        affected = [point for point, count in counts.items() if count]
+        if not affected:
+            return ""
+        worst = max(affected, key=lambda point: counts[point])
+        trials_s = self.seconds[worst]
+        longest = format_seconds(trials_s.max())
+        if trials_s.max() >= _MAX_OUTAGE_S:
+            longest += " or more"
+        others = " Other values have such trials too." if len(affected) > 1 else ""
+        return (
+            f"Warning: with {worst}, {counts[worst]} of {len(trials_s)} trials took far longer, "
+            f"up to {longest}.{others}"
+        )
+
+    def _count_slow(self, point: str) -> int:
+        median_s = self.median(point).estimate
+        limit_s = max(_SLOW_FACTOR * median_s, median_s + _SLOW_MARGIN_S)
+        return int(np.sum(self.seconds[point] > limit_s))
 
     def subtract(self, first: str, second: str) -> Interval:
         """Return the paired difference of two points' medians.

@@ -192,10 +192,12 @@ class Results(AnnualResults):
         failovers_needless_per_year; and pages_per_year. If the profile has uncertain rates,
         ``_rates_low`` and ``_rates_high`` also allow for them. A sweep has a column for each
         setting; a duration is text such as ``30s``, and in seconds in a column that ends in ``_s``.
-        Where measured: failover_outage_s, detection_time_s, false_removals_per_year and the load,
-        such as busiest_instance_percent.
+        Its other tables have that column too, so join on it. Where measured: failover_outage_s (a
+        median), detection_time_s, failovers_true_per_year, failovers_false_per_year,
+        false_removals_per_year, the load (such as busiest_instance_percent), and a sweep's
+        ``metric``.
         """
-        return self._tabulate()
+        return self._tabulate(self._metrics)
 
     @cached_property
     def years(self) -> pd.DataFrame:
@@ -277,7 +279,7 @@ class Results(AnnualResults):
         if column == DOWNTIME.column and downtime_column(periods) != column:
             warnings.warn(NOT_STORED, stacklevel=user_stacklevel())
             column = downtime_column(periods)
-        return exceedance_probabilities(periods, column, more_than, per)
+        return add_swept_columns(exceedance_probabilities(periods, column, more_than, per))
 
     def check_slo(self, share: float, *, at_most: float = AT_MOST, per: str = "month") -> Promises:
         """Check a monthly or annual availability SLO, such as 0.9995.
@@ -334,7 +336,7 @@ class Results(AnnualResults):
             for point in summarise_stored(self.directory, limit_s)
             if (risk := point.numbers.get(SPLIT_BRAIN_RISK.number))
         ]
-        return pd.DataFrame(rows, columns=list(CHANCE_COLUMNS))
+        return add_swept_columns(pd.DataFrame(rows, columns=list(CHANCE_COLUMNS)))
 
     def summary(self) -> Summary:
         """Return all metrics of each design, with 95 % confidence intervals."""
@@ -380,7 +382,8 @@ class Results(AnnualResults):
         from sengu.experiments.commands.run.adjusted import build_adjusted_row
         from sengu.experiments.study.analysis.adjusted_means import adjusted_means
 
-        return pd.DataFrame([build_adjusted_row(mean) for mean in adjusted_means(self.directory)])
+        rows = [build_adjusted_row(mean) for mean in adjusted_means(self.directory)]
+        return add_swept_columns(pd.DataFrame(rows))
 
     def incidents(self, worst: int | None = None, *, by: str = "downtime_s") -> pd.DataFrame:
         """Return the incidents, worst first.
@@ -627,8 +630,7 @@ class Summary(Renderable):
         reliable mean), p_any_high (if no event was seen, the upper bound on the share of periods
         with an event), text, and any swept parameters (durations in s).
         """
-        table = metrics_table(self.designs)
-        return add_swept_columns(table, list(dict.fromkeys(table["design"])))
+        return add_swept_columns(metrics_table(self.designs))
 
     def of(self, design: str, profile: str | None = None) -> DesignSummary:
         """Return the summary of one design and profile; raises ValueError if there is none."""

@@ -9,7 +9,11 @@ from typing import TYPE_CHECKING
 from sengu.experiments.annual.harm import DOWN, LOST, SPLIT
 from sengu.experiments.results.tables import Tables
 from sengu.experiments.study.analysis.periods import PERIODS
-from sengu.experiments.study.analysis.sweep import parse_numeric_values, swept_values
+from sengu.experiments.study.analysis.sweep import (
+    parse_durations_s,
+    parse_numeric_values,
+    swept_values,
+)
 
 if TYPE_CHECKING:
     import pandas as pd
@@ -53,8 +57,7 @@ def tabulate_drawn_years(totals: Mapping[Point, YearlyTotal]) -> pd.DataFrame:
         tables.append(
             pd.DataFrame({"design": design, "profile": profile, "method": "drawn"} | harms)
         )
-    designs = list(dict.fromkeys(design for design, _ in totals))
-    return add_swept_columns(pd.concat(tables, ignore_index=True), designs)
+    return add_swept_columns(pd.concat(tables, ignore_index=True))
 
 
 def add_total_downtime(table: pd.DataFrame) -> pd.DataFrame:
@@ -72,19 +75,27 @@ def convert_to_numpy_types(table: pd.DataFrame) -> pd.DataFrame:
     return table.astype(kinds)
 
 
-def add_swept_columns(table: pd.DataFrame, designs: Sequence[str]) -> pd.DataFrame:
-    """Add a column for each swept parameter, if ``designs`` are the points of a sweep.
+def add_swept_columns(table: pd.DataFrame, designs: Sequence[str] | None = None) -> pd.DataFrame:
+    """Add a column for each swept parameter, if the designs are the points of a sweep.
 
-    Durations are converted to seconds, and non-numeric values stay text.
+    A duration is in seconds, and is repeated as ``NAME_s``, which all tables of a sweep share.
+    Non-numeric values stay text. ``designs`` defaults to those of the table.
     """
+    if designs is None:
+        designs = list(dict.fromkeys(table.get("design", ())))
     values = {design: swept_values(design) for design in designs}
     names = {tuple(point_values) for point_values in values.values()}
     if len(names) != 1:
         return table
-    added = {}
+    columns: dict[str, Sequence[object]] = {}
     for name in names.pop():
-        if name not in table.columns:
-            texts = [values[design][name] for design in designs]
-            numbers = dict(zip(designs, parse_numeric_values(texts) or texts, strict=True))
-            added[name] = table["design"].map(numbers)
+        texts = [values[design][name] for design in designs]
+        columns[name] = parse_numeric_values(texts) or texts
+        if seconds := parse_durations_s(texts):
+            columns[f"{name}_s"] = seconds
+    added = {
+        name: table["design"].map(dict(zip(designs, column, strict=True)))
+        for name, column in columns.items()
+        if name not in table.columns
+    }
     return table.assign(**added)

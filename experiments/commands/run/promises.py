@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 
 from sengu.experiments.api.arguments import ArgumentError
 from sengu.experiments.api.display import Renderable
+from sengu.experiments.commands.run.data_frames import add_swept_columns
 from sengu.experiments.fmea.failure_modes import REPAIRED_NS, possible_faults
 from sengu.experiments.fmea.findings import build_finding
 from sengu.experiments.fmea.survey import survey_faults
@@ -121,7 +122,7 @@ class Promises(Renderable, list[Promise]):
             }
             for verdict in self
         ]
-        return pd.DataFrame(rows).astype({"years_needed": "float64"})
+        return add_swept_columns(pd.DataFrame(rows).astype({"years_needed": "float64"}))
 
     def parts(self) -> Iterable[Table | str]:
         from rich import box

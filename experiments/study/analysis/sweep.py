@@ -135,6 +135,12 @@ def parse_numeric_values(texts: Sequence[str]) -> Sequence[int] | Sequence[float
     return None
 
 
+def parse_durations_s(texts: Sequence[str]) -> Sequence[float] | None:
+    """Return the values in seconds, or None unless they are durations with a unit."""
+    has_unit = any(text[-1:].isalpha() for text in texts)
+    return parse_numeric_values(texts) if has_unit else None
+
+
 def group_into_lines(summaries: Sequence[DesignSummary], name: str) -> list[list[DesignSummary]]:
     """Group the points into lines that differ only in the parameter ``name``."""
     lines: dict[tuple[object, ...], list[DesignSummary]] = {}

@@ -38,10 +38,10 @@ FALSE_REMOVALS: Final = Metric(
 )
 FAILOVER_OUTAGE: Final = Metric(
     column="",
-    label="outage per failover, s",
+    label="median outage per failover, s",
     number="failover_outage_s",
     word="failover-outage",
-    name="the outage per failover",
+    name="the median outage per failover",
     unit=" s",
 )
 BUSIEST_SHARE: Final = Metric(
@@ -132,6 +132,8 @@ def name_with_unit(metric: Metric, unit: str) -> str:
     if metric.store:
         suffix = f", {unit}{period}" if unit else period
         return f"{metric.total.name}\nin {metric.store}{suffix}"
+    if metric == FAILOVER_OUTAGE:
+        return f"median outage\nper failover, {unit}"
     if len(unit) == 1 and not period:
         return "\n".join(name.rsplit(" ", 1)) + f", {unit}"
     return f"{name},\n{unit}{period}" if unit else f"{name}\n{period.strip()}".rstrip()
@@ -149,6 +151,10 @@ def define_metrics(sweep: SweptPoints, metrics: Sequence[Metric]) -> list[str]:
         SPLIT_BRAIN_RISK: f"Risk: the chance that a {point.period} has a split brain over {limit}.",
     }
     totals = dict.fromkeys(metric.total for metric in metrics)
+    if sweep.outages:
+        points = [summary.design for summary in sweep.summaries]
+        if warning := sweep.outages.describe_slow_trials(points):
+            definitions[FAILOVER_OUTAGE] += f" {warning}"
     return [definitions[metric] for metric in totals if metric in definitions]
 
 

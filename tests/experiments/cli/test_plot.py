@@ -72,7 +72,7 @@ def test_a_saved_sweep_has_the_outage_per_failover(sweep: Path, tmp_path: Path) 
     file = tmp_path / "outage.svg"
     words = ["plot", "curve", str(sweep), "--metric", "failover-outage", "--out", str(file)]
     assert main(words) == 0
-    assert "outage per failover," in file.read_text(encoding="utf-8")
+    assert "median outage" in file.read_text(encoding="utf-8")
 
 
 def test_a_heat_map_shows_the_chosen_metric(sweep: Path, tmp_path: Path) -> None:

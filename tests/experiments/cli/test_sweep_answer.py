@@ -92,10 +92,13 @@ def test_a_timer_shows_the_outage_per_failover() -> None:
     sweep = sengu.sweep(SHOP, power, vary, workers=1)
     fast, slow = sweep.frame["failover_outage_s"]
     assert 5 < fast < 10 and slow - fast == pytest.approx(25, abs=1)
-    assert f"the outage per failover falls from {slow:.1f} s to {fast:.1f} s" in sweep.conclusion
+    assert (
+        f"the median outage per failover falls from {slow:.1f} s to {fast:.1f} s"
+        in sweep.conclusion
+    )
     assert sweep.conclusion.endswith("downtime changes by under 1 %.")
     labels = [ax.get_ylabel() for ax in sweep._draw().figure.axes]
-    assert labels == ["downtime,\nminutes a year", "outage per failover,\nseconds"]
+    assert labels == ["downtime,\nminutes a year", "median outage\nper failover, seconds"]
 
 
 def test_a_value_that_prevents_the_failover_is_shown() -> None:

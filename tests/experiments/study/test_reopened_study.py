@@ -4,6 +4,7 @@ import gc
 import json
 import shutil
 
+import numpy as np
 import pytest
 from pandas.testing import assert_frame_equal
 
@@ -12,8 +13,10 @@ from sengu.experiments.annual import estimator
 from sengu.experiments.api import studies
 from sengu.experiments.cli import main
 from sengu.experiments.commands.resume import answer
+from sengu.experiments.commands.sweep.tables import choose_columns
 from sengu.experiments.figures import tornado
 from sengu.experiments.study import annual_tables, execution
+from sengu.experiments.study.failover_outages import FailoverOutages
 from sengu.experiments.study.storage import CONTEXT
 
 SHOP = {
@@ -180,3 +183,34 @@ def test_a_changed_design_is_not_captioned_as_the_original(tmp_path) -> None:
     sengu.sweep(changed, PROFILE, rates, years=1, settings=["hosts.a.boot=9s"], out=tmp_path)
     texts = [text.get_text() for text in sengu.open_study(tmp_path).figure().figure.axes[0].texts]
     assert "Design: eager (Shop, with quorum=1, boot=9s)" in texts
+
+
+def test_all_tables_of_a_sweep_can_be_joined(by_model) -> None:
+    """The same query would find rows in one table, and silently none in another."""
+    frame = by_model.frame
+    key = "down-after-milliseconds"
+    tables = [by_model.by_store, by_model.breakdown(), by_model.years, by_model.by("year")]
+    tables += [by_model.exceeds("1s"), by_model.check_slo(0.9).frame, by_model.summary().frame]
+    tables += [by_model.adjusted(), by_model.split_brain_risk(), *by_model.tables]
+    for table in tables:
+        assert len(frame.merge(table, on=["design", f"{key}_s"])) == len(table)
+    assert set(frame[key]) == {"5s", "30s"}
+    assert set(by_model.years[key]) == {5, 30}
+
+
+def test_the_frame_has_every_displayed_metric(by_model) -> None:
+    """A user would take the needless failovers of the frame for the displayed false ones."""
+    columns = by_model.frame.to_dict("list")
+    assert "failovers_false_per_year" in columns
+    for metric in choose_columns(by_model._sweep, complete=True):
+        shown = [point.numbers[metric.number].estimate for point in by_model._sweep.summaries]
+        assert shown in columns.values(), metric.word
+
+
+def test_trials_far_above_the_median_are_reported() -> None:
+    """A median of 22 s would hide failovers that take 21 minutes."""
+    seconds = {"x=1": np.array([20.0, 22, 40]), "x=2": np.array([20.0, 22, 1260])}
+    outages = FailoverOutages("a", seconds)
+    assert outages.describe_slow_trials(["x=1"]) == ""
+    warning = "Warning: with x=2, 1 of 3 trials took far longer, up to 21 min."
+    assert outages.describe_slow_trials(["x=1", "x=2"]) == warning
