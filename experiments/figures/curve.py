@@ -19,6 +19,7 @@ from sengu.experiments.figures.picture import NotDrawable, add_panel_below
 from sengu.experiments.figures.size import em, is_narrow
 from sengu.experiments.figures.style import figure_style, harm_colour, series_style
 from sengu.experiments.results.statistics.interval import Interval
+from sengu.experiments.spec.phrases import pluralise
 from sengu.experiments.study.analysis.sweep import (
     group_into_lines,
     parse_numeric_values,
@@ -61,11 +62,15 @@ class CurveText(NamedTuple):
         title: the result.
         subject: what was simulated.
         names: each parameter in words.
+        footnote, legend, x_ticks: the user's replacements, as in `PlotOptions`.
     """
 
     title: str
     subject: str
     names: Mapping[str, str]
+    footnote: str | None = None
+    legend: Sequence[str] | None = None
+    x_ticks: Sequence[str] = ()
 
 
 def plot_curve(
@@ -94,10 +99,12 @@ def plot_curve(
     summaries = sweep.summaries
     lines = group_into_lines(summaries, x_parameter)
     _require_drawable(lines, metrics)
+    legend = _label_lines(lines, x_parameter, text, sweep.current)
     with figure_style(em(ax)):
         panels = [ax, add_panel_below(ax)] if len(metrics) > 1 else [ax]
         texts = [*dict.fromkeys(swept_values(point.design)[x_parameter] for point in summaries)]
-        positions, is_numeric = _set_x_axis(panels, texts, sweep.current.get(x_parameter))
+        ticks = _label_ticks(texts, sweep.current.get(x_parameter), text.x_ticks)
+        positions, is_numeric = _set_x_axis(panels, texts, ticks)
         panels[-1].set_xlabel(text.names[x_parameter])
         values: list[Interval] = []
         drawn = []
@@ -113,16 +120,17 @@ def plot_curve(
             panel_values = [value for curve in curves for value in curve.values()]
             _set_y_axis(panel, panel_values, metric, sweep.fit_scale(metric))
             handles = _draw_lines(panel, curves, metric, is_joined=is_numeric)
-            for handle, line in zip(handles, lines, strict=True):
-                handle.set_label(_legend_label(line[0], x_parameter, text, sweep.current))
+            for handle, label in zip(handles, legend, strict=False):
+                handle.set_label(label)
             values += panel_values
             drawn.append((panel, curves, metric))
         finish_axis_labels(panels[-1])
-        if len(handles) > 1:
+        if legend:
             add_legend_below(panels[-1], handles)
         set_heading(ax, text.title, text.subject)
         method = f"{_footnote(values, panels)} Sample: {describe_summaries(summaries, seed)}."
-        set_footnote(panels[-1], f"{' '.join(define_metrics(sweep, metrics))}\n{method}")
+        footnote = f"{' '.join(define_metrics(sweep, metrics))}\n{method}"
+        set_footnote(panels[-1], footnote if text.footnote is None else text.footnote)
         apply_layout(ax)
         for panel, curves, metric in drawn:
             _label_points(panel, curves, metric, sweep.fit_scale(metric))
@@ -141,7 +149,7 @@ def _require_drawable(lines: Sequence[Sequence[DesignSummary]], metrics: Sequenc
 
 
 def _set_x_axis(
-    panels: Sequence[Axes], texts: Sequence[str], current: str | None
+    panels: Sequence[Axes], texts: Sequence[str], ticks: Sequence[str]
 ) -> tuple[dict[str, float], bool]:
     """Set up the shared x-axis; return each value's position, and whether all are numbers."""
     ax = panels[-1]
@@ -151,8 +159,7 @@ def _set_x_axis(
     if is_numeric and 0 < _LOG_FROM_RATIO * min(positions) < max(positions):
         ax.set_xscale("log")
         ax.minorticks_off()
-    ticks = [text + "\n(current)" * (text == current) for text in texts]
-    ax.set_xticks(positions, [tick.replace(", ", ",\n") for tick in ticks])
+    ax.set_xticks(positions, ticks)
     ax.tick_params(axis="x", labelsize=em(ax))
     for panel in panels:
         panel.update_datalim([(position, 0) for position in positions])
@@ -229,7 +236,7 @@ def _label_points(
             if value.needed or y > 0.9 * top or (is_below and y < 0.15 * top):
                 continue
             text = scale.text(value.estimate)
-            label = ax.annotate(text if value.estimate else "none", (x, y),
+            label = ax.annotate(text if value.estimate else "0", (x, y),
                                 (0, (-0.4 if is_below else 0.4) * em(ax)), color=colour,
                                 textcoords="offset points", ha="center", weight="bold",
                                 va="top" if is_below else "bottom", in_layout=False)  # fmt: skip
@@ -238,6 +245,35 @@ def _label_points(
     if is_narrow(ax) or any(box.count_overlaps(boxes) > 1 for box in boxes):
         for label in labels:
             label.remove()
+
+
+def _label_ticks(values: Sequence[str], current: str | None, own: Sequence[str]) -> Sequence[str]:
+    """Return the user's label for each value, or else the values with the current one marked."""
+    if own:
+        return _require_one_each(own, values, "tick")
+    marked = (f"{value}\n(current)" if value == current else value for value in values)
+    return [label.replace(", ", ",\n") for label in marked]
+
+
+def _label_lines(
+    lines: Sequence[Sequence[DesignSummary]],
+    x_parameter: str,
+    text: CurveText,
+    current: Mapping[str, str],
+) -> Sequence[str]:
+    """Return the labels of the legend; none if the figure has no legend."""
+    generated = [_legend_label(line[0], x_parameter, text, current) for line in lines]
+    if text.legend is None:
+        return generated if len(lines) > 1 else []
+    return _require_one_each(text.legend, generated, "legend") if any(text.legend) else []
+
+
+def _require_one_each(labels: Sequence[str], replaced: Sequence[str], kind: str) -> Sequence[str]:
+    if len(labels) != len(replaced):
+        expected = pluralise(len(replaced), f"{kind} label")
+        order = f", in this order: {'; '.join(replaced)}" if len(replaced) > 1 else ""
+        raise NotDrawable(f"expected {expected}{order}; got {len(labels)}")
+    return labels
 
 
 def _legend_label(

@@ -8,13 +8,12 @@ from collections.abc import Iterable, Sequence
 from functools import lru_cache, partial
 from itertools import chain
 from typing import TYPE_CHECKING, Any
-from unicodedata import east_asian_width
 
 from sengu.experiments.figures.size import SMALL, cell_bbox, em, figure_dpi, is_narrow, is_slide
 from sengu.experiments.figures.style import FONT, figure_style
 from sengu.experiments.results.formatting import format_range, format_seconds, short_number
 from sengu.experiments.results.number_table import ROUGH_NOTE
-from sengu.experiments.results.wrapping import wrap
+from sengu.experiments.results.wrapping import count_columns, is_wide, wrap
 from sengu.experiments.spec.phrases import join_words
 from sengu.sim.clock import YEAR_S
 
@@ -36,7 +35,8 @@ TITLE_LINES = 3
 LINE_EMS = 1.45
 """The line height, in ems."""
 
-_LOG_SCALE = re.compile(r"\blog(arithmic)?\s+scale", re.IGNORECASE)
+_LOG_SCALE = re.compile(r"\blog(arithmic)?\s+scale|対数", re.IGNORECASE)
+_KANA = re.compile("[\u3041-\u30ff]")
 
 _DURATIONS_S = (0.01, 0.1, 1, 3, 10, 30, 60, 180, 600, 1800, 3600, 10_800, 36_000, 86_400, 864_000)
 """Tick positions for a logarithmic time axis."""
@@ -58,7 +58,7 @@ def set_heading(ax: Axes, title: str, subtitle: str = "") -> None:
     finish_axis_labels(ax)
     points = em(ax)
     left, available_px = _text_column(ax)
-    lines = wrap_text(subtitle, available_px, ax)
+    lines = [line for text in subtitle.splitlines() for line in wrap_text(text, available_px, ax)]
     base = _height_above(ax) + 0.8 * points
     wrapped = wrap_title(title, count_fitting_characters(title, available_px, ax, LARGE, "bold"))
     heading = ax.set_title(wrapped, pad=base + len(lines) * points * LINE_EMS, gid="title")
@@ -76,7 +76,7 @@ def finish_axis_labels(ax: Axes) -> None:
     for axis, length_px in ((ax.xaxis, ax.bbox.width), (ax.yaxis, ax.bbox.height)):
         label = axis.label.get_text()
         if label and axis.get_scale() in ("log", "symlog") and not _LOG_SCALE.search(label):
-            label += " (log\N{NO-BREAK SPACE}scale)"
+            label += " (対数)" if _KANA.search(label) else " (log\N{NO-BREAK SPACE}scale)"
         lines = (wrap_text(line, float(length_px), ax) for line in label.splitlines())
         axis.label.set_text("\n".join(chain.from_iterable(lines)))
     apply_layout(ax)
@@ -139,10 +139,10 @@ def count_fitting_characters(
 ) -> int:
     """Return the number of characters of this text that fit into ``available_px`` pixels.
 
-    ``size`` is the font size relative to that of the axis labels.
+    ``size`` is the font size relative to that of the axis labels. A wide character counts as two.
     """
     lines = text.split("\n")
-    char_ems = max(_width_ems(line, weight) / max(1, len(line)) for line in lines)
+    char_ems = max(_width_ems(line, weight) / max(1, count_columns(line)) for line in lines)
     char_px = char_ems * size * em(ax) * figure_dpi(ax) / 72
     # Leave a margin, because some lines have more wide characters than the average.
     return max(12, int(0.92 * available_px / char_px)) if char_px else 80
@@ -159,7 +159,7 @@ def wrap_title(title: str, max_chars: int) -> str:
         wrap_at = partial(wrap, line, break_on_hyphens=not words_fit)
         count = len(wrap_at(max_chars))
         # Balanced lines avoid an orphaned last word. The slack allows for word boundaries.
-        widths = range(math.ceil(len(line) / max(count, 1)) + 8, max_chars)
+        widths = range(math.ceil(count_columns(line) / max(count, 1)) + 8, max_chars)
         lines += wrap_at(
             next((width for width in widths if len(wrap_at(width)) <= count), max_chars)
         )
@@ -377,12 +377,13 @@ def _width_ems(text: str, weight: str) -> float:
     from matplotlib.font_manager import FontProperties
     from matplotlib.textpath import TextPath
 
-    if not text.strip():
-        return 0.0
+    # FONT lacks wide characters, which take a full em in the fallback font.
+    narrow = "".join(letter for letter in text if not is_wide(letter))
+    wide = len(text) - len(narrow)
+    if not narrow.strip():
+        return wide
     with figure_style():
-        path = TextPath((0, 0), text, size=100, prop=FontProperties(family=FONT, weight=weight))
+        path = TextPath((0, 0), narrow, size=100, prop=FontProperties(family=FONT, weight=weight))
     # The control points bound each glyph, and are ten times faster than the exact extents.
     across = np.asarray(path.vertices)[np.asarray(path.codes) != path.CLOSEPOLY, 0]
-    # FONT draws a CJK character as a box of 0.6 em, but the fallback font uses a full em.
-    wide = sum(east_asian_width(letter) in "WF" for letter in text)
-    return (float(np.ptp(across)) / 100 if len(across) else 0.0) + 0.4 * wide
+    return (float(np.ptp(across)) / 100 if len(across) else 0.0) + wide

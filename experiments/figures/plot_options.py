@@ -19,6 +19,9 @@ class PlotOptions:
         rows: the maximum number of rows of a timeline; None means eight.
         title, x_label, y_labels: replacements for the generated texts; one y label for each panel.
         note: a remark below the title of a curve.
+        subtitle, footnote: replacements for those of a curve; None keeps them, and "" removes them.
+        legend: a label for each line of a curve; None keeps the legend, and no label removes it.
+        x_ticks: a label for each value on the x-axis of a curve.
     """
 
     designs: tuple[str, ...] = ()
@@ -32,3 +35,18 @@ class PlotOptions:
     x_label: str = ""
     y_labels: tuple[str, ...] = ()
     note: str = ""
+    subtitle: str | None = None
+    footnote: str | None = None
+    legend: tuple[str, ...] | None = None
+    x_ticks: tuple[str, ...] = ()
+
+    def list_curve_texts(self) -> list[str]:
+        """Name the given texts that only a curve takes."""
+        texts = {
+            "a note": self.note or None,
+            "a subtitle": self.subtitle,
+            "a footnote": self.footnote,
+            "legend labels": self.legend,
+            "tick labels": self.x_ticks or None,
+        }
+        return [name for name, text in texts.items() if text is not None]

@@ -453,6 +453,10 @@ class Results(AnnualResults):
         xlabel: str = "",
         ylabel: str | Sequence[str] = (),
         note: str = "",
+        subtitle: str | None = None,
+        footnote: str | None = None,
+        legend: bool | str | Sequence[str] = True,
+        xticklabels: Sequence[str] = (),
     ) -> Picture:
         """Draw a figure of the study, like ``sengu plot KIND``.
 
@@ -475,6 +479,9 @@ class Results(AnnualResults):
             xlabel: replaces the label of the x-axis.
             ylabel: replaces the label of the y-axis; a list has one for each panel.
             note: for curve, a remark below the title.
+            subtitle, footnote: for curve, replace the generated text; "" removes it.
+            legend: for curve, a label for each line; False removes the legend.
+            xticklabels: for curve, a label for each swept value, in the order of the sweep.
 
         Raises ValueError for an unknown kind, and NotDrawable (a ValueError) if the study lacks
         the data for the figure.
@@ -490,6 +497,10 @@ class Results(AnnualResults):
             x_label=xlabel,
             y_labels=tuple(as_list(ylabel)),
             note=note,
+            subtitle=subtitle,
+            footnote=footnote,
+            legend=None if legend is True else tuple(map(str, as_list(legend or ()))),
+            x_ticks=tuple(map(str, as_list(xticklabels))),
         )
         return self._draw_figure(kind, options, make_target(ax, size))
 

@@ -89,8 +89,8 @@ def draw_figure(kind: str, result: StudyResult, options: PlotOptions, target: Pl
 
     if kind == "nines" and (options.x_label or options.y_labels):
         raise NotDrawable("nines is a table, and has no axes to label")
-    if options.note and kind != "curve":
-        raise NotDrawable("only a curve takes a note")
+    if kind != "curve" and (texts := options.list_curve_texts()):
+        raise NotDrawable(f"only a curve takes {join_words(texts)}")
     study = StoredStudy(result, options)
     if kind in OF_WHOLE_YEARS:
         study = study.simulate_years()
@@ -193,8 +193,16 @@ def _draw_curve(study: StoredStudy, target: PlotTarget) -> Axes:
     require_stores(metrics, stores, has_model=bool(study.result.estimates.totals))
     words = name_swept(study.document, names)
     title = reword_title(format_conclusion_title(sweep, metrics, [x_parameter]), words)
-    subject = ". ".join(filter(None, (describe_subject(study.result), study.choice.note)))
-    text = CurveText(title, subject, words)
+    choice = study.choice
+    subtitle = describe_subject(study.result) if choice.subtitle is None else choice.subtitle
+    text = CurveText(
+        title=title,
+        subject=". ".join(filter(None, (subtitle, choice.note))),
+        names=words,
+        footnote=choice.footnote,
+        legend=choice.legend,
+        x_ticks=choice.x_ticks,
+    )
     return plot_curve(sweep, target.axes(), metrics, x_parameter, text, seed=study.seed)
 
 

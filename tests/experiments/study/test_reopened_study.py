@@ -2,6 +2,7 @@
 
 import gc
 import json
+import re
 import shutil
 
 import numpy as np
@@ -214,3 +215,23 @@ def test_trials_far_above_the_median_are_reported() -> None:
     assert outages.describe_slow_trials(["x=1"]) == ""
     warning = "Warning: with x=2, 1 of 3 trials took far longer, up to 21 min."
     assert outages.describe_slow_trials(["x=1", "x=2"]) == warning
+
+
+def test_every_text_of_a_curve_can_be_replaced_or_removed(by_model, tmp_path) -> None:
+    """A slide in another language would have to be redrawn."""
+
+    def read_words(file):
+        return set(
+            re.findall(r"[A-Za-z]{4,}", " ".join(re.findall(r">([^<]*)</text>", file.read_text())))
+        )
+
+    own = {"title": "T", "xlabel": "X", "ylabel": "Y", "xticklabels": [5, 30]}
+    picture = by_model.figure(**own, subtitle="oben", footnote="unten", legend=["Linie"])
+    file = picture.save(tmp_path / "curve.svg")
+    assert read_words(file) == {"oben", "unten", "Linie"}
+    options = ["--title=T", "--xlabel=X", "--ylabel=Y", "--xticklabel=kurz", "--xticklabel=lang"]
+    options += ["--subtitle=", "--footnote=", "--legend=", f"--out={file}"]
+    assert main(["plot", "curve", str(by_model.directory), *options]) == 0
+    assert read_words(file) == {"kurz", "lang"}
+    with pytest.raises(ValueError, match="expected 1 legend label; got 2"):
+        by_model.figure(legend=["a", "b"])
