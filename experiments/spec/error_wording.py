@@ -3,10 +3,11 @@
 from __future__ import annotations
 
 import json
+import re
 from collections.abc import Sequence
 from typing import Any
 
-from sengu.experiments.spec.nodes import ListNode, MappingNode, Node, ScalarNode
+from sengu.experiments.spec.nodes import ListNode, MappingNode, Node, ScalarNode, recall_spelling
 from sengu.experiments.spec.phrases import join_words
 from sengu.experiments.spec.positions import Place, describe_place, find_enclosing_block, path_text
 from sengu.models.base.spec.quantities import did_you_mean, format_value
@@ -103,6 +104,18 @@ def add_subject(place: Place, sentence: str) -> str:
     if path:
         return f"'{path}'{f' in {phrase}' if phrase else ''}: {sentence}"
     return f"{phrase}: {sentence}" if phrase else sentence
+
+
+def respell_keys(place: Place, message: str, unquoted: Sequence[str] = ()) -> str:
+    """Spell the quoted keys of a block, and those in ``unquoted``, as the user wrote them."""
+    if not isinstance(place.node, MappingNode):
+        return message
+    for key, entry in place.node.entries.items():
+        written = recall_spelling(entry.mark, key)
+        message = message.replace(f"'{key}'", f"'{written}'")
+        if key in unquoted:
+            message = re.sub(rf"\b{re.escape(key)}\b", written, message)
+    return message
 
 
 def describe_error(error: Any, place: Place) -> str:

@@ -20,6 +20,7 @@ from sengu.experiments.spec.error_wording import (
     describe_error,
     describe_missing_keys,
     describe_unknown_key,
+    respell_keys,
 )
 from sengu.experiments.spec.inheritance import drop_outdated_sources
 from sengu.experiments.spec.nodes import (
@@ -223,13 +224,13 @@ def _describe_detail(detail: Any, root: Place) -> tuple[Mark, str]:
     if path and path[-1] == "[key]":
         place, key = locate(root, path[:-2]), str(path[-2])
         return key_mark(place, key), add_subject(place, _describe_invalid_key(detail, place))
-    if isinstance(cause, FieldError):
-        return locate(locate(root, path), cause.path).mark, str(cause)
     place = locate(root, path)
-    message = add_subject(place, describe_error(detail, place))
+    if isinstance(cause, FieldError):
+        return locate(place, cause.path).mark, respell_keys(place, str(cause))
+    message = describe_error(detail, place)
     if isinstance(cause, ConflictingKeysError):
-        return place.mark, f"{message}{_format_lines(place, cause.keys)}"
-    return place.mark, message
+        message = respell_keys(place, message, cause.keys) + _format_lines(place, cause.keys)
+    return place.mark, add_subject(place, message)
 
 
 def _format_lines(place: Place, keys: Sequence[str]) -> str:

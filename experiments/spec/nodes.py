@@ -8,7 +8,7 @@ can share a subtree.
 from __future__ import annotations
 
 from collections.abc import Mapping
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from typing import Any, TypeAlias
 
 from sengu.experiments.spec.scalars import Scalar
@@ -48,6 +48,19 @@ class MappingNode:
 
 
 Node: TypeAlias = ScalarNode | ListNode | MappingNode
+
+
+def record_spelling(mark: Mark, key: str, written: str) -> Mark:
+    """Return a key's position with the user's spelling of it, such as `mtbf`, for errors."""
+    return mark if written == key else replace(mark, alias=(key, written))
+
+
+def recall_spelling(mark: Mark | None, key: str) -> str:
+    """Return a key as the user wrote it at this position."""
+    if mark is None or mark.alias is None:
+        return key
+    canonical, written = mark.alias
+    return written if canonical == key else key
 
 
 def to_plain(node: Node) -> Any:

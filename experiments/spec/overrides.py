@@ -19,6 +19,7 @@ from sengu.experiments.spec.nodes import (
     MappingNode,
     Node,
     ScalarNode,
+    record_spelling,
     to_node,
     to_plain,
 )
@@ -140,7 +141,8 @@ def _replace_in_mapping(
         child = Place(empty, shape, key, mark, place)
     # If the whole value is replaced, its key no longer has a position in the file either.
     key_mark = child.key_mark if rest else None
-    entry = Entry(key_mark or mark, _replace(child, rest, value, mark))
+    key_mark = record_spelling(replace(key_mark or mark, alias=None), key, written)
+    entry = Entry(key_mark, _replace(replace(child, key_mark=key_mark), rest, value, mark))
     entries = {**node.entries, key: entry}
     if key == "client" and key not in node.entries and _is_in_draft(place):
         entries = {name: entry for name, entry in entries.items() if not _is_assumed(name, entry)}

@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections.abc import Iterable
 from dataclasses import dataclass
 
-from sengu.experiments.spec.nodes import ListNode, MappingNode, Node, ScalarNode
+from sengu.experiments.spec.nodes import ListNode, MappingNode, Node, ScalarNode, recall_spelling
 from sengu.models.base.files.errors import Mark
 from sengu.models.base.spec.base import StrictModel
 from sengu.models.base.spec.quantities import file_key, format_value
@@ -85,7 +85,8 @@ def path_text(place: Place, above: Place | None = None) -> str:
         if isinstance(place.key, int):
             text = f"[{place.key}]{text}"
         else:
-            text = f".{_key_text(str(place.key))}{text}"
+            written = recall_spelling(place.key_mark, str(place.key))
+            text = f".{_key_text(written)}{text}"
         place = place.parent
     return text.removeprefix(".")
 

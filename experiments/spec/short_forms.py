@@ -10,7 +10,15 @@ from collections.abc import Mapping, Sequence
 from typing import Final
 
 from sengu.experiments.spec.assumptions import REQUIRED
-from sengu.experiments.spec.nodes import Entry, ListNode, MappingNode, Node, ScalarNode
+from sengu.experiments.spec.nodes import (
+    Entry,
+    ListNode,
+    MappingNode,
+    Node,
+    ScalarNode,
+    recall_spelling,
+    record_spelling,
+)
 from sengu.models.base.spec.base import StrictModel
 from sengu.models.base.spec.host_ranges import natural_key
 from sengu.models.base.spec.quantities import format_value, read_name
@@ -65,11 +73,12 @@ def _expand_entries(
     for spelling, entry in node.entries.items():
         key = known_key(spelling, shape)
         if key in entries:
-            raise entry.mark.error(f"{format_value(key)} is named twice")
+            first = format_value(recall_spelling(entries[key].mark, key))
+            raise entry.mark.error(f"{first} is named twice, here as {format_value(spelling)}")
         expanded = _expand(entry.node, child_shape(shape, key), (*path, key), unnamed)
         if is_mean(spelling, key, expanded):
             expanded = exponential(expanded)
-        entries[key] = Entry(entry.mark, expanded)
+        entries[key] = Entry(record_spelling(entry.mark, key, spelling), expanded)
     return MappingNode(entries, node.mark)
 
 

@@ -104,8 +104,9 @@ def distribution_from_mapping(
     """
     if not isinstance(data, Mapping):
         return Fixed(_parse_duration_s(data, "law"))
+    written_key = "law" if "law" in data else "distribution"
     data = _normalize_law_key(data)
-    name = _family_name(data)
+    name = _family_name(data, written_key)
     keys = [str(key) for key in data if key != "law"]
     if name in _FORMS:
         return _parse_parametric(name, data, keys)
@@ -134,7 +135,7 @@ def _normalize_law_key(data: Mapping[str, object]) -> Mapping[str, object]:
     return rename_distribution_key(data)
 
 
-def _family_name(data: Mapping[str, object]) -> str:
+def _family_name(data: Mapping[str, object], written_key: str) -> str:
     if "law" not in data and {"events", "years"} <= set(data):
         return "exponential"
     if "law" not in data:
@@ -146,7 +147,7 @@ def _family_name(data: Mapping[str, object]) -> str:
         return name
     hint = _did_you_mean(str(name), _FAMILIES)
     raise ValueError(
-        f"law: unknown distribution {_quote(name)}{hint}; "
+        f"{written_key}: unknown distribution {_quote(name)}{hint}; "
         f"the distributions are {', '.join(_FAMILIES)}"
     )
 

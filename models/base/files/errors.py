@@ -64,12 +64,14 @@ class Mark:
     """A position in a file. Line and column count from 1; an override (``--set``) has line 0.
 
     ``gap`` is set if the line at this position depends on something that was not evaluated.
+    ``alias`` is set if the key at this position has another spelling: (canonical, as written).
     """
 
     source: str
     line: int
     column: int
     gap: Gap | None = field(default=None, compare=False, repr=False)
+    alias: tuple[str, str] | None = field(default=None, compare=False, repr=False)
 
     def error(self, message: str) -> SpecError:
         """Return a `SpecError` at this position."""

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import pytest
 
+import sengu
 from sengu.experiments.spec.catalogue import load_profile
 from sengu.experiments.spec.load import parse_spec
 from sengu.experiments.spec.profile import FaultSpec, ProfileSpec
@@ -82,3 +83,26 @@ def test_ambiguous_keys_are_rejected(keys: str, message: str) -> None:
     """If this fails, one of two values would silently win."""
     with pytest.raises(SpecError, match=message):
         fault(keys)
+
+
+@pytest.mark.parametrize(
+    ("keys", "written"),
+    [
+        ("mtbf: -3d, mttr: 1h", "'mtbf'"),
+        ("mtbf: 3d, mttr: soon", "'mttr'"),
+        ("mtbf: {distribution: weibul}, mttr: 1h", "'mtbf'.* distribution: unknown"),
+        ("mtbf: 3d, at_boot: 0.1, mttr: 1h", "either mtbf or at_boot"),
+    ],
+)
+@pytest.mark.parametrize("rest", ["", "fault: down, on: hosts, "])
+def test_an_error_uses_the_key_that_was_written(keys: str, written: str, rest: str) -> None:
+    """If this fails, an error names a key that the user's file does not have."""
+    with pytest.raises(sengu.SpecError, match=written):
+        sengu.parse_profile(f"extends: cloud-2026\nfaults: {{host-crash: {{{rest}{keys}}}}}")
+
+
+@pytest.mark.parametrize("path", ["mtbf", "mtbf.mean", "every.mean", "mttr.median"])
+def test_an_error_uses_the_key_of_the_override(path: str) -> None:
+    """If this fails, an error names the shipped file's key instead of the user's."""
+    with pytest.raises(sengu.SpecError, match=f"'{path.partition('.')[0]}' in fault"):
+        sengu.profile("cloud-2026").set(f"faults.host-crash.{path}", "soon")
