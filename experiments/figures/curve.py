@@ -109,14 +109,7 @@ def plot_curve(
         values: list[Interval] = []
         drawn = []
         for panel, metric in zip(panels, metrics, strict=True):
-            curves = [
-                {
-                    positions[swept_values(point.design)[x_parameter]]: to_display(value, metric)
-                    for point in line
-                    if (value := point.estimate(metric.number))
-                }
-                for line in lines
-            ]
+            curves = [_read_curve(line, metric, x_parameter, positions) for line in lines]
             panel_values = [value for curve in curves for value in curve.values()]
             _set_y_axis(panel, panel_values, metric, sweep.fit_scale(metric))
             handles = _draw_lines(panel, curves, metric, is_joined=is_numeric)
@@ -135,6 +128,17 @@ def plot_curve(
         for panel, curves, metric in drawn:
             _label_points(panel, curves, metric, sweep.fit_scale(metric))
     return ax
+
+
+def _read_curve(
+    line: Sequence[DesignSummary], metric: Metric, x_parameter: str, positions: Mapping[str, float]
+) -> dict[float, Interval]:
+    """Return a line's values by their position on the x-axis."""
+    return {
+        positions[swept_values(point.design)[x_parameter]]: to_display(value, metric)
+        for point in line
+        if (value := point.estimate(metric.number))
+    }
 
 
 def _require_drawable(lines: Sequence[Sequence[DesignSummary]], metrics: Sequence[Metric]) -> None:

@@ -37,10 +37,6 @@ if TYPE_CHECKING:
         "title": "--title TEXT",
         "xlabel": "--xlabel TEXT",
         "ylabel": "--ylabel TEXT",
-        "subtitle": "--subtitle TEXT",
-        "footnote": "--footnote TEXT",
-        "legend": "--legend TEXT",
-        "xticklabels": "--xticklabel TEXT",
     },
 )
 def plot(
@@ -59,10 +55,6 @@ def plot(
     title: str = "",
     xlabel: str = "",
     ylabel: Sequence[str] = (),
-    subtitle: str | None = None,
-    footnote: str | None = None,
-    legend: Sequence[str] = (),
-    xticklabels: Sequence[str] = (),
 ) -> PlotResult:
     """Draw a figure of a study.
 
@@ -98,18 +90,13 @@ def plot(
         title: replace the generated title.
         xlabel: replace the label of the x-axis.
         ylabel: replace the label of the y-axis, once for each panel.
-        subtitle: for curve, replace the subtitle; '' removes it.
-        footnote: for curve, replace the footnote; '' removes it.
-        legend: for curve, the label of each line; '' removes the legend.
-        xticklabels: for curve, the label of each value on the x-axis.
     """
     from sengu.experiments.commands.plot.answer import plot_study
 
     choice = PlotOptions(
         designs=tuple(designs), profile=profile, by=by, metric=metric, incident=incident,
         long_split_brain_s=read_threshold_override(long_split_brain), rows=_read_rows(rows),
-        title=title, x_label=xlabel, y_labels=tuple(ylabel), x_ticks=tuple(xticklabels),
-        subtitle=subtitle, footnote=footnote, legend=tuple(legend) or None,
+        title=title, x_label=xlabel, y_labels=tuple(ylabel),
     )  # fmt: skip
     return plot_study(kind, directory, choice, size, [*map(Path, out or [f"{kind}.png"])])
 

@@ -458,33 +458,27 @@ class Results(AnnualResults):
         legend: bool | str | Sequence[str] = True,
         xticklabels: Sequence[str] = (),
     ) -> Picture:
-        """Draw a figure of the study, like ``sengu plot KIND``.
+        """Draw a figure of the study, like ``sengu plot KIND``, whose help describes each kind.
 
         Args:
-            kind: nines, ccdf, waterfall, timeline, tornado, curve, heat, pareto, paired,
-                convergence, names or load. ``sengu plot --help`` describes each. By default: ccdf
-                for one design, pareto for several, and curve for a sweep.
-            designs: the names of the designs to draw; by default all.
-            profile: the name of the profile to draw; by default all.
+            kind: nines, ccdf (default for one design), pareto (for several), curve (for a sweep),
+                waterfall, timeline, tornado, heat, paired, convergence, names or load.
+            designs, profile: the names of those to draw; by default all.
             by: for waterfall, "stage" or "cause". For curve, the parameter on the x-axis.
             metric: for curve, heat, paired and convergence: downtime, split-brain, writes-lost, ...
-                A curve takes two for a trade-off: "detection-time,false-failovers", and
-                those of one data store: "split-brain-risk:cache".
+                A curve takes two, and those of one data store: "downtime,split-brain-risk:cache".
             incident: for timeline and names, as in :meth:`replay`; by default the worst.
             ax: existing matplotlib axes to draw on, as in seaborn; they are cleared first.
             size: "slide", "document" (160 mm wide, with small text), a size such as "120x80mm",
                 or (width, height) in inches. A figure grows to fit its rows; a slide stays 16:9.
             rows: for timeline, the maximum number of rows; by default eight.
-            title: replaces the generated title.
-            xlabel: replaces the label of the x-axis.
-            ylabel: replaces the label of the y-axis; a list has one for each panel.
+            title, xlabel, ylabel: replace the generated texts; ylabel may list one for each panel.
             note: for curve, a remark below the title.
             subtitle, footnote: for curve, replace the generated text; "" removes it.
             legend: for curve, a label for each line; False removes the legend.
             xticklabels: for curve, a label for each swept value, in the order of the sweep.
 
-        Raises ValueError for an unknown kind, and NotDrawable (a ValueError) if the study lacks
-        the data for the figure.
+        Raises ValueError for an unknown kind, or its subclass NotDrawable if data is missing.
         """
         options = PlotOptions(
             designs=tuple(as_list(designs)),

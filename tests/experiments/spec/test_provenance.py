@@ -88,7 +88,7 @@ def test_an_inherited_share_is_printed() -> None:
 
 def test_former_wordings_are_recognised() -> None:
     """A stored study would lose its "(guess)" marks, or its kind of sites."""
-    document = json.loads((RELEASES / "0.4.0/studies/interrupted/results/spec.json").read_bytes())
+    document = json.loads((RELEASES / "0.1.0-2/studies/decided/results/spec.json").read_bytes())
     stored = from_json(document["profiles"]["cloud-2026"], ProfileSpec)
     current = sengu.profile("cloud-2026").spec
     for cause, fault in stored.faults.items():

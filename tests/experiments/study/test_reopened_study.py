@@ -229,9 +229,7 @@ def test_every_text_of_a_curve_can_be_replaced_or_removed(by_model, tmp_path) ->
     picture = by_model.figure(**own, subtitle="oben", footnote="unten", legend=["Linie"])
     file = picture.save(tmp_path / "curve.svg")
     assert read_words(file) == {"oben", "unten", "Linie"}
-    options = ["--title=T", "--xlabel=X", "--ylabel=Y", "--xticklabel=kurz", "--xticklabel=lang"]
-    options += ["--subtitle=", "--footnote=", "--legend=", f"--out={file}"]
-    assert main(["plot", "curve", str(by_model.directory), *options]) == 0
-    assert read_words(file) == {"kurz", "lang"}
+    by_model.figure(**own, subtitle="", footnote="", legend=False).save(file)
+    assert read_words(file) == set()
     with pytest.raises(ValueError, match="expected 1 legend label; got 2"):
         by_model.figure(legend=["a", "b"])
