@@ -8,9 +8,10 @@ from functools import cache
 from pathlib import Path
 from typing import Any, Final
 
+from sengu.models.base.spec.host_ranges import natural_key
 from tests.support.paths import RELEASES
 
-NAMES: Final = sorted(file.parent.name for file in RELEASES.glob("*/api.json"))
+NAMES: Final = sorted((file.parent.name for file in RELEASES.glob("*/api.json")), key=natural_key)
 
 
 @cache

@@ -57,6 +57,8 @@ def samples(releases: Path) -> dict[str, Any]:
         **_service_lives(releases / "0.6.0"),
         **annual_model,
         **_breakdowns(releases / "0.8.0", annual_model["annual"]),
+        **_drift_and_boots(releases / "0.9.0", releases / "0.7.0/designs/lone.yaml"),
+        **_reopened_sweep(releases / "0.10.0"),
     }
 
 
@@ -249,4 +251,26 @@ def _breakdowns(release: Path, annual: sengu.Results) -> dict[str, Any]:
         "yearly_slo": annual.check_slo(0.9999, per="year").frame,
         "differences": annual.compare().differences,
         "of_two_stores": sengu.open_study(release / "studies/two-stores/results").frame,
+    }
+
+
+def _drift_and_boots(release: Path, lone: Path) -> dict[str, Any]:
+    drift = release / "configurations/drift"
+    stored = sengu.open_study(release / "studies/at-boot/results")
+    return {
+        "difference": sengu.check(drift).rows()[0],
+        "doubts": sengu.parse_design(sengu.draft(drift)).spec.provenance,
+        "without_fixes": sengu.faults(lone, trials=1, workers=1, no_fixes=True).frame,
+        "of_boots": stored.frame,
+        "boots_by_cause": stored.breakdown("cause"),
+    }
+
+
+def _reopened_sweep(release: Path) -> dict[str, Any]:
+    stored = sengu.open_study(release / "studies/sweep/results")
+    return {
+        "by_store": stored.by_store,
+        "of_reopened_sweep": stored.frame,
+        "reopened_conclusion": stored.conclusion,
+        "changed_fault": sengu.profile(release / "designs/partial.yaml").spec.faults["crash"],
     }
