@@ -63,6 +63,7 @@ class CurveText(NamedTuple):
         subject: what was simulated.
         names: each parameter in words.
         footnote, legend, x_ticks: the user's replacements, as in `PlotOptions`.
+        zero: the label of a point without any event.
     """
 
     title: str
@@ -71,6 +72,7 @@ class CurveText(NamedTuple):
     footnote: str | None = None
     legend: Sequence[str] | None = None
     x_ticks: Sequence[str] = ()
+    zero: str = "none"
 
 
 def plot_curve(
@@ -126,7 +128,7 @@ def plot_curve(
         set_footnote(panels[-1], footnote if text.footnote is None else text.footnote)
         apply_layout(ax)
         for panel, curves, metric in drawn:
-            _label_points(panel, curves, metric, sweep.fit_scale(metric))
+            _label_points(panel, curves, metric, sweep.fit_scale(metric), text.zero)
     return ax
 
 
@@ -224,7 +226,7 @@ def _draw_lines(
 
 
 def _label_points(
-    ax: Axes, curves: Sequence[dict[float, Interval]], metric: Metric, scale: Scale
+    ax: Axes, curves: Sequence[dict[float, Interval]], metric: Metric, scale: Scale, zero: str
 ) -> None:
     """Print each estimate beyond its error bar, unless the labels would be crowded."""
     if len(curves) > 2:
@@ -240,7 +242,7 @@ def _label_points(
             if value.needed or y > 0.9 * top or (is_below and y < 0.15 * top):
                 continue
             text = scale.text(value.estimate)
-            label = ax.annotate(text if value.estimate else "0", (x, y),
+            label = ax.annotate(text if value.estimate else zero, (x, y),
                                 (0, (-0.4 if is_below else 0.4) * em(ax)), color=colour,
                                 textcoords="offset points", ha="center", weight="bold",
                                 va="top" if is_below else "bottom", in_layout=False)  # fmt: skip

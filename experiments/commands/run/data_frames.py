@@ -88,14 +88,15 @@ def add_swept_columns(table: pd.DataFrame, designs: Sequence[str] | None = None)
     if len(names) != 1:
         return table
     columns: dict[str, Sequence[object]] = {}
+    durations: dict[str, Sequence[object]] = {}
     for name in names.pop():
         texts = [values[design][name] for design in designs]
         columns[name] = parse_numeric_values(texts) or texts
         if seconds := parse_durations_s(texts):
-            columns[f"{name}_s"] = seconds
+            durations[f"{name}_s"] = seconds
     added = {
         name: table["design"].map(dict(zip(designs, column, strict=True)))
-        for name, column in columns.items()
+        for name, column in (columns | durations).items()
         if name not in table.columns
     }
     return table.assign(**added)

@@ -202,6 +202,7 @@ def _draw_curve(study: StoredStudy, target: PlotTarget) -> Axes:
         footnote=choice.footnote,
         legend=choice.legend,
         x_ticks=choice.x_ticks,
+        zero="0" if choice.y_labels else "none",  # The labels may not be English.
     )
     return plot_curve(sweep, target.axes(), metrics, x_parameter, text, seed=study.seed)
 

@@ -52,6 +52,7 @@ from sengu.experiments.study.context import StudyContext
 from sengu.experiments.study.execution import Execution
 from sengu.experiments.study.plan import Study
 from sengu.experiments.study.result import StudyResult
+from sengu.experiments.study.stored_years import StoredYears
 from sengu.models.base.files.errors import SpecError
 from sengu.sim.clock import YEAR_NS
 
@@ -155,7 +156,7 @@ class Sweep(Results):
 
     def __init__(
         self,
-        stored: StudyResult,
+        stored: StudyResult | StoredYears,
         notes: Sequence[str] = (),
         asked: SloRequest | None = None,
         lost: Sequence[str] = (),

@@ -133,7 +133,7 @@ def name_with_unit(metric: Metric, unit: str) -> str:
         suffix = f", {unit}{period}" if unit else period
         return f"{metric.total.name}\nin {metric.store}{suffix}"
     if metric == FAILOVER_OUTAGE:
-        return f"median outage\nper failover, {unit}"
+        return f"median outage per\nfailover, {unit}"
     if len(unit) == 1 and not period:
         return "\n".join(name.rsplit(" ", 1)) + f", {unit}"
     return f"{name},\n{unit}{period}" if unit else f"{name}\n{period.strip()}".rstrip()

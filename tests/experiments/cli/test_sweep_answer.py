@@ -98,7 +98,7 @@ def test_a_timer_shows_the_outage_per_failover() -> None:
     )
     assert sweep.conclusion.endswith("downtime changes by under 1 %.")
     labels = [ax.get_ylabel() for ax in sweep._draw().figure.axes]
-    assert labels == ["downtime,\nminutes a year", "median outage\nper failover, seconds"]
+    assert labels == ["downtime,\nminutes a year", "median outage per\nfailover, seconds"]
 
 
 def test_a_value_that_prevents_the_failover_is_shown() -> None:

@@ -63,7 +63,11 @@ def test_swept_parameters_have_columns(tmp_path: Path) -> None:
     names = [
         name for name in runs.columns if name not in {column.name for column in TABLES["runs"]}
     ]
-    assert len(names) == 2
+    assert names == [
+        "down-after-milliseconds",
+        "min-replicas-to-write",
+        "down-after-milliseconds_s",
+    ]
     assert all(runs[name].dtype in ("int64", "float64") for name in names)
     pivoted = runs.pivot_table(index=names[0], columns=names[1], values="downtime_s")
     assert pivoted.notna().all(axis=None)

@@ -4,6 +4,7 @@ import gc
 import json
 import re
 import shutil
+from unittest.mock import Mock
 
 import numpy as np
 import pytest
@@ -17,6 +18,7 @@ from sengu.experiments.commands.resume import answer
 from sengu.experiments.commands.sweep.tables import choose_columns
 from sengu.experiments.figures import tornado
 from sengu.experiments.study import annual_tables, execution
+from sengu.experiments.study.chunk_files import CHUNKS
 from sengu.experiments.study.failover_outages import FailoverOutages
 from sengu.experiments.study.storage import CONTEXT
 
@@ -233,3 +235,17 @@ def test_every_text_of_a_curve_can_be_replaced_or_removed(by_model, tmp_path) ->
     assert read_words(file) == set()
     with pytest.raises(ValueError, match="expected 1 legend label; got 2"):
         by_model.figure(legend=["a", "b"])
+
+
+@pytest.mark.parametrize("chunks", [1, 2])
+def test_a_sweep_can_be_ended_before_every_point_has_run(chunks, tmp_path, monkeypatch) -> None:
+    """`resume --as-is` would end in a traceback."""
+    with monkeypatch.context() as patch, pytest.raises(KeyboardInterrupt):
+        patch.setattr(execution, "finish", Mock(side_effect=KeyboardInterrupt))
+        rates = {"profile.faults.alone.mtbf": ["30d", "60d", "2y"]}
+        sengu.sweep(SHOP, PROFILE, rates, years=1, workers=1, out=tmp_path)
+    for file in sorted((tmp_path / CHUNKS).iterdir())[chunks:]:
+        file.unlink()
+    resumed = sengu.resume(tmp_path, as_is=True)
+    assert len(resumed.tables.runs) == chunks
+    assert "30d" in str(resumed)
