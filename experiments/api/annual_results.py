@@ -201,10 +201,11 @@ def _build_row(
     for column, name in _BOUNDED_COLUMNS.items():
         if (ranged := f"{name}_with_unknown_rates") in numbers:
             row |= {f"{column}_rates_{end}": read(ranged, end) for end in ("low", "high")}
-    renamed = {*_BOUNDED_COLUMNS.values(), *_OTHER_COLUMNS.values()}
+    columns = {name: column for column, name in (_BOUNDED_COLUMNS | _OTHER_COLUMNS).items()}
     for metric in metrics:
-        if metric.number in numbers and metric.number not in renamed:
-            row.setdefault(metric.number, read(metric.number))
+        if metric.number in numbers:
+            column = columns.get(metric.total.number, metric.total.number)
+            row[f"{column}:{metric.store}" if metric.store else column] = read(metric.number)
     return row
 
 

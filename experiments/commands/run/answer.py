@@ -195,7 +195,7 @@ class Results(AnnualResults):
         Its other tables have that column too, so join on it. Where measured: failover_outage_s (a
         median), detection_time_s, failovers_true_per_year, failovers_false_per_year,
         false_removals_per_year, the load (such as busiest_instance_percent), and a sweep's
-        ``metric``.
+        ``metric``, such as ``split_brain_risk:cache``.
         """
         return self._tabulate(self._metrics)
 

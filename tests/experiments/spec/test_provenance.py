@@ -89,8 +89,8 @@ def test_an_inherited_share_is_printed() -> None:
 def test_former_wordings_are_recognised() -> None:
     """A stored study would lose its "(guess)" marks, or its kind of sites."""
     document = json.loads((RELEASES / "0.1.0-2/studies/decided/results/spec.json").read_bytes())
-    stored = from_json(document["profiles"]["cloud-2026"], ProfileSpec)
-    current = sengu.profile("cloud-2026").spec
+    stored = from_json(document["profiles"]["cloud-2015"], ProfileSpec)
+    current = sengu.profile("cloud-2015").spec
     for cause, fault in stored.faults.items():
         expected = find_provenance(cause, current.faults[cause])
         assert find_provenance(cause, fault) == expected._replace(source=fault.source)
