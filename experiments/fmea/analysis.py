@@ -278,6 +278,8 @@ def _describe_source(
     faults = [Fault.resolve(spec.fault, text, names) for text in texts]
     if len(texts) > len(targets):  # One fault affects them all.
         faults = [Fault(spec.fault, "group", tuple(texts))]
+    elif spec.fault == "partition" and {*texts} <= {*evaluator.design.spec.sites}:
+        faults = [fault._replace(sort="site") for fault in faults]
     return describe_any(faults, is_partial=len(source.exposed_hosts) > 1)
 
 
