@@ -1,5 +1,5 @@
 # Rates and durations come with their sample sizes; docs/profiles.md lists the records. An entry marked
-# "assumed" has no published data, and its range is a judgement.
+# "assumed" has no published data, and its range is a judgement. Each entry has its status in provenance.toml.
 title: Cloud availability zones, with rates from public records
 description: >-
   Failure rates of hosts and zones come from public incident records, each with its uncertainty. A rate
