@@ -10,6 +10,7 @@ from dataclasses import dataclass
 from typing import TYPE_CHECKING
 
 from sengu.models.base.files.hosts import host_aliases, is_generic_host, own_aliases
+from sengu.models.base.files.values import is_enabled
 
 if TYPE_CHECKING:
     from sengu.models.assembly.configs.config import Config
@@ -89,6 +90,9 @@ class SentinelRoster:
 
 
 def _read_port(root: Directive) -> str:
-    """Return the port under which a Sentinel's peers know it."""
-    lines = root.last("sentinel", "announce-port"), root.last("port"), root.last("tls-port")
+    """Return the port under which a Sentinel's peers know it (``sentinelSendHello``)."""
+    names = ("tls-port", "port") if is_enabled(root.last("tls-replication")) else ("port",)
+    lines = root.last("sentinel", "announce-port"), *map(root.last, names)
+    if root.text("port") == "0":
+        lines += (root.last("tls-port"),)
     return next((line.value for line in lines if line and line.value != "0"), "26379")

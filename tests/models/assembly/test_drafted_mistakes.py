@@ -178,3 +178,22 @@ def test_a_proxy_on_loopback_runs_beside_its_client(
     assert locate("own", "127.0.0.1") == (["east1", "west1"],) * 2
     assert locate("placed", "127.0.0.1", app=["x", "y", "z"]) == (["x", "y", "z"],) * 2
     assert locate("any", "0.0.0.0")[0] == ["proxy1", "proxy2"]
+
+
+@pytest.mark.parametrize(
+    ("options", "port"),
+    [
+        ("tls-replication yes", 26380),
+        ("tls-replication no", 26379),
+        ("tls-replication yes\nsentinel announce-port 5000", 5000),
+    ],
+)
+def test_a_tls_sentinel_is_counted_once(tmp_path: Path, options: str, port: int) -> None:
+    """If this fails, a Sentinel with two ports is counted again where its peers list it."""
+    ports = f"port 26379\ntls-port 26380\n{options}\n"
+    files = {name: ports + text for name, text in sentinels(2).items()}
+    for number in (2, 3):
+        files["sentinel1.conf"] += (
+            f"sentinel known-sentinel cache 192.0.2.{number} {port} {number}\n"
+        )
+    assert len(draft(tmp_path, REDIS | files).spec.sentinel["cache"].processes) == 3
