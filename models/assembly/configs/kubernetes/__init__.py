@@ -6,6 +6,7 @@ helm_chart.py     the values and dependencies of a chart
 helm.py           rendering the templates of a chart; helm_functions.py: the functions they call
 charts.py         values of well-known charts
 operators.py      resources of operators; mysql_operators.py: those for MySQL
+opstree.py        resources of OpsTree's operator; config_maps.py: the ConfigMaps that they name
 pod_containers.py the containers of a StatefulSet or Deployment
 pod_groups.py     which workloads form a cluster; pod_clusters.py: the files of that cluster
 pod_names.py      the pods behind DNS names

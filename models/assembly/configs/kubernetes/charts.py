@@ -158,7 +158,12 @@ def _bitnami_redis_cluster_files(values: Directive, release: str) -> Iterator[Po
         max(read_int(cluster.last("replicas"), 1), 0),
     )
     pods = replace(_bitnami_pods(name, values.section("redis"), "", count), mark=cluster.mark)
-    yield pod_files.redis_cluster_file(pods, max(count // (replicas + 1), 1))
+    server = values.last("valkey") or values.section("redis")
+    switch = server.last("useAOFPersistence") or directive(cluster.mark, "useAOFPersistence", "yes")
+    appendonly = directive(switch.mark, "appendonly", "yes" if is_enabled(switch) else "no")
+    settings = [*parse_redis_lines(server.last("configmap")), appendonly]
+    masters = max(count // (replicas + 1), 1)
+    yield from pod_files.redis_cluster_files(pods, masters, dict.fromkeys(pods.pods, settings))
 
 
 def _redis_ha_files(values: Directive, release: str) -> Iterator[PodFile]:

@@ -3,8 +3,7 @@
 Sources: ``pkg/util/config/config.go`` of zalando/postgres-operator 2.0;
 ``internal/patroni/config.go`` and ``postgrescluster/topology.go`` of CrunchyData/postgres-operator
 6.0 (also part of Percona's operator 3.0); ``v1/defaults.go`` and ``service/generator.go`` of
-spotahome/redis-operator 1.3; ``api/common`` and ``k8sutils/statefulset.go`` of
-OT-CONTAINER-KIT/redis-operator 0.26; ``pkg/specs/pods.go`` of CloudNativePG 1.30.
+spotahome/redis-operator 1.3; ``pkg/specs/pods.go`` of CloudNativePG 1.30.
 """
 
 from __future__ import annotations
@@ -14,7 +13,7 @@ from collections.abc import Callable, Iterator, Mapping
 from dataclasses import replace
 from typing import Final
 
-from sengu.models.assembly.configs.kubernetes import mysql_operators, pod_files
+from sengu.models.assembly.configs.kubernetes import mysql_operators, opstree, pod_files
 from sengu.models.assembly.configs.kubernetes.pod_files import (
     PodFile,
     directive,
@@ -202,58 +201,6 @@ def _spotahome_files(resource: Directive, spec: Directive, name: str) -> Iterato
     yield from pod_files.sentinel_files(sentinel_pods, servers.pods[0], "mymaster", options)
 
 
-def _opstree_redis_files(resource: Directive, spec: Directive, name: str) -> Iterator[PodFile]:
-    """Yield the files of an OpsTree Redis resource.
-
-    A switchover precedes the shutdown of the master's pod only if the resource has Sentinels.
-    """
-    sentinel = spec.last("sentinel")
-    servers = replace(spec, inside=tuple(line for line in spec.inside if line is not sentinel))
-    pods = replace(
-        numbered_pod_set("redis", name, servers, "clusterSize", 1),
-        hands_over="" if sentinel is None else "plain",
-        scale_up_setting="a RedisReplication with clusterSize: 3, and Sentinels",
-        unsimulated=enabled_paths(resource, "spec.redisConfig.additionalRedisConfig"),
-    )
-    yield from pod_files.redis_files(pods, ())
-    if sentinel is not None:
-        sentinel_pods = numbered_pod_set("redis", f"{name}-s", sentinel, "size", 3)
-        yield from _opstree_sentinel_config(sentinel_pods, name, "mymaster", sentinel)
-
-
-def _opstree_sentinel_files(resource: Directive, spec: Directive, name: str) -> Iterator[PodFile]:
-    config = spec.section("redisSentinelConfig")
-    pods = numbered_pod_set("redis", f"{name}-sentinel", spec, "clusterSize", 3)
-    replication = as_name(config.text("redisReplicationName") or name)
-    return _opstree_sentinel_config(
-        pods, replication, config.text("masterGroupName") or "myMaster", config
-    )
-
-
-def _opstree_sentinel_config(
-    pods: PodSet, replication: str, name: str, config: Directive
-) -> Iterator[PodFile]:
-    options = {
-        "quorum": config.last("quorum") or 2,
-        "down-after-milliseconds": config.last("downAfterMilliseconds") or 5000,
-        "failover-timeout": config.last("failoverTimeout") or 10000,
-    }
-    return pod_files.sentinel_files(
-        replace(pods, group=replication, scale_up_setting=""), f"{replication}-0", name, options
-    )
-
-
-def _opstree_cluster_files(resource: Directive, spec: Directive, name: str) -> Iterator[PodFile]:
-    size = pod_count(spec.last("clusterSize"), 3)
-    leaders, followers = (
-        pod_names(f"{name}-{role.lower()}", pod_count(spec.at(f"redis{role}", "replicas"), size))
-        for role in ("Leader", "Follower")
-    )
-    pattern = rf"{re.escape(name)}-(?:leader|follower)-\d+"
-    pods = PodSet("redis", name, (*leaders, *followers), spec.mark, pattern, read_spread(spec))
-    yield pod_files.redis_cluster_file(replace(pods, hands_over="safely"), len(leaders))
-
-
 _OPSTREE: Final = "redis.redis.opstreelabs.in"
 
 RESOURCES: Final[Mapping[tuple[str, str], Translator]] = {
@@ -262,10 +209,10 @@ RESOURCES: Final[Mapping[tuple[str, str], Translator]] = {
     ("postgres-operator.crunchydata.com", "PostgresCluster"): _crunchy_files,
     ("pgv2.percona.com", "PerconaPGCluster"): _crunchy_files,
     ("databases.spotahome.com", "RedisFailover"): _spotahome_files,
-    (_OPSTREE, "Redis"): _opstree_redis_files,
-    (_OPSTREE, "RedisReplication"): _opstree_redis_files,
-    (_OPSTREE, "RedisSentinel"): _opstree_sentinel_files,
-    (_OPSTREE, "RedisCluster"): _opstree_cluster_files,
+    (_OPSTREE, "Redis"): opstree.redis_files,
+    (_OPSTREE, "RedisReplication"): opstree.redis_files,
+    (_OPSTREE, "RedisSentinel"): opstree.sentinel_files,
+    (_OPSTREE, "RedisCluster"): opstree.cluster_files,
     ("pxc.percona.com", "PerconaXtraDBCluster"): mysql_operators.percona_files,
     ("mysql.oracle.com", "InnoDBCluster"): mysql_operators.innodb_cluster_files,
     ("k8s.mariadb.com", "MariaDB"): mysql_operators.mariadb_files,

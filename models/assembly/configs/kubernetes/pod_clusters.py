@@ -16,6 +16,7 @@ from typing import Final
 
 from sengu.models.assembly.configs.config import Config, attach_notes
 from sengu.models.assembly.configs.kubernetes import pod_files
+from sengu.models.assembly.configs.kubernetes.config_maps import include_config_maps
 from sengu.models.assembly.configs.kubernetes.helm_chart import PROGRAM_NAMES
 from sengu.models.assembly.configs.kubernetes.manifests import Manifest
 from sengu.models.assembly.configs.kubernetes.operators import pooler_file
@@ -57,6 +58,7 @@ def expand_pods(configs: Sequence[Config], files: Sequence[str] = ()) -> list[Co
     """Replace manifests with the configurations of their pods; ``files`` are all input files."""
     manifests = [config for config in configs if isinstance(config, Manifest)]
     others = [config for config in configs if not isinstance(config, Manifest)]
+    others = include_config_maps(others, manifests)
     if not (workloads := [*_find_workloads(manifests, files)]):
         return others
     # The values of a custom chart may look like those of a well-known one.

@@ -164,6 +164,11 @@ def sentinel_files(
         yield PodFile(SENTINEL_FILES, directive(mark, inside=lines), pods, pod)
 
 
-def redis_cluster_file(pods: PodSet, masters: int) -> PodFile:
-    """Return the node list of a Redis Cluster that runs in these pods."""
-    return PodFile(CLUSTER_NODES, cluster_nodes(pods.pods, masters, pods.mark), pods)
+def redis_cluster_files(
+    pods: PodSet, masters: int, settings: Mapping[str, Iterable[Directive]]
+) -> Iterator[PodFile]:
+    """Yield the node list of a Redis Cluster, and a file with the ``settings`` of each pod."""
+    yield PodFile(CLUSTER_NODES, cluster_nodes(pods.pods, masters, pods.mark), pods)
+    enabled = directive(pods.mark, "cluster-enabled", "yes")
+    for pod, lines in settings.items():
+        yield PodFile(REDIS_FILES, directive(pods.mark, inside=[enabled, *lines]), pods, pod)

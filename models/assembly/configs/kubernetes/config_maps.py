@@ -1,0 +1,48 @@
+"""Include the ConfigMap that an OpsTree resource names in the Redis files of its pods."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import replace
+from functools import partial
+
+from sengu.models.assembly.configs.config import Config
+from sengu.models.assembly.configs.embedded import scalar_lines
+from sengu.models.assembly.configs.kubernetes.manifests import Manifest
+from sengu.models.assembly.configs.kubernetes.opstree import INCLUDE, INCLUDED_KEY
+from sengu.models.assembly.configs.parsing import parse_as, parse_lines
+from sengu.models.assembly.configs.paths import shared_path_depth
+from sengu.models.base.files.directives import Directive
+from sengu.models.base.files.errors import SpecError
+from sengu.models.redis.config import REDIS_FILES
+
+
+def include_config_maps(configs: Sequence[Config], manifests: Sequence[Manifest]) -> list[Config]:
+    """Replace each reference with the ConfigMap's lines, which then are no separate server."""
+    expanded = []
+    included = []
+    for config in configs:
+        reference = config.root.last(INCLUDE) if config.pod_set else None
+        if reference and (lines := _read_config_map(reference, manifests)):
+            included.append(lines)
+            index = config.root.inside.index(reference)
+            inside = (*config.root.inside[:index], *lines, *config.root.inside[index + 1 :])
+            expanded.append(replace(config, root=replace(config.root, inside=inside)))
+        else:
+            expanded.append(config)
+    return [config for config in expanded if config.pod_set or config.root.inside not in included]
+
+
+def _read_config_map(reference: Directive, manifests: Sequence[Manifest]) -> tuple[Directive, ...]:
+    """Return the lines of the nearest ConfigMap of that name; none if it is missing or invalid."""
+    named = [manifest for manifest in manifests if manifest.key == ("ConfigMap", reference.value)]
+    if not named:
+        return ()
+    nearest = max(named, key=lambda file: shared_path_depth(file.name, reference.mark.source))
+    entry = nearest.root.section("data", INCLUDED_KEY)
+    text = scalar_lines(entry.value, entry.mark, nearest.lines)
+    try:
+        files = parse_lines(text, INCLUDED_KEY, partial(parse_as, REDIS_FILES))
+    except SpecError:
+        return ()
+    return tuple(line for file in files for line in file.root.inside)
