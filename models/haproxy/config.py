@@ -43,6 +43,7 @@ from sengu.models.haproxy.backends import (
     detect_store,
     iter_backends,
 )
+from sengu.models.haproxy.config_routes import find_main_backends
 from sengu.models.haproxy.config_sections import (
     PROXY,
     SERVER,
@@ -193,14 +194,9 @@ def _add(draft: Draft) -> None:
         limits = limits or proxy_timeouts(draft, backend)
     remaining = _leave_out_other_clusters(draft)
     if not listen:
-        for backend in remaining:
+        for backend in _choose_applications(draft, remaining):
             name = as_name(backend.section.words[1])
-            if draft.stores and _is_internal(draft.deployment, backend):
-                place = draft.place(backend.section)
-                draft.omitted.append(
-                    f"{place}: HAProxy's {backend.name}; simulated clients bypass it"
-                )
-            elif name not in listen:
+            if name not in listen:
                 listen[name] = build_application_section(draft, backend, name)
                 limits = limits or proxy_timeouts(draft, backend)
     files = draft.deployment.of(HAPROXY_FILES)
@@ -209,6 +205,39 @@ def _add(draft: Draft) -> None:
     if listen:
         proxy = {"hosts": draft.groups["haproxy", "proxy"].listed, **limits, "listen": listen}
         draft.blocks["haproxy"] = {"proxy": {**proxy, **draft.restart_option("haproxy")}}
+
+
+def _choose_applications(draft: Draft, sections: Sequence[Backend]) -> list[Backend]:
+    """Return the sections that the simulated requests need, and report the others."""
+    applications = []
+    for backend in sections:
+        if draft.stores and _is_internal(draft.deployment, backend):
+            place = draft.place(backend.section)
+            draft.omitted.append(f"{place}: HAProxy's {backend.name}; simulated clients bypass it")
+        else:
+            applications.append(backend)
+    files = draft.deployment.of(HAPROXY_FILES)
+    chosen = find_main_backends([config.root for config in files], applications)
+    if not chosen and not draft.stores:
+        chosen = applications[:1]  # a design needs something to serve
+    names = dict.fromkeys(backend.name for backend in chosen)
+    others = [backend for backend in applications if backend.name not in names]
+    _leave_out_conditional(draft, others)
+    if len(names) > 1 or (names and others):
+        draft.guesses.append(f"that every request needs {' and '.join(names)}")
+    return chosen
+
+
+def _leave_out_conditional(draft: Draft, conditional: Sequence[Backend]) -> None:
+    """Report these sections. Their hosts stay in the design, so that a fault can name them."""
+    sections = [backend.section for backend in conditional]
+    for config in draft.deployment.of(HAPROXY_FILES):
+        ignored = [section for section in config.root.inside if section in sections]
+        draft.ignore(config, ignored, "used only under a condition")
+    for backend in conditional:
+        for server in iter_servers(backend):
+            if server.addresses and (machine := draft.machine(server.aliases)):
+                draft.host(machine, draft.place(server.lines[0]))
 
 
 def _leave_out_other_clusters(draft: Draft) -> list[Backend]:
@@ -231,7 +260,20 @@ def _find_store(draft: Draft, backend: Backend) -> str | None:
     blocks = (draft.blocks.get(key, {}) for key in _BLOCKS.get(backend.store, (backend.store,)))
     stores = [name for block in blocks for name in block]
     listed = {as_name(draft.machine(server.aliases)) for server in iter_servers(backend)}
+    if masters := {*_list_masters(draft.deployment, backend)}:
+        stores = [store for store in stores if store in masters]
     return max(stores, key=lambda store: len(listed & {*draft.servers_of(store)}), default=None)
+
+
+def _list_masters(deployment: Deployment, backend: Backend) -> Iterator[str]:
+    """Yield the Redis masters whose host and port, as Sentinel has them, a section may list."""
+    lines = (line for file in deployment.configs for line in file.root.each("sentinel", "monitor"))
+    for line in lines:
+        if len(line.words) < 5 or is_placeholder(line.words[2]):
+            continue
+        master = address_of(":".join(line.words[3:5]))
+        if any(server.address.may_match(master, deployment.machines) for server in backend.servers):
+            yield as_name(line.words[2])
 
 
 def _store_sections(draft: Draft) -> Iterable[Section]:

@@ -11,6 +11,7 @@ from sengu.models.base.files.hosts import (
     host_aliases,
     host_of,
     is_generic_host,
+    is_local,
 )
 from sengu.models.base.files.options import Options
 from sengu.models.base.files.servers import Server
@@ -18,6 +19,7 @@ from sengu.models.base.files.sourced import ASSUMED, MAX_HOSTS, Sourced, as_name
 from sengu.models.base.files.values import is_enabled
 from sengu.models.base.spec.assumed import PROXY_TIMEOUTS
 from sengu.models.haproxy.backends import Backend, iter_backends
+from sengu.models.haproxy.config_routes import count_instances
 
 if TYPE_CHECKING:
     from sengu.models.assembly.configs.config import Config
@@ -143,9 +145,7 @@ def build_application_section(draft: Draft, backend: Backend, listen: str) -> di
     name = listen
     while name in (*draft.services, *draft.stores, "app"):
         name += "-servers"
-    machines = (draft.machine(server.aliases) for server in iter_servers(backend))
-    named = (host or f"{name}{number}" for number, host in enumerate(machines, 1))
-    hosts = [*dict.fromkeys(map(draft.host, islice(named, MAX_HOSTS)))]
+    hosts = _application_hosts(draft, backend, name)
     if (backend.store or backend.check.passes == "leader") and len(hosts) > 1:
         # Replicas are not interchangeable, as the servers of an application are.
         hosts = hosts[:1]
@@ -163,6 +163,20 @@ def build_application_section(draft: Draft, backend: Backend, listen: str) -> di
         origin = draft.origin(backend.check.line)
         section |= {"check": Sourced("httpchk", origin), "uri": Sourced(uri, origin)}
     return section | _check_options(draft, backend) | _backup_servers(draft, backend, hosts)
+
+
+def _application_hosts(draft: Draft, backend: Backend, name: str) -> list[str]:
+    """Return the hosts of a section's servers. A lone server on loopback runs beside each proxy."""
+    machines = [draft.machine(server.aliases) for server in iter_servers(backend)]
+    if len(machines) == 1 and not backend.store:
+        line = backend.servers[0].line
+        if is_local(line.words[2]) or line.words[2].startswith(("/", "unix@", "abns@")):
+            return draft.groups["haproxy", "proxy"].hosts
+        if count_instances(backend) > 1:
+            machines.append("")
+            draft.uncertain.append(f"that the template at {draft.place(line)} lists two servers")
+    named = (host or f"{name}{number}" for number, host in enumerate(machines, 1))
+    return [*dict.fromkeys(map(draft.host, islice(named, MAX_HOSTS)))]
 
 
 def _check_options(draft: Draft, backend: Backend) -> dict[str, Sourced]:

@@ -6,8 +6,11 @@ import re
 from collections.abc import Iterable, Iterator, Sequence
 from typing import TYPE_CHECKING, Final
 
+from sengu.models.base.files.addresses import address_of
 from sengu.models.base.files.hosts import own_aliases
 from sengu.models.mysql.topology import topology_lines
+from sengu.models.patroni.config import PATRONI_FILES
+from sengu.models.patroni.config_hosts import select_first_cluster
 
 if TYPE_CHECKING:
     from sengu.models.assembly.configs.deployment import Deployment
@@ -38,22 +41,56 @@ def is_database(backend: Backend, deployment: Deployment) -> bool:
 def find_other_clusters(backends: Sequence[Backend], deployment: Deployment) -> Iterator[Backend]:
     """Yield the sections of one file whose cluster is not the one in the deployment's files.
 
-    If no section has a known server, the first cluster is taken to be the deployment's.
+    A section for replicas may list other hosts of the same cluster, so only Patroni's ports count.
     """
     for store in STORE_PORTS:
         sections = [backend for backend in backends if backend.store == store]
         groups = _group_by_servers(sections, deployment)
-        clusters = [group for group in groups if any(map(_may_take_writes, group))]
-        if len(clusters) < 2:
+        if len(groups) < 2:
             continue
-        hosts = {*_list_known_hosts(deployment, store)}
-        unknown = [
-            group for group in clusters if True not in _compare_hosts(group, hosts, deployment)
-        ]
-        if len(unknown) == len(clusters):
-            del unknown[0]
-        for group in unknown:
-            yield from group
+        clusters = [group for group in groups if any(map(_may_take_writes, group))]
+        own = _choose_clusters(clusters, deployment, store)
+        has_api = store == "postgresql" and any(
+            _has_known_port(group, deployment, store) for group in own
+        )
+        for group in groups:
+            if group in clusters:
+                is_other = group not in own
+            else:
+                is_other = has_api and not _has_known_port(group, deployment, store)
+            if is_other:
+                yield from group
+
+
+def _choose_clusters(
+    clusters: list[list[Backend]], deployment: Deployment, store: str
+) -> list[list[Backend]]:
+    """Return the clusters with known hosts and ports. Without a known host, the first is taken."""
+    hosts = {*_list_known_hosts(deployment, store)}
+    by_host = [group for group in clusters if True in _compare_hosts(group, hosts, deployment)]
+    by_port = [group for group in by_host or clusters if _has_known_port(group, deployment, store)]
+    if by_host:
+        return by_port or by_host
+    first_of_port = {group[0].servers[0].address.port: group for group in reversed(by_port)}
+    return [*first_of_port.values()] or clusters[:1]
+
+
+def _has_known_port(group: Sequence[Backend], deployment: Deployment, store: str) -> bool:
+    """Return whether a store's files have a port of these sections; for Patroni, its API port."""
+    check_ports = {port for backend in group for port in backend.separate_check_ports}
+    if store == "postgresql" and check_ports and (apis := _list_api_ports(deployment)):
+        return bool(check_ports & apis)
+    ports = {address.port for address in deployment.listening[store]}
+    return any(server.address.port in ports for backend in group for server in backend.servers)
+
+
+def _list_api_ports(deployment: Deployment) -> set[str]:
+    """Return the ports of the REST API in the Patroni cluster that is simulated."""
+    files = select_first_cluster(deployment.of(PATRONI_FILES))
+    addresses = (
+        file.root.text("restapi", key) for file in files for key in ("listen", "connect_address")
+    )
+    return {port for address in addresses if (port := address_of(address).port).isdecimal()}
 
 
 def _may_take_writes(backend: Backend) -> bool:
@@ -84,7 +121,17 @@ def _may_belong(backend: Backend, group: Sequence[Backend], deployment: Deployme
     if backend.server_count == 1 and re.sub(r"\d", "", backend.name) in stems:
         return True
     hosts = {server.address.host for server in backend.servers}
-    return any(same is not False for same in _compare_hosts(group, hosts, deployment))
+    alike = [other for other in group if _may_share_port(backend, other)]
+    return any(same is not False for same in _compare_hosts(alike, hosts, deployment))
+
+
+def _may_share_port(backend: Backend, other: Backend) -> bool:
+    """Return whether two sections may use one port. A pooler has its own, but shares the check."""
+    ports, other_ports = (
+        section.separate_check_ports | {server.address.port for server in section.servers}
+        for section in (backend, other)
+    )
+    return bool(ports & other_ports) or not all(map(str.isdecimal, ports | other_ports))
 
 
 def _compare_hosts(

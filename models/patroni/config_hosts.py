@@ -53,20 +53,27 @@ def locate(inventory: Inventory, all_configs: Sequence[Config]) -> None:
 
 
 def first_cluster(inventory: Inventory, configs: Sequence[Config]) -> list[Config]:
-    """Return the files of the first cluster, plus any files that do not set a cluster name.
+    """Return the files of the first cluster, and report the others."""
+    selected = select_first_cluster(configs)
+    for config in configs:
+        if config not in selected:
+            scope = _scope(config)
+            inventory.origin(*config.root.everywhere())
+            inventory.doubts.append(
+                f"{inventory.label(config.name)} belongs to another cluster, {scope}, which is "
+                "not in this design. Draft that cluster separately"
+            )
+    return selected
+
+
+def select_first_cluster(configs: Sequence[Config]) -> list[Config]:
+    """Return the files of the first ``scope``, and those without one.
 
     The scope in a container's variables also applies to the files that the container reads.
     """
     in_containers = any(config.hosts and _scope(config) for config in configs)
     scopes = [_scope(config) if config.hosts or not in_containers else "" for config in configs]
     first = next(filter(None, scopes), "")
-    for config, scope in zip(configs, scopes, strict=True):
-        if scope not in (first, ""):
-            inventory.origin(*config.root.everywhere())
-            inventory.doubts.append(
-                f"{inventory.label(config.name)} belongs to another cluster, {scope}, which is "
-                "not in this design. Draft that cluster separately"
-            )
     return [file for file, scope in zip(configs, scopes, strict=True) if scope in (first, "")]
 
 

@@ -122,7 +122,11 @@ def collect_servers(
         result.add(listed)
     for listed in inventory.before("redis"):
         servers = [*listed]
-        if is_only_master or result.contains_any(servers):
+        ports = {server.port for server in result.servers}
+        at_port = (
+            server for server in servers if server.port in ports or not server.port.isdecimal()
+        )
+        if is_only_master or result.contains_any(at_port):
             result.add(servers)
     _report_chain(result, {line for config in configs if (line := master_line(config.root))})
     return result
