@@ -26,12 +26,18 @@ ALL: Final = "*"
 CREATES: Final = r"\bdba(?:\.|\s+)create[-_]?(cluster|replica[-_]?set)\b"
 """The pattern of a MySQL Shell call that creates a cluster or a replica set."""
 
-_COMMENT: Final = re.compile(r"(?m)(?:^[ \t]*(?:--|#|//)|[ \t](?:--|#) ).*")
+_COMMENT: Final = re.compile(r"(?m)(= ?'[^'\n]*')|(?:^[ \t]*(?:--|#|//)|[ \t](?:--|#) ).*")
+"""A comment, or a quoted value (group 1), in which no comment can begin."""
+
+_BLOCK_COMMENT: Final = re.compile(r"(?<!\S)/\*[^!*][^*]{0,2000}\*/")
 _OPTION_PREFIX: Final = re.compile(r"^(?:--execute=|--|-e)")
 _SOURCE_HOST: Final = rf"\b(?:SOURCE|MASTER)_HOST\s*=\s*\\?['\"](?:({HOST})\\?['\"])?"
 _SOURCE_OPTION: Final = (
     r"\b(?:SOURCE|MASTER)_(CONNECT_RETRY|RETRY_COUNT|DELAY|HEARTBEAT_PERIOD)\s*=\s*([\d.]+)"
 )
+_AUTO_POSITION: Final = r"\b(?:SOURCE|MASTER)_(AUTO_POSITION|USE_GTID)\s*=\s*(\w*)"
+_CHANGE_SOURCE: Final = r"\bCHANGE\s+(MASTER|REPLICATION\s+SOURCE)\s+TO\b([^;]{0,2000})"
+_OPTION_VALUE: Final = re.compile(r"""=\s*(?:'[^']*'|\\?"[^"]*"|\d+|[^\s,]+)""")
 # SET GLOBAL or SET PERSIST: scope, name and value.
 _SET: Final = (
     r"(?:^|;)[ \t]*SET\s+(?:@@)?(GLOBAL|PERSIST)(?:_ONLY)?[\s.]+(\w+)\s*=\s*['\"]?([^'\";\n]*)"
@@ -59,7 +65,8 @@ _CLUSTER_OPTIONS: Final = {
 
 def find_matches(pattern: str, lines: Text) -> Iterator[tuple[re.Match[str], Mark]]:
     """Yield each case-insensitive match outside comments, with its position."""
-    text = _COMMENT.sub("", join_lines(lines))
+    text = _COMMENT.sub(r"\1", join_lines(lines))
+    text = _BLOCK_COMMENT.sub(lambda comment: re.sub(".", " ", comment[0]), text)
     row = start = 0
     for match in re.finditer(pattern, text, re.IGNORECASE | re.MULTILINE):
         row += text.count("\n", start, match.start())
@@ -84,7 +91,7 @@ def read_client_command(command: Command) -> Iterator[Directive]:
 
 
 def read_sql(lines: Text, host: str = "") -> Iterator[Directive]:
-    """Yield ``server``, ``creates`` and ``set`` lines for statements that run on this host."""
+    """Yield ``server``, ``creates``, ``positioning`` and ``set`` lines for a host's statements."""
     for match, mark in find_matches(_SOURCE_HOST, lines):
         yield Directive(("creates", "replica"), mark)
         if host:
@@ -101,7 +108,32 @@ def read_sql(lines: Text, host: str = "") -> Iterator[Directive]:
             yield _make_directive(scope, host, name, value, mark)
         elif name.endswith("read-only") and value.lower() in ("1", "on", "true"):
             yield _make_directive(scope, host, "read-only", value, mark)
+    yield from _read_positioning(lines)
     yield from _read_admin_api(lines, host)
+
+
+def _read_positioning(lines: Text) -> Iterator[Directive]:
+    """Yield how replicas find their position: ``positioning gtid|unknown|file [PREFIX]``.
+
+    ``PREFIX`` is that of the statement's options. Auto-positioning is off by default.
+    """
+    for match, mark in find_matches(_AUTO_POSITION, lines):
+        if match[2] == "1" or match[1].upper() == "USE_GTID":  # only MariaDB has the latter
+            yield Directive(("positioning", "gtid"), mark)
+        elif match[2] != "0":
+            yield Directive(("positioning", "unknown"), mark)
+    for match, mark in find_matches(_CHANGE_SOURCE, lines):
+        options = match[2].upper()
+        names = _OPTION_VALUE.sub(" ", match[2]).partition('"')[0]
+        if switch := re.search(_AUTO_POSITION, options):
+            uses_file = switch[2] == "0"
+        elif "$" in names or is_placeholder(re.sub(r"(?:SOURCE|MASTER)_\w+", "", names)):
+            yield Directive(("positioning", "unknown"), mark)
+            continue
+        else:
+            uses_file = re.search(r"_HOST\s*=", options) is not None
+        if uses_file:
+            yield Directive(("positioning", "file", match[1].split()[-1].upper()), mark)
 
 
 def _read_admin_api(lines: Text, host: str) -> Iterator[Directive]:

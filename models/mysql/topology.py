@@ -74,6 +74,8 @@ def _read(text: str, name: str) -> Directive:
     ]
     chained = (entry for entry in replicas if len(entry["role"]) > len(replicas[0]["role"]))
     directives += (line(entry.start(), "chained") for entry in chained)
+    if flag := re.search(r"^[ -]*\+ \S+ +\[.*,GTID\b", text, re.MULTILINE):
+        directives.append(line(flag.start(), "positioning", "gtid"))
     mark = Mark(name, 1, 1)
     return Directive((), mark, (*directives, *read_sql(lines_at(text, mark, numbered=True))))
 
@@ -90,7 +92,7 @@ def topology_lines(deployment: Deployment, *words: str) -> list[Directive]:
         line
         for config in configs
         for line in config.root.each(*words)
-        if line.words[0] not in ("set", "unnamed")
+        if (line.words[0] not in ("set", "unnamed") and line.words != ("positioning", "unknown"))
         or config.instance
         or line.mark.source not in evaluated
         if not (
@@ -98,6 +100,15 @@ def topology_lines(deployment: Deployment, *words: str) -> list[Directive]:
             and _FAILOVER_SCRIPT.match(PurePath(line.mark.source).name)
         )
     ]
+
+
+def find_file_positioning(deployment: Deployment) -> Directive | None:
+    """Return a statement that sets up replication without auto-positioning, if none enables it."""
+    files = deployment.of(TOPOLOGY_FILES)
+    is_enabled = any(file.root.last("positioning", "gtid") for file in files)
+    if is_enabled or topology_lines(deployment, "positioning", "unknown"):
+        return None
+    return next(iter(topology_lines(deployment, "positioning", "file")), None)
 
 
 def _server_lists(deployment: Deployment, store: str) -> Iterator[list[Server]]:
@@ -116,7 +127,8 @@ TOPOLOGY_FILES: Final = ConfiguredProgram(
     re.compile(
         r'^[|\s]{0,9}(?:CHANNEL_NAME|MEMBER_ID|MEMBER_HOST)(?=[\s|]+MEMBER_)|"memberRole"'
         r'|"defaultReplicaSet"|"cluster-metadata-servers"|"metadata-cache"'
-        r"|^\S{1,260}:\d+\s+\[\w+,ok,|^[ \t]*(?i:CHANGE (?:MASTER|REPLICATION SOURCE) TO)\b"
+        r"|^\S{1,260}:\d+\s+\[\w+,ok,"
+        r"|^[ \t]*(?i:(?:(?:STOP|RESET) [\w ]+; *)*CHANGE\s+(?:MASTER|REPLICATION\s+SOURCE)\s+TO)\b"
         r"|^[ \t]*(?i:START GROUP_REPLICATION|SET PERSIST|SET GLOBAL rpl_semi_sync)"
         rf"|(?i:{CREATES.replace('(cluster', '(?:cluster')})",
         re.MULTILINE,

@@ -19,7 +19,8 @@ from sengu.models.base.files.programs import ConfiguredProgram, name_pattern
 from sengu.models.base.files.servers import Server
 from sengu.models.base.files.sourced import ASSUMED, Sourced
 from sengu.models.base.files.values import is_enabled, read_int
-from sengu.models.mysql.config import STORE, mysql_servers
+from sengu.models.mysql.config import STORE, is_mariadb, mysql_servers
+from sengu.models.mysql.topology import find_file_positioning
 
 if TYPE_CHECKING:
     from sengu.models.assembly.configs.config import Config
@@ -112,6 +113,26 @@ def _locate(inventory: Inventory) -> None:
             inventory.locate_copies(ORCHESTRATOR_FILES, STORE, assumed=("admin1",))
 
 
+def has_pseudo_gtid(deployment: Deployment) -> bool:
+    """Return whether Orchestrator can repoint replicas without GTIDs."""
+    return any(
+        is_enabled(config.root.last("autopseudogtid")) or config.root.values("pseudogtidpattern")
+        for config in deployment.of(ORCHESTRATOR_FILES)
+    )
+
+
+def find_missing_auto_position(deployment: Deployment) -> Directive | None:
+    """Return the replication statement that keeps Orchestrator from using GTIDs.
+
+    Orchestrator 3.2.6 reads each replica's ``Auto_Position``, whatever its ``gtid_mode`` is
+    (``UsingOracleGTID`` in ``instance_dao.go``, and ``GetMasterRecoveryType``).
+    """
+    has_mariadb = any(is_mariadb(deployment, server) for server in mysql_servers(deployment))
+    if has_mariadb or deployment.release("mariadb") or has_pseudo_gtid(deployment):
+        return None
+    return find_file_positioning(deployment)
+
+
 def _add(draft: Draft) -> None:
     """Add the Orchestrators of a source and its replicas."""
     files = draft.deployment.of(ORCHESTRATOR_FILES)
@@ -127,6 +148,10 @@ def _add(draft: Draft) -> None:
     modes = (server.last("gtid-mode") for server in mysql_servers(draft.deployment))
     if gtid_off := next((line for line in modes if line and line.value.upper() == "OFF"), None):
         draft.decisive.append(f"that GTIDs are on, despite {draft.place(gtid_off)}")
+    elif statement := find_missing_auto_position(draft.deployment):
+        draft.decisive.append(
+            f"that replicas use auto-positioning, despite {draft.place(statement)}"
+        )
     if not root.inside:
         draft.decisive.append("that Orchestrator recovers this cluster (its file was not provided)")
     nodes = draft.groups["orchestrator", STORE]

@@ -46,6 +46,10 @@ NON_WRITEABLE_WARNING: Final = (
     "PreFailoverProcesses and PostFailoverProcesses on the healthy master: fencing there must skip "
     "NoWriteableMasterStructureWarning"
 )
+AUTO_POSITION_WARNING: Final = (
+    "every server needs gtid_mode = ON first, and a replica's gtid_executed must cover the data "
+    "that it already has"
+)
 WILDCARD_WARNING: Final = "* allows a failover in every cluster that Orchestrator knows"
 
 

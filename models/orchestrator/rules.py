@@ -28,10 +28,16 @@ from sengu.models.mysql.versions import command_for_version, default_net_timeout
 from sengu.models.orchestrator.config import (
     FILTERS,
     ORCHESTRATOR_FILES,
+    find_missing_auto_position,
     has_failover_hook,
+    has_pseudo_gtid,
     has_recovery_filter,
 )
-from sengu.models.orchestrator.instructions import NON_WRITEABLE_WARNING, WILDCARD_WARNING
+from sengu.models.orchestrator.instructions import (
+    AUTO_POSITION_WARNING,
+    NON_WRITEABLE_WARNING,
+    WILDCARD_WARNING,
+)
 
 if TYPE_CHECKING:
     from sengu.models.assembly.configs.deployment import Deployment
@@ -89,18 +95,25 @@ def promotion_not_applied(deployment: Deployment) -> Iterator[Breach]:
 @rule(
     "error",
     "Orchestrator cannot repoint these replicas to a new source",
-    happens="Without GTIDs, Orchestrator cannot determine where each replica must resume. It "
-    "promotes one replica, and the others stop replicating.",
+    happens="Without GTIDs and auto-positioning, Orchestrator cannot determine where each replica "
+    "must resume. It promotes one replica, and the others stop replicating.",
     source=f"{_DOCS}/topology-recovery.md",
 )
 def failover_needs_gtids(deployment: Deployment) -> Iterator[Breach]:
-    """Find servers with neither ``gtid_mode`` nor Pseudo-GTID. MariaDB always has GTIDs."""
-    files, gtids = _settings(deployment), GTID_OPTIONS[0]
-    if any(
-        is_enabled(root.last("autopseudogtid")) or root.values("pseudogtidpattern")
-        for root in files
-    ):
+    """Find a lack of ``gtid_mode`` or auto-positioning, except with MariaDB or Pseudo-GTID."""
+    if not _settings(deployment) or has_pseudo_gtid(deployment):
         return
+    statement = find_missing_auto_position(deployment)
+    if statement and deployment.inventory.groups_of("mysql"):
+        option = f"{statement.value}_AUTO_POSITION"
+        instead = f"{option}=1 on each replica, without a log file and position"
+        yield Breach(
+            statement.mark,
+            f"replication is set up without {option}=1",
+            instead,
+            warnings=(AUTO_POSITION_WARNING,),
+        )
+    gtids = GTID_OPTIONS[0]
     for server in _monitored_servers(deployment):
         line = server.last(gtids.name)
         if not (gtids.is_set(line) or is_mariadb(deployment, server)):

@@ -83,6 +83,15 @@ TRIALS: Final[Mapping[str, Trial]] = {
         tried=GROUP_DATA,
     ),
     "failover-needs-gtids": _orchestrator_trial("my.cnf", "gtid_mode = ON", "gtid_mode = OFF"),
+    "failover-needs-gtids, auto-positioning": Trial(
+        {
+            **ORCHESTRATOR_FILES,
+            "replica.sql": "CHANGE REPLICATION SOURCE TO SOURCE_HOST='db1', "
+            "SOURCE_AUTO_POSITION=0;",
+        },
+        (Change("replica.sql", "SOURCE_AUTO_POSITION=0", "SOURCE_AUTO_POSITION=1"),),
+        tried=ORCHESTRATOR_DATA,
+    ),
     "replica-cannot-be-a-source": Trial(
         {
             **ORCHESTRATOR_FILES,

@@ -19,6 +19,7 @@ from sengu.models.assembly.configs.ansible.filters import FILTERS, is_true
 from sengu.models.assembly.configs.ansible.jinja import Scope
 from sengu.models.assembly.configs.ansible.sources import Sources, Variables, as_list, as_mapping
 from sengu.models.base.files.errors import Mark
+from sengu.models.base.files.placeholders import is_placeholder
 from sengu.models.base.files.shell.files import Span, Text, join_lines, lines_at
 from sengu.models.base.files.shell.interpreter import Shell
 
@@ -192,8 +193,11 @@ def _run_sql(call: ModuleCall) -> None:
     if call.text("mode") in ("changemaster", "changeprimary"):
         host = call.text("primary_host", "master_host")
         statement = f"CHANGE MASTER TO MASTER_HOST='{host}'"
-        if is_true(call.text("primary_auto_position", "master_auto_position")):
-            statement += ", MASTER_AUTO_POSITION=1"
+        if switch := call.text("primary_auto_position", "master_auto_position"):
+            value = switch if is_placeholder(switch) else int(is_true(switch))
+            statement += f", MASTER_AUTO_POSITION={value}"
+        if position := call.text("primary_use_gtid", "master_use_gtid"):
+            statement += f", MASTER_USE_GTID={position}"
     elif call.module == "mysql_variables" and call.text("value"):
         statement = f"SET GLOBAL {call.text('variable')} = '{call.text('value')}'"
     elif call.module == "proxysql_global_variables" and call.text("value"):

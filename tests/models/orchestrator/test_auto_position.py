@@ -1,0 +1,74 @@
+"""Orchestrator needs auto-positioning, which the replication statement sets."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+import pytest
+
+import sengu
+from tests.support.deployments import design_of, rules, write
+
+RULE = "failover-needs-gtids"
+FILES = {
+    **{f"db{n}/my.cnf": f"[mysqld]\nreport_host=db{n}\ngtid_mode=ON\n" for n in (1, 2, 3)},
+    "orchestrator.conf.json": '{"RecoverMasterClusterFilters": ["*"]}',
+}
+CHANGE = "CHANGE MASTER TO MASTER_HOST='db1'"
+PLAIN = {"replica.sql": f"{CHANGE};"}
+
+
+def script(options: str, variables: str = "") -> dict[str, str]:
+    return {"setup.sh": f'#!/bin/sh\n{variables}\nmysql -h db2 -e "{CHANGE}, {options}"\n'}
+
+
+def playbook(options: str) -> dict[str, str]:
+    task = f"mysql_replication: {{mode: changeprimary, primary_host: db1, {options}}}"
+    return {"inventory.ini": "[db]\ndb2\ndb3\n", "site.yml": f"- hosts: db\n  tasks:\n  - {task}\n"}
+
+
+@pytest.mark.parametrize(
+    "files",
+    [
+        PLAIN,
+        {"a.sql": "change replication source to\n source_host='db1',\n source_auto_position = 0;"},
+        {"a.sql": f"STOP SLAVE; {CHANGE}, MASTER_PASSWORD='a$b';"},
+        {"a.sql": f"{CHANGE} /* , MASTER_AUTO_POSITION=1 */;\n-- MASTER_AUTO_POSITION=1\n"},
+        script("MASTER_LOG_FILE='$FILE', MASTER_LOG_POS=$POS"),
+        script("MASTER_AUTO_POSITION=$AUTO", "AUTO=0"),
+        {"setup.sh": f"mysql <<END\n{CHANGE}, MASTER_LOG_POS=$(cat pos)\nEND\necho $A\n"},
+        playbook(""),
+        playbook("primary_auto_position: false"),
+    ],
+)
+def test_replication_by_file_is_an_error(tmp_path: Path, files: dict[str, str]) -> None:
+    """If this fails, a cluster whose replicas cannot be repointed passes the check."""
+    (finding,) = (
+        each for each in sengu.check(write(tmp_path, FILES | files)) if each.rule.name == RULE
+    )
+    assert "_AUTO_POSITION=1" in finding.breach.instead
+    assert "auto-positioning" in " ".join(design_of(tmp_path).provenance.uncertain)
+
+
+@pytest.mark.parametrize(
+    "files",
+    [
+        {},
+        {"a.sql": "CHANGE MASTER TO MASTER_HEARTBEAT_PERIOD=2;"},
+        {"a.sql": f"{CHANGE}, MASTER_PASSWORD='a;b', MASTER_AUTO_POSITION = 1;"},
+        {"a.sql": f"{CHANGE}, MASTER_PASSWORD='a # b', MASTER_AUTO_POSITION = 1;"},
+        {"a.sql": f"{CHANGE}, MASTER_USE_GTID=slave_pos;"},
+        {"a.sql": f"{CHANGE}, {{{{ options }}}};"},
+        PLAIN | {"later.sql": "STOP SLAVE; CHANGE MASTER TO MASTER_AUTO_POSITION=1;"},
+        PLAIN | {"db1/my.cnf": "[mariadb]\nserver_id=1\nlog_bin=on\n"},
+        PLAIN
+        | {"orchestrator.conf.json": '{"RecoverMasterClusterFilters": [], "AutoPseudoGTID": true}'},
+        script("MASTER_AUTO_POSITION=$AUTO"),
+        script("$OPTIONS"),
+        playbook("primary_auto_position: true"),
+        playbook("primary_auto_position: '{{ undefined }}'"),
+    ],
+)
+def test_possible_gtid_use_is_no_error(tmp_path: Path, files: dict[str, str]) -> None:
+    """If this fails, a cluster that may fail over correctly fails the check."""
+    assert RULE not in rules(write(tmp_path, FILES | files))
