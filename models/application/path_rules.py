@@ -17,7 +17,13 @@ from sengu.models.base.files.findings import Breach, Level, rule
 from sengu.models.base.files.hosts import host_of
 from sengu.models.base.files.placeholders import is_placeholder
 from sengu.models.consul.config import CONSUL_FILES, CONSUL_SCRIPTS
-from sengu.models.consul.config_services import CONSUL_NAME, registrations
+from sengu.models.consul.config_services import (
+    CONSUL_NAME,
+    find_service_with_replicas,
+    list_unchecked_lookups,
+    registrations,
+)
+from sengu.models.names.config_forwarding import find_mismatches
 
 if TYPE_CHECKING:
     from sengu.models.assembly.configs.deployment import Deployment
@@ -66,6 +72,22 @@ def name_not_published(deployment: Deployment) -> Iterator[Breach]:
 
 @rule(
     "error",
+    "dnsmasq forwards to an address, port or domain that Consul does not serve",
+    happens="Lookups of Consul's names through this dnsmasq fail, so its clients find no server, "
+    "even when nothing has failed.",
+    source=_CONSUL_DNS,
+)
+def forwarder_misses_consul(deployment: Deployment) -> Iterator[Breach]:
+    """Find the ``server`` lines of dnsmasq that contradict the files of their agent."""
+    if not deployment.of(CONSUL_FILES):
+        return
+    for forwarder, problem, instead in find_mismatches(deployment.inventory):
+        values = f"{'='.join(forwarder.line.words[:2])}, but Consul {problem}"
+        yield Breach(forwarder.line.mark, values, instead)
+
+
+@rule(
+    "error",
     "Clients write to a Consul name that lists the replicas too",
     happens="The service's check only tests that a server answers. A new connection may go to a "
     "replica, which refuses every write, even when nothing has failed.",
@@ -74,12 +96,19 @@ def name_not_published(deployment: Deployment) -> Iterator[Breach]:
 def replicas_pass_the_check(deployment: Deployment) -> Iterator[Breach]:
     """Find the services to which clients write, and whose checks are pings or TCP connections."""
     yield from _find_in_design(deployment, "replicas", "error")
-    for kind, blocks in STORE_BLOCKS.items() if deployment.of(CONSUL_FILES) else ():
+    configs = deployment.of(CONSUL_FILES)
+    if not configs:
+        return
+    instead = "a script check that exits with 2 unless the server is the master"
+    for lookup in list_unchecked_lookups(deployment.inventory, configs):
+        if service := find_service_with_replicas(deployment.inventory, configs, lookup):
+            values = f"{service.name}: no check tests the role, so {lookup} lists every server"
+            yield Breach(service.checks[0].mark, values, instead)
+    for kind, blocks in STORE_BLOCKS.items():
         for store in deployment.inventory.groups_of(*blocks):
             for connection in list_writers(deployment, kind) if len(store.hosts) > 1 else ():
                 if service := find_replica_service(deployment.inventory, connection, store):
                     values = f"{service.name}: no check tests the role, and a client writes to it"
-                    instead = "a script check that exits with 2 unless the server is the master"
                     yield Breach(service.checks[0].mark, values, instead)
 
 

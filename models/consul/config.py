@@ -275,11 +275,24 @@ def _read_script(text: str, name: str) -> Directive:
     return Directive((), Mark(name, 1, 1), tuple(directives))
 
 
-_FLAGS: Final = {"node": "node_name", "bind": "bind_addr", "join": "start_join", "dev": "server"}
+_FLAGS: Final = {
+    "node": "node_name",
+    "bind": "bind_addr",
+    "join": "start_join",
+    "dev": "server",
+    "client": "client_addr",
+}
 _FLAG: Final = re.compile(
-    r"(?:^| )--?(server|dev|bootstrap(?:-expect)?|(?:retry-)?join|node|bind)"
-    r"(?:[= ]([^-\s]\S*)|(?= |$))"
+    r"(?:^| )--?(server|dev|bootstrap(?:-expect)?|(?:retry-)?join|node|bind"
+    r"|client|dns-port|(?:alt-)?domain)"
+    r"(?:[= ]([^-\s]\S*(?: [\d{\[:]\S*)*)|(?= |$))"
 )
+
+
+def _read_flag(name: str, value: str, mark: Mark) -> Directive:
+    if name == "dns-port":
+        return Directive(("ports",), mark, (Directive(("dns", value), mark),))
+    return Directive((_FLAGS.get(name, name.replace("-", "_")), value or "true"), mark)
 
 
 def _read_command(container: Container) -> Iterator[Directive]:
@@ -289,10 +302,8 @@ def _read_command(container: Container) -> Iterator[Directive]:
     texts = [" ".join(span.text for span in command.spans) for command in commands]
     if not any(re.search(r"\bagent\b|-server", text) for text in texts) and (texts or not is_image):
         return
-    lines = [
-        Directive((_FLAGS.get(name, name.replace("-", "_")), value or "true"), container.mark)
-        for name, value in _FLAG.findall(" ".join(texts) or "-dev")
-    ]
+    flags = _FLAG.findall(" ".join(texts) or "-dev")
+    lines = [_read_flag(name, value, container.mark) for name, value in flags]
     with contextlib.suppress(SpecError, KeyError):
         local = container.variables["CONSUL_LOCAL_CONFIG"]
         lines[:0] = with_mark(read_hcl(local.value, ""), local.mark).inside

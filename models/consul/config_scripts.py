@@ -3,11 +3,12 @@
 from __future__ import annotations
 
 import re
+from collections.abc import Sequence
 from pathlib import PurePath
 from typing import Final, NamedTuple
 
 from sengu.models.base.files.directives import Directive
-from sengu.models.base.files.local_scripts import read_local_script
+from sengu.models.base.files.local_scripts import read_local_script, script_name
 
 MASTER: Final = re.compile("master|primary", re.IGNORECASE)
 _CLIENT: Final = re.compile("(?:redis|valkey)-cli", re.IGNORECASE)
@@ -16,9 +17,22 @@ _COUNTS_MASTERS: Final = re.compile(r"\b(?:host|dig|nslookup) .*(?:>|-gt) *1\b",
 """The first condition of the talk's script (slide 47): DNS lists more than one master."""
 
 _PING: Final = re.compile(
-    r"(?:-cli|mysqladmin|mariadb-admin)\b.*\bping\b|pg_isready|\bnc .*-\w*z", re.I
+    r"(?:-cli|mysqladmin|mariadb-admin)\b.*\bping\b|pg_isready|/dev/tcp/|\bcheck_tcp\b"
+    r"|\b(?:nc|ncat|netcat) .*(?:-\w*z|< */dev/null)|\bping\b.*\| *(?:nc|ncat|netcat|socat)\b"
+    r"|\b(?:pgrep|pidof|systemctl) .*(?:redis|valkey|mysql|maria|postgres)|\b(?:ss|netstat) +-\w*l",
+    re.IGNORECASE,
 )
-_ROLE_HINT: Final = re.compile("role|info|master|primary|slave|replica|read.?only|recovery", re.I)
+_ROLE_HINT: Final = re.compile(
+    r"role|info|master|primary|leader|slave|replica|read.?only|recovery|\bcurl\b|\bip (?:-\w+ )*a"
+    r"|-cli\b.*\b(?:set|setex|incr|eval)\b|(?<!\. )(?<!source )(?<!\S)\S+\.(?:sh|py)\b",
+    re.IGNORECASE,
+)
+"""Heuristic: signs of a role test, which may be a write, a virtual IP or another script."""
+
+_LABEL: Final = re.compile(
+    r"""(?m) -h +[\w.-]+|\becho +(["'])[^"'`(\n]*\1(?= *(?:;|&&|\|\||>&2|$))"""
+)
+"""A host name or a message, whose words say nothing about what is tested."""
 
 _EXIT: Final = re.compile(r"\bexit[ (\"']*(\d{1,3}\b|\$\{?\w+)")
 _ENDS_WITH_TEST: Final = re.compile(
@@ -29,23 +43,33 @@ _ENDS_WITH_TEST: Final = re.compile(
 
 
 class CheckScript(NamedTuple):
-    """The command of a script check, followed by its file's text if that was provided."""
+    """The command of a script check, followed by its file's text if that was provided.
+
+    In that case, ``text`` omits the file's name: ``is-master.sh`` need not test the role.
+    """
 
     command: Directive
     file: str
     text: str
 
     @property
+    def hints(self) -> str:
+        """The whole command and the text, which hint at the script's purpose."""
+        return " ".join((*self.command.words[1:], self.text))
+
+    @property
     def kind(self) -> str:
         """The simulated script that tests the Redis role like this one; empty if none does."""
-        if not all(pattern.search(self.text) for pattern in (_CLIENT, _ROLE, MASTER)):
+        if self.is_ping or not all(
+            pattern.search(self.hints) for pattern in (_CLIENT, _ROLE, MASTER)
+        ):
             return ""
         return "three-conditions" if _COUNTS_MASTERS.search(self.text) else "role-only"
 
     @property
     def is_ping(self) -> bool:
         """Whether the script only tests that a server answers."""
-        return bool(_PING.search(self.text)) and not _ROLE_HINT.search(self.text)
+        return bool(_PING.search(self.text)) and not _ROLE_HINT.search(_LABEL.sub("", self.text))
 
     @property
     def exit_code(self) -> int | None:
@@ -60,7 +84,10 @@ class CheckScript(NamedTuple):
         return min(codes) if codes == {1} or (codes and 1 not in codes) else None
 
 
-def read_script(command: Directive) -> CheckScript:
-    """Return the script that a check's command runs."""
-    path, text = read_local_script(command)
-    return CheckScript(command, PurePath(path).name, f"{' '.join(command.words[1:])}\n{text}")
+def read_script(command: Directive, supplied: Sequence[str]) -> CheckScript:
+    """Return the script that a check's command runs, which may be one of the ``supplied`` files."""
+    path, text = read_local_script(command, supplied)
+    line = " ".join(command.words[1:])
+    if path:
+        line = re.sub(rf"[\w./-]*{re.escape(script_name(path))}", "", line, count=1)
+    return CheckScript(command, PurePath(path).name, f"{line}\n{text}")

@@ -77,10 +77,21 @@ class Registration(NamedTuple):
         return " ".join((self.name, *self.tags, self.service.text("port")))
 
     @property
+    def lookup(self) -> str:
+        """The DNS name that writers would use: with the master's tag, if there is one."""
+        tags = [tag for tag in self.service.values("tags") if MASTER.search(tag)]
+        return ".".join((*tags[:1], self.service.text("name"), "service", "consul"))
+
+    @property
     def scripts(self) -> list[tuple[Directive, CheckScript]]:
         """The script checks, each with its script."""
         commands = ((check, line) for check in self.checks for line in script_commands(check))
-        return [(check, read_script(command)) for check, command in commands]
+        return [(check, read_script(command, self.config.scripts)) for check, command in commands]
+
+    @property
+    def is_meant_for_master(self) -> bool:
+        """Whether its name, a tag or the name of a check's script says "master"."""
+        return any(map(MASTER.search, (self.lookup, *(script.file for _, script in self.scripts))))
 
     @property
     def ignores_role(self) -> bool:
@@ -95,7 +106,9 @@ class Registration(NamedTuple):
         if _REPLICA.search(self.labels) and not MASTER.search(self.labels):
             return None
         for check, script in sorted(self.scripts, key=lambda pair: not pair[1].kind):
-            hints = f"{self.labels} {script.text}"
+            if script.is_ping:
+                continue
+            hints = f"{self.labels} {script.hints}"
             if (self.name == store or _REDIS.search(hints)) and MASTER.search(hints):
                 return check, script
         return None
@@ -129,6 +142,28 @@ def find_service_with_replicas(
     if len(copies) == 1 and MASTER.search(name[0]):
         is_movable = is_movable or not _is_on_every_server(inventory, copies[0].config)
     return None if is_movable else next((copy for copy in copies if copy.ignores_role), None)
+
+
+def list_unchecked_lookups(inventory: Inventory, configs: Sequence[Config]) -> list[str]:
+    """Return the names that are meant for a Redis master, although no check tests the role.
+
+    Clients are assumed to use these, unless they have files or another service has a role check.
+    """
+    stores = [group.name for group in inventory.groups_of("redis") if len(group.hosts) > 1]
+    if not stores or inventory.writers("redis") or any(inventory.connections("redis")):
+        return []
+    services = [*registrations(configs)]
+    checked = {service.name for service in services if any(map(service.find_role_check, stores))}
+    lookups = []
+    for service in services:
+        hints = [service.labels, *(script.hints for _, script in service.scripts)]
+        hints += (check.text("tcp") for check in service.checks)
+        is_redis = service.name in stores or any(map(_REDIS.search, hints))
+        if not is_redis or _NOT_REDIS.search(service.labels) or checked - {service.name}:
+            continue
+        if service.ignores_role and service.is_meant_for_master:
+            lookups.append(service.lookup)
+    return [*dict.fromkeys(lookups)]
 
 
 def _is_on_every_server(inventory: Inventory, config: Config) -> bool:
@@ -194,12 +229,17 @@ def _draft_ping_service(
     draft: Draft, configs: Sequence[Config], ttls: Sequence[ServerSettings]
 ) -> dict[str, Any]:
     """Return the service to which clients write, if every Redis server passes its check."""
-    addresses = (address for writer in draft.writers("redis") for address in writer.hosts)
+    assumed = list_unchecked_lookups(draft, configs)
+    addresses = assumed or [host for writer in draft.writers("redis") for host in writer.hosts]
     found = filter(
         None, (find_service_with_replicas(draft, configs, address) for address in addresses)
     )
     registration = next((each for each in found if not _NOT_REDIS.search(each.labels)), None)
     if registration is None or not (store := _choose_store(draft, registration.name)):
+        for lookup in assumed:
+            draft.decisive.append(
+                f"that clients do not look up {lookup}, whose check ignores the role"
+            )
         return {}
     name, check = registration.name, registration.checks[0]
     origin = draft.origin(*(line for key in ("script", "args", "tcp") for line in check.each(key)))
@@ -237,7 +277,7 @@ def _find_application_check(registration: Registration) -> Directive | None:
     if http_check := next((check for check in registration.checks if check.last("http")), None):
         return http_check
     for check, script in registration.scripts:
-        hints = f"{registration.labels} {script.text}"
+        hints = f"{registration.labels} {script.hints}"
         if not _DATA_STORE.search(hints) and not MASTER.search(hints):
             return check
     return None

@@ -3,7 +3,8 @@
 from __future__ import annotations
 
 import re
-from typing import Final
+from collections.abc import Iterator
+from typing import Final, NamedTuple
 
 from sengu.models.base.files.directives import Directive
 from sengu.models.base.files.formats.lines import read_lines
@@ -11,6 +12,27 @@ from sengu.models.base.files.known_options import KnownOptions
 from sengu.models.base.files.programs import ConfiguredProgram
 
 _ASSIGNMENT: Final = re.compile(r"^([ \t]*[\w-]+)[ \t]*=", re.MULTILINE)
+
+
+class Forwarder(NamedTuple):
+    """An upstream server for one domain, or for all names if ``domain`` is empty."""
+
+    domain: str
+    address: str
+    port: str
+    line: Directive
+
+
+def list_forwarders(root: Directive) -> Iterator[Forwarder]:
+    """Parse each ``server=/DOMAIN/.../ADDRESS#PORT@SOURCE`` (dnsmasq(8) of 2.90, ``--server``)."""
+    for line in root.inside:
+        if line.words[0] not in ("server", "local") or not line.value:
+            continue
+        *domains, target = line.words[1].split("/")
+        address, _, port = target.partition("@")[0].partition("#")
+        if address:
+            for domain in domains[1:] or [""]:
+                yield Forwarder(domain.strip("*.#").lower(), address, port or "53", line)
 
 
 def _read(text: str, name: str) -> Directive:

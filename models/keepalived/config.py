@@ -262,16 +262,26 @@ def _track_scripts(
             options.setdefault("interval", Sourced("100ms", ASSUMED))
         asks = {}
         if subject != "proxy" and command is not None:
-            path, text = read_local_script(command)
+            path, text = _read_script(draft, command)
             file = PurePath(path).name
             checks_role = (
                 _ROLE_QUERY.search(text) if file else _LEADER.search(" ".join(command.words[1:]))
             )
             asks = {"asks": Sourced("role:master" if checks_role else "answers", file or ASSUMED)}
-        elif command and _REQUEST.search(f"{command.words[1:]} {read_local_script(command)[1]}"):
+        elif command and _REQUEST.search(f"{command.words[1:]} {_read_script(draft, command)[1]}"):
             asks = {"asks": Sourced("answers", draft.origin(command))}
         origin = draft.origin(command) if command is not None else ASSUMED
         yield as_name(script.value), {"of": Sourced(subject, origin), **asks, **options}
+
+
+def _read_script(draft: Draft, command: Directive) -> tuple[str, str]:
+    files = draft.deployment.of(KEEPALIVED_FILES)
+    return read_local_script(command, [script for file in files for script in file.scripts])
+
+
+def _script_commands(root: Directive) -> Iterator[Directive]:
+    for section in root.each("vrrp_script"):
+        yield from section.each("script")
 
 
 def _server_lists(deployment: Deployment, store: str) -> Iterator[Iterable[Server]]:
@@ -369,5 +379,6 @@ KEEPALIVED_FILES: Final = ConfiguredProgram(
     before=_server_lists,
     written=_to_configs,
     tuned=("advert-int", "interval", "timeout", "fall", "rise", "weight"),
+    scripts=_script_commands,
     edit_option=_iter_edits,
 )

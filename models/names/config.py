@@ -22,6 +22,7 @@ from sengu.models.consul.config import CONSUL_SCRIPTS
 from sengu.models.consul_template.config import CONSUL_TEMPLATE_FILES, HOSTS_TEMPLATES
 from sengu.models.dnsmasq.config import DNSMASQ_FILES
 from sengu.models.mysqlfailover.config import MYSQLFAILOVER_FILES
+from sengu.models.names.config_forwarding import find_mismatches
 from sengu.models.sentinel.config import SENTINEL_FILES
 
 if TYPE_CHECKING:
@@ -57,6 +58,9 @@ def _add(draft: Draft) -> None:
     """Add the names of masters and services, and the programs that distribute them."""
     if "consul" not in draft.blocks:
         return
+    if mismatch := next(find_mismatches(draft), None):
+        place = draft.place(mismatch.forwarder.line)
+        draft.decisive.append(f"that Consul's names resolve, despite {place}")
     lines = [line for config in draft.deployment.of(HOSTS_TEMPLATES) for line in config.root.inside]
     if not (draft.deployment.of(CONSUL_TEMPLATE_FILES) or draft.deployment.of(DNSMASQ_FILES)):
         lines = []

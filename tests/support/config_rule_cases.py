@@ -701,6 +701,11 @@ CASES = {
         "the clients of shop bypass HAProxy",
         files(db=patroni(), proxy=haproxy(), application="URL=postgresql://proxy/shop"),
     ),
+    "forwarder-misses-consul": Case(
+        files(consul='{"data_dir": "/c"}', dnsmasq="server=/consul/127.0.0.1"),
+        "server=/consul/127.0.0.1, but Consul serves DNS on port 8600",
+        files(consul='{"data_dir": "/c"}', dnsmasq="server=/consul/127.0.0.1#8600"),
+    ),
     "replicas-pass-the-check": Case(
         files(
             sentinel=SENTINEL_MONITOR,

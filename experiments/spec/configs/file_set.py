@@ -36,6 +36,11 @@ from sengu.models.assembly.configs.reading import (
     parse_configs,
     read_configs,
 )
+from sengu.models.assembly.configs.related_files import (
+    attach_scripts,
+    list_used_scripts,
+    note_unread_dns_options,
+)
 from sengu.models.assembly.configs.repository import (
     find_mentions,
     find_samples,
@@ -49,7 +54,6 @@ from sengu.models.base.files.contents import is_stream
 from sengu.models.base.files.errors import SpecError
 from sengu.models.base.files.formats.mappings import is_yaml
 from sengu.models.base.files.gaps import Gap, collect_gaps, is_within, report_gap
-from sengu.models.base.files.local_scripts import read_local_script
 
 _GENERIC_SUFFIXES: Final = (".yml", ".yaml", ".json", ".hcl", ".ini")
 """Suffixes that many programs use.
@@ -246,11 +250,19 @@ def _read_listed_files(file_set: FileSet, listed: dict[str, bool]) -> None:
         if config.instance
         or not (config.program.images and config.name in inputs and config.name.endswith(".sh"))
     ]
-    commands = (line for config in file_set.configs for line in config.program.scripts(config.root))
-    inputs |= {os.path.normpath(read_local_script(command)[0]) for command in commands}
+    _relate_files(file_set, [*listed], inputs)
+
+
+def _relate_files(file_set: FileSet, files: Sequence[str], inputs: set[str]) -> None:
+    """Give configurations their scripts. These and the containers' ``inputs`` count as read."""
+    configs = [attach_scripts(config, files) for config in file_set.configs]
+    used = inputs.union(*map(list_used_scripts, configs))
     file_set.skipped = [
-        error for error in file_set.skipped if os.path.normpath(error.file) not in inputs
+        error for error in file_set.skipped if os.path.normpath(error.file) not in used
     ]
+    unread = [error.file for error in file_set.skipped]
+    unread += (file for file in file_set.code if file.endswith(".sh"))
+    file_set.configs = note_unread_dns_options(configs, unread)
 
 
 def _read_file(

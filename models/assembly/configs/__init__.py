@@ -8,6 +8,7 @@ non_config.py     files that are not configuration: logs, tables, binaries
 repository.py     false matches and missed programs in a whole repository
 text.py           decoding of files
 paths.py          choosing among files by their paths
+related_files.py  the scripts that a configuration runs, or that start its program
 reading.py        reading one file into configurations
 parsing.py        parsing of a program's file or template; includes.py: included files
 config.py         one configuration, and the instance that reads it

@@ -69,6 +69,7 @@ class Config:
             None.
         instance: the declared process that reads the configuration; None if the configuration is
             not assigned to a host.
+        scripts: the given files that have the name of a script that it runs.
     """
 
     program: ConfiguredProgram
@@ -79,6 +80,7 @@ class Config:
     pod_set: PodSet | None = None
     perhaps: Directive | None = None
     instance: Instance | None = None
+    scripts: tuple[str, ...] = ()
 
     @cached_property
     def is_complete(self) -> bool:

@@ -156,6 +156,9 @@ _IMPORT: Final = re.compile(r"^(?:from [\w.]+ )?import [\w.*({'\"]", re.MULTILIN
 _SAMPLE_CHARACTERS: Final = 250_000
 """The number of characters that are inspected: twice the size of Redis' sample file."""
 
+_CONSUL_PART: Final = re.compile(r"consul\.d[/\\][^/\\]+\.(?:json|hcl)$")
+"""A file in Consul's directory. The names of its DNS options are too common for a signature."""
+
 _SOURCE_FILES: Final = (".js", ".jsx", ".ts", ".tsx", ".py", ".java", ".go", ".php", ".rb", ".cs")
 
 
@@ -177,6 +180,8 @@ def program_of(text: str, name: str) -> ConfiguredProgram | None:
     best = max(scores, key=lambda program: scores[program])
     if _count_words(_DESIGN_KEYS, text) >= 2:
         return None
+    if not scores[best] and _CONSUL_PART.search(name) and re.search(r"\bdns\b|domain\b", text):
+        return CONSUL_FILES
     return best if scores[best] else _detect_by_lines(text)
 
 

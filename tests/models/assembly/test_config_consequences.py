@@ -244,7 +244,7 @@ NOT_SIMULATED = {
     },
     "a way that never works, or only to some servers": {
         *("check-misses-patroni", "servers-not-checked", "database-behind-http"),
-        *("leader-out-of-reach", "timeout-as-text"),
+        *("leader-out-of-reach", "timeout-as-text", "forwarder-misses-consul"),
     },
     "clients of Galera never change the same row": {"several-nodes-written"},
     "replication by position is left out": {"failover-needs-gtids"},

@@ -1,0 +1,52 @@
+"""Relate configurations to the other given files: the scripts that they run, or that start them."""
+
+from __future__ import annotations
+
+import os
+import re
+from collections.abc import Iterator, Sequence
+from dataclasses import replace
+from typing import Final
+
+from sengu.models.assembly.configs.config import Config
+from sengu.models.assembly.configs.text import read_text_or_empty
+from sengu.models.base.files.local_scripts import command_words, read_local_script, script_name
+from sengu.models.consul.config import CONSUL_FILES
+from sengu.models.dnsmasq.config import DNSMASQ_FILES
+
+_DNS_OPTION: Final = re.compile(
+    r"""(?m)^[^#\n]*?(?:(?<![\w-])--?(?:client|dns-port|(?:alt-)?domain)[= ]"""
+    r"""|\b(?:dns|(?:alt_)?domain)(?:"\s*:| +=))"""
+)
+
+
+def attach_scripts(config: Config, files: Sequence[str]) -> Config:
+    """Return a configuration with those of the files that its commands name."""
+    commands = config.program.scripts(config.root)
+    names = {script_name(word) for command in commands for word in command_words(command)}
+    if not names:
+        return config
+    return replace(config, scripts=tuple(file for file in files if script_name(file) in names))
+
+
+def list_used_scripts(config: Config) -> Iterator[str]:
+    """Yield the normalised path of each script that is read for a configuration."""
+    for command in config.program.scripts(config.root):
+        yield os.path.normpath(read_local_script(command, config.scripts)[0])
+
+
+def note_unread_dns_options(configs: list[Config], files: Sequence[str]) -> list[Config]:
+    """Mark Consul's files as incomplete if one of these unread files may move its DNS listener."""
+    if not {CONSUL_FILES, DNSMASQ_FILES} <= {config.program for config in configs}:
+        return configs
+    notes = []
+    for file in dict.fromkeys(files):
+        text = read_text_or_empty(file)
+        if "consul" in f"{file} {text}".lower() and _DNS_OPTION.search(text):
+            notes.append(f"{file}: not read: its options for Consul's DNS")
+    return [
+        replace(config, unread=(*config.unread, *notes))
+        if config.program is CONSUL_FILES
+        else config
+        for config in configs
+    ]
