@@ -41,7 +41,7 @@ def list_incident_rows(years: DrawnYears) -> Iterator[IncidentRow]:
     for cell in model.table.cells:
         source = model.sources[cell.source]
         sequence = PointSequence(years.seed, *cell.key)
-        masters = _find_masters(model.table, cell.state)
+        masters = find_masters(model.table, cell.state)
         for index, (per_year, harm) in zip(cell.indices.tolist(), rows, strict=False):
             injection, _ = sequence.select(source, index)
             lasts_s = None
@@ -50,7 +50,8 @@ def list_incident_rows(years: DrawnYears) -> Iterator[IncidentRow]:
             yield IncidentRow(source, per_year, harm, lasts_s, masters, injection.spared)
 
 
-def _find_masters(table: IncidentTable, state: int) -> tuple[str, ...] | None:
+def find_masters(table: IncidentTable, state: int) -> tuple[str, ...] | None:
+    """Return the addresses of the masters in a state; None for the pool of rare joint states."""
     if state < len(table.masters):
         return table.masters[state]
     parts = table.joint[state - len(table.masters)]

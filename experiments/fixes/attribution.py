@@ -8,7 +8,6 @@ from typing import TYPE_CHECKING, Final
 
 from sengu.experiments.fixes.candidates import (
     candidate_fixes,
-    changes_topology,
     guessed_fixes,
     list_stores_of,
 )
@@ -50,7 +49,7 @@ def verify_options(
 
 def list_blamable(design: DesignSpec, change: ProposedChange, *, overridden: bool) -> list[str]:
     """Return the overrides of a change whose options `find_responsible_options` may name."""
-    if changes_topology(change):
+    if change.changes_topology:
         return []
     describe = partial(describe_option, design, overridden=overridden)
     return [setting for setting in change.settings if describe(setting)]

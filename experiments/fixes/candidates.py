@@ -9,12 +9,13 @@ from __future__ import annotations
 from collections import defaultdict
 from collections.abc import Collection, Iterable, Iterator, Sequence
 from functools import reduce
-from itertools import filterfalse
 from typing import TYPE_CHECKING
+
+from ruamel.yaml import YAML
 
 from sengu.experiments.fixes.options import list_option_blocks
 from sengu.models.assembly.systems import SYSTEMS
-from sengu.models.base.changes import combine, unused_site_name
+from sengu.models.base.changes import combine
 
 if TYPE_CHECKING:
     from sengu.experiments.fmea.fault import Fault
@@ -53,7 +54,7 @@ def candidate_fixes(design: DesignSpec, harms: Sequence[Harm]) -> list[ProposedC
         *(change for block in blocks for change in block.propose(block.list_timers())),
     ]
     changes += (change for change in options if not change.price)
-    changes.sort(key=changes_topology)
+    changes.sort(key=lambda change: change.changes_topology)
     # A proposal describes its change better than the same option does.
     by_settings = {change.settings: change for change in proposed}
     changes = [by_settings.get(change.settings, change) for change in changes]
@@ -112,7 +113,9 @@ def add_joint_changes(changes: Sequence[ProposedChange]) -> Iterator[ProposedCha
     Users wait for every service that they need, so the fix of only one client may gain nothing.
     """
     alike = defaultdict[object, dict[str, "ProposedChange"]](dict)
-    for change in filterfalse(changes_topology, changes):
+    for change in changes:
+        if change.changes_topology:
+            continue
         path = change.settings[0].partition("=")[0]
         alike[path.partition(".")[0], path.rpartition(".")[2]].setdefault(path, change)
     groups = ([*group.values()] for group in alike.values())
@@ -132,16 +135,42 @@ def join_compatible(changes: Sequence[ProposedChange]) -> ProposedChange:
     return reduce(join, changes)
 
 
-def needs_hardware(change: ProposedChange) -> bool:
-    """Return whether a change needs a management network that can power hosts off."""
-    return any(setting.endswith("power-control=out-of-band") for setting in change.settings)
-
-
 def are_disjoint(first: ProposedChange, second: ProposedChange) -> bool:
     """Return whether two changes set different keys, apart from a new host that both use."""
     keys = {setting.partition("=")[0] for setting in first.settings}
     shared = keys.intersection(setting.partition("=")[0] for setting in second.settings)
     return all(key.startswith("hosts.new-") for key in shared)
+
+
+def undoes(change: ProposedChange, earlier: Iterable[str]) -> bool:
+    """Return whether a change replaces a value of some overrides. It may extend a list."""
+    values = _read_values(change.settings)
+    replaced = tuple(f"{setting.partition('=')[0]}." for setting in change.settings)
+    for path, old in _read_values(earlier).items():
+        new = values.get(path)
+        if isinstance(old, list) and isinstance(new, list):
+            if any(item not in new for item in old):
+                return True
+        elif f"{path}.".startswith(replaced) and new != old:
+            return True
+    return False
+
+
+def _read_values(settings: Iterable[str]) -> dict[str, object]:
+    """Return the scalars and lists that some overrides set, by their paths."""
+    values: dict[str, object] = {}
+    for setting in settings:
+        path, _, text = setting.partition("=")
+        values.update(_flatten(path, YAML(typ="base").load(text)))
+    return values
+
+
+def _flatten(path: str, value: object) -> Iterator[tuple[str, object]]:
+    if isinstance(value, dict):
+        for key, item in value.items():
+            yield from _flatten(f"{path}.{key}", item)
+    else:
+        yield path, value
 
 
 def may_mitigate(change: ProposedChange, fault: Fault) -> bool:
@@ -151,23 +180,12 @@ def may_mitigate(change: ProposedChange, fault: Fault) -> bool:
 
 def measure_change(change: ProposedChange) -> tuple[int, bool, int]:
     """Return a sort key that puts the smallest change first."""
-    new_hosts = sum(setting.startswith("hosts.") and "={" in setting for setting in change.settings)
-    return new_hosts, changes_topology(change), len(change.settings)
+    return len(change.new_hosts), change.changes_topology, len(change.settings)
 
 
 def adds_second_site(design: DesignSpec, change: ProposedChange) -> bool:
     """Return whether a change needs a second site, which is a last resort."""
-    return len(design.sites) == 1 and unused_site_name(design) in "".join(change.settings)
-
-
-def changes_topology(change: ProposedChange) -> bool:
-    """Return whether a change adds a program, adds or moves a host, or alters a host list."""
-    return any(
-        setting.startswith("hosts.")
-        or ("={" in setting and "restart" in setting)
-        or ("=[" in setting and ".exec-" not in setting)
-        for setting in change.settings
-    )
+    return len(design.sites) == 1 and change.adds_site
 
 
 def _filter_supported(

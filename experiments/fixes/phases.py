@@ -1,4 +1,4 @@
-"""The two phases after the annual estimate, with progress: the findings, and then their fixes."""
+"""The findings of a design, with the settings that are shown to cause them."""
 
 from __future__ import annotations
 
@@ -6,7 +6,7 @@ from collections.abc import Sequence
 from typing import TYPE_CHECKING
 
 from sengu.experiments.api.progress import show_phase
-from sengu.experiments.fixes.remedies import add_fixes, verify_causes
+from sengu.experiments.fixes.remedies import verify_causes
 from sengu.experiments.fmea.analysis import Analysis, analyse
 from sengu.experiments.fmea.findings import SHOWN, Finding
 
@@ -30,12 +30,3 @@ def find_causes(
             analysis.findings[index] = finding
             set_share((1 + (index + 1) / verified) / 2)
     return analysis
-
-
-def find_fixes(evaluator: FixEvaluator, findings: Sequence[Finding], done: list[Finding]) -> None:
-    """Append the first findings to ``done`` with their fixes, so that Ctrl-C loses none."""
-    first = findings[:SHOWN]
-    with show_phase("changes") as set_share:
-        for finding in add_fixes(first, evaluator):
-            done.append(finding)
-            set_share(len(done) / len(first))

@@ -1,95 +1,159 @@
-"""The changes that the findings propose, each once: their names, annual effects and costs."""
+"""The recommended changes in words, for the terminal, the review page and the board."""
 
 from __future__ import annotations
 
+import shlex
 from collections.abc import Iterator, Sequence
+from itertools import chain, count
+from pathlib import Path
 from string import ascii_uppercase
 from typing import TYPE_CHECKING, Final, NamedTuple
 
-from sengu.experiments.api.annual_table import HEADLINE
-from sengu.experiments.fmea.evaluator import list_costs
-from sengu.experiments.spec.phrases import join_words, lowercase_first, pluralise
+from sengu.experiments.fmea.evaluator import Settings, list_costs
+from sengu.experiments.spec.draft_location import DRAFT_NAME
+from sengu.experiments.spec.phrases import join_words, pluralise
 
 if TYPE_CHECKING:
-    from sengu.experiments.fmea.findings import Finding
+    from sengu.experiments.api.designs import Design
+    from sengu.experiments.fixes.plan import Plan
     from sengu.experiments.fmea.remedy import Remedy
 
-MAX_NAME: Final = 72
-"""Heuristic: a change with a longer sentence is named by its edits."""
+POWER_CONTROL: Final = "power control that survives a partition"
 
 
 class Proposal(NamedTuple):
-    """A change, with its letter and the findings that it was replayed on, by their numbers."""
+    """A step, or a separate fix of some findings.
 
-    letter: str
+    Attributes:
+        label: the number of a step, or the letter of a separate fix.
+        remedy: the change, with its costs.
+        settings: the overrides that simulate it; those of a step include the earlier steps.
+        results: sentences on what it does in a trial.
+        findings: the numbers of the findings that it reduces.
+        completed_by: see `PlanStep`.
+    """
+
+    label: str
     remedy: Remedy
-    findings: dict[int, Finding]
+    settings: Settings = ()
+    results: tuple[str, ...] = ()
+    findings: tuple[int, ...] = ()
+    completed_by: int = 0
 
     @property
     def name(self) -> str:
-        """The sentence of a small change, or else a few words for each edit."""
-        change = self.remedy.change
-        if len(change.text) <= MAX_NAME or not change.labels:
-            return lowercase_first(change.text)
-        return " + ".join(dict.fromkeys(change.labels))
+        """A few words for each edit."""
+        return " + ".join(dict.fromkeys(self.remedy.change.edits))
 
     @property
-    def ratios(self) -> list[str]:
-        """The rough change of each harm in `HEADLINE`."""
-        annual = self.remedy.annual
-        return [annual.format_ratio(harm) if annual else "-" for harm in HEADLINE]
+    def title(self) -> str:
+        """The change as an instruction, with the findings that it reduces."""
+        text = self.remedy.change.text
+        if not self.findings:
+            return f"{text}."
+        noun = "finding" if len(self.findings) == 1 else "findings"
+        return f"{text} ({noun} {join_words([*map(str, self.findings)])})."
 
-    def list_remarks(self) -> Iterator[str]:
-        """Yield what the annual figures omit: unrated gains, the main costs, and the warnings."""
-        for number, finding in self.findings.items():
-            if finding.remedy and not finding.annual:
-                verb = "Removes" if finding.remedy.is_complete else "Mitigates"
-                yield f"{verb} finding {number}."
+    def list_remarks(self, *, everything: bool = False) -> Iterator[str]:
+        """Yield its results, what it needs, its main costs, perhaps its note, and its warnings."""
         remedy = self.remedy
-        if remedy.change.requires:
-            yield f"Requires {remedy.change.requires}."
-        costs = list_costs(remedy.change, remedy.main_costs)
-        counts = {"more host": remedy.added_hosts, "more site": remedy.added_sites}
-        if added := [pluralise(count, noun) for noun, count in counts.items() if count > 0]:
-            costs = join_words(added), *costs
-        if costs:
+        yield from self.results
+        if needs := [*self._list_needs()]:
+            yield f"Needs: {'; '.join(needs)}."
+        if costs := list_costs(remedy.change, remedy.main_costs):
             yield f"Cost: {'; '.join(costs)}."
+        if self.completed_by:
+            cost = "that cost" if len(costs) == 1 else "the first of these costs"
+            yield f"Do not stop here: step {self.completed_by} removes {cost}."
+        if everything and remedy.change.note:
+            yield f"Note: {remedy.change.note}."
         if remedy.warning:
             yield remedy.warning
 
-    def list_details(self) -> Iterator[str]:
-        """Yield all its edits, and its result in the trial of each finding."""
-        change = self.remedy.change
-        yield f"{change.text}."
-        if change.note:
-            yield f"Note: {change.note}."
-        for number, finding in self.findings.items():
-            assert finding.remedy is not None
-            yield f"In the trial of finding {number}, {finding.remedy.result}."
-            if finding.remedy.remains:
-                yield f"It does not help when {finding.remedy.remains}."
+    def _list_needs(self) -> Iterator[str]:
+        remedy = self.remedy
+        counts = {"more host": remedy.added_hosts, "more site": remedy.added_sites}
+        if added := [pluralise(number, noun) for noun, number in counts.items() if number > 0]:
+            yield join_words(added)
+        if remedy.change.needs_power_control:
+            yield POWER_CONTROL
+        if remedy.change.requires:
+            yield remedy.change.requires
 
 
-def list_proposals(findings: Sequence[Finding]) -> list[Proposal]:
-    """Return the distinct fixes of some findings, in their order."""
-    proposals = dict[frozenset[str], Proposal]()
-    for number, finding in enumerate(findings, 1):
+def describe_steps(plan: Plan) -> list[Proposal]:
+    """Return the steps of a plan, numbered from 1."""
+    return [
+        Proposal(
+            label=str(number),
+            remedy=step.remedy,
+            settings=step.settings,
+            results=(step.example.text,) if step.example else (),
+            findings=tuple(finding for finding, by in plan.reduced_by.items() if by == number),
+            completed_by=step.completed_by,
+        )
+        for number, step in enumerate(plan.steps, 1)
+    ]
+
+
+def describe_separate_fixes(plan: Plan) -> list[Proposal]:
+    """Return the distinct fixes of the findings that no step reduces."""
+    proposals: dict[frozenset[str], Proposal] = {}
+    for number, finding in enumerate(plan.findings, 1):
         if remedy := finding.remedy:
-            new = Proposal(ascii_uppercase[len(proposals)], remedy, {})
-            proposals.setdefault(frozenset(remedy.change.settings), new).findings[number] = finding
+            settings = remedy.change.settings
+            new = Proposal(ascii_uppercase[len(proposals)], remedy, settings)
+            known = proposals.get(frozenset(settings), new)
+            result = f"In the trial of finding {number}, {remedy.result}."
+            if remedy.remains:
+                result += f" It does not help when {remedy.remains}."
+            if remedy.annual and remedy.annual.losses and known is new:
+                result += f" {remedy.annual.text}"
+            proposals[frozenset(settings)] = known._replace(
+                results=(*known.results, result), findings=(*known.findings, number)
+            )
     return [*proposals.values()]
 
 
-def describe_unfixed(findings: Sequence[Finding], *, with_reasons: bool = False) -> Iterator[str]:
+def describe_unfixed(plan: Plan, *, with_reasons: bool = False) -> Iterator[str]:
     """Yield a sentence on the flaws for which the search has found no change worth making."""
     advice = {
         str(number): finding.advice
-        for number, finding in enumerate(findings, 1)
-        if finding.reason and not (finding.remedy or finding.inherent)
+        for number, finding in enumerate(plan.findings, 1)
+        if finding.reason and not (finding.remedy or finding.inherent or number in plan.reduced_by)
     }
     if with_reasons:
         yield from (f"Fix for finding {number}: {text}" for number, text in advice.items())
     elif advice:
         numbers = join_words([*advice], "or")
-        change = "further change" if any(each.remedy for each in findings) else "change"
+        has_changes = plan.steps or any(finding.remedy for finding in plan.findings)
+        change = "further change" if has_changes else "change"
         yield f"No {change} worth making was found for finding {numbers}; sengu improve tries more."
+
+
+def format_command(plan: Plan, design: Design, arguments: Sequence[str]) -> str:
+    """Return the shell command that saves the design with all steps, under an unused name.
+
+    ``arguments`` are the result of `design_arguments`. If they name configuration files, the
+    command saves their draft first.
+    """
+    source, *options = arguments
+    drafting = ""
+    if design.deployment and design.file is None:
+        draft = _choose_file(DRAFT_NAME)
+        drafting = f"sengu design {shlex.quote(source)} > {draft} && "
+        source = draft
+    replaced = {setting.partition("=")[0] for setting in plan.settings}
+    words = ["sengu", "show", source]
+    for flag, value in zip(options[::2], options[1::2], strict=True):
+        if flag == "--set" and value.partition("=")[0] not in replaced:
+            words += [flag, value]
+    for setting in plan.settings:
+        words += ["--set", setting]
+    return f"{drafting}{shlex.join(words)} > {_choose_file('improved')}"
+
+
+def _choose_file(stem: str) -> str:
+    """Return a name that does not exist, since the shell would empty that file."""
+    names = chain([f"{stem}.yaml"], (f"{stem}-{number}.yaml" for number in count(2)))
+    return next(name for name in names if not Path(name).exists())

@@ -28,17 +28,34 @@ def preserve_redundancy(
 ) -> ProposedChange | None:
     """Extend a change, if necessary, so that it adds no single point of failure.
 
-    The result is the change itevaluator: FixEvaluator, or the change combined with one that restores redundancy
+    The result is the change itself, or the change combined with one that restores redundancy
     and still ``helps``. Returns None if there is neither.
     """
+    fatal_sites: dict[ProposedChange, int] = {}
+    for variant in list_redundant_variants(evaluator, change, helps):
+        if variant == change:
+            return change
+        fatal = find_new_fatal_losses(evaluator, variant, evaluator.design.spec.sites)
+        if not fatal:
+            return variant
+        fatal_sites[variant] = len(fatal)
+    return min(fatal_sites, key=fatal_sites.__getitem__, default=None)
+
+
+def list_redundant_variants(
+    evaluator: FixEvaluator,
+    change: ProposedChange,
+    helps: Callable[[ProposedChange], bool] = lambda change: True,
+) -> Iterator[ProposedChange]:
+    """Yield a change if it makes the loss of no host fatal, or else its extensions that do not."""
     changed = evaluator.build(Scenario(change.settings))
     if changed is None:
-        return None
+        return
     spec = evaluator.design.spec
     hosts = {program.host for program in spec.programs() if program.place[0] != "applications"}
     if not (fatal := find_new_fatal_losses(evaluator, change, hosts)):
-        return change
-    restored: dict[ProposedChange, int] = {}
+        yield change
+        return
     for restorer in islice(_propose_restorers(changed, fatal), MAX_RESTORERS):
         both = combine(change, restorer)
         if (
@@ -46,10 +63,7 @@ def preserve_redundancy(
             and evaluator.build(Scenario(both.settings))
             and not find_new_fatal_losses(evaluator, both, [each.target for each in fatal])
         ):
-            restored[both] = len(find_new_fatal_losses(evaluator, both, spec.sites))
-            if not restored[both]:
-                break
-    return min(restored, key=restored.__getitem__, default=None)
+            yield both
 
 
 def find_new_fatal_losses(

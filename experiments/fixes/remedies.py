@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Container, Iterable, Iterator, Sequence
 from itertools import groupby, islice
 from math import inf
 from operator import itemgetter
@@ -16,7 +16,7 @@ from sengu.experiments.fixes.attribution import (
     list_blamable,
     verify_options,
 )
-from sengu.experiments.fixes.candidates import changes_topology, measure_change, needs_hardware
+from sengu.experiments.fixes.candidates import measure_change
 from sengu.experiments.fixes.screening import (
     TARGETED_HARMS,
     addresses_cause,
@@ -74,14 +74,16 @@ def verify_causes(findings: Iterable[Finding], evaluator: FixEvaluator) -> Itera
         yield verify_cause(finding, evaluator) if _is_worth_fixing(number, finding) else finding
 
 
-def add_fixes(findings: Iterable[Finding], evaluator: FixEvaluator) -> Iterator[Finding]:
-    """Yield each verified finding with its best fix.
+def add_fixes(
+    findings: Iterable[Finding], evaluator: FixEvaluator, skipped: Container[int] = ()
+) -> Iterator[Finding]:
+    """Yield each verified finding with its best fix, unless its number (from 1) is ``skipped``.
 
     The fixes of earlier findings are tried first, so that one change serves as many as it can.
     """
     chosen: list[ProposedChange] = []
     for number, finding in enumerate(findings):
-        if not _is_worth_fixing(number, finding):
+        if number + 1 in skipped or not _is_worth_fixing(number, finding):
             yield finding
         elif (remedy := find_remedy(finding, evaluator, chosen)) and not remedy.objection:
             chosen.append(remedy.change)
@@ -91,7 +93,7 @@ def add_fixes(findings: Iterable[Finding], evaluator: FixEvaluator) -> Iterator[
 
 
 def _is_worth_fixing(number: int, finding: Finding) -> bool:
-    """A limit that sound designs share is worth a search only as the main wait."""
+    """Return whether to search for a fix; for a limit of sound designs, only as the main wait."""
     is_main_wait = bool(finding.annual) and not (number or finding.is_lasting)
     return bool(finding.reason) and (is_main_wait or not finding.inherent)
 
@@ -151,7 +153,7 @@ class RemedySearch:
         finding, evaluator = self._finding, self._evaluator
         # Its failovers may add split brains, so only the annual figures can judge it.
         if tiebreakers := propose_tiebreakers(finding, evaluator):
-            yield _evaluate(finding, tiebreakers, evaluator)
+            yield evaluate(finding, tiebreakers, evaluator)
         candidates = sorted(list_candidates(finding, evaluator), key=self._measure_cost)
         changes = prefetch_worst(finding, evaluator, dict.fromkeys((*self._preferred, *candidates)))
         helpful = select_helpful(finding, evaluator, changes, self._preferred)
@@ -170,12 +172,12 @@ class RemedySearch:
 
     def _evaluate_safely(self, change: ProposedChange) -> Remedy:
         """Evaluate a change; if it can split the brain, extend it by one that prevents that."""
-        remedy = _evaluate(self._finding, change, self._evaluator)
+        remedy = evaluate(self._finding, change, self._evaluator)
         if moves := list_moves(self._finding, self._evaluator, change):
             return remedy._replace(regressions=moves, objection="moved")
-        losses = _list_new_losses(remedy)
+        losses = list_new_losses(remedy)
         safer = self._prevent(losses[0], remedy) if losses else None
-        return safer if safer and len(_list_new_losses(safer)) < len(losses) else remedy
+        return safer if safer and len(list_new_losses(safer)) < len(losses) else remedy
 
     def judge(self, remedy: Remedy) -> Remedy:
         """Add the annual effect to a remedy, and the objection to it if there is one.
@@ -204,13 +206,13 @@ class RemedySearch:
             gap = describe_harm(cost.outcome, cost.harm, evaluator.design.spec, cost.placement)
             changes = extend(remedy.change, gap, evaluator, self._preferred)
         both = next(select_helpful(finding, evaluator, changes), None)
-        return both and _evaluate(finding, both, evaluator)
+        return both and evaluate(finding, both, evaluator)
 
     def _classify(self, change: ProposedChange) -> int:
         """Return the class of a change: a setting, one with a price or new parts, or a fence."""
-        if self._finding.harm == "split brain" and needs_hardware(change):
+        if self._finding.harm == "split brain" and change.needs_power_control:
             return 2
-        return int(bool(change.price) or changes_topology(change))
+        return int(bool(change.price) or change.changes_topology)
 
     def _measure_cost(self, change: ProposedChange) -> tuple[object, ...]:
         """Return a sort key: the settings first, in their order, and then the smallest change."""
@@ -231,7 +233,7 @@ class RemedySearch:
             return None
         return _Drawbacks(
             is_moved=bool(remedy.objection),
-            is_partial=outage_lasts or bool(remedy.objection or _list_new_losses(remedy)),
+            is_partial=outage_lasts or bool(remedy.objection or list_new_losses(remedy)),
             has_serious_cost=is_worse or not all(cost.is_rare for cost in costs),
             misses_faults=bool(remedy.remains),
         )
@@ -264,7 +266,7 @@ class RemedySearch:
         return remedy._replace(annual=annual, objection=annual.find_objection(hosts, gain_s))
 
 
-def _list_new_losses(remedy: Remedy) -> list[Regression]:
+def list_new_losses(remedy: Remedy) -> list[Regression]:
     """Return the faults that cause a lasting split brain, or a large loss, only with a remedy."""
     return [
         regression
@@ -279,7 +281,7 @@ def _replay(finding: Finding, change: ProposedChange, evaluator: FixEvaluator) -
     return evaluator.replay(Scenario(change.settings, finding.placement), [mode])[mode]
 
 
-def _evaluate(finding: Finding, change: ProposedChange, evaluator: FixEvaluator) -> Remedy:
+def evaluate(finding: Finding, change: ProposedChange, evaluator: FixEvaluator) -> Remedy:
     """Simulate a change against all faults."""
     scenario = Scenario(change.settings, finding.placement)
     changed = evaluator.build(scenario)

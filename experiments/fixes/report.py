@@ -2,15 +2,22 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Iterable, Iterator
 from typing import TYPE_CHECKING
 
-from sengu.experiments.api.annual_table import HEADLINE
+from sengu.experiments.api.annual_table import HEADLINE, format_estimate, format_mean
 from sengu.experiments.api.display import Verbatim
-from sengu.experiments.fixes.proposals import Proposal, describe_unfixed, list_proposals
-from sengu.experiments.fmea.findings import Finding
+from sengu.experiments.fixes.plan import Plan
+from sengu.experiments.fixes.proposals import (
+    Proposal,
+    describe_separate_fixes,
+    describe_steps,
+    describe_unfixed,
+)
+from sengu.experiments.fmea.annual_effect import AnnualEffect
 from sengu.experiments.fmea.table import count_columns, wrap_item
 from sengu.experiments.results.number_table import compact_table
+from sengu.experiments.results.wording import format_probability
 from sengu.models.base.instructions import Step, format_steps
 
 if TYPE_CHECKING:
@@ -18,34 +25,56 @@ if TYPE_CHECKING:
 
 
 def format_changes(
-    findings: Sequence[Finding], *, everything: bool = False
+    plan: Plan, command: str = "", *, everything: bool = False
 ) -> Iterator[Table | str]:
-    """Yield the table of the findings' fixes, and their costs and warnings.
+    """Yield the steps, the year with all of them, their ``command``, and any separate fixes.
 
-    ``everything`` adds the edits, and the lines for the real programs.
+    ``everything`` adds the notes, and the lines for the real programs.
     """
-    if proposals := list_proposals(findings):
+    if plan.steps:
         yield ""
-        yield _proposal_table(proposals)
+        yield "Changes, each on top of those before it"
+        yield from _format_proposals(describe_steps(plan), everything=everything)
+        if plan.effect:
+            yield from _format_effect(plan.effect)
+        else:
+            yield "No annual estimate has confirmed these changes."
+        if command:
+            yield Verbatim(f"To try them: {command}")
+    if fixes := describe_separate_fixes(plan):
+        yield ""
+        yield (
+            "Other changes, each simulated alone" if plan.steps else "Changes, each simulated alone"
+        )
+        yield from _format_proposals(fixes, everything=everything)
+    yield from map(wrap_item, describe_unfixed(plan, with_reasons=everything))
+
+
+def _format_proposals(proposals: Iterable[Proposal], *, everything: bool) -> Iterator[str]:
     for proposal in proposals:
-        texts = [*proposal.list_remarks()]
-        if everything:
-            texts[:0] = proposal.list_details()
-        yield from (wrap_item(f"{proposal.letter}: {text}") for text in texts)
+        yield wrap_item(f"{proposal.label}  {proposal.title}")
+        for text in proposal.list_remarks(everything=everything):
+            yield wrap_item(f"   {text}")
         if everything:
             yield from indent_steps(proposal.remedy.steps)
-    yield from map(wrap_item, describe_unfixed(findings, with_reasons=everything))
 
 
-def _proposal_table(proposals: Sequence[Proposal]) -> Table:
-    title = "Changes, roughly simulated"
-    heads = ["finding", *HEADLINE.values()]
-    cells = [[", ".join(map(str, each.findings)), *each.ratios] for each in proposals]
-    used = sum(max(map(len, column)) + 2 for column in zip(heads, *cells, strict=True))
-    room = max(len(title), count_columns() - used - 2)
-    names = (wrap_item(f"{each.letter}  {each.name}", room) for each in proposals)
-    rows = ([name, *row] for name, row in zip(names, cells, strict=True))
-    return compact_table([title, *heads], *rows)
+def _format_effect(effect: AnnualEffect) -> Iterator[Table | str]:
+    before, after = effect.before, effect.after
+    rows = []
+    for harm, label in HEADLINE.items():
+        if not (before.mean_of(harm) or after.mean_of(harm)):
+            continue
+        now = format_mean(before, harm) if before.mean_of(harm) else "none seen"
+        rows.append([label, now, format_estimate(after, harm)])
+        if harm == "split_brain_s" and (before.risk().estimate or after.risk().estimate):
+            now = format_probability(before.risk()).partition(" (")[0]
+            rows.append(["split-brain risk", now, format_probability(after.risk())])
+    yield compact_table(
+        ["In an average year", "now", "with all changes (95 % CI)"], *rows, text_columns=None
+    )
+    if effect.losses:
+        yield wrap_item(f"Cost: per year, {effect.cost}.")
 
 
 def indent_steps(steps: Iterable[Step], indent: int = 5) -> list[str]:

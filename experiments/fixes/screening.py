@@ -11,10 +11,8 @@ from sengu.experiments.fixes.candidates import (
     add_joint_changes,
     are_disjoint,
     candidate_fixes,
-    changes_topology,
     join_compatible,
     may_mitigate,
-    needs_hardware,
     select_involved,
 )
 from sengu.experiments.fixes.redundancy import preserve_redundancy
@@ -105,7 +103,7 @@ def list_candidates(
     options = (
         change
         for change in changes
-        if not (design or needs_hardware(change) or changes_topology(change))
+        if not (design or change.needs_power_control or change.changes_topology)
     )
     if cures := [*filter(evaluator.cures_violation, options)]:
         blamed = [change for change in changes if addresses_cause(finding, change.settings[:1])]

@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator
 from typing import TYPE_CHECKING, Final, NamedTuple
 
-from sengu.experiments.fixes.candidates import changes_topology, join_compatible, proposed_changes
+from sengu.experiments.fixes.candidates import join_compatible, proposed_changes
 from sengu.experiments.fmea.violations import count_violations
 from sengu.models.base.changes import describe_location, is_voter, new_host, unused_site_name
 from sengu.models.base.system import ProposedChange
@@ -81,7 +81,7 @@ def _list_moves(design: DesignSpec, site: str) -> Iterator[ProposedChange]:
     """Yield the moves of the monitors, and then all other changes to the topology."""
     for monitor in _list_monitors(design, site):
         yield _move_monitor(design, monitor)
-    yield from filter(changes_topology, proposed_changes(design))
+    yield from (change for change in proposed_changes(design) if change.changes_topology)
 
 
 def _move_monitor(design: DesignSpec, monitor: _Monitor) -> ProposedChange:
@@ -95,8 +95,17 @@ def _move_monitor(design: DesignSpec, monitor: _Monitor) -> ProposedChange:
         if program.text and program.host == monitor.host
     ):
         return ProposedChange(
-            f"Put {monitor.host} {location}", (f"hosts.{monitor.host}.site={site}",)
+            f"Put {monitor.host} {location}",
+            (f"hosts.{monitor.host}.site={site}",),
+            changes_topology=True,
+            adds_site=site not in design.sites,
         )
     host, added = new_host(site)
     text = f"Put the {monitor.title} of {monitor.host} on a new host {location}"
-    return ProposedChange(text, (added, monitor.setting.format(host)))
+    return ProposedChange(
+        text,
+        (added, monitor.setting.format(host)),
+        changes_topology=True,
+        new_hosts=(host,),
+        adds_site=site not in design.sites,
+    )

@@ -13,7 +13,7 @@ from sengu.experiments.api.annual_table import HEADLINE, format_mean, formatter_
 from sengu.experiments.results.formatting import format_percent, format_seconds
 from sengu.experiments.results.metrics import WORST_YEAR
 from sengu.experiments.spec.phrases import join_words
-from sengu.experiments.study.analysis.materiality import WEIGHTS_S, judge_harm, may_gain
+from sengu.experiments.study.analysis.materiality import WEIGHTS_S, may_gain
 from sengu.experiments.study.analysis.recommendation import recommend_by_year
 
 if TYPE_CHECKING:
@@ -26,7 +26,7 @@ HOST_GAIN_S: Final = 60.0
 HOST_GAIN_SHARE: Final = 0.25
 """Heuristic: a new host must save this much harm a year, or this share of all harm."""
 
-Objection = Literal["", "harmful", "negligible", "costly", "moved"]
+Objection = Literal["", "harmful", "negligible", "costly", "moved", "contradictory"]
 """Why a change that helps against some fault is not recommended; empty if it is."""
 
 OBJECTIONS: Final[dict[Objection, str]] = {
@@ -34,6 +34,7 @@ OBJECTIONS: Final[dict[Objection, str]] = {
     "negligible": "gains next to nothing over a year",
     "costly": "gains too little over a year to justify a new host",
     "moved": "only moves the weakness elsewhere",
+    "contradictory": "does not work together with the recommended changes",
 }
 """Each objection as a predicate."""
 
@@ -41,21 +42,22 @@ BAD_YEAR: Final = "bad_year_s"
 _HARMS: Final = HARM_OF | {WORST_YEAR: BAD_YEAR}
 """The name of each headline metric among the gains and losses of a change."""
 
-_RELATED: Final = {
-    "down_s": (BAD_YEAR, "worse bad year"),
-    "split_brain_s": ("long_split_brains", "higher risk"),
-}
-"""The metric that can rise although a mean does not, and the words for that."""
-
-_MAX_RATIO: Final = 4
-"""Heuristic: a larger increase is given as an amount, since its baseline may be next to nothing."""
-
 
 def measure_year(year: YearlyTotal, harm: str) -> float:
     """Return the mean of a harm, or the downtime that one year in twenty exceeds."""
     if harm != BAD_YEAR:
         return year.mean_of(harm)
     return year.distribution.quantile(0.95).estimate if year.distribution else 0.0
+
+
+def weigh_year(year: YearlyTotal) -> float:
+    """Return all harm of a year, as seconds of downtime."""
+    return sum(weight * year.mean_of(harm) for harm, weight in WEIGHTS_S.items())
+
+
+def price_hosts_s(hosts: int, total_s: float) -> float:
+    """Return the annual gain that justifies new hosts, in a design with this weighted harm."""
+    return hosts * min(HOST_GAIN_S, HOST_GAIN_SHARE * total_s)
 
 
 def is_negligible(harm: str, weighted_s: float) -> bool:
@@ -99,8 +101,7 @@ class AnnualEffect(NamedTuple):
         if not (self.gains or known_gain_s):
             return "negligible"
         gain_s = max(known_gain_s, self.net_gain_s if self.gains else 0.0)
-        total_s = sum(weight * self.before.mean_of(harm) for harm, weight in WEIGHTS_S.items())
-        needed_s = added_hosts * min(HOST_GAIN_S, HOST_GAIN_SHARE * total_s)
+        needed_s = price_hosts_s(added_hosts, weigh_year(self.before))
         return "costly" if added_hosts > 0 and gain_s < needed_s else ""
 
     @property
@@ -138,11 +139,16 @@ class AnnualEffect(NamedTuple):
 
     @property
     def balance(self) -> str:
-        """Any gains and losses as a clause: with both figures, or the change if rough."""
+        """Any gains and losses as a clause: with both figures, unless they are rough."""
         falling = self.gains
         if self.expected and may_gain(self.expected, self.before, self.after):
             falling.append(self.expected)
-        gains, losses = self._describe(falling, "fall"), self._describe(self.losses, "rise")
+        return ", but ".join(filter(None, (self._describe(falling, "fall"), self.cost)))
+
+    @property
+    def cost(self) -> str:
+        """The `losses` as a clause; empty if there are none."""
+        losses = self._describe(self.losses, "rise")
         if "long_split_brains" in self.losses:
             risks = (format_percent(year.risk().estimate) for year in (self.before, self.after))
             losses = losses or "the split-brain risk rises from {} to {}".format(*risks)
@@ -152,7 +158,7 @@ class AnnualEffect(NamedTuple):
             )
             bad_year = "downtime in a bad year rises from {} to {}".format(*years)
             losses = join_words([*filter(None, (losses, bad_year))])
-        return ", but ".join(filter(None, (gains, losses)))
+        return losses
 
     @property
     def text(self) -> str:
@@ -160,20 +166,6 @@ class AnnualEffect(NamedTuple):
         lead = "A trade-off: per" if self.losses else "Per"
         precision = " (rough)" if self.is_rough else ""
         return self.balance and f"{lead} year, {self.balance}{precision}."
-
-    def format_ratio(self, harm: str) -> str:
-        """Format the change of a harm for a table, to the nearest 10 %."""
-        is_clear = judge_harm(harm, self.before, self.after) in ("better", "worse")
-        before, after = self.before.mean_of(harm), self.after.mean_of(harm)
-        if not (is_clear or (harm == self.expected and may_gain(harm, self.before, self.after))):
-            related, text = _RELATED.get(harm, ("", ""))
-            return text if related in self.losses else "no clear change"
-        if after > _MAX_RATIO * before:
-            return f"+{formatter_for(harm)(after - before)}"
-        percent = max(10, 10 * round(10 * abs(after / before - 1)))
-        if after > before:
-            return f"+{percent} %"
-        return f"-{percent} %" if percent < 100 else "-90 % or more"
 
     def to_json(self) -> dict[str, object]:
         """Convert to JSON data: the means a year, in seconds or writes."""
@@ -202,13 +194,10 @@ class AnnualEffect(NamedTuple):
         clauses = []
         for amount, names in labels.items():
             is_plural = len(names) > 1 or names[0].endswith("s")
-            clauses.append(f"{join_words(names)} {verb}{'' if is_plural else 's'} {amount}")
+            clauses.append(f"{join_words(names)} {verb}{'' if is_plural else 's'}{amount}")
         return join_words(clauses)
 
     def _describe_amount(self, harm: str) -> str:
-        if not self.is_rough:
-            return f"from {format_mean(self.before, harm)} to {format_mean(self.after, harm)}"
-        if (reduction := self._reduction(harm)) < 0:
-            return f"by about {formatter_for(harm)(-reduction)}"
-        percent = max(10, 10 * round(10 * reduction / max(self.before.mean_of(harm), reduction)))
-        return "by over 90 %" if percent > 90 else f"by about {percent} %"
+        if self.is_rough:
+            return ""
+        return f" from {format_mean(self.before, harm)} to {format_mean(self.after, harm)}"

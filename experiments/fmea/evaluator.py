@@ -48,6 +48,7 @@ from sengu.sim.clock import NS_PER_S
 
 if TYPE_CHECKING:
     from sengu.experiments.annual.estimate import YearlyTotal
+    from sengu.experiments.annual.estimator import OnProgress
     from sengu.experiments.simulation.maps import MapInOrder
     from sengu.experiments.simulation.trials.causes import HarmKind
     from sengu.experiments.spec.profile import ProfileSpec
@@ -190,7 +191,9 @@ class FixEvaluator:
         self._profile, self._years = profile, dict[tuple[str, bool], "YearlyTotal"]()
         self.design, self.map_over, self.lasts_ns = design, map_over, lasts_ns
         self.seeds = outcomes[0].seeds if outcomes else range(seed, seed + TRIALS)
+        self._table_seeds = self.seeds
         self._designs: dict[Scenario, DesignSpec | None] = {BASELINE: design.spec}
+        self._confirmed: dict[Settings, YearlyTotal] = {}
         self._modes: dict[Scenario, dict[Fault, FailureMode]] = {}
         self._adapted: dict[tuple[Scenario, FailureMode], FailureMode | None] = {}
         self._prefetched: dict[tuple[Scenario, tuple[FailureMode, ...], range], FaultOutcome] = {}
@@ -246,6 +249,24 @@ class FixEvaluator:
     def reuse_baseline(self, year: YearlyTotal) -> None:
         """Use the caller's full estimate of the unchanged design, instead of simulating it."""
         self._years[self.design.spec.model_dump_json(), False] = year
+
+    def confirm(
+        self, settings: Settings, on_progress: OnProgress = lambda share: None
+    ) -> AnnualEffect:
+        """Return the annual effect of valid overrides, at the baseline's absolute precision."""
+        (before,) = self.estimate_years(())
+        if settings not in self._confirmed:
+            design = self.build(Scenario(settings))
+            assert design is not None
+            self._confirmed[settings] = estimate_year(
+                design,
+                self.profile,
+                self.seeds.start,
+                relative_to=before,
+                on_progress=on_progress,
+                map_over=self.map_over,
+            )
+        return AnnualEffect(before, self._confirmed[settings])
 
     def annual_effect(self, change: ProposedChange) -> AnnualEffect:
         """Return the annual effect of a change; it is rough unless that leaves it doubtful."""
@@ -377,8 +398,9 @@ class FixEvaluator:
             for fault, mode in self.faults(origin).items()
             if not any(parts.touched_by(command.target) & changed for command in mode.script)
         }
+        seeds = self._table_seeds if origin == BASELINE else self.seeds[:1]
         # Fencing and watchdogs reach further than the fault itself.
-        outcomes = self.replay(origin, assumed, None if origin == BASELINE else self.seeds[:1])
+        outcomes = self.replay(origin, assumed, seeds)
         return {
             assumed[mode]
             for mode, outcome in outcomes.items()

@@ -88,7 +88,10 @@ def propose_generated_names(design: DesignSpec, system: System) -> Iterator[Prop
         names = [_NAMES] if design.names is None else []
         settings = (service, *names, *removal)
         yield from require_consul(
-            design, ProposedChange(text, settings, labels=("a generated hosts file",))
+            design,
+            ProposedChange(
+                text, settings, labels=("a generated hosts file",), changes_topology=bool(names)
+            ),
         )
 
 

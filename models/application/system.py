@@ -164,6 +164,8 @@ def propose_instance(design: DesignSpec, system: System) -> Iterator[ProposedCha
             (setting, f"applications.{name}.instances={{{listed}}}"),
             struck=(*hosts, *sites),
             labels=(f"a new instance of {name}",),
+            changes_topology=True,
+            new_hosts=(added,),
         )
 
 

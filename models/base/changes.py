@@ -42,6 +42,10 @@ def combine(first: ProposedChange, second: ProposedChange) -> ProposedChange:
         note="; ".join(filter(None, dict.fromkeys((first.note, second.note)))),
         labels=(*first.edits, *second.edits),
         requires="; ".join(filter(None, dict.fromkeys((first.requires, second.requires)))),
+        changes_topology=first.changes_topology or second.changes_topology,
+        new_hosts=tuple(dict.fromkeys((*first.new_hosts, *second.new_hosts))),
+        adds_site=first.adds_site or second.adds_site,
+        needs_power_control=first.needs_power_control or second.needs_power_control,
     )
 
 
@@ -64,6 +68,11 @@ def new_host(site: str) -> tuple[str, str]:
     """
     name = f"new-{site}"
     return name, f"hosts.{name}={{site: {site}}}"
+
+
+def list_new_hosts(design: DesignSpec, hosts: Iterable[str]) -> tuple[str, ...]:
+    """Return those of some hosts that a design does not have."""
+    return tuple(host for host in hosts if host not in design.hosts)
 
 
 def list_spare_hosts(design: DesignSpec, taken: Collection[str]) -> list[str]:
@@ -102,6 +111,8 @@ def require_consul(design: DesignSpec, change: ProposedChange) -> Iterator[Propo
             text=f"{change.text} (new Consul servers: {hosts})",
             settings=(*added, f"consul={{servers: [{hosts}], restart: 100ms}}", *change.settings),
             price="Consul is one more system to operate",
+            changes_topology=True,
+            new_hosts=(*change.new_hosts, *list_new_hosts(design, servers)),
         )
 
 
@@ -195,6 +206,8 @@ def propose_voter_move(design: DesignSpec, system: System) -> Iterator[ProposedC
                     "down_s",
                     (site,),
                     labels=(f"a moved {system.singular}",),
+                    changes_topology=True,
+                    adds_site=other not in design.sites,
                 )
         if not idle:
             host, setting = new_host(free[0])
@@ -208,6 +221,9 @@ def propose_voter_move(design: DesignSpec, system: System) -> Iterator[ProposedC
                 "down_s",
                 (site,),
                 labels=(f"a moved {system.singular}",),
+                changes_topology=True,
+                new_hosts=(host,),
+                adds_site=free[0] not in design.sites,
             )
 
 
@@ -255,7 +271,12 @@ def propose_more_voters(design: DesignSpec, system: System) -> Iterator[Proposed
             backups = _add_as_backups(design, group, added) if system.stores_data else ()
             settings = (*host_settings, *joined, *backups)
             yield ProposedChange(
-                f"Add {article}{name} on {location}", settings, labels=(f"more {system.plural}",)
+                f"Add {article}{name} on {location}",
+                settings,
+                labels=(f"more {system.plural}",),
+                changes_topology=True,
+                new_hosts=list_new_hosts(design, added),
+                adds_site=bool(host_settings) and len(used) == 2,
             )
 
 
@@ -302,6 +323,9 @@ def propose_replica(design: DesignSpec, system: System) -> Iterator[ProposedChan
                 "down_s",
                 (*used, *block.hosts),
                 labels=(f"a new {kind}",),
+                changes_topology=True,
+                new_hosts=list_new_hosts(design, [host]),
+                adds_site=site not in design.sites,
             )
         if not replicas:
             site = design.hosts[master].site
@@ -313,6 +337,8 @@ def propose_replica(design: DesignSpec, system: System) -> Iterator[ProposedChan
                 "down_s",
                 (master,),
                 labels=(f"a new {kind}",),
+                changes_topology=True,
+                new_hosts=(host,),
             )
 
 
@@ -343,6 +369,8 @@ def _propose_pod_changes(
         "down_s",
         (*count_by_site, *pods),
         labels=("a new pod",),
+        changes_topology=True,
+        new_hosts=(new,),
     )
     if replicas and len(count_by_site) == 1:
         zones = (
@@ -369,6 +397,8 @@ def _propose_pod_changes(
             note="the control plane and the applications must be spread too. Volumes cannot "
             "change zones, so each replica must be recreated",
             labels=("pods in three zones",),
+            changes_topology=True,
+            adds_site=not {*moved.values()} <= {*design.sites},
         )
 
 
@@ -398,6 +428,7 @@ def propose_host_move(design: DesignSpec, system: System) -> Iterator[ProposedCh
                     "down_s",
                     (current, site),
                     labels=(f"{host} at {site}",),
+                    changes_topology=True,
                 )
 
 
@@ -418,7 +449,10 @@ def propose_fewer_replicas(design: DesignSpec, system: System) -> Iterator[Propo
             if design.hosts[spare[-1]].pod:
                 text = f"Set the number of pods of {name} to {len(replicas)}"
             yield ProposedChange(
-                text, (_format_list_setting(f"{path}.{replicas_key}", remaining),), "hosts"
+                text,
+                (_format_list_setting(f"{path}.{replicas_key}", remaining),),
+                "hosts",
+                changes_topology=True,
             )
 
 
@@ -474,6 +508,7 @@ def propose_local_proxies(design: DesignSpec, system: System) -> Iterator[Propos
                 text,
                 (_format_list_setting(f"{path}.hosts", sorted(hosts)),),
                 labels=("local proxies",),
+                changes_topology=True,
             )
 
 

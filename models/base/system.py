@@ -107,6 +107,10 @@ class ProposedChange(NamedTuple):
         note: what else an operator must do to apply it.
         labels: a few words for each of its edits; by default, the key of its first setting.
         requires: a part of the real system that it needs, and that the design does not state.
+        changes_topology: it adds or removes a program or a host, or moves a host or a quorum.
+        new_hosts: the hosts that it adds.
+        adds_site: it needs a site that the design does not have.
+        needs_power_control: it needs a way to power hosts off during a partition.
     """
 
     text: str
@@ -118,6 +122,10 @@ class ProposedChange(NamedTuple):
     note: str = ""
     labels: tuple[str, ...] = ()
     requires: str = ""
+    changes_topology: bool = False
+    new_hosts: tuple[str, ...] = ()
+    adds_site: bool = False
+    needs_power_control: bool = False
 
     @property
     def edits(self) -> tuple[str, ...]:

@@ -78,7 +78,11 @@ def propose_second_operator(design: DesignSpec, system: System) -> Iterator[Prop
             site = design.hosts[own].site
             for host in sorted(others, key=lambda other: design.hosts[other].site == site)[:1]:
                 text = "Set replicas: 2 in the operator's Deployment, with anti-affinity"
-                yield ProposedChange(text, (f"cloudnative-pg.{name}.operator=[{own}, {host}]",))
+                yield ProposedChange(
+                    text,
+                    (f"cloudnative-pg.{name}.operator=[{own}, {host}]",),
+                    changes_topology=True,
+                )
 
 
 CLOUDNATIVE_PG: Final = System(

@@ -39,6 +39,7 @@ def propose_arbitrator(design: DesignSpec, system: System) -> Iterator[ProposedC
                         f"Add garbd, an arbitrator, on {spare}",
                         (setting,),
                         labels=("an arbitrator",),
+                        changes_topology=True,
                     )
             site = unused_site_name(design) if len(design.sites) > 1 else design.sites[0]
             host, host_setting = new_host(site)
@@ -48,6 +49,9 @@ def propose_arbitrator(design: DesignSpec, system: System) -> Iterator[ProposedC
                 f"Add garbd, an arbitrator, {where}",
                 (host_setting, f"galera.{name}.garbd=[{votes}]"),
                 labels=("an arbitrator",),
+                changes_topology=True,
+                new_hosts=(host,),
+                adds_site=site not in design.sites,
             )
 
 

@@ -49,6 +49,8 @@ def propose_orchestrator(design: DesignSpec, system: System) -> Iterator[Propose
                 f"to fail over {name}",
                 (host_setting, f"orchestrator.{name}={block}", *needed),
                 labels=("Orchestrator",),
+                changes_topology=True,
+                new_hosts=(host,),
             )
 
 

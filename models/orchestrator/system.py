@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING, Final
 from sengu.models.base.changes import (
     choose_voters,
     combine,
+    list_new_hosts,
     propose_more_voters,
     propose_supervisor,
     propose_voter_move,
@@ -97,6 +98,8 @@ def _propose_move(design: DesignSpec, name: str) -> Iterator[ProposedChange]:
             text,
             (*new, f"orchestrator.{name}.hosts=[{listed}]"),
             labels=("separate hosts for Orchestrator",),
+            changes_topology=True,
+            new_hosts=list_new_hosts(design, hosts[:count]),
         )
 
 

@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING, Final
 
 from sengu.models.base.changes import (
     choose_voters,
+    list_new_hosts,
     new_host,
     propose_fewer_replicas,
     propose_replica,
@@ -77,6 +78,8 @@ def propose_sentinels(design: DesignSpec, system: System) -> Iterator[ProposedCh
                 + (", and make the clients ask them for the master" if clients else ""),
                 (*added, f"sentinel.{name}={block}", *clients),
                 labels=("three Sentinels",),
+                changes_topology=True,
+                new_hosts=list_new_hosts(design, hosts),
             )
 
 
@@ -104,6 +107,7 @@ def propose_shard_spread(design: DesignSpec, system: System) -> Iterator[Propose
                         (setting,),
                         struck=(*own,),
                         labels=("spread shards",),
+                        changes_topology=True,
                     )
         layouts: dict[tuple[str, ...], dict[str, str]] = {(): sites}
         if len(used := {*sites.values()}) == 2 or len(sites) < 3:
@@ -119,6 +123,9 @@ def propose_shard_spread(design: DesignSpec, system: System) -> Iterator[Propose
                     (*added, f"redis-cluster.{name}.shards=[{listed}]"),
                     note="Redis Cluster does not fail back, so restore this after each failover",
                     labels=("spread shards",),
+                    changes_topology=True,
+                    new_hosts=list_new_hosts(design, hosts),
+                    adds_site=not {*hosts.values()} <= {*design.sites},
                 )
 
 

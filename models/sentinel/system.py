@@ -47,6 +47,8 @@ def propose_separate_hosts(design: DesignSpec, system: System) -> Iterator[Propo
                 f"{text} to {spare or 'a new host'}",
                 (move,) if spare else (setting, move),
                 labels=("a moved Sentinel",),
+                changes_topology=not spare,
+                new_hosts=() if spare else (host,),
             )
 
 

@@ -11,7 +11,6 @@ from tempfile import TemporaryDirectory
 from typing import TYPE_CHECKING, Any, Final
 
 from sengu.experiments.annual.sources import list_sources
-from sengu.experiments.api.annual_table import HEADLINE
 from sengu.experiments.api.designs import Design, Profile
 from sengu.experiments.api.prices import read_prices
 from sengu.experiments.commands.board.edits import apply_edit
@@ -185,12 +184,12 @@ def _handle_remedy(board: BoardState, body: Body, send: Send) -> None:
 
 
 def _serialise_remedy(remedy: Remedy) -> Body:
-    proposal = Proposal("", remedy, {})
-    ratios = map(" ".join, zip(HEADLINE.values(), proposal.ratios, strict=True))
-    annual = [f"Per year, roughly: {'; '.join(ratios)}."] if remedy.annual else []
+    annual = remedy.annual.text if remedy.annual else ""
+    results = tuple(filter(None, (f"In this trial, {remedy.result}.", annual)))
+    proposal = Proposal("", remedy, results=results)
     return {
-        "text": " ".join(proposal.list_details()),
-        "remarks": [f"In this trial, {remedy.result}.", *annual, *proposal.list_remarks()],
+        "text": proposal.title,
+        "remarks": [*proposal.list_remarks(everything=True)],
         "settings": remedy.change.settings,
         "lines": format_steps(remedy.steps),
     }

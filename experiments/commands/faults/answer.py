@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from collections import defaultdict
 from collections.abc import Collection, Iterable, Iterator, Sequence
 from contextlib import contextmanager
 from functools import cached_property
@@ -27,7 +26,10 @@ from sengu.experiments.api.progress import (
     show_progress,
 )
 from sengu.experiments.api.year_table import read_year, year_table
-from sengu.experiments.fixes.phases import find_causes, find_fixes
+from sengu.experiments.fixes.export import export_fixes, export_steps
+from sengu.experiments.fixes.phases import find_causes
+from sengu.experiments.fixes.plan import Plan, attach_fixes, plan_changes
+from sengu.experiments.fixes.proposals import format_command
 from sengu.experiments.fixes.report import format_changes
 from sengu.experiments.fmea.analysis import Analysis, analyse, estimate_baseline, find_weaknesses
 from sengu.experiments.fmea.changes import OUTAGE, Change, change_headline, find_changes
@@ -406,11 +408,21 @@ class Faults(Rows):
     @cached_property
     def _fixed(self) -> list[Finding]:
         """The findings for which changes were tried."""
-        findings, fixed = self._analysis.findings, list[Finding]()
-        if not (self._has_pairs or self._options.no_fixes):
-            with self._evaluator.use_workers(self._options.workers):
-                find_fixes(self._evaluator, findings, fixed)
-        return fixed
+        plan = self._plan
+        with self._evaluator.use_workers(self._options.workers):
+            return [*attach_fixes(self._evaluator, plan)]
+
+    @cached_property
+    def _plan(self) -> Plan:
+        if self._has_pairs or self._options.no_fixes:
+            return Plan()
+        findings = self._analysis.findings
+        with self._evaluator.use_workers(self._options.workers):
+            return plan_changes(self._evaluator, findings, self._year)
+
+    def _change_parts(self, *, everything: bool) -> Iterable[Table | str]:
+        line = format_command(self._plan, self.design, self._called)
+        return format_changes(self._plan, line, everything=everything)
 
     @cached_property
     def _evaluator(self) -> FixEvaluator:
@@ -418,14 +430,18 @@ class Faults(Rows):
         return FixEvaluator(self.design, map, self.outcomes, lasts_ns=lasts_ns, profile=profile)
 
     def json(self) -> object:
-        """Return the rows. ``fixes`` lists the fixes of the findings that include the fault."""
-        fixes = defaultdict[str, list[object]](list)
-        for number, finding in enumerate(self.findings, 1):
-            if remedy := finding.remedy:
-                about = {"finding": number, "title": finding.title, "cause": finding.cause}
-                for fault in dict.fromkeys(outcome.fault for outcome in finding.outcomes):
-                    fixes[fault].append(about | remedy.to_json())
-        return [row | {"fixes": fixes[row["fault"]]} for row in self.rows]
+        """Return the rows, each with its ``fixes`` and ``steps``.
+
+        ``fixes`` are those of the findings that include the fault. Each recommended change is
+        among the ``steps`` of its example's row, or else of the first row.
+        """
+        findings, faults = self.findings, [row["fault"] for row in self.rows]
+        with self._evaluator.use_workers(self._options.workers):
+            fixes = export_fixes(self._evaluator, self._plan, findings)
+            steps = export_steps(self._evaluator, self._plan, faults)
+        return [
+            row | {"fixes": fixes[row["fault"]], "steps": steps[row["fault"]]} for row in self.rows
+        ]
 
     @property
     def harmful(self) -> list[FaultOutcome]:
@@ -489,7 +505,7 @@ class Faults(Rows):
         if self._has_pairs:
             yield self._describe_harmless()
         else:
-            yield from format_changes(self._fixed)
+            yield from self._change_parts(everything=False)
 
     def _select_rows(self) -> list[list[FaultOutcome]]:
         """Group the faults by outcome and return the worst groups.
@@ -547,8 +563,8 @@ class Faults(Rows):
 
     def printed(self) -> Iterable[Table | str]:
         yield from self.parts()
-        if not self._has_pairs and self.findings and not self.findings[0].is_pair:
-            yield Verbatim(f"Replay 1: {finding_command(self.findings[0], self._called)}")
+        if not self._has_pairs and (findings := self._analysis.findings) and not findings[0].is_pair:
+            yield Verbatim(f"Replay 1: {finding_command(findings[0], self._called)}")
         elif self._has_pairs and self.outcomes:
             yield Verbatim(f"Replay: {command(self.outcomes[0], self._called)}")
 
@@ -557,7 +573,7 @@ class Faults(Rows):
         if not self._has_pairs:
             yield from self._finding_parts(everything=True)
         yield from self.table_parts()
-        yield from format_changes(self._fixed, everything=True)
+        yield from self._change_parts(everything=True)
         yield from _list_commands(self.commands)
 
     def remarks(self) -> Iterable[str]:

@@ -24,7 +24,6 @@ from sengu.experiments.commands.improve.search import Search, SearchResult
 from sengu.experiments.commands.improve.variant import Variant
 from sengu.experiments.commands.improve.wording import (
     annual_saving,
-    describe_additions,
     describe_baseline,
     describe_costs,
     describe_dominated,
@@ -36,15 +35,20 @@ from sengu.experiments.commands.improve.wording import (
     describe_year,
     improvement_table,
 )
-from sengu.experiments.fixes.remedies import RemedySearch, complete_findings
-from sengu.experiments.fixes.report import indent_steps
+from sengu.experiments.fixes.plan import Plan, plan_changes
+from sengu.experiments.fixes.proposals import (
+    format_command,
+)
+from sengu.experiments.fixes.remedies import RemedySearch, complete_findings, verify_causes
+from sengu.experiments.fixes.report import format_changes, indent_steps
 from sengu.experiments.fmea.analysis import analyse, find_weaknesses
 from sengu.experiments.fmea.annual_effect import AnnualEffect
-from sengu.experiments.fmea.evaluator import BASELINE, THOROUGH, FixEvaluator
+from sengu.experiments.fmea.evaluator import BASELINE, QUICK, THOROUGH, FixEvaluator
 from sengu.experiments.fmea.failure_modes import REPAIRED_NS, possible_faults
-from sengu.experiments.fmea.findings import Finding
+from sengu.experiments.fmea.findings import SHOWN, Finding
 from sengu.experiments.fmea.remedy import Remedy
 from sengu.experiments.fmea.survey import sort_worst_first
+from sengu.experiments.fmea.table import design_arguments
 from sengu.experiments.results.atomic_write import atomic_write
 from sengu.experiments.study.analysis.assumed_rates import describe_mistakes, describe_rates
 from sengu.experiments.study.size_limit import refuse_large_design
@@ -69,12 +73,16 @@ def find_improvements(
     prices: Prices,
     seed: int,
     workers: int,
+    settings: Sequence[str] = (),
 ) -> Improvements:
-    """Evaluate design changes. The main causes and the first fix are printed early."""
+    """Evaluate design changes. The main causes and the first fix are printed early.
+
+    ``settings`` are the overrides that ``design`` already has, for the printed command.
+    """
     refuse_large_design(design.name, design.spec)
     design.require_service()
     root_seed = read_integer("seed", seed)
-    so_far, findings = list[Variant](), list[Finding]()
+    so_far = list[Variant]()
 
     def on_result(variant: Variant) -> None:
         if not variant.changes and variant.is_rough:
@@ -93,37 +101,57 @@ def find_improvements(
         return None if result is None else result.spec
 
     with show_progress(0) as progress, worker_map(read_workers(workers)) as map_over:
-        evaluator = FixEvaluator(
-            design, map_over, seed=root_seed, profile=profile.spec, budget=THOROUGH
-        )
-
-        def list_remedies() -> Iterator[Remedy]:
-            for finding in _find_fixes(evaluator):
-                earlier = [each.remedy.change for each in findings if each.remedy]
-                findings.append(finding)
-                if finding.remedy:
-                    if not earlier:
-                        emit(f"A first fix: {describe_fix(finding)}")
-                    yield finding.remedy
-                if finding.reason and (finding.annual or finding.is_flaw):
-                    yield from _drop_extensions(RemedySearch(finding, evaluator, earlier))
-
+        evaluator = FixEvaluator(design, map_over, seed=root_seed, profile=profile.spec)
+        fixes = _Fixes(evaluator)
         search = Search(
             evaluator, build, on_result, progress.make_counter, has_prices=all(prices[:2])
         )
-        result = search.run(compute_benefit, list_remedies())
+        result = search.run(compute_benefit, fixes.list_remedies())
+        result = search.add_steps(result, fixes.plan, compute_benefit)
         helpful = [_add_regressions(variant, evaluator) for variant in result.helpful]
     helpful.sort(key=lambda variant: variant.is_trade_off(result.baseline))
-    return Improvements(design, profile, result._replace(helpful=helpful), prices, findings)
+    return Improvements(
+        design,
+        profile,
+        result._replace(helpful=helpful),
+        prices,
+        fixes.findings,
+        fixes.plan,
+        settings,
+    )
 
 
-def _find_fixes(evaluator: FixEvaluator) -> Iterator[Finding]:
-    """Yield the first findings of `sengu FILE`, with their fixes."""
-    faults = possible_faults(evaluator.design.spec, REPAIRED_NS, evaluator.profile)
-    outcomes = sort_worst_first(evaluator.replay(BASELINE, faults).values())
-    (year,) = evaluator.estimate_years(())
-    analysis = analyse(evaluator, outcomes, find_weaknesses(evaluator, outcomes), year)
-    return complete_findings(analysis.findings[: evaluator.budget.findings], evaluator)
+class _Fixes:
+    """The steps of `sengu FILE`, and the findings with the fixes of a more thorough search."""
+
+    def __init__(self, evaluator: FixEvaluator) -> None:
+        self._evaluator = evaluator
+        self.plan = Plan()
+        self.findings: list[Finding] = []
+
+    def list_remedies(self) -> Iterator[Remedy]:
+        """Yield the alternative fixes of each finding, and then find the steps."""
+        evaluator = self._evaluator
+        faults = possible_faults(evaluator.design.spec, REPAIRED_NS, evaluator.profile)
+        outcomes = sort_worst_first(evaluator.replay(BASELINE, faults).values())
+        (year,) = evaluator.estimate_years(())
+        _, findings = analyse(evaluator, outcomes, find_weaknesses(evaluator, outcomes), year)
+        evaluator.budget = THOROUGH
+        for finding in complete_findings(findings[: THOROUGH.findings], evaluator):
+            yield from self._list_alternatives(finding)
+        evaluator.budget = QUICK  # The steps must be those of the other commands.
+        findings[:SHOWN] = verify_causes(findings[:SHOWN], evaluator)
+        self.plan = plan_changes(evaluator, findings, year)
+
+    def _list_alternatives(self, finding: Finding) -> Iterator[Remedy]:
+        earlier = [each.remedy.change for each in self.findings if each.remedy]
+        self.findings.append(finding)
+        if finding.remedy:
+            if not earlier:
+                emit(f"A first fix: {describe_fix(finding)}")
+            yield finding.remedy
+        if finding.reason and (finding.annual or finding.is_flaw):
+            yield from _drop_extensions(RemedySearch(finding, self._evaluator, earlier))
 
 
 def _drop_extensions(remedies: Iterable[Remedy]) -> Iterator[Remedy]:
@@ -177,7 +205,11 @@ class Improvements(Rows):
         found: SearchResult,
         prices: Prices,
         findings: Sequence[Finding] = (),
+        plan: Plan | None = None,
+        settings: Sequence[str] = (),
     ) -> None:
+        self._plan = plan or Plan()
+        self._arguments = design_arguments(chosen.word, settings)
         self._findings = findings
         self.design, self.profile, self.found, self._prices = chosen, profile, found, prices
         designs = [build_changed_design(chosen, variant.settings) for variant in found.helpful]
@@ -223,6 +255,7 @@ class Improvements(Rows):
             "writes_lost_per_year": round(variant.mean_of("writes_lost"), 2),
             "failovers_needless_per_year": round(variant.mean_of("needless_failovers"), 3),
             "recommended": not variant.is_trade_off(self.found.baseline),
+            "steps": self._count_steps(variant),
             "hosts": variant.hosts,
             "write_ms_more": variant.added_latency_ns / 1e6,
             "costs": [*describe_costs(variant, self.found.baseline)],
@@ -259,6 +292,7 @@ class Improvements(Rows):
             finding.remedy.change.settings: describe_unranked(finding)
             for finding in reversed(self._findings)
             if finding.remedy and finding.remedy.change.settings not in ranked
+            if not {*finding.remedy.change.settings} <= {*self._plan.settings}
         }
         advised = [{*settings} for settings in (*ranked, *unranked)]
         ineffective = [
@@ -268,24 +302,37 @@ class Improvements(Rows):
         ]
         rejected = describe_rejected(ineffective, self.found.moved, baseline)
         yield describe_year(baseline)
+        yield from self._step_parts()
         if not helpful:
             yield "None of the simulated changes improves the annual figures enough."
             yield from (*unranked.values(), *rejected, *self.rates)
             return
         for number, variant in enumerate(helpful, start=1):
             price = describe_price(variant, baseline, self._prices)
-            yield f"{number}. {describe_result(variant, baseline)}{price}"
-            yield from indent_steps(self._list_steps(variant), 3)
-        if self.found.best is not None and self.found.redundant:
-            changes = [variant.changes for variant in self.found.helpful]
-            number = changes.index(self.found.best.changes) + 1
-            yield describe_additions(number, self.found.redundant)
+            count = self._count_steps(variant)
+            name = f"Steps 1 to {count}" if count > 1 else variant.text
+            yield f"{number}. {describe_result(variant, baseline, name)}{price}"
+            if not count:
+                yield from indent_steps(self._list_steps(variant), 3)
         if self.found.dominated:
             yield describe_dominated(self.found.dominated, baseline)
         yield from unranked.values()
         yield from format_paragraph(["", *self.rates])
         yield improvement_table(baseline, helpful, self._prices)
         yield from rejected
+
+    def _count_steps(self, variant: Variant) -> int:
+        """Return how many of the recommended steps a change consists of; 0 for an alternative."""
+        counts = {step.settings: count for count, step in enumerate(self._plan.steps, 1)}
+        return counts.get(variant.settings, 0)
+
+    def _step_parts(self) -> Iterator[Table | str]:
+        if self._plan.steps:
+            steps = Plan(self._plan.steps, self._plan.effect)  # This command prints no findings.
+            command = format_command(steps, self.design, self._arguments)
+            yield from format_changes(steps, command, everything=True)
+            yield ""
+            yield "The steps so far and their alternatives, each against the unchanged design"
 
     def __repr__(self) -> str:
         return f"<{len(self.found.helpful)} changes that help {self.design.name}>"

@@ -1,26 +1,22 @@
 """Estimate the annual harm of the changes that the search for fixes has found, and rank them.
 
-The changes are those of ``fixes/remedies.py``, and the removal of a replica. Further ones are tried
-on top of the best.
+The changes are the recommended steps, the alternatives of ``fixes/remedies.py``, and the removal of
+a replica.
 """
 
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Sequence
-from typing import Final, NamedTuple
+from typing import NamedTuple
 
 from sengu.experiments.commands.improve.variant import Variant
-from sengu.experiments.fixes.candidates import are_disjoint, proposed_changes
+from sengu.experiments.fixes.candidates import proposed_changes
+from sengu.experiments.fixes.plan import Plan
 from sengu.experiments.fixes.redundancy import preserve_redundancy
-from sengu.experiments.fmea.annual_effect import AnnualEffect
 from sengu.experiments.fmea.evaluator import FixEvaluator
 from sengu.experiments.fmea.remedy import Remedy
-from sengu.experiments.study.analysis.materiality import may_gain
 from sengu.models.assembly.design.design import DesignSpec
 from sengu.models.base.system import ProposedChange
-
-MAX_ADDITIONS: Final = 4
-"""Heuristic: the maximum number of changes to try on top of the best one."""
 
 Changes = tuple[ProposedChange, ...]
 
@@ -28,17 +24,14 @@ Changes = tuple[ProposedChange, ...]
 class SearchResult(NamedTuple):
     """The result of a search: the baseline, the helpful changes (best first), and the rest.
 
-    ``dominated`` lists the helpful changes that another change beats at no higher cost. ``best`` is
-    the change on top of which others were tried, and ``redundant`` lists the changes that added
-    nothing to it. ``moved`` lists those that only move a weakness to another host, site or link.
+    ``dominated`` lists the helpful changes that another change beats at no higher cost. ``moved``
+    lists those that only move a weakness to another host, site or link.
     """
 
     baseline: Variant
     helpful: list[Variant]
     dominated: list[Variant]
     ineffective: list[Variant]
-    best: Variant | None
-    redundant: list[Variant]
     moved: Sequence[Variant] = ()
 
 
@@ -79,9 +72,6 @@ class Search:
         variants = self._evaluate(dict.fromkeys(fixes), first)
         (baseline,) = self._simulate([()])
 
-        def is_worthwhile(variant: Variant) -> bool:
-            return variant.is_worthwhile(baseline, has_prices=self._has_prices)
-
         def rank(variant: Variant) -> tuple[bool, float]:
             """Return a sort key that puts recommended changes before trade-offs."""
             return bool(variant.worse(baseline)), -worth(variant, baseline)
@@ -93,38 +83,37 @@ class Search:
         variants = [variant for variant in variants if variant not in outdone]
         only_moves = (move for move in dict.fromkeys(moves) if move not in fixes)
         moved = self._simulate([*filter(self._is_valid, only_moves)], rough=True)
-        good = sorted(filter(is_worthwhile, variants), key=rank)
+        good = sorted((each for each in variants if self._is_worthwhile(each, baseline)), key=rank)
         helpful = [variant for variant in good if not any(other.beats(variant) for other in good)]
         dominated = [*(variant for variant in good if variant not in helpful), *outdone]
         ineffective = [variant for variant in variants if variant not in good]
-        best = next((variant for variant in helpful if variant.helps("down_s", baseline)), None)
-        addition, redundant = self._extend_best(best, [*good, *outdone]) if best else (None, [])
-        if addition and is_worthwhile(addition):
-            helpful = sorted((*helpful, addition), key=rank)
-        return SearchResult(baseline, helpful, dominated, ineffective, best, redundant, moved)
+        return SearchResult(baseline, helpful, dominated, ineffective, moved=moved)
 
-    def _extend_best(
-        self, best: Variant, others: Iterable[Variant]
-    ) -> tuple[Variant | None, list[Variant]]:
-        """Try other changes with the best one; return the best, and those that add nothing."""
-        remaining = [
-            (*best.changes, change)
-            for other in others
-            for change in other.changes
-            if change.against == "down_s" and are_disjoint(change, best.changes[0])
-        ]
-        valid = filter(self._is_valid, remaining[:MAX_ADDITIONS])
-        alone, *variants = self._simulate([best.changes, *valid], rough=True)
-        redundant = [variant for variant in variants if not may_gain("down_s", alone, variant)]
-        promising = [variant for variant in variants if variant not in redundant]
-        if not promising:
-            return None, redundant
-        leader = max(promising, key=lambda variant: AnnualEffect(alone, variant).net_gain_s)
-        (leader,) = self._simulate([leader.changes])
-        if not leader.helps("down_s", best):
-            return None, [*redundant, leader]
-        is_worthwhile = leader.is_worthwhile(best, has_prices=self._has_prices)
-        return leader if is_worthwhile else None, redundant
+    def add_steps(
+        self, result: SearchResult, plan: Plan, worth: Callable[[Variant, Variant], float]
+    ) -> SearchResult:
+        """Add the design after each step of a plan to the helpful changes, if it is worthwhile."""
+        steps = []
+        for count, step in enumerate(plan.steps, 1):
+            design = self._build(step.settings)
+            assert design is not None
+            year = self._evaluator.confirm(step.settings).after
+            steps.append(Variant(changes=(plan.merge(count),), design=design, **vars(year)))
+        good = [step for step in steps if self._is_worthwhile(step, result.baseline)]
+
+        def select_others(variants: Iterable[Variant]) -> list[Variant]:
+            return [each for each in variants if all(each.design != step.design for step in good)]
+
+        helpful = [*good, *select_others(result.helpful)]
+        helpful.sort(key=lambda variant: -worth(variant, result.baseline))
+        return result._replace(
+            helpful=helpful,
+            dominated=select_others(result.dominated),
+            ineffective=select_others(result.ineffective),
+        )
+
+    def _is_worthwhile(self, variant: Variant, baseline: Variant) -> bool:
+        return variant.is_worthwhile(baseline, has_prices=self._has_prices)
 
     def _evaluate(self, candidates: Iterable[Changes], baseline: Variant) -> list[Variant]:
         """Screen each change with a rough estimate, and run a full one if it may be the best."""

@@ -72,8 +72,8 @@ def describe_year(baseline: Variant) -> str:
     return f"The design has {downtime} of downtime a year.{uncertain}{reason}"
 
 
-def describe_result(variant: Variant, baseline: Variant) -> str:
-    """Describe the benefits and costs of a change."""
+def describe_result(variant: Variant, baseline: Variant, name: str = "") -> str:
+    """Describe the benefits and costs of a change; a ``name`` replaces its text."""
     helped = variant.reduced_harms(baseline)
     if not helped and variant.hosts >= baseline.hosts:
         # It has significantly less downtime than the best change alone.
@@ -89,7 +89,8 @@ def describe_result(variant: Variant, baseline: Variant) -> str:
     ]
     costs = [*describe_costs(variant, baseline)]
     summary = ", ".join(benefits) or "the annual harm stays the same"
-    change = f"{variant.text} (a trade-off)" if variant.is_trade_off(baseline) else variant.text
+    name = name or variant.text
+    change = f"{name} (a trade-off)" if variant.is_trade_off(baseline) else name
     return f"{change}: {summary}." + (f" {capitalise_first('; '.join(costs))}." if costs else "")
 
 
@@ -114,12 +115,6 @@ def describe_costs(variant: Variant, baseline: Variant) -> Iterator[str]:
     for change in variant.changes:
         if change not in baseline.changes:
             yield from filter(None, (change.price, change.note))
-
-
-def describe_additions(number: int, redundant: Sequence[Variant]) -> str:
-    """List the changes that add nothing to the best one."""
-    named = "; ".join(lowercase_first(variant.changes[-1].text) for variant in redundant)
-    return f"After change {number}, these reduce downtime no further: {named}."
 
 
 def describe_price(variant: Variant, baseline: Variant, prices: Prices) -> str:

@@ -13,7 +13,9 @@ from sengu.experiments.api.evidence import describe_unmeasured
 from sengu.experiments.api.progress import emit, show_annual_progress
 from sengu.experiments.api.year_table import read_year, year_table
 from sengu.experiments.commands.faults.answer import Faults, analyse_design
-from sengu.experiments.fixes.phases import find_causes, find_fixes
+from sengu.experiments.fixes.phases import find_causes
+from sengu.experiments.fixes.plan import Plan, plan_changes
+from sengu.experiments.fixes.proposals import format_command
 from sengu.experiments.fixes.report import format_changes
 from sengu.experiments.fmea.analysis import analyse, find_weaknesses
 from sengu.experiments.fmea.evaluator import FixEvaluator
@@ -79,16 +81,13 @@ class FirstLook:
         with worker_map(self._workers) as map_over:
             profile = self._profile.spec
             evaluator = FixEvaluator(self._design, map_over, faults.outcomes, profile=profile)
-            findings, fixed = self._print_findings(evaluator, faults, everything), list[Finding]()
+            findings, year = self._print_findings(evaluator, faults, everything)
             if everything:
                 emit(*faults.table_parts(), CAPACITY)
             search = self._print_chain(everything)
             emit(*describe_unmeasured(self._design.spec))
-            try:
-                if not no_fixes:
-                    find_fixes(evaluator, findings, fixed)
-            finally:
-                emit(*format_changes(fixed, everything=everything))
+            if not no_fixes:
+                self._print_changes(evaluator, findings, year, everything)
         review = f"sengu review {join([*self._called, '--profile', self._profile.word])}"
         emit(Verbatim(f"Next: {review}"))
         if everything:
@@ -101,7 +100,7 @@ class FirstLook:
 
     def _print_findings(
         self, evaluator: FixEvaluator, faults: Faults, everything: bool
-    ) -> list[Finding]:
+    ) -> tuple[list[Finding], YearlyTotal]:
         """Print the verdict, the annual figures, their sources and the findings.
 
         If the estimate is interrupted or refused, the findings come from the single faults alone.
@@ -129,7 +128,18 @@ class FirstLook:
             raise
         emit(*format_sources(year, profile, select_shown(findings, everything=everything)))
         emit(*format_findings(findings, self._called, everything=everything))
-        return findings
+        return findings, year
+
+    def _print_changes(
+        self, evaluator: FixEvaluator, findings: list[Finding], year: YearlyTotal, everything: bool
+    ) -> None:
+        """Print the recommended changes; after Ctrl-C, those that were found so far."""
+        drafts = [Plan()]
+        try:
+            drafts.append(plan_changes(evaluator, findings, year, drafts.append))
+        finally:
+            command = format_command(drafts[-1], self._design, self._called)
+            emit(*format_changes(drafts[-1], command, everything=everything))
 
     def _print_chain(self, everything: bool) -> str:
         """Print the result of a quick search for chains; return the command for a full search."""

@@ -1,9 +1,9 @@
-"""The table of changes on the review page: the annual figures with each, estimated in full."""
+"""The table of changes on the review page: the annual figures after each step."""
 
 from __future__ import annotations
 
 from collections.abc import Iterator
-from typing import TYPE_CHECKING, Final
+from typing import TYPE_CHECKING, Final, NamedTuple
 
 from sengu.experiments.api.prices import list_paid_hosts
 from sengu.experiments.commands.review.annual_figures import (
@@ -12,8 +12,12 @@ from sengu.experiments.commands.review.annual_figures import (
     build_cost,
     list_headline_numbers,
 )
-from sengu.experiments.fixes.proposals import Proposal, list_proposals
-from sengu.experiments.fmea.annual_effect import BAD_YEAR, AnnualEffect
+from sengu.experiments.fixes.proposals import (
+    Proposal,
+    describe_separate_fixes,
+    describe_steps,
+)
+from sengu.experiments.fmea.annual_effect import BAD_YEAR, AnnualEffect, measure_year
 
 if TYPE_CHECKING:
     from sengu.experiments.annual.estimate import YearlyTotal
@@ -23,27 +27,57 @@ if TYPE_CHECKING:
 _HARMS: Final = ("down_s", BAD_YEAR, "long_split_brains", "writes_lost")
 """The harm of each column."""
 
-Cells = list[tuple[HeadlineNumber, str]]
-"""Figures, each marked as "better" or "worse" than without the change, or with "" for neither."""
+
+class Cell(NamedTuple):
+    """A figure, "better" or "worse" if its row's change has that effect, and its bar's length."""
+
+    number: HeadlineNumber
+    mark: str = ""
+    bar_share: float | None = None
 
 
-def list_change_rows(review: Review, profile: str) -> Iterator[tuple[Proposal | None, Cells]]:
-    """Yield the row of the unchanged design, and that of each change."""
-    before = review.annual[review.subject, profile]
-    yield None, _list_cells(review, review.specs[review.subject], before, {})
-    for proposal in list_proposals(review.findings):
-        design, years = review.changed[proposal.remedy.change.settings]
-        effect = AnnualEffect(before, years[profile])
-        marks = dict.fromkeys(effect.gains, "better") | dict.fromkeys(effect.losses, "worse")
-        yield proposal, _list_cells(review, design, effect.after, marks)
+class _Row(NamedTuple):
+    proposal: Proposal | None
+    design: DesignSpec
+    effect: AnnualEffect
 
 
-def _list_cells(
-    review: Review, design: DesignSpec, year: YearlyTotal, marks: dict[str, str]
-) -> Cells:
+def list_change_rows(review: Review, profile: str) -> Iterator[tuple[Proposal | None, list[Cell]]]:
+    """Yield the row of the unchanged design, that of each step, and that of each separate fix."""
+    rows = [*_list_rows(review, profile)]
+    longest = {
+        harm: max(_measure(review, row.effect.after, harm) for row in rows) for harm in _HARMS
+    }
+    for row in rows:
+        yield row.proposal, [*_list_cells(review, row, longest)]
+
+
+def _list_rows(review: Review, profile: str) -> Iterator[_Row]:
+    unchanged = review.annual[review.subject, profile]
+    yield _Row(None, review.specs[review.subject], AnnualEffect(unchanged, unchanged))
+    previous = unchanged
+    for step in describe_steps(review.changes):
+        design, years = review.changed[step.settings]
+        yield _Row(step, design, AnnualEffect(previous, years[profile]))
+        previous = years[profile]
+    for fix in describe_separate_fixes(review.changes):
+        design, years = review.changed[fix.settings]
+        yield _Row(fix, design, AnnualEffect(unchanged, years[profile]))
+
+
+def _measure(review: Review, year: YearlyTotal, harm: str) -> float:
+    if harm == "long_split_brains":
+        return year.risk(review.plan.long_split_brain_s).estimate
+    return measure_year(year, harm)
+
+
+def _list_cells(review: Review, row: _Row, longest: dict[str, float]) -> Iterator[Cell]:
+    year = row.effect.after
+    marks = dict.fromkeys(row.effect.gains, "better") | dict.fromkeys(row.effect.losses, "worse")
     downtime, risk, lost = list_headline_numbers(review, year)
     numbers = downtime, build_bad_year(year), risk, lost
-    cells = [(number, marks.get(harm, "")) for number, harm in zip(numbers, _HARMS, strict=True)]
+    for number, harm in zip(numbers, _HARMS, strict=True):
+        share = _measure(review, year, harm) / (longest[harm] or 1.0)
+        yield Cell(number, marks.get(harm, ""), share)
     if (prices := review.plan.prices).host or prices.minute:
-        cells.append((build_cost(year, len(list_paid_hosts(design)), prices)[1], ""))
-    return cells
+        yield Cell(build_cost(year, len(list_paid_hosts(row.design)), prices)[1])

@@ -31,7 +31,12 @@ from sengu.experiments.commands.review.fault_table import build_fault_rows, buil
 from sengu.experiments.figures.drawings.drawing import draw
 from sengu.experiments.figures.drawings.html import make_environment
 from sengu.experiments.figures.palette import css_variables
-from sengu.experiments.fixes.proposals import describe_unfixed, list_proposals
+from sengu.experiments.fixes.proposals import (
+    describe_separate_fixes,
+    describe_steps,
+    describe_unfixed,
+    format_command,
+)
 from sengu.experiments.fmea.table import finding_command
 from sengu.experiments.results.formatting import format_odds, format_seconds
 from sengu.experiments.results.wrapping import keep_units_attached
@@ -64,6 +69,7 @@ _HELPERS: Final = {
     "describe_frequency": describe_frequency,
     "describe_profile_guess": describe_profile_guess,
     "design_table": design_table,
+    "format_command": format_command,
     "format_odds": format_odds,
     "format_seconds": format_seconds,
     "describe_assumptions": describe_assumptions,
@@ -81,7 +87,8 @@ def render_page(review: Review, images: dict[str, list[appendix.Image]]) -> str:
         _HELPERS,
         review=review,
         images=images,
-        proposals=list_proposals(review.findings),
+        steps=describe_steps(review.changes),
+        separate_fixes=describe_separate_fixes(review.changes),
         systems=list_systems_used(design.spec for design in review.designs.values()),
         colours=css_variables(),
         date=_format_today(),

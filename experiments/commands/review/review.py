@@ -16,7 +16,12 @@ from sengu.experiments.commands.faults.answer import TRIALS, single_faults
 from sengu.experiments.commands.faults.search.preview import Preview, preview
 from sengu.experiments.commands.run.answer import Results
 from sengu.experiments.figures.drawings.scene import Scene, pick_key_scenes, record_scenes
-from sengu.experiments.fixes.phases import find_causes, find_fixes
+from sengu.experiments.fixes.phases import find_causes
+from sengu.experiments.fixes.plan import Plan, estimate_effect, plan_changes
+from sengu.experiments.fixes.proposals import (
+    describe_separate_fixes,
+    describe_steps,
+)
 from sengu.experiments.fmea.analysis import analyse, find_weaknesses
 from sengu.experiments.fmea.contrast import QUOTED
 from sengu.experiments.fmea.evaluator import FixEvaluator
@@ -85,9 +90,10 @@ class Review:
         annual: the annual estimate, by (design, profile); the source of all headline means.
         recommendations: the recommendation under each profile; empty for a single design.
         subject: the design whose findings are shown: see `_choose_subject`.
-        findings: the subject's top findings; `add_changes` gives them their fixes.
+        findings: the subject's top findings.
         scenes: the scenes before, during and after each of these findings.
-        changed: the subject with each fix applied, by the fix's settings.
+        changes: the recommended changes, from `add_changes`.
+        changed: the subject after each step and with each separate fix, by their settings.
         variations: the studies of ``--sensitivity``, by ``path=value``.
         evaluator: the cache of the subject's trials.
         has_changes: the search for fixes has ended.
@@ -106,6 +112,7 @@ class Review:
     findings: Sequence[Finding]
     scenes: Sequence[tuple[Scene, Scene, Scene]]
     has_changes: bool = False
+    changes: Plan = field(default_factory=Plan)
     changed: Mapping[tuple[str, ...], ChangedDesign] = field(default_factory=dict)
 
     @property
@@ -176,12 +183,13 @@ def run_review(
 
 
 def add_changes(review: Review, execution: Execution) -> Review:
-    """Return a review with the fixes of its findings, and their annual effects."""
-    evaluator, findings = review.evaluator, list[Finding]()
+    """Return a review with the recommended changes, and the annual estimate after each."""
+    evaluator = review.evaluator
+    year = review.annual[review.subject, next(iter(review.profiles))]
     with evaluator.use_workers(execution.workers, execution.dask):
-        find_fixes(evaluator, review.findings, findings)
-        changed = _estimate_fixes(review.plan, evaluator, findings)
-    return replace(review, findings=findings, changed=changed, has_changes=True)
+        changes = plan_changes(evaluator, review.designs[review.subject].findings, year)
+        changed = _estimate_fixes(review.plan, evaluator, changes)
+    return replace(review, changes=changes, changed=changed, has_changes=True)
 
 
 def _collect_profiles(plan: PagePlan) -> dict[str, ProfileSpec]:
@@ -239,16 +247,14 @@ def _run_estimate(
 
 
 def _estimate_fixes(
-    plan: PagePlan, evaluator: FixEvaluator, findings: Sequence[Finding]
+    plan: PagePlan, evaluator: FixEvaluator, changes: Plan
 ) -> dict[tuple[str, ...], ChangedDesign]:
-    fixes = [finding.remedy.change.settings for finding in findings if finding.remedy]
+    fixes = [each.settings for each in describe_steps(changes) + describe_separate_fixes(changes)]
     specs = {settings: Design.of(evaluator.design, settings).spec for settings in fixes}
     first, *others = _collect_profiles(plan)
     annual = _estimate_years(specs, others, plan, evaluator.map_over)
-    with show_phase("annual estimates of the changes") as set_share:
-        for done, settings in enumerate(specs, 1):
-            (annual[settings, first],) = evaluator.estimate_years(settings)
-            set_share(done / len(specs))
+    for settings in specs:
+        annual[settings, first] = estimate_effect(evaluator, settings).after
     return {
         settings: ChangedDesign(
             spec, {name: annual[settings, name] for name in _collect_profiles(plan)}

@@ -43,6 +43,7 @@ def propose_power_off(store: str, hook: HookSetting, spec: FencingSpec) -> Itera
             note="this needs a management network (IPMI) or a cloud API that works during a "
             "partition. An operator must power the host on again, with its server read-only",
             labels=("fencing",),
+            needs_power_control=True,
         )
     if is_present and spec.on_failure != "abort":
         text = f"Abort the failover of {store} if the old master cannot be fenced"

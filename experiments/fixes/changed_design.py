@@ -1,0 +1,53 @@
+"""An evaluator whose baseline is a design with some changes already made."""
+
+from __future__ import annotations
+
+import warnings
+from collections.abc import Iterable
+
+from sengu.experiments.api.designs import Design
+from sengu.experiments.fmea.evaluator import FixEvaluator, Scenario, Settings
+from sengu.experiments.fmea.failure_modes import FailureMode
+from sengu.experiments.fmea.fault import Fault
+from sengu.experiments.fmea.survey import FaultOutcome
+from sengu.models.assembly.design.design import DesignSpec
+from sengu.models.base.changes import merge_settings
+
+
+class ChangedEvaluator(FixEvaluator):
+    """Simulates changes on top of ``settings``. It shares the trials of the original evaluator."""
+
+    def __init__(self, original: FixEvaluator, settings: Settings) -> None:
+        with warnings.catch_warnings(action="ignore"):  # They have been reported once already.
+            design = Design.of(original.design, settings)
+        super().__init__(
+            design, original.map_over, lasts_ns=original.lasts_ns, profile=original.profile
+        )
+        self.settings = settings
+        self.seeds = original.seeds
+        self._table_seeds = original.seeds[:1] if settings else original.seeds
+        self._original = original
+
+    def add(self, settings: Settings) -> Settings:
+        """Return the overrides of the original design that include further ones."""
+        return merge_settings(*self.settings, *settings)
+
+    def _translate(self, scenario: Scenario) -> Scenario:
+        return scenario._replace(settings=self.add(scenario.settings))
+
+    def build(self, scenario: Scenario) -> DesignSpec | None:
+        return self._original.build(self._translate(scenario))
+
+    def faults(self, scenario: Scenario) -> dict[Fault, FailureMode]:
+        return self._original.faults(self._translate(scenario))
+
+    def replay(
+        self, scenario: Scenario, modes: Iterable[FailureMode], seeds: range | None = None
+    ) -> dict[FailureMode, FaultOutcome]:
+        return self._original.replay(self._translate(scenario), modes, seeds)
+
+    def prefetch(self, scenarios: Iterable[Scenario], mode: FailureMode, seeds: range) -> None:
+        self._original.prefetch(map(self._translate, scenarios), mode, seeds)
+
+    def _is_race(self, outcome: FaultOutcome | None) -> bool:
+        return self._original._is_race(outcome)

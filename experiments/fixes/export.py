@@ -1,0 +1,55 @@
+"""The recommended changes as JSON data, by fault, each with its own annual estimate."""
+
+from __future__ import annotations
+
+from collections import defaultdict
+from collections.abc import Sequence
+
+from sengu.experiments.fixes.plan import Plan, estimate_effect
+from sengu.experiments.fmea.evaluator import FixEvaluator
+from sengu.experiments.fmea.findings import Finding
+
+ByFault = defaultdict[str, list[object]]
+
+
+def export_fixes(evaluator: FixEvaluator, plan: Plan, findings: Sequence[Finding]) -> ByFault:
+    """Return the fix of each finding under its faults. ``step`` is 0 for a separate fix."""
+    fixes = ByFault(list)
+    for number, finding in enumerate(findings, 1):
+        if remedy := finding.remedy:
+            if step := plan.reduced_by.get(number, 0):
+                remedy = remedy._replace(annual=estimate_effect(evaluator, remedy.change.settings))
+            about = {
+                "finding": number,
+                "title": finding.title,
+                "cause": finding.cause,
+                "step": step,
+            }
+            for fault in dict.fromkeys(outcome.fault for outcome in finding.outcomes):
+                fixes[fault].append(about | remedy.to_json())
+    return fixes
+
+
+def export_steps(evaluator: FixEvaluator, plan: Plan, faults: Sequence[str]) -> ByFault:
+    """Return each step under the fault of its example, or else under the first of ``faults``."""
+    steps = ByFault(list)
+    for number, step in enumerate(plan.steps, 1):
+        remedy, example = step.remedy, step.example
+        fault = example.before.outcome.fault if example else ""
+        entry = {
+            "step": number,
+            "change": remedy.change.text,
+            "example": example.text if example else "",
+            "needs": {
+                "hosts": remedy.added_hosts,
+                "sites": remedy.added_sites,
+                "power_control": remedy.change.needs_power_control,
+                "step": step.completed_by,
+            },
+            "costs": [*remedy.costs],
+            "set": [*step.settings],
+            "apply": [line.to_json() for line in evaluator.list_steps(plan.merge(number))],
+            "annual": estimate_effect(evaluator, step.settings).to_json(),
+        }
+        steps[fault if fault in faults else faults[0]].append(entry)
+    return steps

@@ -1,0 +1,269 @@
+"""A small importance sample of a year's incidents, which can be replayed in changed designs.
+
+It ranks changes, and no figure of it is printed: it lacks the faults of new hosts and sites, and of
+a design's states it knows only where the masters are.
+"""
+
+from __future__ import annotations
+
+from bisect import bisect
+from collections import Counter, defaultdict
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from typing import Final, NamedTuple
+
+import numpy as np
+
+from sengu.experiments.annual.distribution import DrawnYears
+from sengu.experiments.annual.estimate import YearlyTotal
+from sengu.experiments.annual.harm import MEASURED, Floats
+from sengu.experiments.annual.incident_rows import find_masters
+from sengu.experiments.annual.incidents import History, Incident, NotIntegrable, simulate
+from sengu.experiments.annual.sampling import Injection, PointSequence
+from sengu.experiments.annual.setup import Setup
+from sengu.experiments.annual.sources import list_sources
+from sengu.experiments.fmea.evaluator import FixEvaluator, Scenario, Settings
+from sengu.experiments.fmea.placements import Placement, locate_masters
+from sengu.experiments.spec.parts import SHARED, DesignParts
+from sengu.experiments.study.analysis.materiality import ANNUAL_SHARE, WEIGHTS_S
+from sengu.models.assembly.design.design import DesignSpec
+from sengu.sim.streams import Streams
+
+SIZE: Final = 48
+"""Heuristic: the incidents that are drawn. Similar ones are then merged."""
+
+_EXPOSURE_SHARE: Final = 0.25
+"""Heuristic: this share is drawn by rate and duration, to reveal the outages that a change adds."""
+
+_DURATIONS_S: Final = 10.0, 60.0, 1500.0
+"""Heuristic: faults between two of these durations outlast about the same timeouts."""
+
+_UNRECOVERED_S: Final = 86_400.0
+"""Heuristic: the downtime that counts for an incident from which a design does not recover."""
+
+_COLUMNS: Final = [MEASURED.index(harm) for harm in WEIGHTS_S]
+_WEIGHTS: Final = np.array([*WEIGHTS_S.values()])
+
+
+class Case(NamedTuple):
+    """An incident: where the masters are, a fault, and perhaps a second one after a delay in ns."""
+
+    placement: Placement
+    first: Injection
+    second: tuple[int, Injection] | None = None
+
+    @property
+    def sources(self) -> tuple[str, ...]:
+        """The names of the sources of its faults."""
+        if self.second:
+            return self.first.source, self.second[1].source
+        return (self.first.source,)
+
+    @property
+    def causes(self) -> tuple[str, ...]:
+        """The names of its faults in the profile."""
+        return tuple(source.partition(" ")[0] for source in self.sources)
+
+
+class _Row(NamedTuple):
+    """An incident of the annual model. ``exposure_s`` is how long it affects the service."""
+
+    masters: tuple[str, ...] | None
+    first: Injection
+    per_year: float
+    harms_s: Floats
+    exposure_s: float = 0.0
+    second: tuple[int, Injection] | None = None
+
+    @property
+    def kind(self) -> tuple[object, ...]:
+        """A key that is equal for incidents that differ in little but the size of their harm."""
+        harms = self.harms_s > ANNUAL_SHARE * max(self.harms_s.sum(), self.exposure_s)
+        duration = bisect(_DURATIONS_S, self.exposure_s)
+        second = self.second and self.second[1].source
+        return self.masters, self.first.source, self.first.spared, second, duration, *harms.tolist()
+
+    @property
+    def size_s(self) -> float:
+        """Its harm, or its duration if that is more."""
+        return max(float(self.harms_s.sum()), self.exposure_s)
+
+
+def draw_systematically(weights: Floats, size: int, shift: float = 0.5) -> Counter[int]:
+    """Return how often each index occurs in a systematic sample, in proportion to its weight."""
+    bounds = weights.cumsum()
+    positions = (np.arange(size) + shift) / size * bounds[-1]
+    return Counter(np.searchsorted(bounds, positions).tolist())
+
+
+class IncidentSample:
+    """The sample of one annual estimate; ``cases`` is empty if that is from whole years.
+
+    A harm is a vector with the entries of `WEIGHTS_S`, each weighted as seconds of downtime.
+    """
+
+    def __init__(self, evaluator: FixEvaluator, year: YearlyTotal) -> None:
+        self._evaluator = evaluator
+        self._harms: dict[tuple[Settings, int], Floats] = {}
+        self._sources: dict[Settings, set[str]] = {}
+        self._targets = {fault.name: fault.source.target for fault in year.faults}
+        self._per_year = np.zeros(0)
+        self.cases: list[Case] = []
+        if isinstance(year.distribution, DrawnYears) and any(map(year.mean_of, WEIGHTS_S)):
+            self._draw(year, [*_list_rows(year.distribution, evaluator.design.spec)])
+
+    def _draw(self, year: YearlyTotal, rows: Sequence[_Row]) -> None:
+        probabilities = _choose_probabilities(rows)
+        shift = Streams(self._evaluator.seeds.start, 0).stream("fixes", "sample").uniform_at(0)
+        counts = draw_systematically(probabilities, SIZE, shift)
+        alike = defaultdict[object, list[_Row]](list)
+        for index, count in counts.items():
+            row = rows[index]
+            per_year = row.per_year * count / (SIZE * probabilities[index])
+            alike[row.kind].append(row._replace(per_year=per_year))
+        drawn = [*map(_merge, alike.values())]
+        self.cases = [_make_case(row, year, self._evaluator.design.spec) for row in drawn]
+        self._per_year = np.array([row.per_year for row in drawn])
+
+        # In another state, an incident can do far more harm. It must not outweigh the others.
+        expected_s = self._per_year * [row.harms_s.sum() for row in drawn]
+        limits_s = np.maximum(expected_s, expected_s.mean())
+        replayed_s = self.measure(()).sum(axis=1)
+        excessive = replayed_s > limits_s
+        self._per_year[excessive] *= limits_s[excessive] / replayed_s[excessive]
+
+    def measure(
+        self, settings: Settings, base: Settings = (), numbers: Sequence[int] | None = None
+    ) -> Floats:
+        """Return the annual harm that some cases stand for, by default all; see `replay`."""
+        numbers = range(len(self.cases)) if numbers is None else numbers
+        self.replay({settings: numbers}, base)
+        harms = np.array([self._harms[settings, number] for number in numbers])
+        annual: Floats = self._per_year[[*numbers], None] * harms.reshape(-1, len(_COLUMNS))
+        return annual
+
+    def replay(self, requests: Mapping[Settings, Iterable[int]], base: Settings) -> None:
+        """Simulate some cases with each of some valid overrides, on all workers.
+
+        A case keeps its harm under ``base`` if a change cannot affect it, or removes its target.
+        """
+        incidents = {}
+        for settings, numbers in requests.items():
+            missing = [number for number in numbers if (settings, number) not in self._harms]
+            for number in missing:
+                self._harms[settings, number] = self._harms.get((base, number), 0 * _WEIGHTS)
+            for number in self._select_affected(settings, base, missing):
+                if incident := self._make_incident(settings, self.cases[number]):
+                    incidents[settings, number] = incident
+        harms = self._evaluator.map_over(_simulate, [*incidents.values()])
+        self._harms.update(zip(incidents, harms, strict=True))
+
+    def _select_affected(self, settings: Settings, base: Settings, numbers: list[int]) -> list[int]:
+        """Drop the cases that touch only data stores in which two designs do not differ."""
+        if settings == base or not numbers:
+            return numbers
+        design = self._evaluator.build(Scenario(settings))
+        before = self._evaluator.build(Scenario(base))
+        assert design is not None and before is not None
+        parts = DesignParts(design)
+        changed = parts.changed_from(before) | {SHARED}
+        touching = {
+            name for name, text in self._targets.items() if parts.touched_by(text) & changed
+        }
+        return [number for number in numbers if touching.intersection(self.cases[number].sources)]
+
+    def _make_incident(self, settings: Settings, case: Case) -> Incident | None:
+        evaluator = self._evaluator
+        design = evaluator.build(Scenario(settings, case.placement))
+        if design is None:
+            return None
+        if settings not in self._sources:
+            self._sources[settings] = _name_sources(design, evaluator)
+        if not self._sources[settings].issuperset(case.sources):
+            return None
+        setup = Setup(design, evaluator.profile, evaluator.seeds.start)
+        return Incident(setup, frozenset(), History(0, is_shared=False), case.first, case.second)
+
+
+def _name_sources(design: DesignSpec, evaluator: FixEvaluator) -> set[str]:
+    """Return the sources of a changed design; none if the profile names a target that it lacks."""
+    try:
+        return {source.name for source in list_sources(design, evaluator.profile)}
+    except ValueError:
+        return set()
+
+
+def _simulate(incident: Incident) -> Floats:
+    try:
+        return _weigh(simulate(incident).harm)
+    except NotIntegrable:
+        return np.array([_UNRECOVERED_S, 0.0, 0.0])
+
+
+def _weigh(harm: Floats) -> Floats:
+    weighted: Floats = _WEIGHTS * harm[_COLUMNS].clip(0)
+    return weighted
+
+
+def _list_rows(years: DrawnYears, design: DesignSpec) -> Iterator[_Row]:
+    """Yield the incidents of the annual model, source by source, and one for each harmless cell."""
+    model = years.model
+    table = model.table
+    servers = [f"{p.process}@{p.host}" for p in design.programs() if p.system.stores_data]
+    wide = {cell.source for cell in table.cells if cell.state >= len(table.masters)}
+    for cell in sorted(table.cells, key=lambda cell: (cell.source, cell.state)):
+        if cell.source in wide and cell.state < len(table.masters):
+            continue  # Its harm is in the joint states.
+        source = model.sources[cell.source]
+        sequence = PointSequence(years.seed, *cell.key)
+        masters = find_masters(table, cell.state)
+        duration = source.duration if source.can_affect(design, servers) else None
+        for place, index in enumerate(cell.indices.tolist() or [0]):
+            injection, ratio = sequence.select(source, index)
+            yield _Row(
+                masters=masters,
+                first=injection,
+                per_year=model.frequency_of(cell) * (cell.weights[place] if cell.size else ratio),
+                harms_s=_weigh(cell.harms[place]) if cell.size else 0 * _WEIGHTS,
+                exposure_s=duration.value_at(injection.quantile or 0.5) if duration else 0.0,
+            )
+
+
+def _choose_probabilities(rows: Sequence[_Row]) -> Floats:
+    """Return the probability with which each row is drawn.
+
+    Small harms and sources get more than their share, since they are what the first changes leave.
+    """
+    rates = np.array([row.per_year for row in rows])
+    harms_s = rates[:, None] * np.array([row.harms_s for row in rows])
+    importance = (harms_s / np.sqrt(1 + harms_s.sum(axis=0))).sum(axis=1)
+    causes = defaultdict[tuple[str, bool], list[int]](list)
+    for index, row in enumerate(rows):
+        causes[row.first.source.partition(" ")[0], row.second is None].append(index)
+    for indices in causes.values():
+        importance[indices] /= np.sqrt(importance[indices].sum()) or 1.0
+    exposure = _normalise(rates * [row.exposure_s for row in rows])
+    return _normalise((1 - _EXPOSURE_SHARE) * _normalise(importance) + _EXPOSURE_SHARE * exposure)
+
+
+def _normalise(weights: Floats) -> Floats:
+    shares: Floats = weights / (weights.sum() or 1.0)
+    return shares
+
+
+def _merge(rows: Sequence[_Row]) -> _Row:
+    """Return the median of some rows of one kind, at a rate that makes it stand for them all."""
+    median = sorted(rows, key=lambda row: row.size_s)[(len(rows) - 1) // 2]
+    return median._replace(per_year=sum(row.per_year * row.size_s for row in rows) / median.size_s)
+
+
+def _make_case(row: _Row, year: YearlyTotal, design: DesignSpec) -> Case:
+    likeliest = max(year.placements, key=year.placements.__getitem__)
+    placement, stand_ins = locate_masters(design, row.masters or likeliest)
+    swaps = stand_ins | {new: old for old, new in stand_ins.items()}
+
+    def redirect(injection: Injection) -> Injection:
+        cause, _, target = injection.source.rpartition(" ")
+        return injection._replace(source=f"{cause} {swaps.get(target, target)}")
+
+    second = row.second and (row.second[0], redirect(row.second[1]))
+    return Case(placement, redirect(row.first), second)

@@ -1,0 +1,211 @@
+"""The recommended changes: steps that work together, confirmed by an annual estimate."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from dataclasses import dataclass, field, replace
+from functools import reduce
+
+from sengu.experiments.annual.estimate import YearlyTotal
+from sengu.experiments.api.progress import show_phase
+from sengu.experiments.fixes.candidates import undoes
+from sengu.experiments.fixes.changed_design import ChangedEvaluator
+from sengu.experiments.fixes.incident_sample import IncidentSample
+from sengu.experiments.fixes.ranking import NEARLY
+from sengu.experiments.fixes.remedies import add_fixes, evaluate
+from sengu.experiments.fixes.screening import replay_worst
+from sengu.experiments.fixes.search import MAX_STEPS, Steps, StepSearch
+from sengu.experiments.fixes.steps import check_step, mark_dependencies
+from sengu.experiments.fmea.annual_effect import AnnualEffect, weigh_year
+from sengu.experiments.fmea.changes import is_reduced
+from sengu.experiments.fmea.evaluator import FixEvaluator, Scenario, Settings
+from sengu.experiments.fmea.findings import SHOWN, Finding
+from sengu.experiments.study.analysis.materiality import ANNUAL_SHARE
+from sengu.models.base.changes import combine
+from sengu.models.base.system import ProposedChange
+
+
+@dataclass(frozen=True)
+class Plan:
+    """The recommended changes.
+
+    Attributes:
+        steps: each is made on top of those before it.
+        effect: the annual estimates without and with all steps; None until they are confirmed.
+        findings: the first findings. One that no step reduces may have a fix of its own.
+        reduced_by: the number of the step that reduces a finding, by its number; both from 1.
+    """
+
+    steps: Steps = ()
+    effect: AnnualEffect | None = None
+    findings: Sequence[Finding] = ()
+    reduced_by: Mapping[int, int] = field(default_factory=dict)
+
+    @property
+    def settings(self) -> Settings:
+        """The overrides of all steps."""
+        return self.steps[-1].settings if self.steps else ()
+
+    def merge(self, count: int) -> ProposedChange:
+        """Return the first steps as one change."""
+        return reduce(combine, (step.remedy.change for step in self.steps[:count]))
+
+
+def plan_changes(
+    evaluator: FixEvaluator,
+    findings: Sequence[Finding],
+    year: YearlyTotal | None,
+    on_plan: Callable[[Plan], object] = lambda plan: None,
+) -> Plan:
+    """Return the recommended changes. ``on_plan`` gets each draft, so that Ctrl-C loses none.
+
+    If no step is found on the year's incidents, the fixes of single findings become the steps.
+    """
+    plan = Plan()
+    if year and any(finding.is_flaw for finding in findings):
+        plan = _rank_steps(evaluator, findings, year, on_plan)
+        on_plan(plan)
+    plan = _fix_others(evaluator, _match_findings(evaluator, plan, findings[:SHOWN]))
+    if year and not plan.steps:
+        on_plan(plan)
+        joined = _confirm(evaluator, _join_fixes(evaluator, plan.findings))
+        plan = _match_findings(evaluator, joined, plan.findings)
+    return replace(
+        plan,
+        steps=tuple(mark_dependencies(evaluator, plan.steps)),
+        findings=[_drop_contradiction(finding, plan) for finding in plan.findings],
+    )
+
+
+def attach_fixes(evaluator: FixEvaluator, plan: Plan) -> Iterator[Finding]:
+    """Yield the findings of a plan; the fix of one that a step reduces includes earlier steps."""
+    for number, finding in enumerate(plan.findings, 1):
+        if count := plan.reduced_by.get(number):
+            remedy = evaluate(finding, plan.merge(count), evaluator)
+            annual = plan.effect if count == len(plan.steps) else None
+            is_rated = any(evaluator.rates.covers(each.mode.fault) for each in finding.outcomes)
+            remedy = remedy._replace(annual=annual, is_unrated=not (finding.annual or is_rated))
+            yield finding._replace(remedy=remedy, is_searched=True)
+        else:
+            yield finding
+
+
+def estimate_effect(evaluator: FixEvaluator, settings: Settings) -> AnnualEffect:
+    """Return `FixEvaluator.confirm`, and show its progress."""
+    with show_phase("annual estimate of the changes") as set_share:
+        return evaluator.confirm(settings, set_share)
+
+
+def _rank_steps(
+    evaluator: FixEvaluator,
+    findings: Sequence[Finding],
+    year: YearlyTotal,
+    on_plan: Callable[[Plan], object],
+) -> Plan:
+    """Return the steps of the first choice, or of the other branch if that is much better."""
+
+    def on_step(steps: Steps) -> None:
+        set_share(len(steps) / (MAX_STEPS + 1))
+        on_plan(Plan(steps))
+
+    with show_phase("changes") as set_share:
+        search = StepSearch(evaluator, IncidentSample(evaluator, year), findings, on_step)
+        steps = search.extend()
+    plan = _confirm(evaluator, steps)
+    if (fork := search.fork) is None:
+        return plan
+    # The first choice stands if its gain since the fork is nearly that of the other branch.
+    harm_s = weigh_year(plan.effect.after if plan.effect else year)
+    limit_s = min((1 - ANNUAL_SHARE) * harm_s, fork.left_s - (fork.left_s - harm_s) / NEARLY)
+    if limit_s <= 0:
+        return plan
+    with show_phase("alternative changes") as set_share:
+        steps = search.follow(fork)
+    other = _confirm(evaluator, steps, least=len(fork.steps) + 1)
+    return other if other.effect and weigh_year(other.effect.after) < limit_s else plan
+
+
+def _confirm(evaluator: FixEvaluator, steps: Steps, least: int = 1) -> Plan:
+    """Estimate a year with some steps, and drop the last until they are worth making together."""
+    while len(steps) >= least:
+        effect = estimate_effect(evaluator, steps[-1].settings)
+        hosts = sum(step.remedy.added_hosts for step in steps)
+        if effect.net_gain_s > 0 and not effect.find_objection(hosts):
+            return Plan(steps, effect)
+        steps = steps[:-1]
+    return Plan()
+
+
+def _match_findings(evaluator: FixEvaluator, plan: Plan, findings: Sequence[Finding]) -> Plan:
+    """Add some findings to a plan. Those that a step reduces need no fix of their own."""
+    matched = [*findings]
+    reduced_by = {}
+    for index, finding in enumerate(findings):
+        if plan.steps and finding.reason and (number := _find_step(evaluator, plan, finding)):
+            reduced_by[index + 1] = number
+            matched[index] = finding._replace(remedy=None, rejected=None)
+    return replace(plan, findings=matched, reduced_by=reduced_by)
+
+
+def _find_step(evaluator: FixEvaluator, plan: Plan, finding: Finding) -> int:
+    """Return the number of the last step that reduces a finding; 0 if the plan does not."""
+
+    def helps(settings: Settings) -> bool:
+        after = evaluator.replay_one(Scenario(settings, finding.placement), finding.outcome.mode)
+        return after is not None and is_reduced(finding.outcome, after, finding.harm)
+
+    own = finding.remedy and finding.remedy.change
+    changes = [step.remedy.change for step in plan.steps]
+    if own and own in changes:
+        return changes.index(own) + 1
+    if not helps(plan.settings):
+        return 0
+    found = len(plan.steps)
+    least = replay_worst(finding, evaluator, ())
+    for number, step in enumerate(plan.steps, 1):
+        after = replay_worst(finding, evaluator, step.settings)
+        is_less = (
+            least
+            and after
+            and least.amount_of(finding.harm)
+            and is_reduced(least, after, finding.harm)
+        )
+        if is_less and helps(step.settings):
+            found = number
+            least = after
+    return found
+
+
+def _fix_others(evaluator: FixEvaluator, plan: Plan) -> Plan:
+    """Search for a fix of each finding that no step reduces, in the unchanged design."""
+    findings: list[Finding] = []
+    with show_phase("fixes of other findings" if plan.steps else "changes") as set_share:
+        for finding in add_fixes(plan.findings, evaluator, skipped=plan.reduced_by):
+            findings.append(finding)
+            set_share(len(findings) / len(plan.findings))
+    return replace(plan, findings=findings)
+
+
+def _join_fixes(evaluator: FixEvaluator, findings: Sequence[Finding]) -> Steps:
+    """Return the fixes of findings with an annual cost as steps, as far as they are compatible."""
+    steps: Steps = ()
+    for finding in findings:
+        settings = steps[-1].settings if steps else ()
+        if finding.annual and finding.remedy and not undoes(finding.remedy.change, settings):
+            change = finding.remedy.change
+            changed = ChangedEvaluator(evaluator, settings)
+            if changed.add(change.settings) != settings and changed.build(
+                Scenario(change.settings)
+            ):
+                steps = (*steps, check_step(changed, change, [finding]))
+    return steps
+
+
+def _drop_contradiction(finding: Finding, plan: Plan) -> Finding:
+    """Reject a fix that would undo a step, or whose gain a later step has undone."""
+    remedy = finding.remedy
+    if remedy is None:
+        return finding
+    if undoes(remedy.change, plan.settings) or {*remedy.change.settings} <= {*plan.settings}:
+        return finding._replace(remedy=None, rejected=remedy._replace(objection="contradictory"))
+    return finding

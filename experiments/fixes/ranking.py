@@ -1,0 +1,182 @@
+"""Rank changes on a sample of incidents, by successive halving.
+
+All candidates meet a few incidents, the better ones some more, and the finalists all of them. The
+heats count only gains, since another replica may yet remove the losses of a safeguard.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator, Sequence
+from typing import Final, Literal, NamedTuple
+
+import numpy as np
+
+from sengu.experiments.annual.harm import NEGLIGIBLE, Floats
+from sengu.experiments.fixes.candidates import proposed_changes, undoes
+from sengu.experiments.fixes.changed_design import ChangedEvaluator
+from sengu.experiments.fixes.incident_sample import IncidentSample, draw_systematically
+from sengu.experiments.fixes.redundancy import find_new_fatal_losses, list_redundant_variants
+from sengu.experiments.fmea.annual_effect import price_hosts_s
+from sengu.experiments.fmea.evaluator import Scenario, Settings
+from sengu.experiments.study.analysis.materiality import ANNUAL_SHARE
+from sengu.models.base.system import ProposedChange
+
+HEATS: Final = (6, 8), (14, 5)
+"""Heuristic: the incidents of each heat, and the candidates on existing sites that go on."""
+
+NEARLY: Final = 0.75
+"""Heuristic: a change with this share of the best gain is nearly equal to the best."""
+
+_MIN_SHARE_LEFT: Final = 0.1
+_MIN_SHARE: Final = 0.02
+"""Heuristic: a step must save these shares of all harm that is left, and of one original harm."""
+
+Ineffective = set[tuple[Settings, object]]
+"""Changes, each with a kind of incident against which it has not helped."""
+
+
+class Finalist(NamedTuple):
+    """A change that has passed the heats.
+
+    Attributes:
+        gain_s: its gross gain a year in the last heat; once measured, its net gain in the sample.
+        is_fragile: it makes the loss of a site fatal; known once it is completed.
+        stage: a completed change makes the loss of no host fatal.
+    """
+
+    change: ProposedChange
+    gain_s: float
+    is_fragile: bool = False
+    stage: Literal["entered", "completed", "measured"] = "entered"
+
+    @property
+    def price(self) -> tuple[int, ...]:
+        """A sort key: a setting, then power control, a host, a site, and last a fatal loss."""
+        change = self.change
+        return (
+            self.is_fragile,
+            change.adds_site,
+            len(change.new_hosts),
+            change.needs_power_control,
+            bool(change.price or change.slower_ns),
+        )
+
+
+def choose(finalists: Sequence[Finalist]) -> Finalist:
+    """Return the cheapest of the changes that are nearly equal to the best."""
+    best_s = max(finalist.gain_s for finalist in finalists)
+    near = [finalist for finalist in finalists if finalist.gain_s >= NEARLY * best_s]
+    return min(near, key=lambda finalist: (finalist.price, -finalist.gain_s))
+
+
+class Race:
+    """The ranking of the candidates for one step.
+
+    Attributes:
+        left_s: the weighted harm a year before the step.
+    """
+
+    def __init__(
+        self, sample: IncidentSample, evaluator: ChangedEvaluator, ineffective: Ineffective
+    ) -> None:
+        self._sample = sample
+        self._evaluator = evaluator
+        self._ineffective = ineffective
+        self._proposed = {change.settings for change in proposed_changes(evaluator.design.spec)}
+        self._harms_s = sample.measure(evaluator.settings)
+        self._left_s = self._harms_s.sum(axis=1)
+        self.left_s = float(self._left_s.sum())
+        self._finalists: list[Finalist] = []
+
+    def enter(self, changes: Iterable[ProposedChange]) -> None:
+        """Run the heats of some candidates."""
+        field = [*changes]
+        for size, places in HEATS:
+            hopes_s = self._run_heat(field, size)
+            ranked = sorted(hopes_s, key=lambda change: -hopes_s[change])
+            field = [change for change in ranked if not change.adds_site][:places]
+            field += [change for change in ranked if change.adds_site][: places // 3]
+        self._finalists += [Finalist(change, hopes_s[change]) for change in field]
+
+    @property
+    def can_gain(self) -> bool:
+        """Whether enough harm is left for another step."""
+        return self._is_material(self._harms_s.sum(axis=0))
+
+    def withdraw(self, finalist: Finalist) -> None:
+        """Exclude a finalist from later results."""
+        self._finalists.remove(finalist)
+
+    def find_winner(self, *, with_sites: bool) -> Finalist | None:
+        """Return the next change. Only the leader is simulated further (lazy evaluation)."""
+        while field := [f for f in self._finalists if with_sites or not f.change.adds_site]:
+            leader = choose(field)
+            if leader.stage == "measured":
+                return leader
+            self.withdraw(leader)
+            if leader.stage == "entered":
+                self._finalists += self._complete(leader)
+            elif gain_s := self._measure_gain_s(leader.change):
+                self._finalists.append(leader._replace(gain_s=gain_s, stage="measured"))
+        return None
+
+    def _run_heat(self, field: Sequence[ProposedChange], size: int) -> dict[ProposedChange, float]:
+        """Return the gross gain of each change that has one, on incidents drawn by their harm."""
+        evaluator = self._evaluator
+        counts = draw_systematically(self._left_s, size)
+        trials = {}
+        for change in field:
+            numbers = [n for n in counts if self._identify(change, n) not in self._ineffective]
+            if numbers and self._is_allowed(change):
+                trials[change] = numbers
+        requests = {evaluator.add(change.settings): numbers for change, numbers in trials.items()}
+        self._sample.replay(requests, evaluator.settings)
+
+        hopes_s: dict[ProposedChange, float] = {}
+        for change, numbers in trials.items():
+            after_s = self._measure(change, numbers).sum(axis=1)
+            for number, share in zip(numbers, 1 - after_s / self._left_s[numbers], strict=True):
+                if share >= ANNUAL_SHARE:
+                    gain_s = share * counts[number] / size * self.left_s
+                    hopes_s[change] = hopes_s.get(change, 0.0) + gain_s
+            if change not in hopes_s:
+                self._ineffective.update(self._identify(change, number) for number in numbers)
+        return hopes_s
+
+    def _identify(self, change: ProposedChange, number: int) -> tuple[Settings, object]:
+        """Return a key of `Ineffective`. A system's own proposal is retried if the harms differ."""
+        case = self._sample.cases[number]
+        if change.settings not in self._proposed:
+            return change.settings, case.causes
+        harms = self._harms_s[number] > ANNUAL_SHARE * self._left_s[number]
+        return change.settings, (case.sources, *harms.tolist())
+
+    def _is_allowed(self, change: ProposedChange) -> bool:
+        if undoes(change, self._evaluator.settings):
+            return False
+        return self._evaluator.build(Scenario(change.settings)) is not None
+
+    def _complete(self, finalist: Finalist) -> Iterator[Finalist]:
+        """Yield the forms of a change that add no single point of failure."""
+        evaluator = self._evaluator
+        for variant in list_redundant_variants(evaluator, finalist.change, self._is_allowed):
+            fatal = find_new_fatal_losses(evaluator, variant, evaluator.design.spec.sites)
+            yield Finalist(variant, finalist.gain_s, is_fragile=bool(fatal), stage="completed")
+
+    def _measure(self, change: ProposedChange, numbers: Sequence[int] | None = None) -> Floats:
+        evaluator = self._evaluator
+        return self._sample.measure(evaluator.add(change.settings), evaluator.settings, numbers)
+
+    def _measure_gain_s(self, change: ProposedChange) -> float:
+        """Return the net gain of a change on all incidents; 0 if that is not worth a step."""
+        gains_s = (self._harms_s - self._measure(change)).sum(axis=0)
+        original_s = float(self._sample.measure(()).sum())
+        least_s = max(
+            _MIN_SHARE_LEFT * self.left_s, price_hosts_s(len(change.new_hosts), original_s)
+        )
+        net_s = float(gains_s.sum())
+        return net_s if net_s >= least_s and self._is_material(gains_s) else 0.0
+
+    def _is_material(self, gains_s: Floats) -> bool:
+        original_s = self._sample.measure(()).sum(axis=0)
+        return bool((gains_s > np.maximum(_MIN_SHARE * original_s, NEGLIGIBLE["down_s"])).any())

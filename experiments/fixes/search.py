@@ -1,0 +1,164 @@
+"""The greedy search for steps: adopt the winner of a race, and repeat on the changed design."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator, Sequence
+from functools import partial
+from itertools import islice
+from typing import Final, NamedTuple
+
+from sengu.experiments.fixes.candidates import add_joint_changes, candidate_fixes
+from sengu.experiments.fixes.changed_design import ChangedEvaluator
+from sengu.experiments.fixes.incident_sample import IncidentSample
+from sengu.experiments.fixes.ranking import Ineffective, Race
+from sengu.experiments.fixes.remedies import RemedySearch, list_new_losses
+from sengu.experiments.fixes.steps import PlanStep, check_step
+from sengu.experiments.fixes.tiebreakers import plan_third_site
+from sengu.experiments.fmea.annual_effect import HOST_GAIN_S
+from sengu.experiments.fmea.changes import is_reduced
+from sengu.experiments.fmea.evaluator import FixEvaluator, Scenario
+from sengu.experiments.fmea.findings import SHOWN, Finding
+from sengu.experiments.simulation.trials.quiet_minute import splits_without_faults
+from sengu.models.base.system import ProposedChange
+
+MAX_STEPS: Final = 4
+
+_MAX_CHECKS: Final = 3
+"""Heuristic: the winners of one race that may fail the check of the single faults."""
+
+Steps = tuple[PlanStep, ...]
+
+
+class Fork(NamedTuple):
+    """The race that a new site has won. Only an annual estimate can judge that change.
+
+    Attributes:
+        steps: the steps before it.
+        left_s: the weighted harm a year before it, in the sample.
+        check_other: returns the step that was not taken, with the site or without it.
+    """
+
+    steps: Steps
+    left_s: float
+    check_other: Callable[[], PlanStep | None]
+
+
+class StepSearch:
+    """The search in one design. ``on_step`` is called with the steps so far."""
+
+    def __init__(
+        self,
+        evaluator: FixEvaluator,
+        sample: IncidentSample,
+        findings: Sequence[Finding],
+        on_step: Callable[[Steps], object],
+    ) -> None:
+        self._evaluator = evaluator
+        self._sample = sample
+        self._findings = findings
+        self._on_step = on_step
+        self._ineffective: Ineffective = set()
+        self._unsearched = [each for each in findings[:SHOWN] if each.reason and each.is_flaw]
+        self._compounds: list[ProposedChange] = []
+        self.fork: Fork | None = None
+
+    def extend(self, steps: Steps = ()) -> Steps:
+        """Add steps while they are worth making."""
+        while len(steps) < MAX_STEPS and (step := self._find_step(steps)):
+            steps = (*steps, step)
+            self._on_step(steps)
+        return steps
+
+    def follow(self, fork: Fork) -> Steps:
+        """Return the steps on the other branch of the fork."""
+        step = fork.check_other()
+        return self.extend((*fork.steps, step)) if step else ()
+
+    def _apply(self, steps: Steps) -> ChangedEvaluator:
+        return ChangedEvaluator(self._evaluator, steps[-1].settings if steps else ())
+
+    def _find_step(self, steps: Steps) -> PlanStep | None:
+        evaluator = self._apply(steps)
+        race = Race(self._sample, evaluator, self._ineffective)
+        if not race.can_gain:
+            return None
+        race.enter(self._list_candidates(evaluator))
+        race.enter(self._find_compounds(race, evaluator))
+        without_site = partial(self._check_winners, race, evaluator)
+        best = race.find_winner(with_sites=self.fork is None)
+        if best is None or not best.change.adds_site:
+            return without_site()
+
+        # A new site is the first choice only if it avoids a fatal loss.
+        with_site = partial(check_step, evaluator, best.change, self._findings)
+        winner = race.find_winner(with_sites=False)
+        is_safer = winner and winner.is_fragile and not best.is_fragile
+        if is_safer and self._is_acceptable(step := with_site(), best.gain_s):
+            self.fork = Fork(steps, race.left_s, without_site)
+            return step
+        self.fork = Fork(steps, race.left_s, with_site)
+        return without_site()
+
+    def _check_winners(self, race: Race, evaluator: ChangedEvaluator) -> PlanStep | None:
+        """Return the first winner on existing sites whose costs are acceptable."""
+        for _ in range(_MAX_CHECKS):
+            winner = race.find_winner(with_sites=False)
+            if winner is None:
+                return None
+            step = check_step(evaluator, winner.change, self._findings)
+            if self._is_acceptable(step, winner.gain_s):
+                return step
+            race.withdraw(winner)
+            race.enter(self._find_compounds(race, evaluator))
+        return None
+
+    def _is_acceptable(self, step: PlanStep, gain_s: float) -> bool:
+        """A step adds no lasting split brain or large loss, and a small one no serious cost."""
+        remedy = step.remedy
+        if remedy.objection or list_new_losses(remedy):
+            return False
+        if gain_s < HOST_GAIN_S and any(cost.is_serious for cost in remedy.regressions):
+            return False
+        design = self._evaluator.build(Scenario(step.settings))
+        return design is not None and not splits_without_faults(design)
+
+    def _list_candidates(self, evaluator: ChangedEvaluator) -> list[ProposedChange]:
+        design = evaluator.design.spec
+        singles = candidate_fixes(design, ("down_s", "split_brain_s", "writes_lost"))
+        changes = [*add_joint_changes(singles)]
+        changes += [
+            each for each in self._compounds if {*each.settings}.isdisjoint(evaluator.settings)
+        ]
+        if self.fork:
+            return [change for change in changes if not change.adds_site]
+        for site in design.sites:
+            if moves := plan_third_site(design, site, lambda new: evaluator.build(Scenario(new))):
+                changes.append(moves)
+        return changes
+
+    def _find_compounds(self, race: Race, evaluator: ChangedEvaluator) -> list[ProposedChange]:
+        """Search once for the fix of each finding that costs far more than the winner gains.
+
+        That finds pairs of changes of which neither helps alone.
+        """
+        winner = race.find_winner(with_sites=False)
+        gain_s = winner.gain_s if winner else 0.0
+        changes: list[ProposedChange] = []
+        for finding in [*self._unsearched]:
+            if finding.annual and finding.annual.weighted_s > 2 * gain_s:
+                self._unsearched.remove(finding)
+                changes += _search_finding(finding, evaluator)
+        self._compounds += changes
+        return changes
+
+
+def _search_finding(finding: Finding, evaluator: ChangedEvaluator) -> Iterator[ProposedChange]:
+    """Yield the first fix of a finding, unless the steps so far have reduced it."""
+    outcome = evaluator.replay_one(Scenario((), finding.placement), finding.outcome.mode)
+    if (
+        outcome
+        and outcome.reason_of(finding.harm)
+        and not is_reduced(finding.outcome, outcome, finding.harm)
+    ):
+        search = RemedySearch(finding._replace(outcome=outcome), evaluator)
+        yield from (remedy.change for remedy in islice(search, 1) if not remedy.objection)

@@ -1,0 +1,188 @@
+"""One step of the recommended changes, checked against all single faults."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from typing import Final, NamedTuple
+
+from sengu.experiments.api.annual_table import HEADLINE
+from sengu.experiments.api.prices import list_paid_hosts
+from sengu.experiments.fixes.changed_design import ChangedEvaluator
+from sengu.experiments.fixes.screening import list_moves, list_regressions, replay_worst
+from sengu.experiments.fmea.changes import is_reduced, is_serious, measure_trials
+from sengu.experiments.fmea.evaluator import BASELINE, FixEvaluator, Scenario, Settings
+from sengu.experiments.fmea.findings import SHOWN, Finding, describe_harm
+from sengu.experiments.fmea.harm_groups import ANNUAL_HARMS
+from sengu.experiments.fmea.placements import INITIAL, Placement
+from sengu.experiments.fmea.remedy import Remedy
+from sengu.experiments.fmea.survey import FaultOutcome
+from sengu.experiments.fmea.wording import fault_row
+from sengu.experiments.results.formatting import short_number
+from sengu.experiments.simulation.trials.causes import HarmKind
+from sengu.experiments.study.analysis.materiality import WEIGHTS_S
+from sengu.models.base.system import ProposedChange
+
+_CLEAR_SHARE: Final = 0.2
+"""Heuristic: a trial can be the example of a step that changes one of its harms by this share."""
+
+
+class Example(NamedTuple):
+    """One trial before and after a step; ``before`` has the harm that falls most."""
+
+    before: Finding
+    after: FaultOutcome
+
+    @property
+    def text(self) -> str:
+        """The fault, and each harm that changes: ``When ...: lost writes 91,000 -> 150.``"""
+        changes = []
+        for harm, name in ANNUAL_HARMS.items():
+            old = _format_harm(self.before.outcome, harm)
+            new = _format_harm(self.after, harm)
+            if old != new:
+                changes.append(f"{HEADLINE[name]} {old} -> {new}")
+        return f"{self.before.when}: {'; '.join(changes)}."
+
+
+class PlanStep(NamedTuple):
+    """A change on top of the steps before it.
+
+    Attributes:
+        remedy: the change alone, with its costs and its lines for the real programs.
+        settings: the overrides of the original design, including the earlier steps.
+        example: None if neither a finding nor a single fault shows the gain.
+        completed_by: the number of a later step that removes its most serious cost; or 0.
+    """
+
+    remedy: Remedy
+    settings: Settings
+    example: Example | None
+    completed_by: int = 0
+
+
+def check_step(
+    evaluator: ChangedEvaluator, change: ProposedChange, findings: Sequence[Finding]
+) -> PlanStep:
+    """Simulate a valid change against all single faults, and choose its example."""
+    design = evaluator.design.spec
+    changed = evaluator.build(Scenario(change.settings))
+    assert changed is not None
+    example = _find_example(evaluator, change, findings)
+    if example:
+        costs = list_regressions(example.before, evaluator, change)
+    else:
+        costs = tuple(evaluator.regressions(change))
+    remedy = Remedy(
+        change,
+        result="",
+        regressions=costs,
+        steps=evaluator.list_steps(change),
+        worst_cost=next(iter(costs), None),
+        added_hosts=len(list_paid_hosts(changed)) - len(list_paid_hosts(design)),
+        added_sites=len(changed.sites) - len(design.sites),
+    )
+    if example and change.changes_topology and _only_moves(evaluator, change, example.before):
+        remedy = remedy._replace(objection="moved")
+    return PlanStep(remedy, evaluator.add(change.settings), example)
+
+
+def mark_dependencies(evaluator: FixEvaluator, steps: Sequence[PlanStep]) -> Iterator[PlanStep]:
+    """Yield each step with its ``completed_by``."""
+    for index, step in enumerate(steps):
+        numbers = (
+            number
+            for number, later in enumerate(steps[index + 1 :], index + 2)
+            if _removes_cost(evaluator, later, step)
+        )
+        yield step._replace(completed_by=next(numbers, 0))
+
+
+def _removes_cost(evaluator: FixEvaluator, later: PlanStep, step: PlanStep) -> bool:
+    cost = step.remedy.worst_cost
+    if cost is None or fault_row(cost.outcome).longest_harm.is_brief:
+        return False
+    after = evaluator.replay_one(Scenario(later.settings, cost.placement), cost.mode)
+    if after is None or not fault_row(after).duration_of(cost.harm).is_brief:
+        return False
+    return is_reduced(cost.outcome, after, cost.harm) and not is_serious(cost.before, after)
+
+
+def _only_moves(evaluator: FixEvaluator, change: ProposedChange, finding: Finding) -> bool:
+    mode = finding.outcome.mode
+    all_trials = evaluator.replay(Scenario((), finding.placement), [mode])[mode]
+    return bool(list_moves(finding._replace(outcome=all_trials), evaluator, change))
+
+
+class _Trial(NamedTuple):
+    """A trial without and with a change, and how often its fault occurs."""
+
+    before: FaultOutcome
+    after: FaultOutcome
+    placement: Placement
+    per_year: float
+
+    def measure_gain_s(self, harm: HarmKind) -> float:
+        """Return the weighted reduction of a harm; 0 unless a reader would see it."""
+        (old,) = measure_trials(harm, self.before)
+        (new,) = measure_trials(harm, self.after)
+        looks_equal = _format_harm(self.before, harm) == _format_harm(self.after, harm)
+        if looks_equal or abs(old - new) < _CLEAR_SHARE * old:
+            return 0.0
+        return WEIGHTS_S[ANNUAL_HARMS[harm]] * (old - new)
+
+    @property
+    def gain_s(self) -> float:
+        """The net gain of all harms."""
+        return sum(map(self.measure_gain_s, ANNUAL_HARMS))
+
+
+def _find_example(
+    evaluator: FixEvaluator, change: ProposedChange, findings: Sequence[Finding]
+) -> Example | None:
+    """Return the trial that gains most in a year: a finding's if possible, or a single fault's."""
+    sources = _replay_findings(evaluator, change, findings), _replay_table(evaluator, change)
+    for trials in sources:
+        if helped := [trial for trial in trials if trial.gain_s > 0]:
+            best = max(helped, key=lambda trial: (trial.per_year * trial.gain_s, trial.gain_s))
+            harm = max(ANNUAL_HARMS, key=best.measure_gain_s)
+            mode = best.before.mode
+            is_timed = len(mode.faults) == 1 and mode.lasts_ns != evaluator.lasts_ns
+            finding = describe_harm(
+                best.before, harm, evaluator.design.spec, best.placement, with_duration=is_timed
+            )
+            return Example(finding, best.after)
+    return None
+
+
+def _replay_findings(
+    evaluator: FixEvaluator, change: ProposedChange, findings: Sequence[Finding]
+) -> Iterator[_Trial]:
+    for finding in findings[: 2 * SHOWN]:
+        if finding.per_year:
+            before = replay_worst(finding, evaluator, ())
+            after = replay_worst(finding, evaluator, change.settings)
+            if before and after:
+                yield _Trial(before, after, finding.placement, finding.per_year)
+
+
+def _replay_table(evaluator: FixEvaluator, change: ProposedChange) -> Iterator[_Trial]:
+    seeds = evaluator.seeds[:1]
+    before = evaluator.replay(BASELINE, evaluator.faults(BASELINE).values(), seeds)
+    for mode, after in evaluator.replay(Scenario(change.settings), before, seeds).items():
+        yield _Trial(before[mode], after, INITIAL, evaluator.rates.per_year(mode.fault))
+
+
+def _format_harm(outcome: FaultOutcome, harm: HarmKind) -> str:
+    row = fault_row(outcome)
+    if harm == "lost writes":
+        return (
+            "all"
+            if outcome.reason_of(harm).kind == "empty-restart"
+            else short_number(row.writes_lost)
+        )
+    duration = row.duration_of(harm).text.partition(" (")[0]
+    if not duration:
+        return "none"
+    if harm == "outage":
+        return f"{duration} for {row.affected_users}" if row.share else duration
+    return duration + row.stores_suffix
