@@ -1,9 +1,23 @@
 """The search for changes that improve a design.
 
-candidates.py        the changes that may fix a finding; options.py: those of single options
+1. Draw a small sample of the incidents of the design's annual estimate.
+2. Rank the candidate changes on it, and take the cheapest of the best.
+3. Check that *step* against all single faults, for its costs. Repeat from 2 on the changed design.
+4. Confirm all steps with one annual estimate. Only its figures are printed.
+5. Search separately for the fix of each finding that no step reduces.
+
+plan.py              runs all of this; search.py: the loop of 2 and 3
+incident_sample.py   the sample, and its replay in a changed design
+ranking.py           successive halving
+steps.py             one step, with its costs and its example
+changed_design.py    simulates a change on top of earlier ones
+
+candidates.py        the changes to try; options.py: those of single options
 tiebreakers.py       a third site for all majorities and single failover managers
-screening.py         finds the changes that help against a finding's fault
-remedies.py          selects the fix of a finding; attribution.py: the settings that cause it
-phases.py            runs the analysis and the search for fixes, with progress
-proposals.py         the table of changes: each fix once, with its costs and warnings
+redundancy.py        extends a change that would add a single point of failure
+
+remedies.py          the fix of one finding; screening.py: the changes that help against its fault
+causes.py            the findings with the settings that cause them; attribution.py verifies those
+
+proposals.py         the changes in words; report.py: for a terminal; export.py: as JSON
 """

@@ -20,12 +20,13 @@ from sengu.experiments.annual.incident_rows import find_masters
 from sengu.experiments.annual.incidents import History, Incident, NotIntegrable, simulate
 from sengu.experiments.annual.sampling import Injection, PointSequence
 from sengu.experiments.annual.setup import Setup
-from sengu.experiments.annual.sources import list_sources
+from sengu.experiments.annual.sources import IncidentSource, list_sources
 from sengu.experiments.fmea.evaluator import FixEvaluator, Scenario, Settings
 from sengu.experiments.fmea.placements import Placement, locate_masters
 from sengu.experiments.spec.parts import SHARED, DesignParts
 from sengu.experiments.study.analysis.materiality import ANNUAL_SHARE, WEIGHTS_S
 from sengu.models.assembly.design.design import DesignSpec
+from sengu.sim.clock import from_seconds
 from sengu.sim.streams import Streams
 
 SIZE: Final = 48
@@ -40,6 +41,7 @@ _DURATIONS_S: Final = 10.0, 60.0, 1500.0
 _UNRECOVERED_S: Final = 86_400.0
 """Heuristic: the downtime that counts for an incident from which a design does not recover."""
 
+_QUANTILES: Final = [1 - 2 ** (-step / 16) for step in range(1, 480)]
 _COLUMNS: Final = [MEASURED.index(harm) for harm in WEIGHTS_S]
 _WEIGHTS: Final = np.array([*WEIGHTS_S.values()])
 
@@ -109,7 +111,8 @@ class IncidentSample:
         self._per_year = np.zeros(0)
         self.cases: list[Case] = []
         if isinstance(year.distribution, DrawnYears) and any(map(year.mean_of, WEIGHTS_S)):
-            self._draw(year, [*_list_rows(year.distribution, evaluator.design.spec)])
+            singles = _list_rows(year.distribution, evaluator.design.spec)
+            self._draw(year, [*singles, *_list_pairs(year.distribution)])
 
     def _draw(self, year: YearlyTotal, rows: Sequence[_Row]) -> None:
         probabilities = _choose_probabilities(rows)
@@ -228,17 +231,51 @@ def _list_rows(years: DrawnYears, design: DesignSpec) -> Iterator[_Row]:
             )
 
 
+def _list_pairs(years: DrawnYears) -> Iterator[_Row]:
+    """Yield the overlapping faults that do more harm together than alone."""
+    model = years.model
+    table = model.table
+    if (details := table.pair_details) is None:
+        return
+    singles = sum(cell.size for cell in table.cells)
+    for number, (first, second) in enumerate(table.overlaps.sources.tolist()):
+        per_year = float(model.frequencies[singles + number])
+        harms_s = _weigh(table.overlaps.harms[number])
+        if per_year > 0 and harms_s.any():
+            first_s, delay_s, second_s = details.times_s[number].tolist()
+            yield _Row(
+                masters=find_masters(table, int(details.states[number])),
+                first=_inject_for(model.sources[first], first_s, number),
+                per_year=per_year,
+                harms_s=harms_s,
+                second=(
+                    from_seconds(delay_s),
+                    _inject_for(model.sources[second], second_s, number),
+                ),
+            )
+
+
+def _inject_for(source: IncidentSource, lasts_s: float, nonce: int) -> Injection:
+    """Return a fault that lasts at least this long, and spares no host."""
+    quantile = None
+    if source.duration is not None:
+        place = bisect(_QUANTILES, lasts_s, hi=len(_QUANTILES) - 1, key=source.duration.value_at)
+        quantile = _QUANTILES[place]
+    return Injection(source.name, quantile, (), nonce)
+
+
 def _choose_probabilities(rows: Sequence[_Row]) -> Floats:
     """Return the probability with which each row is drawn.
 
     Small harms and sources get more than their share, since they are what the first changes leave.
+    All pairs count as one source.
     """
     rates = np.array([row.per_year for row in rows])
     harms_s = rates[:, None] * np.array([row.harms_s for row in rows])
     importance = (harms_s / np.sqrt(1 + harms_s.sum(axis=0))).sum(axis=1)
-    causes = defaultdict[tuple[str, bool], list[int]](list)
+    causes = defaultdict[str, list[int]](list)
     for index, row in enumerate(rows):
-        causes[row.first.source.partition(" ")[0], row.second is None].append(index)
+        causes["" if row.second else row.first.source.partition(" ")[0]].append(index)
     for indices in causes.values():
         importance[indices] /= np.sqrt(importance[indices].sum()) or 1.0
     exposure = _normalise(rates * [row.exposure_s for row in rows])

@@ -303,7 +303,6 @@ def evaluate(finding: Finding, change: ProposedChange, evaluator: FixEvaluator) 
         tuple(cost for cost in costs if not is_example(cost, finding)),
         steps=evaluator.list_steps(change),
         worst_cost=next(iter(costs), None),
-        is_complete=not remains and finding.harm not in weaknesses_of(own),
         added_hosts=len(list_paid_hosts(changed)) - len(list_paid_hosts(evaluator.design.spec)),
         added_sites=len(changed.sites) - len(evaluator.design.spec.sites),
     )

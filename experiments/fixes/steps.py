@@ -175,11 +175,7 @@ def _replay_table(evaluator: FixEvaluator, change: ProposedChange) -> Iterator[_
 def _format_harm(outcome: FaultOutcome, harm: HarmKind) -> str:
     row = fault_row(outcome)
     if harm == "lost writes":
-        return (
-            "all"
-            if outcome.reason_of(harm).kind == "empty-restart"
-            else short_number(row.writes_lost)
-        )
+        return "all" if outcome.erased else short_number(row.writes_lost)
     duration = row.duration_of(harm).text.partition(" (")[0]
     if not duration:
         return "none"

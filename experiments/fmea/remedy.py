@@ -29,7 +29,6 @@ class Remedy(NamedTuple):
         gain: for a new host, the annual gain on the finding's faults, as a sentence; or empty.
         objection: why the change is not worth making; empty if it is.
         worst_cost: the single fault that gets worst, which may be the finding's own.
-        is_complete: none of the finding's faults does its harm any more.
         added_hosts, added_sites: the further hosts and sites that it needs.
     """
 
@@ -43,7 +42,6 @@ class Remedy(NamedTuple):
     objection: Objection = ""
     gain: str = ""
     worst_cost: Regression | None = None
-    is_complete: bool = False
     added_hosts: int = 0
     added_sites: int = 0
 

@@ -26,8 +26,8 @@ from sengu.experiments.api.progress import (
     show_progress,
 )
 from sengu.experiments.api.year_table import read_year, year_table
+from sengu.experiments.fixes.causes import find_causes
 from sengu.experiments.fixes.export import export_fixes, export_steps
-from sengu.experiments.fixes.phases import find_causes
 from sengu.experiments.fixes.plan import Plan, attach_fixes, plan_changes
 from sengu.experiments.fixes.proposals import format_command
 from sengu.experiments.fixes.report import format_changes
@@ -563,7 +563,11 @@ class Faults(Rows):
 
     def printed(self) -> Iterable[Table | str]:
         yield from self.parts()
-        if not self._has_pairs and (findings := self._analysis.findings) and not findings[0].is_pair:
+        if (
+            not self._has_pairs
+            and (findings := self._analysis.findings)
+            and not findings[0].is_pair
+        ):
             yield Verbatim(f"Replay 1: {finding_command(findings[0], self._called)}")
         elif self._has_pairs and self.outcomes:
             yield Verbatim(f"Replay: {command(self.outcomes[0], self._called)}")

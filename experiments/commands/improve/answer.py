@@ -100,14 +100,16 @@ def find_improvements(
         result = build_changed_design(design, settings)
         return None if result is None else result.spec
 
-    with show_progress(0) as progress, worker_map(read_workers(workers)) as map_over:
+    with worker_map(read_workers(workers)) as map_over:
         evaluator = FixEvaluator(design, map_over, seed=root_seed, profile=profile.spec)
         fixes = _Fixes(evaluator)
-        search = Search(
-            evaluator, build, on_result, progress.make_counter, has_prices=all(prices[:2])
-        )
-        result = search.run(compute_benefit, fixes.list_remedies())
-        result = search.add_steps(result, fixes.plan, compute_benefit)
+        with show_progress(0) as progress:
+            search = Search(
+                evaluator, build, on_result, progress.make_counter, has_prices=all(prices[:2])
+            )
+            result = search.run(compute_benefit, fixes.list_remedies())
+        plan = fixes.make_plan()
+        result = search.add_steps(result, plan, compute_benefit)
         helpful = [_add_regressions(variant, evaluator) for variant in result.helpful]
     helpful.sort(key=lambda variant: variant.is_trade_off(result.baseline))
     return Improvements(
@@ -116,7 +118,7 @@ def find_improvements(
         result._replace(helpful=helpful),
         prices,
         fixes.findings,
-        fixes.plan,
+        plan,
         settings,
     )
 
@@ -126,22 +128,27 @@ class _Fixes:
 
     def __init__(self, evaluator: FixEvaluator) -> None:
         self._evaluator = evaluator
-        self.plan = Plan()
+        self._ranked: list[Finding] = []
         self.findings: list[Finding] = []
 
     def list_remedies(self) -> Iterator[Remedy]:
-        """Yield the alternative fixes of each finding, and then find the steps."""
+        """Yield the alternative fixes of each finding."""
         evaluator = self._evaluator
         faults = possible_faults(evaluator.design.spec, REPAIRED_NS, evaluator.profile)
         outcomes = sort_worst_first(evaluator.replay(BASELINE, faults).values())
         (year,) = evaluator.estimate_years(())
-        _, findings = analyse(evaluator, outcomes, find_weaknesses(evaluator, outcomes), year)
+        _, self._ranked = analyse(evaluator, outcomes, find_weaknesses(evaluator, outcomes), year)
         evaluator.budget = THOROUGH
-        for finding in complete_findings(findings[: THOROUGH.findings], evaluator):
+        for finding in complete_findings(self._ranked[: THOROUGH.findings], evaluator):
             yield from self._list_alternatives(finding)
-        evaluator.budget = QUICK  # The steps must be those of the other commands.
-        findings[:SHOWN] = verify_causes(findings[:SHOWN], evaluator)
-        self.plan = plan_changes(evaluator, findings, year)
+
+    def make_plan(self) -> Plan:
+        """Return the same steps as the other commands; call it after `list_remedies`."""
+        evaluator = self._evaluator
+        evaluator.budget = QUICK
+        (year,) = evaluator.estimate_years(())
+        verified = verify_causes(self._ranked[:SHOWN], evaluator)
+        return plan_changes(evaluator, [*verified, *self._ranked[SHOWN:]], year)
 
     def _list_alternatives(self, finding: Finding) -> Iterator[Remedy]:
         earlier = [each.remedy.change for each in self.findings if each.remedy]

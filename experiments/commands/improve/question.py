@@ -68,5 +68,5 @@ def improve(
     loaded = Design.of(design, for_design)
     report_guessed_profile(loaded, profile)
     return find_improvements(
-        loaded, choose_profile(loaded, profile, for_profile), prices, seed, workers
+        loaded, choose_profile(loaded, profile, for_profile), prices, seed, workers, for_design
     )

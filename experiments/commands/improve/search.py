@@ -11,7 +11,7 @@ from typing import NamedTuple
 
 from sengu.experiments.commands.improve.variant import Variant
 from sengu.experiments.fixes.candidates import proposed_changes
-from sengu.experiments.fixes.plan import Plan
+from sengu.experiments.fixes.plan import Plan, estimate_effect
 from sengu.experiments.fixes.redundancy import preserve_redundancy
 from sengu.experiments.fmea.evaluator import FixEvaluator
 from sengu.experiments.fmea.remedy import Remedy
@@ -97,7 +97,7 @@ class Search:
         for count, step in enumerate(plan.steps, 1):
             design = self._build(step.settings)
             assert design is not None
-            year = self._evaluator.confirm(step.settings).after
+            year = estimate_effect(self._evaluator, step.settings).after
             steps.append(Variant(changes=(plan.merge(count),), design=design, **vars(year)))
         good = [step for step in steps if self._is_worthwhile(step, result.baseline)]
 

@@ -13,7 +13,7 @@ from sengu.experiments.api.evidence import describe_unmeasured
 from sengu.experiments.api.progress import emit, show_annual_progress
 from sengu.experiments.api.year_table import read_year, year_table
 from sengu.experiments.commands.faults.answer import Faults, analyse_design
-from sengu.experiments.fixes.phases import find_causes
+from sengu.experiments.fixes.causes import find_causes
 from sengu.experiments.fixes.plan import Plan, plan_changes
 from sengu.experiments.fixes.proposals import format_command
 from sengu.experiments.fixes.report import format_changes

@@ -10,7 +10,7 @@ from pathlib import Path
 import pytest
 
 from sengu.experiments.cli import main
-from sengu.experiments.fixes import remedies
+from sengu.experiments.fixes import plan, remedies
 
 SENTINEL = """\
 port 26379
@@ -113,6 +113,7 @@ def test_no_fixes_skips_the_search(
 ) -> None:
     """If this fails, users would wait for changes that they did not ask for."""
     monkeypatch.setattr(remedies, "find_remedy", lambda *_: pytest.fail("a fix was tried"))
+    monkeypatch.setattr(plan, "StepSearch", lambda *_: pytest.fail("a step was tried"))
     options = ["--no-fixes", "--workers", "1"]
     assert main([*command, "sentinel-2-hosts", *options]) == 0
     out = capsys.readouterr().out

@@ -263,7 +263,7 @@ applications: {web: [a, b]}
 def test_the_page_does_not_wait_for_the_changes(tmp_path, monkeypatch, options, code, words):
     """If this fails, Ctrl-C during the search for fixes would leave no page."""
     monkeypatch.setattr(
-        "sengu.experiments.fixes.phases.add_fixes", Mock(side_effect=KeyboardInterrupt)
+        "sengu.experiments.commands.review.review.plan_changes", Mock(side_effect=KeyboardInterrupt)
     )
     design = "{hosts: [a], redis: {cache: [a]}, applications: {web: [a]}}"
     front = extract_main_text(write_review(tmp_path, design, *options, codes=(code,)))

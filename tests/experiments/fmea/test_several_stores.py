@@ -154,15 +154,15 @@ def test_a_slower_failover_is_a_printed_cost():
     """A monitor at another site would turn a wait of 2 minutes into 16, without a word."""
     finding = find(TICKETS, "down east")
     remedy = next(iter(RemedySearch(finding, FixEvaluator(TICKETS, map, [finding.outcome]))))
-    (cost,) = Proposal("A", remedy, {}).list_remarks()
+    (cost,) = Proposal("A", remedy).list_remarks()
     assert re.search(r"\(db1\) dies, users wait 16 min \(now (\d+ s|2 min)\)", cost)
 
 
 def test_a_readiness_check_says_that_it_needs_a_load_balancer():
     """A change would configure a part that the user has never declared."""
     (change,) = (each for each in proposed_changes(SHOP.spec) if "readiness" in each.text)
-    (remark,) = Proposal("A", Remedy(change, ""), {}).list_remarks()
-    assert remark == "Requires a load balancer in front of web, which sengu assumes."
+    (remark,) = Proposal("A", Remedy(change, "")).list_remarks()
+    assert remark == "Needs: a load balancer in front of web, which sengu assumes."
 
 
 def test_the_first_findings_cover_the_three_harms():

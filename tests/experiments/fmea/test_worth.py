@@ -7,6 +7,7 @@ from math import inf
 import pytest
 
 from sengu.experiments.api.designs import Design, Profile, parse_design
+from sengu.experiments.fixes.plan import Plan
 from sengu.experiments.fixes.remedies import complete_findings
 from sengu.experiments.fixes.report import format_changes
 from sengu.experiments.fixes.screening import list_moves
@@ -126,7 +127,7 @@ def test_a_sound_design_is_called_sound():
     verdict = design_verdict(SENTINEL.spec, outcomes, [finding])
     assert verdict.text.startswith("The design is sound: it survives the loss of any host or site")
     assert "only one side of a partition" in " ".join(" ".join(format_findings([finding])).split())
-    assert [*format_changes([finding])] == []
+    assert [*format_changes(Plan(findings=[finding]))] == []
 
 
 @pytest.mark.parametrize(

@@ -1,4 +1,4 @@
-"""Each printed finding, fix and cost must be true when its words are typed into `sengu inject`.
+"""Each finding, step, fix and cost must be true when its words are typed into `sengu inject`.
 
 The words are read back by a grammar of their own, so a sentence that names another fault than the
 simulated one is caught.
@@ -15,7 +15,10 @@ from tempfile import TemporaryDirectory
 from typing import Final
 
 import sengu
+from sengu.experiments.fixes.steps import Example
+from sengu.experiments.fmea import table
 from sengu.experiments.fmea.findings import SHOWN, Finding
+from sengu.experiments.fmea.placements import Placement
 from sengu.models.base.changes import merge_settings
 from tests.support import claim_audit
 from tests.support.generated_designs import to_yaml
@@ -55,18 +58,59 @@ def check_claims(case: Case) -> Figures:
         path = Path(directory, "design.yaml")
         path.write_text(to_yaml(case.document))
         faults, counts = sengu.faults(path, workers=1), {"claims": 0, "skipped": 0}
+        claims = []
         for finding in faults.findings[:SHOWN]:
             check_causes(finding, faults.design)
-            for when, effect, variants in _list_claims(finding, faults.design):
-                if not (orders := _read_fault(when)):
-                    counts["skipped"] += 1
-                    continue
+            claims += [
+                (*claim, finding.outcome.seeds) for claim in _list_claims(finding, faults.design)
+            ]
+        earlier: tuple[str, ...] = ()
+        for step in faults._plan.steps:
+            if step.example:
+                _check_example(step.example, path, earlier, step.settings)
                 counts["claims"] += 1
-                seeds = finding.outcome.seeds
-                worst = [_replay_worst(path, settings, orders, seeds) for settings in variants]
-                if not any(_is_true(effect, harms) for harms in worst):
-                    raise Disagreement("a claim does not replay", f"{when}, {effect}: {worst}")
+            for cost in step.remedy.main_costs:
+                settings = _place(path, step.settings, cost.placement)
+                claims.append((cost.when, cost.effect, [settings], cost.outcome.seeds))
+            earlier = step.settings
+        for when, effect, variants, seeds in claims:
+            if not (orders := _read_fault(when)):
+                counts["skipped"] += 1
+                continue
+            counts["claims"] += 1
+            worst = [_replay_worst(path, settings, orders, seeds) for settings in variants]
+            if not any(_is_true(effect, harms) for harms in worst):
+                raise Disagreement("a claim does not replay", f"{when}, {effect}: {worst}")
     return counts
+
+
+def _place(path: Path, settings: Sequence[str], placement: Placement) -> tuple[str, ...]:
+    return merge_settings(*settings, *placement.settings(sengu.Design.of(path, settings).spec))
+
+
+def _check_example(
+    example: Example, path: Path, before: Sequence[str], after: Sequence[str]
+) -> None:
+    """Replay the trial of a step without and with it, and compare both sides of each arrow."""
+    changes = re.findall(r"(downtime|split brain|lost writes) ([^;]+) -> ([^;]+)[;.]", example.text)
+    trials = (example.before.outcome, before), (example.after, after)
+    for side, (outcome, settings) in enumerate(trials):
+        placed = _place(path, settings, example.before.placement)
+        harms = claim_audit.replay_command(table.command(outcome, [str(path)]), *placed)
+        for label, *texts in changes:
+            harm = "outage" if label == "downtime" else label
+            if not (harms and _is_amount(texts[side], harms[harm])):
+                raise Disagreement("a step does not replay", f"{example.text} {placed}: {harms}")
+
+
+def _is_amount(text: str, amount: float) -> bool:
+    """Return whether one side of an arrow describes some seconds or writes."""
+    if match := re.match(r"([\d.]+) (s|min|h)\b", text):
+        unit_s = _UNITS_S[match[2]]
+        return abs(float(match[1]) * unit_s - amount) <= unit_s
+    if re.fullmatch(r"[\d,]+", text):
+        return abs(float(text.replace(",", "")) - amount) <= 1 + 0.05 * amount
+    return (text == "none") == (amount < 0.5)
 
 
 def _list_claims(

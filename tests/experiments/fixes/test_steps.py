@@ -1,0 +1,169 @@
+"""The recommended steps work together, and their annual figures are true."""
+
+import pytest
+
+import sengu
+from sengu.experiments.api.designs import Design, parse_design
+from sengu.experiments.commands.faults.answer import analyse_design
+from sengu.experiments.fixes.candidates import proposed_changes, undoes
+from sengu.experiments.fixes.changed_design import ChangedEvaluator
+from sengu.experiments.fixes.incident_sample import IncidentSample
+from sengu.experiments.fixes.plan import Plan, _confirm, _drop_contradiction
+from sengu.experiments.fixes.proposals import describe_steps
+from sengu.experiments.fixes.ranking import Finalist, choose
+from sengu.experiments.fixes.steps import check_step, mark_dependencies
+from sengu.experiments.fmea.annual_effect import weigh_year
+from sengu.experiments.fmea.evaluator import FixEvaluator
+from sengu.experiments.fmea.remedy import Remedy
+from sengu.experiments.spec.shipped import shipped
+from sengu.experiments.study.annual_study import estimate_year
+from sengu.models.base.system import ProposedChange
+
+SHOP = parse_design("""
+hosts: {a: east, b: west, c: west}
+redis: {shop: {master: a, replicas: [b]}}
+sentinel: {shop: {processes: [a, b, c]}}
+applications: {web: {instances: [a, b], stores: [shop]}}
+""")
+SETTING = ProposedChange("Set it", ("a=1",))
+
+
+def profile_of(**faults):
+    faults = {name: fault | {"source": "assumed"} for name, fault in faults.items()}
+    return sengu.profile({"title": "A test", "faults": faults}).spec
+
+
+CUTS = profile_of(cut={"fault": "cut", "on": ["east-west"], "mtbf": "5y", "mttr": "1h"})
+
+
+def analyse(workers=1):
+    return analyse_design(SHOP, trials=1, workers=workers, profile=CUTS)
+
+
+@pytest.fixture(scope="module")
+def faults():
+    """A design whose partitions need one change against split brain, and one against downtime."""
+    return analyse()
+
+
+def make_steps(evaluator, *settings):
+    steps = []
+    for setting in settings:
+        changed = ChangedEvaluator(evaluator, steps[-1].settings if steps else ())
+        steps.append(check_step(changed, ProposedChange("Set it", (setting,)), []))
+    return tuple(steps)
+
+
+def test_the_steps_remove_most_harm_with_any_seed(faults):
+    """The printed year would hold only for the incidents on which the steps were chosen."""
+    plan = faults._plan
+    other = estimate_year(Design.of(SHOP, plan.settings).spec, CUTS, seed=7)
+    assert len(plan.steps) > 1
+    assert weigh_year(other) < 0.1 * weigh_year(plan.effect.before)
+    printed, true = (year.interval_of("down_s") for year in (plan.effect.after, other))
+    assert printed.low <= true.high and true.low <= printed.high
+    costs = [cost for step in plan.steps for cost in step.remedy.regressions]
+    assert not [cost.text for cost in costs if cost.mode.fault.is_loss and cost.is_serious]
+
+
+def test_json_includes_the_earlier_steps(faults):
+    """A script that applies one `set` to its file would get a design that nobody simulated."""
+    rows = faults.json()
+    steps = {step["step"]: step for row in rows for step in row["steps"]}
+    assert {*steps[1]["set"]} < {*steps[2]["set"]}
+    assert steps[1]["annual"]["after"] != steps[2]["annual"]["after"]
+    fixes = [fix for row in rows for fix in row["fixes"] if fix["step"]]
+    assert fixes
+    for fix in fixes:
+        assert all(fix[key] == steps[fix["step"]][key] for key in ("set", "apply", "annual"))
+
+
+@pytest.mark.slow
+def test_workers_change_no_step(faults):
+    """The advice would depend on the machine."""
+    assert str(analyse(workers=2)) == str(faults)
+
+
+def test_a_harmful_last_step_is_dropped(faults):
+    """A change that only looked good in the sample would be recommended."""
+    good = "applications.web.readiness-check={fail-open: yes}"
+    steps = make_steps(faults._evaluator, good, "applications.web.stores.shop.write-rate=9000/s")
+    assert _confirm(faults._evaluator, steps).settings == (good,)
+
+
+def test_a_step_that_needs_the_next_says_so():
+    """A user would stop after a step that makes the loss of the only replica fatal."""
+    settings = "redis.shop.min-replicas-to-write=1", "redis.shop.replicas=[b, c]"
+    design = Design.of(SHOP, ["hosts=[a, b, c]"])
+    evaluator = FixEvaluator(design, map, analyse_design(design, trials=1, workers=1).outcomes)
+    steps = tuple(mark_dependencies(evaluator, make_steps(evaluator, *settings)))
+    first, second = (" ".join(step.list_remarks()) for step in describe_steps(Plan(steps)))
+    assert "Do not stop here: step 2 removes" in first
+    assert "Do not stop" not in second
+
+
+def test_a_fix_that_contradicts_a_step_is_not_listed(faults):
+    """Two changes would move the same program to different hosts."""
+    plan = faults._plan
+    change = ProposedChange("Undo it", (f"{plan.settings[-1].partition('=')[0]}=other",))
+    finding = _drop_contradiction(plan.findings[0]._replace(remedy=Remedy(change, "")), plan)
+    assert finding.remedy is None
+    assert "does not work together with the recommended changes" in finding.advice
+
+
+def test_the_sample_has_the_harm_of_overlapping_faults():
+    """No step would address a fault that lasts weeks, and is harmless until a second one."""
+    profile = profile_of(
+        silent={"fault": "down", "on": ["c"], "mtbf": "2y", "mttr": "21d"},
+        crash={"fault": "down", "on": ["a", "b"], "mtbf": "1y", "mttr": "4h"},
+    )
+    year = estimate_year(SHOP.spec, profile, rough=True)
+    sample = IncidentSample(FixEvaluator(SHOP, map, profile=profile), year)
+    pairs = [number for number, case in enumerate(sample.cases) if case.second]
+    assert 0.5 < sample.measure((), (), pairs).sum() / weigh_year(year) < 1.5
+
+
+def test_the_cheapest_of_nearly_equal_changes_wins():
+    """Users would buy a site for what a setting does, or save one by a fatal loss."""
+    finalists = [
+        Finalist(SETTING, 80),
+        Finalist(SETTING._replace(needs_power_control=True), 85),
+        Finalist(SETTING._replace(new_hosts=("d",)), 90),
+        Finalist(SETTING._replace(adds_site=True), 95),
+        Finalist(SETTING, 100, is_fragile=True),
+        Finalist(SETTING, 50),
+    ]
+    assert [choose(finalists[first:]) for first in range(6)] == finalists
+
+
+@pytest.mark.parametrize(
+    ("earlier", "later", "expected"),
+    [
+        ("s.s3=a", "s.s3=b", True),
+        ("s.s3=a", "s.s30=b", False),
+        ("r.replicas=[b, c]", "r.replicas=[b, c, d]", False),
+        ("r.replicas=[b, c]", "r.replicas=[b, d]", True),
+        ("hosts.n={site: x}", "hosts.n={site: x}", False),
+        ("hosts.n={site: x}", "hosts.n.site=y", True),
+        ("w.check={fail-open: yes}", "w.check.interval=2s", False),
+        ("w.check.interval=2s", "w.check=null", True),
+    ],
+)
+def test_no_step_undoes_another(earlier, later, expected):
+    """A later step would take back what the user has just been told to do."""
+    assert undoes(ProposedChange("", (later,)), [earlier]) == expected
+
+
+@pytest.mark.parametrize("name", shipped("design"))
+def test_a_change_states_what_it_needs(name):
+    """A new host, a new site or power control would be ranked as a free setting."""
+    design = Design.of(name)
+    for change in proposed_changes(design.spec):
+        try:
+            changed = Design.of(design, change.settings).spec
+        except sengu.SpecError:
+            continue
+        assert {*change.new_hosts} == changed.hosts.keys() - design.spec.hosts.keys(), change.text
+        assert change.adds_site == bool({*changed.sites} - {*design.spec.sites}), change.text
+        assert change.changes_topology or changed.hosts == design.spec.hosts, change.text
+        assert change.needs_power_control == ("out-of-band" in str(change.settings)), change.text
