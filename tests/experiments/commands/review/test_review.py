@@ -36,7 +36,7 @@ def test_the_page_names_the_rate_that_matters_most() -> None:
     assert "also between its own hosts" in texts["zone-network"], "it is no partition of the site"
     *_, operators = list_profile_entries(profile)
     assert "fail over by hand in 32 min" in operators.text
-    assert operators.status == "assumed"
+    assert operators.provenance.status == "assumed"
 
 
 def test_designs_that_look_the_same_list_their_differences() -> None:
