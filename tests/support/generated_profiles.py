@@ -1,7 +1,7 @@
 """A seeded generator of profiles with frequent, light-tailed faults.
 
 Under them, a few hundred whole years give a mean to about 5 %. Each has host crashes, and a few of
-the faults that shortcuts find hardest.
+the faults that shortcuts find hardest. Half also have a fault that lasts for days.
 """
 
 from __future__ import annotations
@@ -44,7 +44,18 @@ def generate_profile(seed: int, design: Block) -> Block:
     profile = {"title": f"Seed {seed}", "faults": faults, "people": {"crew": 1} | people}
     if random.random() < 0.1:
         profile["planned"] = {"patch-day": {"every": "730d", "at": "3h", "care": False}}
+    if random.random() < 0.5:
+        faults["long"] = _generate_long_fault(random, design)
     return profile
+
+
+def _generate_long_fault(random: Random, design: Block) -> Block:
+    """Return a fault of days. Redundancy should make it nearly harmless alone."""
+    choices = [("down", "stores")]
+    choices += [("stop-replication", kind) for kind in ("mysql", "redis") if kind in design]
+    choices += [("down", kind) for kind in ("mysqlfailover", "sentinel") if kind in design]
+    kind, on = random.choice(choices)
+    return {"fault": kind, "on": on, "mtbf": "3y", "lasts": _lognormal(5 * 86400)}
 
 
 def _lognormal(median_s: float) -> Block:

@@ -9,6 +9,7 @@ from scipy.stats import poisson, weibull_min
 import sengu
 from sengu import SpecError
 from sengu.experiments.annual.batches import forget_outcomes
+from sengu.experiments.annual.harm import LOST, MEASURED
 from sengu.experiments.annual.incidents import History, Incident, simulate
 from sengu.experiments.annual.sampling import Injection, PointSequence
 from sengu.experiments.annual.setup import Setup
@@ -249,8 +250,10 @@ def test_a_rare_long_replication_lag_counts_in_the_lost_writes() -> None:
     people = dict.fromkeys(("acknowledge", "fix", "restart", "manual-failover"), "5min")
     rates = profile(crash=fault("down", ["a"], "5y", "5h")) | {"people": {"crew": 1, **people}}
     year = estimate(design, rates, rough=True)
-    each = year.mean_of("writes_lost") / year.mean_of("failovers_true")
-    assert each == pytest.approx(9 * THREAD_LAG.mean_s, rel=0.02)
+    harms = year.distribution.harms
+    lost = harms[harms[:, MEASURED.index("failovers_true")] > 0, LOST]
+    # More is lost if the applier lags by over mysqlfailover's timeout of 300 s, which is rare.
+    assert np.quantile(lost, [0, 0.99]) == pytest.approx(9 * THREAD_LAG.mean_s, rel=0.02)
 
 
 @pytest.mark.parametrize("mtbf_years", [0.5, 50])

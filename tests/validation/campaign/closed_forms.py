@@ -17,13 +17,16 @@ DAY_S: Final = 86400.0
 YEAR_S: Final = 365.25 * DAY_S
 WRITES_PER_S: Final = 50.0
 
-_MYSQL_FAILOVER_S: Final = 35.0
-"""28 s for three pings and the promotion, and half of the up to 14 s that the tool's exits add."""
+_MYSQL_FAILOVER_S: Final = 28 + (1801 - 28) / 130
+"""Three pings and the promotion. In 1 stop of 130 the tool exits, and users wait for 30 minutes."""
 
 _SENTINEL_FAILOVER_S: Final = 6.0
 """``down-after-milliseconds``, and a second for the election and the promotion."""
 
 _PEOPLE: Final = {"acknowledge": "5min", "restart": "3min", "manual-failover": "30min"}
+
+_WEB_CRASH: Final = {"fault": "down", "on": ["web"], "mtbf": "1y", "lasts": "2h"}
+"""It makes the downtime precise at once, so that only the lost writes can ask for more pairs."""
 
 MYSQL: Final[Block] = {
     "hosts": {"dc": ["db1", "db2", "admin", "web"]},
@@ -91,6 +94,7 @@ def stopped_receiver() -> ClosedForm:
     """A replica receives nothing for 90 days, once in five years; see `_loss_per_break`."""
     faults = {
         "broken": _fault("stop-replication", "mysql", "5y", lasts="90d"),
+        "web-crash": _WEB_CRASH,
         "stop": _fault("down", "mysql", "1y", lasts="30min"),
     }
     per_year = (1 - _share(90, 5)) / 5
@@ -104,6 +108,7 @@ def stopped_applier_among_pauses() -> ClosedForm:
         "broken": _fault("stop-replication", "mysql", "2y", lasts="14d") | {"applier": True},
         "stop": _fault("down", "mysql", "60d", lasts="30min"),
         "pause": _fault("hang", "hosts", "3d", lasts="200ms"),
+        "web-crash": _WEB_CRASH,
     }
     per_year = (1 - _share(14, 2)) / 2
     answers = {"writes_lost": per_year * _loss_per_break(14, 365.25 / 60)}
@@ -151,10 +156,10 @@ def slow_repairs() -> ClosedForm:
 def unlinked_redis_replica() -> ClosedForm:
     """Sentinel does not promote a replica whose link has long been down, so users wait an hour."""
     faults = {
-        "broken": _fault("stop-replication", "redis", "1y", mttr="5d"),
+        "broken": _fault("stop-replication", "redis", "1y", mttr="14d"),
         "stop": _fault("down", "redis", "1y", lasts="1h"),
     }
-    down_s = _share(5) * 3600 + (1 - _share(5)) * _SENTINEL_FAILOVER_S
+    down_s = _share(14) * 3600 + (1 - _share(14)) * _SENTINEL_FAILOVER_S
     return ClosedForm(REDIS, {"faults": faults}, {"down_s": down_s})
 
 
@@ -168,6 +173,7 @@ def two_stores() -> ClosedForm:
         "broken": _fault("stop-replication", "mysql", "1y", lasts="3d"),
         "mysql-stop": _fault("down", "mysql", "1y", lasts="5min"),
         "redis-stop": _fault("down", "redis", "0.5y", lasts="1min"),
+        "web-crash": _WEB_CRASH,
     }
     answers = {"writes_lost:shop": (1 - _share(3)) * _loss_per_break(3, 1)}
     return ClosedForm(design, {"faults": faults, "people": _PEOPLE}, answers)

@@ -1,0 +1,89 @@
+"""Annual figures are right when a second fault meets the first."""
+
+import numpy as np
+import pytest
+
+import sengu
+from sengu.experiments.annual.harm import (
+    assume_single_episodes,
+    count_long_split_brains,
+    subtract_harms,
+    to_vector,
+)
+from sengu.experiments.simulation.trials.trial import TrialConfig, parse_script, run_trial
+from sengu.sim.clock import NS_PER_S
+from tests.experiments.annual.small_cases import estimate, fault, profile
+from tests.validation.campaign.closed_forms import CASES, REDIS, cut_replica
+from tests.validation.campaign.exact import contains, estimate_case
+
+
+@pytest.mark.parametrize("name", CASES)
+def test_the_estimate_matches_the_closed_form(name):
+    """If this fails, a long fault that is harmless alone would seem to cost nothing."""
+    case = CASES[name]()
+    year = estimate_case(case)
+    assert bool(year.fallback) == (name == "mostly-dead-monitor")
+    assert not any(year.mean_of(f"data_lost:{store}") for store in year.stores)
+    for harm, answer in case.answers.items():
+        interval = year.interval_of(harm)
+        assert contains(interval, answer)
+        assert year.fallback or interval.high - interval.low < 0.7 * answer
+
+
+def test_a_stored_study_names_the_long_fault(tmp_path):
+    """If this fails, the loss would be blamed on the crash, or change when it is reopened."""
+    case = cut_replica()
+    [summary] = sengu.run(case.design, case.profile, out=tmp_path / "study", workers=1).summaries
+    [reopened] = sengu.open_study(tmp_path / "study").summaries
+    assert next(iter(summary.by_cause("writes_lost_per_year"))) == "replication-cut"
+    assert reopened.numbers == summary.numbers
+
+
+def test_whole_years_allow_for_a_pair_that_they_missed():
+    """If this fails, 100 years would bound a mean of 100,000 lost writes by 1,900."""
+    case = cut_replica()
+    [summary] = sengu.run(case.design, case.profile, years=100, workers=1).summaries
+    lost = summary.numbers["writes_lost_per_year"]
+    answer = case.answers["writes_lost"]
+    assert lost.estimate < 1000 and lost.thin
+    assert answer < lost.high < 4 * answer
+
+
+@pytest.mark.parametrize(("gap_min", "splits"), [(14, 3), (16, 1)])
+def test_close_splits_form_one_episode(gap_min, splits):
+    """If this fails, flapping would be harmless, or a week's short splits would be a long one."""
+    design = sengu.Design.of(REDIS).spec
+    hosts = enumerate(["r1", "r2", "r1"])
+    faults = [f"isolate {host} at {1 + n * gap_min}min for 30s" for n, host in hosts]
+    trial = run_trial(TrialConfig(design, parse_script(design, faults), 3600 * NS_PER_S))
+    incidents = trial.recorder.incidents
+    splits_ns = sorted(incident.split_ns["cache"] for incident in incidents)
+    assert len(splits_ns) == 3
+    assert max(incident.episode_ns["cache"] for incident in incidents) == sum(splits_ns[-splits:])
+
+
+def test_short_splits_in_a_long_incident_are_no_long_split_brain():
+    """If this fails, splits of 22 s would give a risk of 94 % for one of over 60 s."""
+    cuts = profile(vpn=fault("cut", ["east-west"], "30d", "15s"))
+    results = sengu.run("deck-redis", cuts, years=10, workers=1)
+    incidents = results.tables.incidents
+    assert incidents["split_brain_s"].max() > 60 > incidents["longest_split_s"].max() > 10
+    assert results.summaries[0].numbers["p_long_split_brain"].estimate == 0
+
+
+def test_the_model_has_the_risk_at_any_threshold():
+    """If this fails, the risk would ignore ``--long-split-brain``."""
+    year = estimate(REDIS, profile(card=fault("isolate", ["r1", "r2"], "1y", "30s")), rough=True)
+    assert year.risk(10).estimate == pytest.approx(1 - np.exp(-1), rel=0.05)
+    assert year.risk(120).estimate == 0
+
+
+@pytest.mark.parametrize(
+    ("together_s", "apart_s", "count"),
+    [(80, (40, 40), 1), (900, (100, 0), 0), (100, (100, 100), 0), (50, (70, 0), -1)],
+)
+def test_a_pair_subtracts_indicators(together_s, apart_s, count):
+    """If this fails, a pair that only prolongs a long split brain would count as another one."""
+    harms = np.array([to_vector({"split_brain_s": s}, ("db",)) for s in (together_s, *apart_s)])
+    assume_single_episodes(harms)
+    assert count_long_split_brains(subtract_harms(harms[0], harms[1:])) == count
