@@ -32,6 +32,9 @@ _AT_RETURN: Final = 0.25
 _FOLLOWS_RATES: Final = 0.2
 """Heuristic: the weight of a source's rate in choosing it, beside that of each possible harm."""
 
+_STALE_LOSS: Final = 3.0
+"""Heuristic: the weight of the possible loss while a replica is stale."""
+
 
 class Opening(NamedTuple):
     """The source of a first fault, the state that it meets, and how its duration is drawn."""
@@ -118,8 +121,10 @@ class PairSampler:
     def _score_sources(self, first: FirstFault) -> Floats:
         """Return a mixture of the sources' shares in the possible downtime, loss and pairs."""
         potential = self._seconds.assess(first, hits_master=self._hits_master)
-        harms = to_shares(potential.down_s) + to_shares(potential.writes_lost)
-        return harms + _FOLLOWS_RATES * to_shares(potential.pairs)
+        losses = to_shares(potential.writes_lost)
+        if any(store.has_stale_replica for store in first.stores):
+            losses *= _STALE_LOSS
+        return to_shares(potential.down_s) + losses + _FOLLOWS_RATES * to_shares(potential.pairs)
 
     def _find_duration_s(self, number: int, injection: Injection) -> float:
         duration = self._seconds.sources[number].duration

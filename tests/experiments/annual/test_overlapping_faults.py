@@ -33,8 +33,10 @@ def test_the_estimate_matches_the_closed_form(name):
 def test_a_stored_study_names_the_long_fault(tmp_path):
     """If this fails, the loss would be blamed on the crash, or change when it is reopened."""
     case = cut_replica()
-    [summary] = sengu.run(case.design, case.profile, out=tmp_path / "study", workers=1).summaries
-    [reopened] = sengu.open_study(tmp_path / "study").summaries
+    [summary] = sengu.run(
+        case.design, case.profile, out=tmp_path / "study", workers=1
+    )._stored.estimates.summaries
+    [reopened] = sengu.open_study(tmp_path / "study")._stored.estimates.summaries
     assert next(iter(summary.by_cause("writes_lost_per_year"))) == "replication-cut"
     assert reopened.numbers == summary.numbers
 
@@ -42,7 +44,7 @@ def test_a_stored_study_names_the_long_fault(tmp_path):
 def test_whole_years_allow_for_a_pair_that_they_missed():
     """If this fails, 100 years would bound a mean of 100,000 lost writes by 1,900."""
     case = cut_replica()
-    [summary] = sengu.run(case.design, case.profile, years=100, workers=1).summaries
+    [summary] = sengu.run(case.design, case.profile, years=100, workers=1).summary().designs
     lost = summary.numbers["writes_lost_per_year"]
     answer = case.answers["writes_lost"]
     assert lost.estimate < 1000 and lost.thin
@@ -68,7 +70,7 @@ def test_short_splits_in_a_long_incident_are_no_long_split_brain():
     results = sengu.run("deck-redis", cuts, years=10, workers=1)
     incidents = results.tables.incidents
     assert incidents["split_brain_s"].max() > 60 > incidents["longest_split_s"].max() > 10
-    assert results.summaries[0].numbers["p_long_split_brain"].estimate == 0
+    assert results.summary().designs[0].numbers["p_long_split_brain"].estimate == 0
 
 
 def test_the_model_has_the_risk_at_any_threshold():
