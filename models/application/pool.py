@@ -125,6 +125,10 @@ class Pool(Entity):
             if spec.pool_size > 1
             else None
         )
+        self._create_watches()
+
+    def _create_watches(self) -> None:
+        kernel = self.kernel
         if self.waiters is not None:
             Watch(
                 kernel, f"{self.path}/return", self._recovered_connection, self._switch_back, None
@@ -136,7 +140,7 @@ class Pool(Entity):
             self._reschedule,
             NextAttempt(),
         )
-        if spec.subscribes_to != "none":
+        if self.spec.subscribes_to != "none":
             Watch(kernel, f"{self.path}/switched", self._is_switched, self._on_switched, False)
         Watch(kernel, f"{self.path}/unblocked", self._is_unblocked, self._on_unblocked, False)
         Watch(kernel, f"{self.path}/broken", lambda: self.is_broken, self._on_broken, initial=False)

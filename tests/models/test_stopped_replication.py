@@ -191,6 +191,13 @@ def test_a_promotion_ends_it_and_names_the_cause(design: str, fault: str) -> Non
     assert not trial.world.stores["db"].broken_replicas
 
 
+def test_a_refused_replica_is_the_cause_of_the_outage(run: Runner) -> None:
+    """If this fails, an outage that lasts until the repair is blamed on a slow election."""
+    manager = run(REDIS, LINK, "down a at 100s", until_s=200).world.managers["db"]
+    assert manager.current_stage == "repair"
+    assert manager.obstacle.text.startswith("Sentinel does not promote b, whose replication")
+
+
 def test_it_does_not_delay_an_escalation(run: Runner) -> None:
     """If this fails, operators wait for the repair of a fault that they do not know of."""
     world = run(PAIR, RECEIVER, until_s=60, on_call=True).world

@@ -179,6 +179,9 @@ def run_worlds() -> None:
     # Redis and a Sentinel wait for a disk.
     synced = ("redis.shop.appendonly=yes", "applications.app.stores.shop.resolver=sentinel")
     run_faults(PROXIED_REDIS, "disk-stall a at 10s for 40s", until_s=100, sets=synced)
+    # A client follows +switch-master.
+    subscribed = (*synced, "applications.app.stores.shop.client=jedis")
+    run_faults(PROXIED_REDIS, "switchover shop at 10s", until_s=30, sets=subscribed)
     # A hook fails to fence the old master, and the recorder of causes reads why.
     fenced = design_of("deck-mysql", FENCING)
     script = parse_script(fenced, ("isolate db01 at 10s refuse",))

@@ -275,7 +275,7 @@ class Targets:
         unbreakable = tuple(
             name
             for name, process in self.processes.items()
-            if isinstance(process.program, Server) and not get_replication_faults(process.program)
+            if _is_unbreakable_server(process.program)
         )
         return TargetNames(
             site_of,
@@ -337,3 +337,7 @@ class Targets:
         for origin in names.hosts_of(source):
             for other in destinations.intersection(self.network.find_peers(origin)) - {origin}:
                 yield origin, other
+
+
+def _is_unbreakable_server(program: object) -> bool:
+    return isinstance(program, Server) and get_replication_faults(program) is None
