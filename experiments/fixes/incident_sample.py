@@ -106,8 +106,8 @@ class IncidentSample:
     def __init__(self, evaluator: FixEvaluator, year: YearlyTotal) -> None:
         self._evaluator = evaluator
         self._harms: dict[tuple[Settings, int], Floats] = {}
-        self._sources: dict[Settings, set[str]] = {}
-        self._targets = {fault.name: fault.source.target for fault in year.faults}
+        self._sources: dict[Settings, dict[str, IncidentSource]] = {}
+        self._originals = {fault.name: fault.source for fault in year.faults}
         self._per_year = np.zeros(0)
         self.cases: list[Case] = []
         if isinstance(year.distribution, DrawnYears) and any(map(year.mean_of, WEIGHTS_S)):
@@ -170,7 +170,9 @@ class IncidentSample:
         parts = DesignParts(design)
         changed = parts.changed_from(before) | {SHARED}
         touching = {
-            name for name, text in self._targets.items() if parts.touched_by(text) & changed
+            name
+            for name, source in self._originals.items()
+            if parts.touched_by(source.target) & changed
         }
         return [number for number in numbers if touching.intersection(self.cases[number].sources)]
 
@@ -181,18 +183,31 @@ class IncidentSample:
             return None
         if settings not in self._sources:
             self._sources[settings] = _name_sources(design, evaluator)
-        if not self._sources[settings].issuperset(case.sources):
+        sources = self._sources[settings]
+        if not sources.keys() >= {*case.sources}:
             return None
         setup = Setup(design, evaluator.profile, evaluator.seeds.start)
-        return Incident(setup, frozenset(), History(0, is_shared=False), case.first, case.second)
+        first = self._spare_new_hosts(case.first, sources[case.first.source])
+        return Incident(setup, frozenset(), History(0, is_shared=False), first, case.second)
+
+    def _spare_new_hosts(self, injection: Injection, source: IncidentSource) -> Injection:
+        """Draw whether a partial fault of a site affects the hosts that a change has put there."""
+        known = self._originals.get(source.name, source).exposed_hosts
+        streams = Streams(injection.nonce, 0)
+        spared = [
+            host
+            for host in source.exposed_hosts
+            if host not in known and streams.stream("fixes", host).uniform_at(0) > source.p_affected
+        ]
+        return injection._replace(spared=(*injection.spared, *spared))
 
 
-def _name_sources(design: DesignSpec, evaluator: FixEvaluator) -> set[str]:
+def _name_sources(design: DesignSpec, evaluator: FixEvaluator) -> dict[str, IncidentSource]:
     """Return the sources of a changed design; none if the profile names a target that it lacks."""
     try:
-        return {source.name for source in list_sources(design, evaluator.profile)}
+        return {source.name: source for source in list_sources(design, evaluator.profile)}
     except ValueError:
-        return set()
+        return {}
 
 
 def _simulate(incident: Incident) -> Floats:

@@ -8,6 +8,7 @@ from functools import reduce
 
 from sengu.experiments.annual.estimate import YearlyTotal
 from sengu.experiments.api.progress import show_phase
+from sengu.experiments.fixes.attribution import MIN_EFFECT
 from sengu.experiments.fixes.candidates import undoes
 from sengu.experiments.fixes.changed_design import ChangedEvaluator
 from sengu.experiments.fixes.incident_sample import IncidentSample
@@ -17,9 +18,10 @@ from sengu.experiments.fixes.screening import replay_worst
 from sengu.experiments.fixes.search import MAX_STEPS, Steps, StepSearch
 from sengu.experiments.fixes.steps import check_step, mark_dependencies
 from sengu.experiments.fmea.annual_effect import AnnualEffect, weigh_year
-from sengu.experiments.fmea.changes import is_reduced
+from sengu.experiments.fmea.changes import is_reduced, measure_trials
 from sengu.experiments.fmea.evaluator import FixEvaluator, Scenario, Settings
 from sengu.experiments.fmea.findings import SHOWN, Finding
+from sengu.experiments.fmea.harm_groups import ANNUAL_HARMS, MAJOR_SHARE
 from sengu.experiments.study.analysis.materiality import ANNUAL_SHARE
 from sengu.models.base.changes import combine
 from sengu.models.base.system import ProposedChange
@@ -66,10 +68,11 @@ def plan_changes(
         plan = _rank_steps(evaluator, findings, year, on_plan)
         on_plan(plan)
     plan = _fix_others(evaluator, _match_findings(evaluator, plan, findings[:SHOWN]))
+    fixed = plan.findings
     if year and not plan.steps:
         on_plan(plan)
-        joined = _confirm(evaluator, _join_fixes(evaluator, plan.findings))
-        plan = _match_findings(evaluator, joined, plan.findings)
+        plan = _confirm(evaluator, _join_fixes(evaluator, fixed))
+    plan = _match_findings(evaluator, plan, fixed)  # A finding's own fix may be among the steps.
     return replace(
         plan,
         steps=tuple(mark_dependencies(evaluator, plan.steps)),
@@ -148,32 +151,41 @@ def _match_findings(evaluator: FixEvaluator, plan: Plan, findings: Sequence[Find
 
 
 def _find_step(evaluator: FixEvaluator, plan: Plan, finding: Finding) -> int:
-    """Return the number of the last step that reduces a finding; 0 if the plan does not."""
+    """Return the number of the step that reduces a finding most; 0 if the plan does not."""
 
     def helps(settings: Settings) -> bool:
         after = evaluator.replay_one(Scenario(settings, finding.placement), finding.outcome.mode)
         return after is not None and is_reduced(finding.outcome, after, finding.harm)
 
-    own = finding.remedy and finding.remedy.change
-    changes = [step.remedy.change for step in plan.steps]
-    if own and own in changes:
-        return changes.index(own) + 1
-    if not helps(plan.settings):
-        return 0
-    found = len(plan.steps)
-    least = replay_worst(finding, evaluator, ())
     for number, step in enumerate(plan.steps, 1):
-        after = replay_worst(finding, evaluator, step.settings)
-        is_less = (
-            least
-            and after
-            and least.amount_of(finding.harm)
-            and is_reduced(least, after, finding.harm)
-        )
-        if is_less and helps(step.settings):
-            found = number
-            least = after
-    return found
+        if (
+            finding.remedy
+            and {*finding.remedy.change.settings} <= {*step.settings}
+            and helps(step.settings)
+        ):
+            return number
+    if _persists(finding, plan.effect) or not helps(plan.settings):
+        return 0
+    amounts = []
+    for settings in ((), *(step.settings for step in plan.steps)):
+        trial = replay_worst(finding, evaluator, settings)
+        amounts += measure_trials(finding.harm, trial) if trial else [0.0]
+    numbers = sorted(range(1, len(amounts)), key=lambda n: amounts[n] - amounts[n - 1])
+    return next(number for number in numbers if helps(plan.steps[number - 1].settings))
+
+
+def _persists(finding: Finding, effect: AnnualEffect | None) -> bool:
+    """Return whether a major finding's fault costs as much a year, whatever its trial shows."""
+    annual = finding.annual
+    if annual is None or effect is None or annual.share_of(annual.group.harm) < MAJOR_SHARE:
+        return False
+    harm = annual.group.harm
+
+    def measure(year: YearlyTotal) -> float:
+        faults = (fault for fault in year.faults if fault.source.cause in annual.group.causes)
+        return year.restrict_to(faults).mean_of(ANNUAL_HARMS[harm])
+
+    return measure(effect.before) - measure(effect.after) < MIN_EFFECT * annual.amounts[harm]
 
 
 def _fix_others(evaluator: FixEvaluator, plan: Plan) -> Plan:

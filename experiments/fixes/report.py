@@ -73,7 +73,7 @@ def _format_effect(effect: AnnualEffect) -> Iterator[Table | str]:
     yield compact_table(
         ["In an average year", "now", "with all changes (95 % CI)"], *rows, text_columns=None
     )
-    if effect.losses:
+    if effect.cost:
         yield wrap_item(f"Cost: per year, {effect.cost}.")
 
 

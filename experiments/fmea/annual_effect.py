@@ -13,7 +13,7 @@ from sengu.experiments.api.annual_table import HEADLINE, format_mean, formatter_
 from sengu.experiments.results.formatting import format_percent, format_seconds
 from sengu.experiments.results.metrics import WORST_YEAR
 from sengu.experiments.spec.phrases import join_words
-from sengu.experiments.study.analysis.materiality import WEIGHTS_S, may_gain
+from sengu.experiments.study.analysis.materiality import WEIGHTS_S, judge_harm, may_gain
 from sengu.experiments.study.analysis.recommendation import recommend_by_year
 
 if TYPE_CHECKING:
@@ -147,8 +147,9 @@ class AnnualEffect(NamedTuple):
 
     @property
     def cost(self) -> str:
-        """The `losses` as a clause; empty if there are none."""
-        losses = self._describe(self.losses, "rise")
+        """The `losses`, and any other mean that rises clearly, as a clause; or empty."""
+        rising = [harm for harm in HEADLINE if judge_harm(harm, self.before, self.after) == "worse"]
+        losses = self._describe([*self.losses, *rising], "rise")
         if "long_split_brains" in self.losses:
             risks = (format_percent(year.risk().estimate) for year in (self.before, self.after))
             losses = losses or "the split-brain risk rises from {} to {}".format(*risks)

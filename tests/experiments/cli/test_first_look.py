@@ -103,7 +103,9 @@ def test_a_design_is_simulated_as_it_is(
     assert out.count("Cause: ") == 3
     assert "Next: sengu review sentinel-2-hosts" in out
     assert not [line for line in out.splitlines() if line.startswith(" " * 5 + "#")]
-    assert len(out.splitlines()) <= 50
+    answer, _, changes = out.partition("\nChanges, ")
+    assert len(answer.splitlines()) <= 44
+    assert len(changes.splitlines()) <= 30
     assert [path.name for path in Path().iterdir()] == ["sentinel.conf"]
 
 

@@ -78,6 +78,8 @@ def test_a_harm_that_rises_is_a_cost():
     effect = AnnualEffect(year_with(down_s=120, split_brain_s=900), year_with(down_s=300))
     text = render_text(format_changes(plan_with("a=1", effect=effect)))
     assert "Cost: per year, downtime rises from 2 min to 5 min." in text
+    brief = AnnualEffect(year_with(down_s=900, split_brain_s=29), year_with(split_brain_s=55))
+    assert brief.cost == "split brain rises from 29 s to 55 s"
 
 
 def test_the_command_keeps_overrides_and_files(tmp_path, monkeypatch, capsys):

@@ -8,7 +8,7 @@ from sengu.experiments.commands.faults.answer import analyse_design
 from sengu.experiments.fixes.candidates import proposed_changes, undoes
 from sengu.experiments.fixes.changed_design import ChangedEvaluator
 from sengu.experiments.fixes.incident_sample import IncidentSample
-from sengu.experiments.fixes.plan import Plan, _confirm, _drop_contradiction
+from sengu.experiments.fixes.plan import Plan, _confirm, _drop_contradiction, _match_findings
 from sengu.experiments.fixes.proposals import describe_steps
 from sengu.experiments.fixes.ranking import Finalist, choose
 from sengu.experiments.fixes.steps import check_step, mark_dependencies
@@ -109,6 +109,14 @@ def test_a_fix_that_contradicts_a_step_is_not_listed(faults):
     finding = _drop_contradiction(plan.findings[0]._replace(remedy=Remedy(change, "")), plan)
     assert finding.remedy is None
     assert "does not work together with the recommended changes" in finding.advice
+
+
+def test_a_step_is_not_credited_with_a_harm_that_remains(faults):
+    """A step that only moves a weakness would end the search for a real fix."""
+    plan, evaluator = faults._plan, faults._evaluator
+    unchanged = Plan(plan.steps, plan.effect._replace(after=plan.effect.before))
+    assert _match_findings(evaluator, plan, plan.findings[:1]).reduced_by
+    assert not _match_findings(evaluator, unchanged, plan.findings[:1]).reduced_by
 
 
 def test_the_sample_has_the_harm_of_overlapping_faults():
