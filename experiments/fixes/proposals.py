@@ -16,6 +16,7 @@ from sengu.experiments.spec.phrases import join_words, pluralise
 if TYPE_CHECKING:
     from sengu.experiments.api.designs import Design
     from sengu.experiments.fixes.plan import Plan
+    from sengu.experiments.fixes.steps import PlanStep
     from sengu.experiments.fmea.remedy import Remedy
 
 POWER_CONTROL: Final = "power control that survives a partition"
@@ -88,12 +89,22 @@ def describe_steps(plan: Plan) -> list[Proposal]:
             label=str(number),
             remedy=step.remedy,
             settings=step.settings,
-            results=(step.example.text,) if step.example else (),
+            results=tuple(_describe_step(step, plan.steps[: number - 1])),
             findings=tuple(finding for finding, by in plan.reduced_by.items() if by == number),
             completed_by=step.completed_by,
         )
         for number, step in enumerate(plan.steps, 1)
     ]
+
+
+def _describe_step(step: PlanStep, earlier: Sequence[PlanStep]) -> Iterator[str]:
+    if step.example:
+        yield step.example.text
+    hosts = {*step.remedy.change.new_hosts}
+    for number, other in enumerate(earlier, 1):
+        if hosts.intersection(other.remedy.change.new_hosts):
+            yield f"It shares the new host of step {number}."
+            return
 
 
 def describe_separate_fixes(plan: Plan) -> list[Proposal]:
