@@ -79,7 +79,8 @@ BAD = [
         "unknown verb 'vanish'; the verbs are kill, restart, down, hang, slow, disk-stall, "
         "isolate, cut, loss, delay, starve, detour, resolv-conf, latent, logins, swap, "
         "kill-backend, shutdown, reboot, drain, evict, stop-all, rolling-update, fence, reload, "
-        "switchover, disk-full, partition, flap",
+        "switchover, disk-full, partition, flap, "
+        "stop-replication",
     ),
     ("partition a01, a02 at 60s", "'a01,': list the hosts of one side without spaces, as in a,b"),
     (
