@@ -37,7 +37,7 @@ def find_named_lanes(
     Of several instances, that is the one on the named host, or else the one with most to show.
     """
     mark_counts = Counter(mark.lane for mark in marks)
-    named = []
+    named: list[str] = []
     for store, cause in causes:
         foreign = {*_list_foreign_lanes(world, store)}
         candidates = defaultdict(list)
