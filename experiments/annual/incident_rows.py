@@ -34,6 +34,18 @@ class IncidentRow(NamedTuple):
     spared: tuple[str, ...] | None = None
 
 
+class FaultPair(NamedTuple):
+    """A second fault during the incident of ``row``, whose harm is the excess of the two.
+
+    Its delay and its duration are None if a stored table lacks them.
+    """
+
+    row: IncidentRow
+    second: IncidentSource
+    delay_s: float | None = None
+    second_s: float | None = None
+
+
 def list_incident_rows(years: DrawnYears) -> Iterator[IncidentRow]:
     """Yield the incidents of the annual model, without the corrections for overlaps."""
     model = years.model
@@ -48,6 +60,24 @@ def list_incident_rows(years: DrawnYears) -> Iterator[IncidentRow]:
             if source.duration is not None and injection.quantile is not None:
                 lasts_s = source.duration.value_at(injection.quantile)
             yield IncidentRow(source, per_year, harm, lasts_s, masters, injection.spared)
+
+
+def list_pairs(years: DrawnYears) -> Iterator[FaultPair]:
+    """Yield the corrections for overlaps, except those that cannot occur."""
+    model = years.model
+    details = model.table.pair_details
+    singles = sum(cell.size for cell in model.table.cells)
+    for index, (first, second) in enumerate(model.table.overlaps.sources.tolist()):
+        if (per_year := float(model.frequencies[singles + index])) <= 0:
+            continue
+        row = IncidentRow(model.sources[first], per_year, model.harms[singles + index], None)
+        if details is None:
+            yield FaultPair(row, model.sources[second])
+            continue
+        first_s, delay_s, second_s = details.times_s[index].tolist()
+        masters = find_masters(model.table, int(details.states[index]))
+        row = row._replace(lasts_s=first_s, masters=masters)
+        yield FaultPair(row, model.sources[second], delay_s, second_s)
 
 
 def find_masters(table: IncidentTable, state: int) -> tuple[str, ...] | None:

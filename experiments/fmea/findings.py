@@ -42,7 +42,7 @@ SHOWN: Final = QUICK.findings
 
 NOT_REPRODUCED: Final = "unknown, since no trial of one fault does this harm"
 
-PAIR_NOT_REPRODUCED: Final = "unknown, since no trial with their mean durations does this harm"
+PAIR_NOT_REPRODUCED: Final = "unknown, since no trial of the two faults does this harm"
 
 NO_FIX: Final = "A short search found none; sengu improve tries more changes."
 

@@ -7,13 +7,20 @@ twice a year and a lasting outage once in a century, and these have different ca
 from __future__ import annotations
 
 import math
+from bisect import bisect_left
 from collections import defaultdict
 from collections.abc import Iterable, Iterator, Mapping, Sequence
+from itertools import accumulate
 from typing import TYPE_CHECKING, Final, NamedTuple
 
 from sengu.experiments.annual.distribution import DrawnYears
 from sengu.experiments.annual.harm import MEASURED, NEGLIGIBLE
-from sengu.experiments.annual.incident_rows import IncidentRow, list_incident_rows
+from sengu.experiments.annual.incident_rows import (
+    FaultPair,
+    IncidentRow,
+    list_incident_rows,
+    list_pairs,
+)
 from sengu.experiments.fmea.consequences import LONG_S
 from sengu.experiments.study.analysis.materiality import MANY_WRITES, NOTEWORTHY
 from sengu.experiments.study.analysis.year_totals import SimulatedYears
@@ -49,13 +56,6 @@ _LEAST: Final = 0.5
 
 MAJOR_SHARE: Final = 0.1
 """Heuristic: the share of a harm from which two overlapping faults are a group."""
-
-
-class FaultPair(NamedTuple):
-    """A fault that begins during the incident of ``row``, whose harm is the excess of the two."""
-
-    row: IncidentRow
-    second: IncidentSource
 
 
 class HarmGroup(NamedTuple):
@@ -99,23 +99,22 @@ class HarmGroup(NamedTuple):
         return min(self.rate, sum(row.per_year for row in self.rows))
 
     def list_typical_rows(self) -> list[tuple[IncidentRow, float]]:
-        """Return a typical incident for each placement of the masters, and the harm a year there.
-
-        Half of that harm comes from incidents that are no worse than the typical one. Unlike the
-        costliest incident, it hardly depends on the sample.
-        """
+        """Return a typical incident for each placement of the masters, and its harm a year."""
         by_masters = defaultdict[object, list[IncidentRow]](list)
         for row in sorted(self.rows, key=self.measure):
             by_masters[row.masters].append(row)
-        typical = []
-        for rows in by_masters.values():
-            total = left = sum(row.per_year * self.measure(row) for row in rows)
-            for row in rows:
-                left -= row.per_year * self.measure(row)
-                if left <= total / 2:
-                    typical.append((row, total))
-                    break
-        return typical
+        return [
+            (self.find_typical(rows), _sum_harm(rows, self.harm)) for rows in by_masters.values()
+        ]
+
+    def find_typical(self, rows: Sequence[IncidentRow]) -> IncidentRow:
+        """Return the median of some incidents, weighted by their annual harm.
+
+        Unlike the costliest incident, it hardly depends on the sample.
+        """
+        ordered = sorted(rows, key=self.measure)
+        sums = [*accumulate(row.per_year * self.measure(row) for row in ordered)]
+        return ordered[bisect_left(sums, sums[-1] / 2)]
 
     def measure(self, row: IncidentRow) -> float:
         """Return the harm of one incident, in seconds or writes."""
@@ -129,8 +128,9 @@ def group_incidents(year: YearlyTotal) -> list[HarmGroup]:
         if row.per_year > 0:
             by_source[row.source.name].append(row)
     by_causes = defaultdict[object, list[FaultPair]](list)
-    for pair in _list_pairs(year):
-        by_causes[pair.row.source.cause, pair.second.cause].append(pair)
+    if isinstance(year.distribution, DrawnYears):  # Whole years do not record pairs.
+        for pair in list_pairs(year.distribution):
+            by_causes[pair.row.source.cause, pair.second.cause].append(pair)
     faults = _collect_interchangeable(year)
     groups: list[HarmGroup] = []
     for harm in ANNUAL_HARMS:
@@ -166,18 +166,6 @@ def _list_rows(year: YearlyTotal) -> Iterable[IncidentRow]:
     if isinstance(years, SimulatedYears):
         return years.list_incident_rows()
     return list_incident_rows(years) if isinstance(years, DrawnYears) else ()
-
-
-def _list_pairs(year: YearlyTotal) -> Iterator[FaultPair]:
-    """Yield the overlaps of the annual model; whole years do not record them."""
-    if not isinstance(year.distribution, DrawnYears):
-        return
-    model = year.distribution.model
-    singles = sum(cell.size for cell in model.table.cells)
-    for index, (first, second) in enumerate(model.table.overlaps.sources.tolist(), singles):
-        if (per_year := float(model.frequencies[index])) > 0:
-            row = IncidentRow(model.sources[first], per_year, model.harms[index], None)
-            yield FaultPair(row, model.sources[second])
 
 
 def _group_pairs(

@@ -1,12 +1,7 @@
-"""Explain a group of overlapping faults by a trial in which two do more harm than each alone.
-
-The annual model stores only the targets of a pair. The example gives each fault its mean duration,
-and starts the second halfway through the first.
-"""
+"""Explain a group of overlapping faults by a trial that reproduces a typical pair."""
 
 from __future__ import annotations
 
-from collections import defaultdict
 from collections.abc import Iterator, Mapping
 from itertools import islice, product
 from typing import TYPE_CHECKING, Final, NamedTuple
@@ -32,7 +27,7 @@ from sengu.sim.clock import to_seconds
 
 if TYPE_CHECKING:
     from sengu.experiments.annual.estimate import YearlyTotal
-    from sengu.experiments.annual.incident_rows import IncidentRow
+    from sengu.experiments.annual.incident_rows import FaultPair, IncidentRow
     from sengu.experiments.fmea.harm_groups import HarmGroup
     from sengu.experiments.fmea.survey import FaultOutcome
 
@@ -40,11 +35,12 @@ _HOUR_S: Final = 3600
 
 
 class _Attempt(NamedTuple):
-    """Two faults that may reproduce an overlap, and where the masters are before them."""
+    """Two faults that may reproduce a pair with some ``excess`` harm, and where the masters are."""
 
     first: FailureMode
     second: FailureMode
     placement: Placement
+    excess: float
 
 
 def find_pair_example(
@@ -70,9 +66,8 @@ def find_pair_example(
 def _needs_both(
     outcome: FaultOutcome, attempt: _Attempt, group: HarmGroup, evaluator: FixEvaluator
 ) -> bool:
-    """Return whether a trial exceeds its single faults by about as much as the group's pairs."""
-    # Long faults overlap more often, so both may exceed their mean durations.
-    least = group.amount / group.per_year / SIMILAR**2
+    """Return whether a trial exceeds its single faults by about as much as its pair does."""
+    least = attempt.excess / SIMILAR
     excess = outcome.amount_of(group.harm)
     is_total = group.harm == "lost writes" and bool(outcome.erased)
     if not outcome.reason_of(group.harm) or (excess < least and not is_total):
@@ -89,23 +84,34 @@ def _needs_both(
 def _list_attempts(
     group: HarmGroup, year: YearlyTotal, evaluator: FixEvaluator
 ) -> Iterator[_Attempt]:
-    """Yield the targets of the pairs in each placement of the masters, the likeliest first."""
-    amounts = defaultdict[object, float](float)
-    pairs = {}
-    for pair in group.pairs:
-        names = pair.row.source.name, pair.second.name
-        amounts[names] += pair.row.per_year * group.measure(pair.row)
-        pairs[names] = pair
+    """Yield the pairs as faults to inject, the most typical first."""
+    typical = group.measure(group.find_typical(group.rows))
     starts = []
-    for masters, share in year.placements.items():
-        placement, stand_ins = locate_masters(evaluator.design.spec, masters)
-        weight = share / 2 ** (len(placement.moves) + bool(stand_ins))
-        starts += ((weight * amounts[key], pairs[key], placement, stand_ins) for key in pairs)
-    for _, (row, source), placement, stand_ins in sorted(starts, key=lambda start: -start[0]):
-        if first := _build_fault(row, stand_ins, BEGINS_NS, evaluator):
-            at_ns = _round_ns(to_seconds(BEGINS_NS + (first.lasts_ns or BEGINS_NS) // 2))
-            if second := _build_fault(row._replace(source=source), stand_ins, at_ns, evaluator):
-                yield _Attempt(first, second, placement)
+    for pair in group.pairs:
+        excess = group.measure(pair.row)
+        likeness = min(excess / typical, typical / excess)
+        shares = year.placements if pair.row.masters is None else {pair.row.masters: 1.0}
+        for masters, share in shares.items():
+            placement, stand_ins = locate_masters(evaluator.design.spec, masters)
+            weight = likeness * share / 2 ** (len(placement.moves) + bool(stand_ins))
+            starts.append((weight, pair, placement, stand_ins))
+    for _, pair, placement, stand_ins in sorted(starts, key=lambda start: -start[0]):
+        if faults := _build_faults(pair, stand_ins, evaluator):
+            first, second = faults
+            yield _Attempt(first, second, placement, group.measure(pair.row))
+
+
+def _build_faults(
+    pair: FaultPair, stand_ins: Mapping[str, str], evaluator: FixEvaluator
+) -> tuple[FailureMode, FailureMode] | None:
+    """Return both faults. Without a known delay, the second begins halfway through the first."""
+    if (first := _build_fault(pair.row, stand_ins, BEGINS_NS, evaluator)) is None:
+        return None
+    delay_s = to_seconds(first.lasts_ns) / 2 if pair.delay_s is None else pair.delay_s
+    at_ns = _round_ns(to_seconds(BEGINS_NS) + delay_s)
+    row = pair.row._replace(source=pair.second, lasts_s=pair.second_s)
+    second = _build_fault(row, stand_ins, at_ns, evaluator)
+    return (first, second) if second else None
 
 
 def _build_fault(
@@ -115,10 +121,10 @@ def _build_fault(
         return None
     spec = evaluator.profile.faults.get(row.source.cause)
     lasts_ns = default_duration_ns(faults[0])
-    if spec and spec.lasts:
+    if row.source.duration and row.lasts_s:
+        lasts_ns = _round_ns(row.lasts_s)
+    elif spec and spec.lasts:
         lasts_ns = _round_ns(spec.lasts.mean_s)
-    elif row.source.duration:
-        lasts_ns = _round_ns(row.source.duration.value_at(0.5))
     return build_failure_mode(evaluator.design.spec, faults, lasts_ns, spec, at_ns)
 
 
