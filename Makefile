@@ -20,7 +20,7 @@ export OPENBLAS_NUM_THREADS := 1
 unexport PYTHONDONTWRITEBYTECODE
 
 .DELETE_ON_ERROR:
-.PHONY: help demo notebooks lint check test long tiers slow coverage validate campaign repetitions \
+.PHONY: help demo notebooks lint check test long tiers slow coverage validate campaign exact repetitions \
 	bench bench-peers docs clean
 
 help:
@@ -82,10 +82,13 @@ validate: .venv/.dev ## models against measurements, and the coverage of confide
 	$(BIN)/python -m tests.validation
 	for name in $(INTERVALS); do $(BIN)/python -m tests.validation.coverage.$$name || exit; done
 
-campaign: .venv/.dev $(if $(CAMPAIGN),,repetitions) ## each shortcut against its slow path, on generated designs (hours); a part: CAMPAIGN="restored --designs 20"
+campaign: .venv/.dev $(if $(CAMPAIGN),,exact repetitions) ## each shortcut against its slow path, on generated designs (hours); a part: CAMPAIGN="restored --designs 20"
 	$(BIN)/python -m tests.validation.campaign $(CAMPAIGN)
 
-repetitions: .venv/.test ## the first part of the campaign: slow tests with their remaining seeds
+exact: .venv/.test ## a part of the campaign: overlapping faults against their closed forms (30 min)
+	$(BIN)/python -m tests.validation.campaign.exact
+
+repetitions: .venv/.test ## a part of the campaign: slow tests with their remaining seeds
 	$(BIN)/pytest -m campaign --durations=25
 
 BENCHMARKS := annual speed scaling size memory reading decisions answers parallel

@@ -15,7 +15,11 @@ from typing import Final, NamedTuple
 import numpy as np
 from numpy.typing import NDArray
 
-from sengu.experiments.results.statistics.interval import UNDERSAMPLED_CAUSES, Interval
+from sengu.experiments.results.statistics.interval import (
+    UNDERSAMPLED_CAUSES,
+    UNSEEN_OVERLAPS,
+    Interval,
+)
 from sengu.sim.clock import YEAR_S
 
 Floats = NDArray[np.float64]
@@ -98,7 +102,8 @@ class UnseenOverlaps:
         if mean.high is None or unseen <= _MATERIAL * mean.high:
             return mean
         high = min(largest, mean.estimate + hypot(mean.high - mean.estimate, unseen))
-        return replace(mean, high=high, thin=True, method=f"{mean.method}; {UNDERSAMPLED_CAUSES}")
+        method = f"{mean.method}; {UNDERSAMPLED_CAUSES}, and {UNSEEN_OVERLAPS}"
+        return replace(mean, high=high, thin=True, method=method)
 
 
 def _bound_unseen_harm(pairs: _Pairs) -> float:

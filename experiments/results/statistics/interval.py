@@ -32,6 +32,9 @@ UNKNOWN_RATES = "with what is not known of the rates"
 UNDERSAMPLED_CAUSES = "with room for causes that were hardly sampled"
 """Marker in `Interval.method`: the upper bound allows for rare faults (`study/rare_causes.py`)."""
 
+UNSEEN_OVERLAPS = "for unseen overlaps"
+"""Marker in `Interval.method`: the upper bound allows for pairs (`unseen_overlaps.py`)."""
+
 INCIDENT = "incident"
 """The `Interval.period` of a mean that was estimated in incident mode."""
 
@@ -150,7 +153,7 @@ class Interval:
             return f"too few {self.period}s", f"about {self.needed:,} needed"
         if self.p_any_high is not None:
             return "none seen", self.never_seen(lambda bound: number(bound) + unit)
-        if self.thin and self.is_too_wide:
+        if self.thin and self.is_too_wide and UNSEEN_OVERLAPS not in self.method:
             return number(self.estimate) + unit, "rough"
         if not self.thin and self.ci(number, brief=True) == number(self.estimate):
             return number(self.estimate) + unit, ""

@@ -49,6 +49,7 @@ def test_whole_years_allow_for_a_pair_that_they_missed():
     answer = case.answers["writes_lost"]
     assert lost.estimate < 1000 and lost.thin
     assert answer < lost.high < 4 * answer
+    assert lost.ci() in lost.text()
 
 
 @pytest.mark.parametrize(("gap_min", "splits"), [(14, 3), (16, 1)])

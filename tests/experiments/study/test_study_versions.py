@@ -321,7 +321,7 @@ def test_a_newer_format_names_the_required_version(tmp_path: Path) -> None:
     document = stored(format=spec_json.FORMAT + 1, version="9.1.0")
     (tmp_path / "spec.json").write_text(json.dumps(document))
     with pytest.raises(
-        StudyRefused, match=r"has storage format 9.* upgrade to sengu 9\.1\.0 or later"
+        StudyRefused, match=r"has storage format 10.* upgrade to sengu 9\.1\.0 or later"
     ):
         read_document(tmp_path)
 
