@@ -39,6 +39,8 @@ def test_a_stored_study_names_the_long_fault(tmp_path):
     [reopened] = sengu.open_study(tmp_path / "study")._stored.estimates.summaries
     assert next(iter(summary.by_cause("writes_lost_per_year"))) == "replication-cut"
     assert reopened.numbers == summary.numbers
+    drawn = sengu.open_study(tmp_path / "study").years["writes_lost"]
+    assert contains(summary.numbers["writes_lost_per_year"], drawn.mean())
 
 
 def test_whole_years_allow_for_a_pair_that_they_missed():

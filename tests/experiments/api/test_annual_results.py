@@ -179,7 +179,9 @@ def test_drawn_years_give_the_printed_figures_and_an_annual_slo(sweep: Any) -> N
     minutes, row = years["total_downtime_s"] / 60, sweep.frame.iloc[0]
     assert {*years["method"]} == {"drawn"}
     assert minutes.quantile(0.95) == pytest.approx(row["downtime_min_p95"], rel=0.01)
-    assert years["writes_lost"].mean() == pytest.approx(row["writes_lost_per_year"], rel=0.05)
+    assert years["split_brain_s"].mean() == pytest.approx(row["split_brain_s_per_year"], rel=0.05)
+    # Only a pair of faults loses writes here, and it is too rare for the drawn years.
+    assert years["writes_lost"].median() == 0 < row["writes_lost_per_year"] < 1
     annual, monthly = (sweep.check_slo(0.999999, per=per) for per in ("year", "month"))
     chance = annual.frame["chance"][0]
     assert chance == pytest.approx((minutes > 0.52596).mean(), abs=0.01)
