@@ -66,7 +66,7 @@ def inject(
         faults: the fault and its time, such as ``kill redis@a01 at 60s``. Verbs: kill, restart,
             down, hang, slow, disk-stall, starve, isolate, cut, loss, delay, detour, resolv-conf,
             latent, logins, swap, kill-backend, shutdown, reboot, drain, evict, fence, reload,
-            switchover, disk-full, partition, flap.
+            switchover, disk-full, partition, flap, stop-replication.
         trials: the number of trials.
         until: when to stop. Default: 5min after the last fault.
         seed: the same seed gives the same numbers.
