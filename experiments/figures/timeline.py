@@ -139,14 +139,23 @@ def plot_timeline(
         _add_legend(ax, lanes)
         set_heading(ax, title, subtitle)
         hidden_lanes = intervals["lane"].nunique() - len(lanes)
-        omitted = f"{pluralise(hidden_lanes, 'more row')} not shown. " * (hidden_lanes > 0)
-        label_note = "Log events are labelled where there is room." * (not marks.empty)
-        set_footnote(ax, f"{BREAK_NOTE} " * bool(bands) + omitted + label_note)
+        _add_footnote(ax, hidden_lanes, has_breaks=bool(bands), has_marks=not marks.empty)
         if grow:
             ensure_height(ax, _min_height_ems(lanes))
         apply_layout(ax)
         ax.set_yticks(_draw_lanes(ax, lanes, bands, unit_s), names)
     return ax
+
+
+def _add_footnote(ax: Axes, hidden_lanes: int, *, has_breaks: bool, has_marks: bool) -> None:
+    notes = []
+    if has_breaks:
+        notes.append(BREAK_NOTE)
+    if hidden_lanes:
+        notes.append(f"{pluralise(hidden_lanes, 'more row')} not shown.")
+    if has_marks:
+        notes.append("Log events are labelled where there is room.")
+    set_footnote(ax, " ".join(notes))
 
 
 def _build_lane(

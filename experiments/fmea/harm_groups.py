@@ -139,13 +139,22 @@ def group_incidents(year: YearlyTotal) -> list[HarmGroup]:
             own += _group(rows, harm, faults[name])
         for pairs in by_causes.values():
             own += _group_pairs(pairs, harm, year)
-        groups += sorted(own, key=lambda group: -group.amount)
+        own.sort(key=lambda group: -group.amount)
+        scale = _find_net_share(year, harm)
+        groups += (group._replace(amount=scale * group.amount) for group in own)
     return groups
 
 
 def is_negligible(harm: HarmKind, totals: Mapping[HarmKind, float]) -> bool:
     """Return whether nobody would change a design for its annual total of a harm."""
     return totals[harm] < NEGLIGIBLE[ANNUAL_HARMS[harm]]
+
+
+def _find_net_share(year: YearlyTotal, harm: HarmKind) -> float:
+    """Return the share of a harm that no other fault prevents, as a dead monitor a split brain."""
+    means = [fault.mean_of(ANNUAL_HARMS[harm]) for fault in year.faults]
+    gross = sum(mean for mean in means if mean > 0)
+    return min(1.0, year.mean_of(ANNUAL_HARMS[harm]) / gross) if gross else 1.0
 
 
 def _collect_interchangeable(year: YearlyTotal) -> Mapping[str, Sequence[YearlyFault]]:

@@ -6,7 +6,7 @@ than its file says. A placement is simulated as the design with that host as its
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterable, Mapping
+from collections.abc import Collection, Iterable, Iterator, Mapping
 from typing import TYPE_CHECKING, Final, NamedTuple
 
 if TYPE_CHECKING:
@@ -107,5 +107,16 @@ def _move_master(design: DesignSpec, store: str, host: str) -> list[str]:
                 settings.append(f"mysqlfailover.{key}.master={host}")
                 if monitor.slaves:
                     settings.append(f"mysqlfailover.{key}.slaves={others}")
-        return settings
+        return [*settings, *_move_addresses(design, store, master, host)]
     return []
+
+
+def _move_addresses(design: DesignSpec, store: str, old: str, new: str) -> Iterator[str]:
+    """Yield the overrides that move the addresses of a store's clients with its master."""
+    pools = (application.stores.get(store) for application in design.applications.values())
+    if not any(pool and pool.resolver == "address" for pool in pools):
+        return
+    for name, address in design.address.items():
+        if address.hosts[0] == old and new in address.hosts:
+            hosts = sorted(address.hosts, key=lambda host: host != new)
+            yield f"address.{name}.hosts=[{', '.join(hosts)}]"

@@ -27,6 +27,7 @@ from sengu.experiments.simulation.trials.runner import TrialRunner
 from sengu.experiments.simulation.trials.trial import Trial, TrialConfig
 from sengu.experiments.spec.catalogue import load_profile
 from sengu.experiments.spec.fleet import Fleet
+from sengu.experiments.spec.profile import PeopleSpec
 from sengu.experiments.spec.symmetry import HostSymmetry
 from sengu.experiments.study.worker_map import worker_map
 from sengu.models.assembly.design.design import DesignSpec
@@ -490,6 +491,11 @@ def _await_recovery(trial: Trial) -> int:
     return 0 if service.availability_class in _HARMFUL else waited_ns
 
 
+def load_operators(profile: str) -> PeopleSpec | None:
+    """Return the operators of a shipped profile; None for an empty name."""
+    return load_profile(profile)[1].people if profile else None
+
+
 class _RunnerCache:
     """A per-process LRU cache of up to `MAX_WORLDS` trial runners."""
 
@@ -508,7 +514,7 @@ class _RunnerCache:
         else:
             del self._entries[MAX_WORLDS - 1 :]
             recorder = ConsequenceRecorder(fleet)
-            people = load_profile(operators)[1].people if operators else None
+            people = load_operators(operators)
             config = TrialConfig(fleet.design if fleet else design, (), 0, seed, people=people)
             runner = TrialRunner(config, recorder.attach)
         self._entries.insert(0, (key, runner, recorder))

@@ -27,6 +27,7 @@ from sengu.experiments.fmea.contrast import QUOTED
 from sengu.experiments.fmea.evaluator import FixEvaluator
 from sengu.experiments.fmea.findings import SHOWN, Finding
 from sengu.experiments.fmea.safeguards import describe_safeguards
+from sengu.experiments.fmea.survey import load_operators
 from sengu.experiments.fmea.verdict import DesignVerdict
 from sengu.experiments.simulation.maps import map_nested
 from sengu.experiments.simulation.trials.trial import TrialConfig
@@ -297,7 +298,9 @@ def _choose_subject(
 def _record_key_scenes(finding: Finding, subject: Design) -> tuple[Scene, Scene, Scene]:
     """Run the worst trial of a finding again, and pick its scenes."""
     outcome, design = finding.outcome, Design.of(subject, finding.settings).spec
-    config = TrialConfig(design, outcome.mode.script, parse_duration(outcome.until), finding.seed)
+    until_ns = parse_duration(outcome.until)
+    people = load_operators(outcome.mode.operators)
+    config = TrialConfig(design, outcome.mode.script, until_ns, finding.seed, people=people)
     _, scenes = record_scenes(config)
     end_s = to_seconds(config.until_ns - config.first_fault_ns)
     return pick_key_scenes(scenes, end_s, "down" if finding.harm == "outage" else "split-brain")

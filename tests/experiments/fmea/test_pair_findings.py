@@ -45,6 +45,10 @@ def test_a_long_fault_that_meets_a_crash_is_a_finding(kind, on, days, harm, caus
     # The master crashes once a year, and meets the long fault for that share of the time.
     assert pair.per_year == pytest.approx(days / 365, rel=0.3)
     assert {"long", "crash"} <= {row[0] for row in list_share_rows(year, shown)}
+    (split,) = (each for each in shown if each.sources == ("crash",) and each.harm == "split brain")
+    # Its cause is the same on both servers only if the address moves with the master.
+    assert split.annual.targets == ["mysql@db1", "mysql@db2"]
+    assert split.annual.amounts["split brain"] <= 1.001 * year.mean_of("split_brain_s")
     path = tmp_path / "design.yaml"
     path.write_text(MONITORED.text)
     *_, replay = format_findings([pair], [str(path)])
