@@ -113,10 +113,10 @@ def _move_master(design: DesignSpec, store: str, host: str) -> list[str]:
 
 def _move_addresses(design: DesignSpec, store: str, old: str, new: str) -> Iterator[str]:
     """Yield the overrides that move the addresses of a store's clients with its master."""
-    pools = (application.stores.get(store) for application in design.applications.values())
-    if not any(pool and pool.resolver == "address" for pool in pools):
-        return
+    uses = (application.stores.get(store) for application in design.applications.values())
+    direct = (use for use in uses if use and use.resolver == "address" and not use.haproxy)
+    names = {use.lookup or next(iter(design.address)) for use in direct}
     for name, address in design.address.items():
-        if address.hosts[0] == old and new in address.hosts:
+        if name in names and address.hosts[0] == old and new in address.hosts:
             hosts = sorted(address.hosts, key=lambda host: host != new)
             yield f"address.{name}.hosts=[{', '.join(hosts)}]"
