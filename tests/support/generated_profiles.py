@@ -50,10 +50,11 @@ def generate_profile(seed: int, design: Block) -> Block:
 
 
 def _generate_long_fault(random: Random, design: Block) -> Block:
-    """Return a fault of days. Redundancy should make it nearly harmless alone."""
-    choices = [("down", "stores")]
+    """Return a fault of days, on a host or on a program that redundancy should cover."""
+    choices: list[tuple[str, object]] = [("down", [random.choice([*design["hosts"]])])]
     choices += [("stop-replication", kind) for kind in ("mysql", "redis") if kind in design]
-    choices += [("down", kind) for kind in ("mysqlfailover", "sentinel") if kind in design]
+    monitors = {"mysqlfailover": "mysqlfailover", "sentinel": "sentinels"}
+    choices += [("down", on) for block, on in monitors.items() if block in design]
     kind, on = random.choice(choices)
     return {"fault": kind, "on": on, "mtbf": "3y", "lasts": _lognormal(5 * 86400)}
 
