@@ -171,9 +171,8 @@ class Race:
         """Return the net gain of a change on all incidents; 0 if that is not worth a step."""
         gains_s = (self._harms_s - self._measure(change)).sum(axis=0)
         original_s = float(self._sample.measure(()).sum())
-        least_s = max(
-            _MIN_SHARE_LEFT * self.left_s, price_hosts_s(len(change.new_hosts), original_s)
-        )
+        hosts = len(change.new_hosts) + change.adds_site  # Heuristic: a site counts as a host.
+        least_s = max(_MIN_SHARE_LEFT * self.left_s, price_hosts_s(hosts, original_s))
         net_s = float(gains_s.sum())
         return net_s if net_s >= least_s and self._is_material(gains_s) else 0.0
 
