@@ -113,11 +113,10 @@ class StepSearch:
         return None
 
     def _is_acceptable(self, step: PlanStep, gain_s: float) -> bool:
-        """A step adds no lasting split brain or large loss, and a small one no serious cost."""
+        """Rare faults aside, a step adds no split brain or large loss; a small one no outage."""
         remedy = step.remedy
-        if remedy.objection or list_new_losses(remedy):
-            return False
-        if gain_s < HOST_GAIN_S and any(cost.is_serious for cost in remedy.regressions):
+        costs = remedy.regressions if gain_s < HOST_GAIN_S else list_new_losses(remedy)
+        if remedy.objection or any(cost.is_serious and not cost.is_rare for cost in costs):
             return False
         design = self._evaluator.build(Scenario(step.settings))
         return design is not None and not splits_without_faults(design)

@@ -9,7 +9,7 @@ from sengu.experiments.api.annual_table import HEADLINE
 from sengu.experiments.api.prices import list_paid_hosts
 from sengu.experiments.fixes.changed_design import ChangedEvaluator
 from sengu.experiments.fixes.screening import list_moves, list_regressions, replay_worst
-from sengu.experiments.fmea.changes import is_reduced, is_serious, measure_trials
+from sengu.experiments.fmea.changes import is_reduced, measure_trials, worsened_harm
 from sengu.experiments.fmea.evaluator import BASELINE, FixEvaluator, Scenario, Settings
 from sengu.experiments.fmea.findings import SHOWN, Finding, describe_harm
 from sengu.experiments.fmea.harm_groups import ANNUAL_HARMS
@@ -99,12 +99,15 @@ def mark_dependencies(evaluator: FixEvaluator, steps: Sequence[PlanStep]) -> Ite
 
 def _removes_cost(evaluator: FixEvaluator, later: PlanStep, step: PlanStep) -> bool:
     cost = step.remedy.worst_cost
-    if cost is None or fault_row(cost.outcome).longest_harm.is_brief:
+    if cost is None or (cost.harm == "outage" and fault_row(cost.outcome).worst.is_brief):
         return False
     after = evaluator.replay_one(Scenario(later.settings, cost.placement), cost.mode)
     if after is None or not fault_row(after).duration_of(cost.harm).is_brief:
         return False
-    return is_reduced(cost.outcome, after, cost.harm) and not is_serious(cost.before, after)
+    return (
+        is_reduced(cost.outcome, after, cost.harm)
+        and worsened_harm(cost.before, after) != cost.harm
+    )
 
 
 def _only_moves(evaluator: FixEvaluator, change: ProposedChange, finding: Finding) -> bool:
