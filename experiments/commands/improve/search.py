@@ -98,7 +98,8 @@ class Search:
             design = self._build(step.settings)
             assert design is not None
             year = estimate_effect(self._evaluator, step.settings).after
-            steps.append(Variant(changes=(plan.merge(count),), design=design, **vars(year)))
+            changes = tuple(each.remedy.change for each in plan.steps[:count])
+            steps.append(Variant(changes=changes, design=design, **vars(year)))
         good = [step for step in steps if self._is_worthwhile(step, result.baseline)]
 
         def select_others(variants: Iterable[Variant]) -> list[Variant]:

@@ -17,6 +17,7 @@ from sengu.experiments.fmea.evaluator import Regression
 from sengu.experiments.spec.phrases import lowercase_first
 from sengu.experiments.study.analysis.materiality import judge_harm, may_gain
 from sengu.models.assembly.design.design import DesignSpec
+from sengu.models.base.changes import merge_settings
 from sengu.models.base.system import ProposedChange
 
 
@@ -46,7 +47,7 @@ class Variant(YearlyTotal):
     @property
     def settings(self) -> tuple[str, ...]:
         """The changes as ``--set`` overrides, without duplicates (two may add the same host)."""
-        return tuple(dict.fromkeys(value for change in self.changes for value in change.settings))
+        return merge_settings(*(value for change in self.changes for value in change.settings))
 
     @property
     def added_latency_ns(self) -> int:
