@@ -57,8 +57,11 @@ class Remedy(NamedTuple):
 
     @property
     def main_costs(self) -> list[Regression]:
-        """The fault that gets worst, and the loss of a host if its failover gets slower."""
+        """The fault that gets worst, a newly serious loss of a host or site, a slower failover."""
         costs = [*filter(None, [self.worst_cost])]
+        losses = [cost for cost in self.regressions if cost.is_serious and cost.mode.fault.is_loss]
+        if not any(cost.mode.fault.is_loss for cost in costs):
+            costs += losses[:1]
         if not any(cost.is_slower_failover for cost in costs):
             costs += [cost for cost in self.regressions if cost.is_slower_failover][:1]
         return costs

@@ -102,6 +102,14 @@ def test_a_step_that_needs_the_next_says_so():
     assert "Do not stop" not in second
 
 
+def test_a_fatal_loss_is_printed_beside_a_worse_cost(faults):
+    """A user would not learn that the design no longer survives the loss of a host."""
+    (step,) = make_steps(faults._evaluator, "redis.shop.min-replicas-to-write=1")
+    other = next(cost for cost in step.remedy.regressions if not cost.mode.fault.is_loss)
+    costs = step.remedy._replace(worst_cost=other).main_costs
+    assert [cost.mode.fault.is_loss for cost in costs[:2]] == [False, True]
+
+
 def test_a_fix_that_contradicts_a_step_is_not_listed(faults):
     """Two changes would move the same program to different hosts."""
     plan = faults._plan

@@ -154,7 +154,8 @@ def test_a_slower_failover_is_a_printed_cost():
     """A monitor at another site would turn a wait of 2 minutes into 16, without a word."""
     finding = find(TICKETS, "down east")
     remedy = next(iter(RemedySearch(finding, FixEvaluator(TICKETS, map, [finding.outcome]))))
-    (cost,) = Proposal("A", remedy).list_remarks()
+    needs, cost = Proposal("A", remedy).list_remarks()
+    assert "1 more site" in needs
     assert re.search(r"\(db1\) dies, users wait 16 min \(now (\d+ s|2 min)\)", cost)
 
 
