@@ -35,6 +35,11 @@ TIME_ESTIMATE = re.compile(r"^sengu: (.*, )?about [\d.]+ (s|min|h)( left)?$", re
 """A pipe has these lines in place of a progress bar."""
 
 
+def fold_command(match):
+    """A command is one line, so that it can be pasted. The terminal folds it at its edge."""
+    return "\n".join(re.findall(f".{{1,{COLUMNS}}}", match[0]))
+
+
 def copy_inputs(directory):
     shutil.copytree(Path(__file__).with_name("data"), directory)
     design = (directory / "shop.yaml").read_text()
@@ -67,6 +72,7 @@ def test_several_workers_leave_the_screen_of_one(arguments, tmp_path):
         stderr=subprocess.STDOUT,
         encoding="utf-8",
     )
+    piped = re.sub(r"(?m)^To try them: .*", fold_command, piped)
     assert screen.split() == TIME_ESTIMATE.sub("", piped).split()
     assert len([*shared.glob("worker-*")]) == 2, "one pool must have served the whole command"
     if arguments.startswith("review"):

@@ -228,7 +228,7 @@ def test_improve_does_not_advise_moving_a_weakness(monkeypatch):
     """`improve` would recommend a replica that `sengu FILE` rejects."""
     finding = complete(SYNCHRONOUS, "down pg2")
     change = finding.rejected.change
-    monkeypatch.setattr(improve, "_find_fixes", lambda evaluator: iter([finding]))
+    monkeypatch.setattr(improve, "complete_findings", lambda *_: iter([finding]))
     improvements = sengu.improve(SYNCHRONOUS, "no-faults", workers=1)
     assert not improvements.rows
     assert f"Only moves a weakness elsewhere: {change.text}" in " ".join(str(improvements).split())

@@ -102,7 +102,7 @@ def test_split_brain_risk_counts_years_with_a_long_one(study: Path) -> None:
     bound.
     """
     results = sengu.open_study(study)
-    longest_s = results.tables.incidents.groupby("replication")["split_brain_s"].max()
+    longest_s = results.tables.incidents.groupby("replication")["longest_split_s"].max()
     for threshold_s in (60, int(longest_s.median())):
         (risk,) = results.split_brain_risk(f"{threshold_s}s").itertuples()
         assert risk.chance == (longest_s > threshold_s).sum() / YEARS > 0
