@@ -12,6 +12,7 @@ from pathlib import Path
 
 import pytest
 
+from sengu.experiments.api.terminal import pad_line
 from tests.support.terminal import COLUMNS, run_in_terminal
 
 pytestmark = pytest.mark.skipif(sys.platform == "win32", reason="needs a pseudo-terminal")
@@ -36,8 +37,8 @@ TIME_ESTIMATE = re.compile(r"^sengu: (.*, )?about [\d.]+ (s|min|h)( left)?$", re
 
 
 def fold_command(match):
-    """A command is one line, so that it can be pasted. The terminal folds it at its edge."""
-    return "\n".join(re.findall(f".{{1,{COLUMNS}}}", match[0]))
+    """A command is one line, so that it can be pasted. A word wider than the screen is folded."""
+    return "\n".join(re.findall(f".{{1,{COLUMNS}}}", pad_line(match[0], COLUMNS)))
 
 
 def copy_inputs(directory):
