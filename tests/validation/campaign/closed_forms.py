@@ -2,7 +2,7 @@
 
 A fault with an MTBF of T and a mean duration of D is active for the share u = D / (T + D) of the
 time. Clients offer 50 writes a second. Nothing here calls sengu; the times of single failovers come
-from the programs' timers.
+from single trials.
 """
 
 from __future__ import annotations
