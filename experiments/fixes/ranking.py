@@ -22,7 +22,7 @@ from sengu.experiments.study.analysis.materiality import ANNUAL_SHARE
 from sengu.models.base.system import ProposedChange
 
 HEATS: Final = (6, 8), (14, 5)
-"""Heuristic: the incidents of each heat, and the candidates on existing sites that go on."""
+"""Heuristic: the incidents of each heat, and the candidates on existing sites that advance."""
 
 NEARLY: Final = 0.75
 """Heuristic: a change with this share of the best gain is nearly equal to the best."""

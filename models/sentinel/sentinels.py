@@ -200,7 +200,8 @@ class Sentinels(ManagerOf[RedisStore]):
     def find_answering(self, host: str, preferred: Sentinel | None) -> Sentinel | None:
         """Return the first Sentinel that answers a client on ``host``, trying one of them first."""
         members = self.group.members
-        for sentinel in members if preferred is None else (preferred, *members):
+        in_order = members if preferred is None else (preferred, *members)
+        for sentinel in in_order:
             route = self.network.route(host, sentinel.process.host.name)
             if sentinel.process.running and route.tcp and not sentinel.event_loop.waits_for_disk:
                 return sentinel

@@ -45,7 +45,7 @@ class _StoreState(NamedTuple):
 
 
 class _Replication(NamedTuple):
-    """Who receives the writes of a store.
+    """The recipients of the writes to a store.
 
     Attributes:
         masters: the hosts whose servers accept writes.

@@ -120,7 +120,7 @@ class StoreOf(Entity, Generic[S_co]):
 
     @property
     def total_losses(self) -> int:
-        """How often it was emptied, or rolled back to a dump that nothing refreshes."""
+        """The number of times it was emptied, or rolled back to a dump that nothing refreshes."""
         return 0
 
     @property
@@ -236,7 +236,7 @@ class BranchingStore(StoreOf[R_co]):
 
     @property
     def total_losses(self) -> int:
-        """How often it was emptied, or rolled back to a dump that nothing refreshes."""
+        """The number of times it was emptied, or rolled back to a dump that nothing refreshes."""
         return self.branches.total_losses
 
     def count_exclusive_writes(self, server: Server, others: Collection[Server]) -> float:
