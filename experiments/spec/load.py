@@ -122,11 +122,24 @@ def override_value(
     """
     expanded = expand_short_forms(expand_ranges(document, model), model)
     is_resolver = override.partition("=")[0].endswith(".resolver")
+    if not is_resolver and _has_parents(expanded, override):
+        return apply_override(expanded, model, override)  # No assumed block is affected.
     for path, value, reason in complete_document(document, model, short=short).assumptions:
         is_parent = isinstance(value, dict) and override.startswith(f"{'.'.join(path)}.")
         if is_parent or (is_resolver and reason == REASON and path[0] != "applications"):
             expanded = set_value(expanded, model, path, to_node(value, override_mark(override)))
     return apply_override(expanded, model, override)
+
+
+def _has_parents(document: MappingNode, override: str) -> bool:
+    """Return whether a document has every block on the path of an override."""
+    block = document
+    for key in override.partition("=")[0].split(".")[:-1]:
+        entry = block.entries.get(key)
+        if entry is None or not isinstance(entry.node, MappingNode):
+            return False
+        block = entry.node
+    return True
 
 
 def _validate(document: MappingNode, model: type[M], folder: Path | None) -> M:
