@@ -101,7 +101,10 @@ class _ApplicationRenderer(Renderer):
         check, change = change.split("readiness-check")
         if check:
             yield from _write_readiness_check(change)
-        for (kind, target, key), value in change.values.items():
+        # A new instance takes a share of the load, which needs no setting.
+        rates = {path for path in change.values if path[-1].endswith("rate")}
+        options = {path: value for path, value in change.values.items() if path not in rates}
+        for (kind, target, key), value in options.items():
             if kind not in ("stores", "calls"):
                 raise MissingTextError(key)
             old, new = (getattr(spec, kind)[target] for spec in (change.old, change.new))
@@ -113,6 +116,8 @@ class _ApplicationRenderer(Renderer):
                 yield require(f"the clients of {change.name} {state}")
             elif old.resolver != new.resolver:
                 continue  # The client library's defaults for the new resolver.
+            elif key == "retry-interval" and rates and new.client:
+                continue  # The library's default follows the load of an instance.
             elif key == "runtime" and old.runtime == "jvm":
                 text = f"in the file java.security of {change.name}'s JVM; -D has no effect"
                 yield Step(text, JVM_PROPERTIES, "java.security")

@@ -24,6 +24,7 @@ from sengu.models.base.system import ProposedChange, System
 from sengu.sim.clock import NS_PER_S
 
 if TYPE_CHECKING:
+    from sengu.models.application.spec import ApplicationSpec
     from sengu.models.assembly.design.design import DesignSpec
 
 _ADVISED_TIMEOUT_NS: Final = 30 * NS_PER_S
@@ -149,7 +150,10 @@ def propose_readiness_check(design: DesignSpec, system: System) -> Iterator[Prop
 
 
 def propose_instance(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
-    """Propose one more instance of an application that has only one, or a limited capacity."""
+    """Propose one more instance of an application that has only one, or a limited capacity.
+
+    Rates are per instance, so they are scaled to keep the total load.
+    """
     for name, application in design.applications.items():
         hosts = [*application.instances.values()]
         if (len(hosts) > 1 and application.capacity is None) or hosts[0] in design.assumed_hosts:
@@ -159,14 +163,28 @@ def propose_instance(design: DesignSpec, system: System) -> Iterator[ProposedCha
         added, setting = new_host(site)
         instances = {**application.instances, f"{name}-new": added}
         listed = ", ".join(f"{instance}: {host}" for instance, host in instances.items())
+        rates = (
+            f"applications.{name}.{path}={rate * len(hosts) / len(instances):g}/s"
+            for path, rate in _list_rates(application)
+        )
         yield ProposedChange(
             f"Add an instance of {name} on a new host {describe_location(design, site)}",
-            (setting, f"applications.{name}.instances={{{listed}}}"),
+            (setting, *rates, f"applications.{name}.instances={{{listed}}}"),
             struck=(*hosts, *sites),
             labels=(f"a new instance of {name}",),
             changes_topology=True,
             new_hosts=(added,),
         )
+
+
+def _list_rates(application: ApplicationSpec) -> Iterator[tuple[str, float]]:
+    """Yield the relative path and the value of each rate of one instance."""
+    for store, use in application.stores.items():
+        yield f"stores.{store}.write-rate", use.write_rate
+        if use.reads:
+            yield f"stores.{store}.reads.rate", use.reads.rate
+    for target, call in application.calls.items():
+        yield f"calls.{target}.request-rate", call.request_rate
 
 
 APPLICATION: Final = System(

@@ -164,6 +164,19 @@ def test_a_proposal_is_a_valid_design(design, settings, text):
     assert FixEvaluator(design, map).build(Scenario(change.settings))
 
 
+@pytest.mark.parametrize("use", ["client: redis-py", "reads: {rate: 80/s}"])
+def test_a_new_instance_shares_the_load(use):
+    """Twice the writes would be lost, so the only application host would get no fix."""
+    design = Design.of(SENTINEL, [f"applications.web.stores.shop={{write-rate: 50/s, {use}}}"])
+    (change,) = (each for each in candidate_fixes(design.spec, ()) if "an instance" in each.text)
+    changed = Design.of(design, change.settings).spec
+    store = changed.applications["web"].stores["shop"]
+    assert store.write_rate == 25
+    assert store.reads is None or store.reads.rate == 40
+    unscaled = Design.of(design, [each for each in change.settings if "rate=" not in each]).spec
+    assert list_steps(design.spec, changed) == list_steps(design.spec, unscaled)
+
+
 def test_semi_sync_gets_a_timeout_and_stays_on():
     """A blocked master would be fixed by giving up durability, with no mention of the cost."""
     options = ("master-enabled=master", "slave-enabled=yes", "master-timeout=infinite")
