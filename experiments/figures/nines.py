@@ -18,23 +18,26 @@ from sengu.experiments.figures.size import em
 from sengu.experiments.figures.style import figure_style, harm_colour
 from sengu.experiments.figures.text_table import Column, draw_table
 from sengu.experiments.results.formatting import format_minutes, format_range
-from sengu.experiments.results.metrics import DOWNTIME
-from sengu.experiments.results.wording import choose_formatter
+from sengu.experiments.results.metrics import DOWNTIME, SPLIT_BRAIN_RISK
+from sengu.experiments.results.wording import choose_formatter, format_probability
 
 if TYPE_CHECKING:
     from matplotlib.axes import Axes
 
+    from sengu.experiments.results.statistics.interval import Interval
     from sengu.experiments.results.summary import DesignSummary
 
 _MAX_DESIGN_COLUMNS: Final = 3
 """The maximum number of designs that are shown as columns; more are shown as rows."""
 
+_RISK: Final = SPLIT_BRAIN_RISK.number
 _HEADINGS: Final = {
     "uptime": "availability\n(of time)",
     "uptime_nines": "nines",
     "unserved_minutes_per_year": "downtime\na year",
     "unserved_minutes_p95": "downtime in a\nbad {period} (p95)",
     "split_brain_s_per_year": "split brain\na year",
+    _RISK: "split-brain\nrisk",
     "writes_lost_per_year": "lost writes\na year",
 }
 
@@ -59,13 +62,11 @@ def plot_nines(
     Raises:
         NotDrawable: if a metric is missing.
     """
-    values = {metric: collect_intervals(summaries, metric) for metric in _HEADINGS}
-    headings = [heading.format(period=summaries[0].period) for heading in _HEADINGS.values()]
-    cells = [
-        [value.text_parts(choose_formatter(metric), brief=True) for value in values[metric]]
-        for metric in _HEADINGS
-    ]
-    bars = [_scale_bars(metric, [*map(float, values[metric])]) for metric in _HEADINGS]
+    metrics = [metric for metric in _HEADINGS if metric != _RISK or _has_risk(summaries)]
+    values = {metric: collect_intervals(summaries, metric) for metric in metrics}
+    headings = [_HEADINGS[metric].format(period=summaries[0].period) for metric in metrics]
+    cells = [[_format_cell(metric, value) for value in values[metric]] for metric in metrics]
+    bars = [_scale_bars(metric, [*map(float, values[metric])]) for metric in metrics]
     names = summary_names(summaries)
     if len(names) <= _MAX_DESIGN_COLUMNS:
         names, headings = headings, [wrap_name(name, ax) for name in names]
@@ -80,6 +81,20 @@ def plot_nines(
         set_footnote(ax, interval_note("Below each estimate", all_values) + bar_note)
         draw_table(ax, names, columns, grow=grow)
     return ax
+
+
+def _has_risk(summaries: Sequence[DesignSummary]) -> bool:
+    """Return whether each design has an estimate of the split-brain risk, and one is above 0."""
+    risks = [summary.estimate(_RISK) for summary in summaries]
+    return None not in risks and any(risk.estimate for risk in risks if risk is not None)
+
+
+def _format_cell(metric: str, value: Interval) -> tuple[str, str]:
+    """Return an estimate, and the interval that goes below it."""
+    if metric != _RISK:
+        return value.text_parts(choose_formatter(metric), brief=True)
+    estimate, _, interval = format_probability(value, gap="\n").partition("\n")
+    return estimate, interval.strip("()")
 
 
 def _scale_bars(metric: str, estimates: Sequence[float]) -> list[tuple[str, float]]:

@@ -636,6 +636,18 @@ def test_nines_table_shows_its_uncertainty() -> None:
     assert plot.title.startswith("The designs are down 1 h to 1 h 30 min a year")
 
 
+def test_nines_table_shows_the_split_brain_risk() -> None:
+    """If this fails, a repair's figure lacks the risk, or shows an unseen one as exactly 0."""
+    summaries = metrics(
+        *make_nines_metrics("before", 60.0),
+        ("before", "p_long_split_brain", 0.46, 0.43, 0.52, 99),
+        *make_nines_metrics("after", 20.0),
+        ("after", "p_long_split_brain", 0.0, 0.0, 0.09, 0),
+    )
+    plot = drawn(lambda ax: plot_nines(summaries, ax))
+    assert {"46 %", "43 to 52 %", "at most 9 %"} <= {*plot.words}
+
+
 def test_metrics_table_preserves_missing_bounds() -> None:
     """If this fails, an estimate without a bound acquires one in the data frame."""
     numbers = {
