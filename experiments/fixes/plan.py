@@ -73,11 +73,10 @@ def plan_changes(
         on_plan(plan)
         plan = _confirm(evaluator, _join_fixes(evaluator, fixed))
     plan = _match_findings(evaluator, plan, fixed)  # A finding's own fix may be among the steps.
-    return replace(
-        plan,
-        steps=tuple(mark_dependencies(evaluator, plan.steps)),
-        findings=[_drop_contradiction(finding, plan) for finding in plan.findings],
-    )
+    fixed = [_drop_contradiction(finding, plan) for finding in plan.findings]
+    if year:
+        fixed = [_confirm_fix(evaluator, finding) for finding in fixed]
+    return replace(plan, steps=tuple(mark_dependencies(evaluator, plan.steps)), findings=fixed)
 
 
 def attach_fixes(evaluator: FixEvaluator, plan: Plan) -> Iterator[Finding]:
@@ -211,6 +210,20 @@ def _join_fixes(evaluator: FixEvaluator, findings: Sequence[Finding]) -> Steps:
             ):
                 steps = (*steps, check_step(changed, change, [finding]))
     return steps
+
+
+def _confirm_fix(evaluator: FixEvaluator, finding: Finding) -> Finding:
+    """Estimate a year with a separate fix that has a cost, which a rough estimate can miss."""
+    remedy = finding.remedy
+    if remedy is None or remedy.annual is None or not remedy.annual.is_rough:
+        return finding
+    if not (remedy.annual.losses or remedy.worst_cost):
+        return finding
+    effect = estimate_effect(evaluator, remedy.change.settings)
+    remedy = remedy._replace(annual=effect._replace(expected=remedy.annual.expected))
+    if effect.is_harmful and not remedy.is_unrated:
+        return finding._replace(remedy=None, rejected=remedy._replace(objection="harmful"))
+    return finding._replace(remedy=remedy)
 
 
 def _drop_contradiction(finding: Finding, plan: Plan) -> Finding:

@@ -216,13 +216,25 @@ def is_reduced(before: FaultOutcome, after: FaultOutcome, harm: HarmKind) -> boo
     if harm == "outage" and new.worst.ends < old.worst.ends == PERSON:
         return True
     if harm == "split brain":
-        if set() < {*new.two_masters_of} < {*old.two_masters_of}:
+        if _ends_split_of_one_store(before, after):
             return True  # Each data store needs its own change.
         if old.writes_lost > FEW_WRITES and new.writes_lost > ENOUGH * old.writes_lost:
             return False
     earlier, now = measure_trials(harm, before), measure_trials(harm, after)
     share = ENOUGH_FOR_DELAY if harm == "outage" and old.worst.is_brief else ENOUGH
     return fmean(now) <= share * fmean(earlier) and max(now) <= max(earlier)
+
+
+def _ends_split_of_one_store(before: FaultOutcome, after: FaultOutcome) -> bool:
+    """Return whether some, but not all, data stores are rid of a split brain that matters."""
+    old = {*fault_row(before).two_masters_of}
+    new = {*fault_row(after).two_masters_of}
+    least_s = min(LONG_S, ENOUGH * before.split_brain_s)
+    return set() < new < old and any(
+        trial.two_masters_s_of.get(store, 0.0) >= least_s
+        for trial in before.trials
+        for store in old - new
+    )
 
 
 def measure_trials(harm: HarmKind, outcome: FaultOutcome) -> list[float]:

@@ -8,16 +8,25 @@ from sengu.experiments.commands.faults.answer import analyse_design
 from sengu.experiments.fixes.candidates import proposed_changes, undoes
 from sengu.experiments.fixes.changed_design import ChangedEvaluator
 from sengu.experiments.fixes.incident_sample import IncidentSample
-from sengu.experiments.fixes.plan import Plan, _confirm, _drop_contradiction, _match_findings
-from sengu.experiments.fixes.proposals import describe_steps
+from sengu.experiments.fixes.plan import (
+    Plan,
+    _confirm,
+    _confirm_fix,
+    _drop_contradiction,
+    _match_findings,
+)
+from sengu.experiments.fixes.proposals import describe_separate_fixes, describe_steps
 from sengu.experiments.fixes.ranking import Finalist, choose
-from sengu.experiments.fixes.steps import check_step, mark_dependencies
-from sengu.experiments.fmea.annual_effect import weigh_year
-from sengu.experiments.fmea.evaluator import FixEvaluator
+from sengu.experiments.fixes.remedies import evaluate
+from sengu.experiments.fixes.steps import PlanStep, check_step, mark_dependencies
+from sengu.experiments.fmea.annual_effect import AnnualEffect, weigh_year
+from sengu.experiments.fmea.evaluator import BASELINE, FixEvaluator
+from sengu.experiments.fmea.findings import describe_harm
 from sengu.experiments.fmea.remedy import Remedy
 from sengu.experiments.spec.shipped import shipped
 from sengu.experiments.study.annual_study import estimate_year
 from sengu.models.base.system import ProposedChange
+from tests.support.paths import ROOT
 
 SHOP = parse_design("""
 hosts: {a: east, b: west, c: west}
@@ -125,6 +134,32 @@ def test_a_step_is_not_credited_with_a_harm_that_remains(faults):
     unchanged = Plan(plan.steps, plan.effect._replace(after=plan.effect.before))
     assert _match_findings(evaluator, plan, plan.findings[:1]).reduced_by
     assert not _match_findings(evaluator, unchanged, plan.findings[:1]).reduced_by
+
+
+def test_a_brief_split_brain_of_another_store_earns_no_credit():
+    """Ending 10 s of split brain in Redis would pass for a fix of MySQL's lasting one."""
+    design = Design.of(ROOT / "notebooks/baseline.yaml")
+    evaluator = FixEvaluator(design, map)
+    (mode,) = (mode for mode in evaluator.faults(BASELINE).values() if mode.name == "down east")
+    outcome = evaluator.replay_one(BASELINE, mode)
+    finding = describe_harm(outcome, "split brain", design.spec, BASELINE.placement)
+    redis = "redis.cache.min-replicas-to-write=1", "redis.cache.replicas=[web02, consul02]"
+    plan = Plan((PlanStep(Remedy(SETTING, ""), redis, None),))
+    assert {*outcome.two_masters_of} == {"cache", "db"}
+    assert not _match_findings(evaluator, plan, [finding]).reduced_by
+
+
+def test_a_separate_fix_names_the_harm_that_it_raises(faults):
+    """A rough estimate would hide that a lettered fix adds half as much downtime again."""
+    evaluator = faults._evaluator
+    change = ProposedChange("Put c at a third site", ("hosts.c.site=north",))
+    finding = faults._plan.findings[0]
+    (year,) = evaluator.estimate_years(())
+    remedy = evaluate(finding, change, evaluator)
+    remedy = remedy._replace(annual=AnnualEffect(year, year, is_rough=True))
+    confirmed = _confirm_fix(evaluator, finding._replace(remedy=remedy))
+    (fix,) = describe_separate_fixes(Plan(findings=[confirmed]))
+    assert "downtime rises from" in " ".join(fix.list_remarks())
 
 
 def test_the_sample_has_the_harm_of_overlapping_faults():
