@@ -293,6 +293,20 @@ class Cell:
         return np.where(is_random & harms.all(axis=0), error, 0.0)
 
     @property
+    def is_race(self) -> bool:
+        """Whether a data server that users need crashes, so that its restart races with a failover.
+
+        Timer phases decide that. No duration makes the probe a worst case, and two incidents that
+        agree say little about the next.
+        """
+        source = self.source
+        if self.moves_only or source.is_transient or source.duration or source.planned:
+            return False
+        programs = self.stratum.setup.design.programs()
+        servers = (f"{each.process}@{each.host}" for each in programs if each.system.stores_data)
+        return bool(self.probe.harm[DOWN]) and source.target in servers
+
+    @property
     def refinement_cost(self) -> int:
         """The expected cost of doubling the sample, in kernel events."""
         costs = sum(point.outcome.cost for point in self.points)

@@ -29,6 +29,7 @@ FULL: Final = Effort(
     years=100,
     joint_worlds=32,
     ages_worlds=True,
+    race_size=16,
 )
 """Heuristic: the effort of every printed estimate. 10,000 events take about a CPU second."""
 

@@ -98,6 +98,7 @@ class Effort(NamedTuple):
         years: the number of whole years where the model does not apply.
         joint_worlds: the size of the sample of joint states, if the design has several parts.
         ages_worlds: whether to use aged worlds where the saved ones fail their check.
+        race_size: the least sample of a frequent race; see `Cell.is_race`.
         min_levels: the errors of the headline harms are relative to at least these means.
     """
 
@@ -108,6 +109,7 @@ class Effort(NamedTuple):
     years: int = 2 * SERVICE_LIFE_YEARS
     joint_worlds: int = 8
     ages_worlds: bool = False
+    race_size: int = FIRST_SIZE
     min_levels: tuple[float, ...] = ()
 
     @property
@@ -194,6 +196,7 @@ class Integration:
         """
         self._planned_cost = max(self._planned_cost, effort.max_events * effort.overtime)
         self._runner.on_progress = lambda: on_progress(min(1.0, self.cost / self._planned_cost))
+        refinements = self._refine, self._refine_pairs, self._refine_races
         while True:
             try:
                 model = self._explore(effort)
@@ -201,7 +204,7 @@ class Integration:
                     self._use_all_hosts(cause)
                 elif cause := self._find_cause_to_age(effort, model):
                     self._use_aged_worlds(cause, model)
-                elif not (self._refine(effort, model) or self._refine_pairs(effort, model)):
+                elif not any(refine(effort, model) for refine in refinements):
                     return
             except _Coupled as error:
                 self._divide(self.parts.with_couplings(error.couplings))
@@ -424,6 +427,19 @@ class Integration:
         spent = sum(candidate.cost for candidate in candidates)
         chosen = _allocate(candidates, variances, goals, spent=spent, budget=effort.max_events)
         steps = [candidate.refine() for candidate in chosen]
+        self._simulate(steps)
+        return bool(steps)
+
+    def _refine_races(self, effort: Effort, model: AnnualModel) -> bool:
+        """Double each small sample of a race that is frequent enough to matter for the risk."""
+        tolerated = (effort.error_share * _TOLERANCES * _levels(model, effort))[LONG]
+        steps = [
+            cell.refine()
+            for cell, sample in zip(self._cells(), model.table.cells, strict=True)
+            if 0 < sample.size < effort.race_size
+            and model.frequency_of(sample) > tolerated
+            and cell.is_race
+        ]
         self._simulate(steps)
         return bool(steps)
 

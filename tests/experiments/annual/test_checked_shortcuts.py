@@ -12,6 +12,7 @@ from sengu.experiments.annual.incidents import NotIntegrable, release_worlds
 from sengu.experiments.annual.integration import Integration
 from sengu.experiments.annual.sources import list_sources
 from sengu.experiments.spec.parts import SHARED, DesignParts, SideEffects
+from sengu.experiments.study.annual_study import estimate_year
 from tests.experiments.annual.small_cases import ALONE, ONE_WAY, estimate, fault, profile
 
 PEOPLE = {"crew": 1, "acknowledge": "5min", "fix": "45min", "restart": "3min"}
@@ -188,3 +189,17 @@ def test_a_stored_study_keeps_its_at_boot_faults(tmp_path) -> None:
     rates = profile(crash=fault("down", ["db"], "1y", "1h"), boot=at_boot(["db"], "10%", "5h"))
     saved = sengu.run(ALONE, rates, out=tmp_path / "study", workers=1)
     assert sengu.open_study(tmp_path / "study").frame.equals(saved.frame)
+
+
+# Small samples ------------------------------------------------------------------------------------
+
+
+def test_two_quick_restarts_do_not_hide_a_race() -> None:
+    """A third of the risk would be missed if the first crashes all end before a failover."""
+    design = sengu.design("deck-mysql").set("mysqlfailover.monitor.pings", 10)
+    trials = sengu.inject(design, "kill mysql@db01 at 60s", trials=600, workers=1).frame
+    year = estimate_year(design.spec, sengu.profile("two-regions").spec, seed=1)
+    crashes = [each for each in year.faults if each.source.cause == "data-store-crash"]
+    expected = crashes[0].source.per_year * (trials["split_brain_s"] > 0).mean()
+    splits = year.restrict_to(crashes).mean_of("long_split_brains")
+    assert splits == pytest.approx(expected, rel=0.3)
