@@ -62,7 +62,9 @@ def plot_nines(
     Raises:
         NotDrawable: if a metric is missing.
     """
-    metrics = [metric for metric in _HEADINGS if metric != _RISK or _has_risk(summaries)]
+    # Only six metrics fit into a document, and the nines repeat the availability.
+    omitted = "uptime_nines" if _has_risk(summaries) else _RISK
+    metrics = [metric for metric in _HEADINGS if metric != omitted]
     values = {metric: collect_intervals(summaries, metric) for metric in metrics}
     headings = [_HEADINGS[metric].format(period=summaries[0].period) for metric in metrics]
     cells = [[_format_cell(metric, value) for value in values[metric]] for metric in metrics]

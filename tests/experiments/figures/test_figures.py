@@ -81,6 +81,7 @@ def make_nines_metrics(design: str, downtime: float) -> list[tuple]:  # type: ig
         (design, "unserved_minutes_per_year", downtime, downtime - 2, downtime + 2, 50),
         (design, "unserved_minutes_p95", 300.0, 200.0, NAN, 50),
         (design, "split_brain_s_per_year", 0.0, 0.0, 12.0, 0),
+        (design, "p_long_split_brain", 0.00095, 0.00072, 0.045, 50),
         (design, "writes_lost_per_year", 50.0, 5.0, 7_654_321.0, 12),
     ]
 
