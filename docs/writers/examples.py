@@ -16,7 +16,6 @@ from __future__ import annotations
 import os
 import re
 import shlex
-import shutil
 import subprocess
 import sys
 from collections.abc import Iterator
@@ -78,11 +77,9 @@ def run_examples(text: str, directory: Path) -> str:
     return BLOCK.sub(update, text)
 
 
-def write(page: Path, inputs: Path | None = None) -> None:
-    """Update the output and the figures of a page, whose commands run in a copy of ``inputs``."""
+def write(page: Path) -> None:
+    """Update the output and the figures of a page."""
     with TemporaryDirectory() as directory:
-        if inputs is not None:
-            shutil.copytree(inputs, directory, dirs_exist_ok=True)
         text = run_examples(page.read_text(encoding="utf-8"), Path(directory))
         page.write_text(text, encoding="utf-8")
         for link in LINK.finditer(text):

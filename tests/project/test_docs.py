@@ -15,7 +15,7 @@ from typing import NamedTuple
 import pytest
 import typer
 
-from docs.writers import clients, reference
+from docs.writers import case_study, clients, reference
 from docs.writers.examples import PAGES as GENERATED
 from docs.writers.examples import parse_commands, run_examples, save_files
 from docs.writers.markdown import BLOCK, LINK
@@ -173,6 +173,12 @@ def test_the_reference_is_current() -> None:
     assert set(reference.SYSTEM_PAGES.iterdir()) <= set(current), "run: make docs"
     for page, text in current.items():
         assert page.read_text(encoding="utf-8") == text, f"{format_path(page)}: run make docs"
+
+
+def test_the_case_study_shows_the_pictures_of_its_notebooks() -> None:
+    """The page and a notebook would contradict each other."""
+    for path, content in case_study.read_pictures().items():
+        assert path.read_bytes() == content, f"{path.name}: run make docs PAGES=talk"
 
 
 @pytest.mark.slow

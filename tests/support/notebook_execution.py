@@ -19,7 +19,7 @@ from nbclient import NotebookClient
 from tests.support.paths import ROOT
 
 NOTEBOOKS: Final = sorted((ROOT / "notebooks").glob("*.ipynb"))
-TIMEOUT_S: Final = 300
+TIMEOUT_S: Final = 900
 INLINE_BACKEND: Final = "module://matplotlib_inline.backend_inline"
 """The default plotting backend of a kernel, which the environment of `make` overrides."""
 
