@@ -20,7 +20,7 @@ from typing import Final
 from tests.benchmarks.earlier import Usage, measure, unpack
 from tests.benchmarks.stores import build_service
 
-RELEASE: Final = "a8a3db4c"
+RELEASE: Final = "7ca7f88d"
 _ROOT: Final = Path(__file__).parents[2]
 
 COMMANDS: Final = {

@@ -3,7 +3,7 @@
 Run with ``python -m tests.benchmarks.parallel [NAME ...]``. Two independent one-worker runs show
 the speed-up that the machine can give at best. The time for eight workers is a projection: the
 items of each map are timed in one process, and scheduled greedily. It leaves out the start of the
-processes, and the worlds that several of them build.
+processes, and the worlds that several of them build. Each figure is the median of three rounds.
 """
 
 from __future__ import annotations
@@ -15,6 +15,7 @@ from collections.abc import Callable, Iterable, Iterator, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from heapq import heapreplace
 from pathlib import Path
+from statistics import median
 from tempfile import TemporaryDirectory
 from typing import Final
 from unittest.mock import patch
@@ -27,6 +28,10 @@ _FILES: Final = (str(_INPUTS / "tickets.yaml"), "--profile", str(_INPUTS / "ours
 
 COMMANDS: Final = {"screen": _FILES, "review": ("review", *_FILES)}
 MANY: Final = 8
+ROUNDS: Final = 3
+
+_ONE: Final = "one worker"
+_INDEPENDENT: Final = "two independent runs"
 
 _SENGU: Final = ("-m", "sengu")
 _PROJECTION: Final = ("-c", "from tests.benchmarks.parallel import project; project()")
@@ -66,25 +71,31 @@ def project() -> None:
     sys.exit(code)
 
 
-def compare(name: str) -> None:
-    """Print the times of one command."""
-    arguments = COMMANDS[name]
+def time_round(arguments: Sequence[str]) -> dict[str, float]:
+    """Return the wall time of a command in each way of running it."""
     one = run(arguments, 1)
-
-    def report(label: str, wall_s: float, runs: int = 1) -> None:
-        speed_up = runs * one.wall_s / wall_s
-        print(f"{name:<8}{label:<24}{wall_s:6.1f} s  speed-up {speed_up:.2f}", flush=True)
-
-    report("one worker", one.wall_s)
     two = run(arguments, 2)
     if two.output != one.output:
         raise RuntimeError("the answer depends on the number of workers")
-    report("two workers", two.wall_s)
     with ThreadPoolExecutor(2) as threads:
         independent = list(threads.map(run, [arguments, arguments], [1, 1]))
-    report("two independent runs", max(usage.wall_s for usage in independent), runs=2)
     timed = run(arguments, MANY, _PROJECTION)
-    report(f"{MANY} workers, projected", timed.wall_s - float(timed.output.split()[-1]))
+    return {
+        _ONE: one.wall_s,
+        "two workers": two.wall_s,
+        _INDEPENDENT: max(usage.wall_s for usage in independent),
+        f"{MANY} workers, projected": timed.wall_s - float(timed.output.split()[-1]),
+    }
+
+
+def compare(name: str) -> None:
+    """Print the median times and speed-ups of one command."""
+    rounds = [time_round(COMMANDS[name]) for _ in range(ROUNDS)]
+    for label in rounds[0]:
+        runs = 2 if label == _INDEPENDENT else 1
+        wall_s = median(times_s[label] for times_s in rounds)
+        speed_up = median(runs * times_s[_ONE] / times_s[label] for times_s in rounds)
+        print(f"{name:<8}{label:<24}{wall_s:6.1f} s  speed-up {speed_up:.2f}", flush=True)
 
 
 def main() -> None:
