@@ -111,7 +111,7 @@ class FaultSpec(StrictModel):
     """The kind of fault. A `partition` on `sites` separates each site from the others, while its
     own hosts still reach each other. With two sites, that is one fault. Its rate adds to that of
     any `cut` on `site-paths`. `stop-replication` needs `lasts`: the time until somebody notices
-    and repairs it.
+    and repairs it. In a group of targets, it skips PostgreSQL, Galera and Group Replication.
     """
     on: Selector | tuple[TargetName, ...]
     """The targets: a group, or a list of hosts (`a01`), processes (`mysql@db02`) or pairs

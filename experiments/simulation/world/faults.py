@@ -14,6 +14,7 @@ from sengu.models.assembly.systems import SYSTEMS
 from sengu.models.base.hosts.host import Host
 from sengu.models.base.hosts.process import Process
 from sengu.models.base.spec.blocks import shortest_timeout_ns
+from sengu.models.base.stores.replication_faults import STOP_REPLICATION
 from sengu.models.base.system import System
 from sengu.sim.distributions import Distribution
 from sengu.sim.fault_sources import FaultSource, TriggeredSource, source_path
@@ -160,7 +161,14 @@ def _build_groups(
 def resolve_targets(spec: FaultSpec | PlannedSpec, design: DesignSpec) -> tuple[str, ...]:
     """Return the sorted targets of a fault or of planned work in a design; there may be none."""
     targets = _select_targets(spec, design)
-    if not isinstance(spec, FaultSpec) or spec.fault != "partition":
+    if not isinstance(spec, FaultSpec):
+        return targets
+    if spec.fault == STOP_REPLICATION and spec.on in ("mysql", "stores"):
+        # These groups include servers that replicate otherwise, such as those of Galera.
+        programs = FAULT_KINDS[STOP_REPLICATION].programs
+        servers = design.processes_of(*(system for system in SYSTEMS if system.name in programs))
+        return tuple(target for target in targets if target in servers)
+    if spec.fault != "partition":
         return targets
     if spec.on == "sites" and len(targets) == 1:
         return ()

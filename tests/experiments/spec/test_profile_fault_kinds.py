@@ -57,6 +57,20 @@ def test_a_partition_adds_to_a_cut() -> None:
     assert FaultRates(design, profile).per_year(cut.fault) == pytest.approx(2.0)
 
 
+@pytest.mark.parametrize("group", ["mysql", "stores"])
+def test_stopped_replication_skips_the_clusters_of_a_group(group: str) -> None:
+    """If this fails, a design with both a MySQL pair and a Galera cluster is refused."""
+    design = parse_design("""
+hosts: [a, b, g, p, web]
+mysql: {orders: [a, b]}
+galera: {carts: [g]}
+postgresql: {stock: [p]}
+applications: {web: {instances: [web], stores: [orders, carts, stock]}}
+""")
+    profile = profile_with(f"fault: stop-replication, on: {group}, mtbf: 1y, mttr: 3d")
+    assert [source.target for source in list_sources(design, profile)] == ["mysql@a", "mysql@b"]
+
+
 def test_stopped_replication_occurs_only_on_request() -> None:
     """If this fails, the default table has a new row, or a profile's fault has no source."""
     design = design_at("east east east east")
