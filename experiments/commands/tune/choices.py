@@ -2,10 +2,11 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from typing import Final, NamedTuple
 
 from sengu.experiments.annual.harm import NEGLIGIBLE
+from sengu.experiments.annual.sources import IncidentSource
 from sengu.experiments.commands.tune.measuring import CandidateEvaluator, Measured
 from sengu.experiments.commands.tune.search import Goal
 from sengu.experiments.commands.tune.timeouts import STEPS
@@ -82,26 +83,37 @@ def estimate_unreachable_rate(
     best = choices.get(BEST, choices[CURRENT])
     short_s = min(*best.waits_s, to_seconds(SHORT_NS))
     longer_s = max((step for step in STEPS if step <= short_s), default=STEPS[0])
+    sensitive = _sum_transient_rates(design, evaluator.sensitive, longer_s)
+    by_cause = sensitive or _sum_transient_rates(design, evaluator.sources, longer_s)
+    per_year = sum(by_cause.values()) / len(find_master_hosts(design))
+    if per_year < _MIN_RATE_PER_YEAR:
+        return None
+    if goal.at_most:
+        means = {limit: best.mean_of(metric) for metric, limit in goal.at_most.items()}
+        factors = [limit / mean for limit, mean in means.items() if mean > 0]
+    elif sensitive:
+        factors = [_compute_break_even_factor(best, other) for other in choices.values()]
+    else:
+        factors = []  # These faults cost every candidate the same.
+    factor = min((value for value in factors if value > 1), default=None)
+    main_cause = max(by_cause, key=lambda cause: by_cause[cause])
+    return UnreachableRate(longer_s, per_year, factor and factor * per_year, main_cause)
+
+
+def _sum_transient_rates(
+    design: DesignSpec, sources: Iterable[IncidentSource], longer_s: float
+) -> dict[str, float]:
+    """Return the annual number of longer transient faults that may affect a master, by cause."""
     masters = find_master_hosts(design)
     by_cause: dict[str, float] = {}
-    for source in evaluator.sensitive:
+    for source in sources:
         # A fault of a site or link may affect a master; a fault of another host cannot.
         affects_master = source.target not in design.hosts or source.target in masters
         duration = source.duration
         if affects_master and source.is_transient and duration is not None:
             longer = source.per_year * (1 - duration.cdf(longer_s))
             by_cause[source.cause] = by_cause.get(source.cause, 0.0) + longer
-    per_year = sum(by_cause.values()) / len(masters)
-    if per_year < _MIN_RATE_PER_YEAR:
-        return None
-    if goal.at_most:
-        means = {limit: best.mean_of(metric) for metric, limit in goal.at_most.items()}
-        factors = [limit / mean for limit, mean in means.items() if mean > 0]
-    else:
-        factors = [_compute_break_even_factor(best, other) for other in choices.values()]
-    factor = min((value for value in factors if value > 1), default=None)
-    main_cause = max(by_cause, key=lambda cause: by_cause[cause])
-    return UnreachableRate(longer_s, per_year, factor and factor * per_year, main_cause)
+    return by_cause
 
 
 def _compute_break_even_factor(best: Measured, other: Measured) -> float:

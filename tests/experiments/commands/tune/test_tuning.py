@@ -56,6 +56,22 @@ def test_the_known_best_value_is_found() -> None:
     assert str(tuning).startswith("Set sentinel down-after-milliseconds 15000.\n")
 
 
+@pytest.mark.usefixtures("few_trials")
+def test_the_rate_is_reported_if_it_does_not_affect_the_choice() -> None:
+    """If this fails, sampling noise would decide whether a program can read `silences`.
+
+    The cut link leads to a site that runs nothing, so it costs every candidate the same.
+    """
+    design = TOY | {"hosts": TOY["hosts"] | {"spare": "office"}}
+    repair = {"distribution": "exponential", "mean": "1h"}
+    link = {"fault": "cut", "on": "site-paths", "mtbf": "1y", "mttr": repair}
+    profile = {"faults": {"link": link}}
+    tuning = sengu.tune(design, profile=profile, vary="down-after-milliseconds=5s,10s", workers=1)
+    assert tuning.silences.a_year == pytest.approx(1, rel=0.01)
+    assert tuning.silences.cause == "link"
+    assert "A higher rate gives the same answer." in str(tuning)
+
+
 def test_the_median_wait_is_reported_with_the_longest() -> None:
     """If this fails, a bare 38 s would seem to contradict the "35 s, up to 45 s" of other
     commands.
