@@ -12,18 +12,16 @@ from sengu.experiments.fmea.findings import Finding
 ByFault = defaultdict[str, list[object]]
 
 
-def export_fixes(evaluator: FixEvaluator, plan: Plan, findings: Sequence[Finding]) -> ByFault:
+def export_fixes(plan: Plan, findings: Sequence[Finding]) -> ByFault:
     """Return the fix of each finding under its faults. ``step`` is 0 for a separate fix."""
     fixes = ByFault(list)
     for number, finding in enumerate(findings, 1):
         if remedy := finding.remedy:
-            if step := plan.reduced_by.get(number, 0):
-                remedy = remedy._replace(annual=estimate_effect(evaluator, remedy.change.settings))
             about = {
                 "finding": number,
                 "title": finding.title,
                 "cause": finding.cause,
-                "step": step,
+                "step": plan.reduced_by.get(number, 0),
             }
             for fault in dict.fromkeys(outcome.fault for outcome in finding.outcomes):
                 fixes[fault].append(about | remedy.to_json())

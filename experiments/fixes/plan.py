@@ -84,7 +84,7 @@ def attach_fixes(evaluator: FixEvaluator, plan: Plan) -> Iterator[Finding]:
     for number, finding in enumerate(plan.findings, 1):
         if count := plan.reduced_by.get(number):
             remedy = evaluate(finding, plan.merge(count), evaluator)
-            annual = plan.effect if count == len(plan.steps) else None
+            annual = estimate_effect(evaluator, remedy.change.settings)
             is_rated = any(evaluator.rates.covers(each.mode.fault) for each in finding.outcomes)
             remedy = remedy._replace(annual=annual, is_unrated=not (finding.annual or is_rated))
             yield finding._replace(remedy=remedy, is_searched=True)

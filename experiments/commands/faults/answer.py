@@ -435,9 +435,9 @@ class Faults(Rows):
         ``fixes`` are those of the findings that include the fault. Each recommended change is
         among the ``steps`` of its example's row, or else of the first row.
         """
-        findings, faults = self.findings, [row["fault"] for row in self.rows]
+        fixes = export_fixes(self._plan, self.findings)
+        faults = [row["fault"] for row in self.rows]
         with self._evaluator.use_workers(self._options.workers):
-            fixes = export_fixes(self._evaluator, self._plan, findings)
             steps = export_steps(self._evaluator, self._plan, faults)
         return [
             row | {"fixes": fixes[row["fault"]], "steps": steps[row["fault"]]} for row in self.rows

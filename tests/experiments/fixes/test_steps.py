@@ -63,6 +63,16 @@ def make_steps(evaluator, *settings):
     return tuple(steps)
 
 
+def test_the_fix_of_a_finding_has_the_year_of_its_own_steps(faults):
+    """A program would get no `remedy.annual` unless the fix includes the last step."""
+    plan = faults._plan
+    assert plan.reduced_by[1] < len(plan.steps)
+    annual = faults.findings[0].remedy.annual
+    assert annual.before is plan.effect.before
+    assert "split_brain_s" in annual.gains
+    assert weigh_year(annual.after) > weigh_year(plan.effect.after)
+
+
 def test_the_steps_remove_most_harm_with_any_seed(faults):
     """The printed year would hold only for the incidents on which the steps were chosen."""
     plan = faults._plan
