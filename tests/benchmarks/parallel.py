@@ -24,9 +24,13 @@ from tests.benchmarks.earlier import Usage, measure
 
 _ROOT: Final = Path(__file__).parents[2]
 _INPUTS: Final = Path(__file__).with_name("inputs")
-_FILES: Final = (str(_INPUTS / "tickets.yaml"), "--profile", str(_INPUTS / "ours.yaml"))
+_README: Final = (str(_INPUTS / "readme.yaml"), "--profile", "two-regions")
+_TICKETS: Final = (str(_INPUTS / "tickets.yaml"), "--profile", str(_INPUTS / "ours.yaml"))
 
-COMMANDS: Final = {"screen": _FILES, "review": ("review", *_FILES)}
+COMMANDS: Final = {"screen": _README, "review": ("review", *_README)}
+ON_REQUEST: Final = {"large-screen": _TICKETS, "large-review": ("review", *_TICKETS)}
+"""Seven hosts with Redis, MySQL and Consul; allow an hour for each."""
+
 MANY: Final = 8
 ROUNDS: Final = 3
 
@@ -88,22 +92,23 @@ def time_round(arguments: Sequence[str]) -> dict[str, float]:
     }
 
 
-def compare(name: str) -> None:
+def compare(name: str, arguments: Sequence[str]) -> None:
     """Print the median times and speed-ups of one command."""
-    rounds = [time_round(COMMANDS[name]) for _ in range(ROUNDS)]
+    rounds = [time_round(arguments) for _ in range(ROUNDS)]
     for label in rounds[0]:
         runs = 2 if label == _INDEPENDENT else 1
         wall_s = median(times_s[label] for times_s in rounds)
         speed_up = median(runs * times_s[_ONE] / times_s[label] for times_s in rounds)
-        print(f"{name:<8}{label:<24}{wall_s:6.1f} s  speed-up {speed_up:.2f}", flush=True)
+        print(f"{name:<14}{label:<24}{wall_s:6.1f} s  speed-up {speed_up:.2f}", flush=True)
 
 
 def main() -> None:
     """Run the benchmark and print the results."""
+    commands = COMMANDS | ON_REQUEST
     parser = argparse.ArgumentParser(prog="parallel", description=__doc__)
-    parser.add_argument("names", nargs="*", default=[*COMMANDS], help=", ".join(COMMANDS))
+    parser.add_argument("names", nargs="*", default=[*COMMANDS], help=", ".join(commands))
     for name in parser.parse_args().names:
-        compare(name)
+        compare(name, commands[name])
 
 
 if __name__ == "__main__":
