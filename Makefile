@@ -93,7 +93,7 @@ repetitions: .venv/.test ## a part of the campaign: slow tests with their remain
 
 BENCHMARKS := annual speed scaling size memory reading decisions answers parallel
 
-bench: .venv/.dev ## speed on this machine (an hour); one benchmark: BENCHMARKS=speed
+bench: .venv/.dev ## speed on this machine (hours); one benchmark: BENCHMARKS=speed
 	@for name in $(BENCHMARKS); do $(BIN)/python -m tests.benchmarks.$$name || exit; done
 
 bench-peers: .venv-peers/.installed ## the same problem in sengu and in other simulators
