@@ -2,6 +2,7 @@
 
 Most faults have the same impact regardless of the timeouts. The shortest and longest candidates
 reveal which faults are sensitive; the other faults are simulated only with the current values.
+That requires harms that add up, so it is skipped if the year has overlapping faults.
 """
 
 from __future__ import annotations
@@ -15,7 +16,9 @@ from typing import Final
 
 import numpy as np
 
+from sengu.experiments.annual.distribution import DrawnYears
 from sengu.experiments.annual.estimate import YearlyTotal, rank_by_harm
+from sengu.experiments.annual.incident_rows import list_pairs
 from sengu.experiments.annual.released import MeanYear, list_years
 from sengu.experiments.annual.sources import IncidentSource, list_sources
 from sengu.experiments.commands.tune.timeouts import Values
@@ -97,6 +100,7 @@ class CandidateEvaluator:
         self._designs: dict[Values, DesignSpec | None] = {}
         self.sources = list_sources(design, self._profile)
         self.sensitive = self.sources
+        self._has_overlaps = False
         self._results: dict[tuple[Values, bool], Measured] = {}
         self._make_counter, self._on_finished = make_counter, make_counter(0)
 
@@ -119,6 +123,8 @@ class CandidateEvaluator:
                 *((values, True) for values in (self.current_values, *extremes)),
             ]
         )
+        if self._has_overlaps:
+            return  # Omitting either fault of a pair would credit each candidate with its harm.
         years = self.measure([self.current_values, *extremes], screening=True)
         by_name = [{fault.name: fault for fault in year.faults} for year in years]
         spreads = np.zeros((len(self.sources), len(_IMPACT_METRICS)))
@@ -148,12 +154,20 @@ class CandidateEvaluator:
         # The workers share many candidates, or the incidents and trials of a few.
         results = map_nested(self._map_over, measure_task, work)
         for task, result in zip(new, results, strict=True):
+            self._has_overlaps |= _includes_overlaps(result)
             baseline = self._results.get((self.current_values, task[1]), result)
             copied = (fault for fault in baseline.faults if fault.name in constant)
             own = (fault for fault in result.faults if fault.name not in constant)
             faults = rank_by_harm((*own, *copied))
             self._results[task] = replace(result, faults=faults, distribution=None)
             self._on_finished(1)
+
+
+def _includes_overlaps(year: YearlyTotal) -> bool:
+    """Return whether an estimate has sampled pairs of faults, or comes from whole years."""
+    if isinstance(year.distribution, DrawnYears):
+        return any(list_pairs(year.distribution))
+    return year.distribution is not None
 
 
 def _make_arrivals_exponential(profile: ProfileSpec) -> ProfileSpec:

@@ -72,6 +72,32 @@ def test_the_rate_is_reported_if_it_does_not_affect_the_choice() -> None:
     assert "A higher rate gives the same answer." in str(tuning)
 
 
+def test_a_timeout_is_not_credited_with_the_harm_of_overlapping_faults() -> None:
+    """If this fails, Sentinel's timeout would seem to save the writes of a stale MySQL replica."""
+    design = {
+        "hosts": {"dc": ["db1", "db2", "admin", "web"]},
+        "mysql": {"shop": {"master": "db1", "slaves": ["db2"], "crash-recovery": "30s"}},
+        "mysqlfailover": {
+            "monitor": {"host": "admin", "force": True, "exec-after": ["move-address"]}
+        },
+        "address": {"vip": {"hosts": ["db1", "db2"]}},
+        "redis": {"cache": ["db1", "db2"]},
+        "sentinel": {"cache": ["db1", "db2", "admin"]},
+        "applications": {
+            "web": {"instances": ["web"], "stores": {"shop": "address", "cache": "sentinel"}}
+        },
+    }
+    faults = {
+        "replication-cut": {"fault": "cut", "on": ["db1-db2"], "mtbf": "1y", "mttr": "3d"},
+        "crash": {"fault": "down", "on": ["db1", "db2", "web"], "mtbf": "1y", "mttr": "2h"},
+    }
+    people = {"acknowledge": "5min", "restart": "3min", "manual-failover": "30min"}
+    profile = {"faults": faults, "people": people}
+    tuning = sengu.tune(design, profile=profile, vary="down-after-milliseconds=5s,30s", workers=1)
+    # A crash meets the cut in 3 of 365 years, and loses days of 50 writes a second.
+    assert tuning.best.mean_of("writes_lost") > 50_000
+
+
 def test_the_median_wait_is_reported_with_the_longest() -> None:
     """If this fails, a bare 38 s would seem to contradict the "35 s, up to 45 s" of other
     commands.
