@@ -168,7 +168,7 @@ class Integration:
         self.parts = parts
         scopes = [_find_scope(parts, source) for source in self.sources]
         self._touches = np.array([[name in scope for scope in scopes] for name in parts.names])
-        sources = {number: self.sources[number] for number in self._representatives}
+        sources = {number: self.sources[number] for number in sorted(self._representatives)}
         wide = {number: source for number, source in sources.items() if len(scopes[number]) > 1}
         self._chains = [
             Chain(self._setup, parts, name, _select_for_part(name, sources, scopes), scopes)

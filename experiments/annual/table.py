@@ -167,7 +167,7 @@ class IncidentTable:
         stores: the names of the data stores, in the order of harm vectors.
         masters: the addresses of the masters in each state of each part.
         representatives: for each source, the source that is simulated in its place.
-        cells: the incidents of the representative sources, sorted by state and source.
+        cells: the incidents of the representative sources.
         overlaps: the pairs of faults.
         size: the number of simulated incidents, including probes.
         starts: the first state of each part; it is that of the design file.

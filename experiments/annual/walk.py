@@ -91,18 +91,21 @@ class _Outcomes:
         bounds: list[float] = []
         rows: list[int] = []
         targets: list[int] = []
-        first_row = 0
-        for cell, relevant in zip(cells, places, strict=True):
-            offset = cell.state * self._sources + cell.source
+        first_rows = np.cumsum([0, *(cell.size for cell in cells)])
+        offsets = [cell.state * self._sources + cell.source for cell in cells]
+        # The cells of a stored table may be in any order.
+        for number in np.argsort(offsets).tolist():
+            cell = cells[number]
+            relevant = places[number]
+            offset = offsets[number]
             if relevant.size:
                 cumulative = cell.weights[relevant].cumsum() / (self.p_relevant[cell.source] or 1.0)
                 bounds += (offset + np.minimum(cumulative, 1.0)).tolist()
-                rows += (first_row + relevant).tolist()
+                rows += (first_rows[number] + relevant).tolist()
                 targets += cell.targets[relevant].tolist()
             bounds.append(offset + 1.0)
             rows.append(NO_ROW)
             targets.append(cell.state)
-            first_row += cell.size
         self._bounds = np.array(bounds)
         self._rows = np.array(rows)
         self._targets = np.array(targets)
