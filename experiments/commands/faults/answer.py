@@ -435,7 +435,7 @@ class Faults(Rows):
         ``fixes`` are those of the findings that include the fault. Each recommended change is
         among the ``steps`` of its example's row, or else of the first row.
         """
-        fixes = export_fixes(self._plan, self.findings)
+        fixes = export_fixes(self._plan, self._fixed)
         faults = [row["fault"] for row in self.rows]
         with self._evaluator.use_workers(self._options.workers):
             steps = export_steps(self._evaluator, self._plan, faults)

@@ -91,6 +91,7 @@ def faults(
         "against": "--against DESIGN",
         "max_down": "--max-down TIME",
         "lasts": "--lasts TIME",
+        "dask": "--dask ADDRESS",
         "profile": "--profile PROFILE",
         "find": "--find HARM",
         "depth": "--depth N",
@@ -143,7 +144,9 @@ def faults(
         pairs: inject a second fault while a host, a site or a link is down.
         lasts: the time to repair each fault.
         trials: the number of trials per fault; by default 8, or 2 with ``--pairs``.
-        seed, workers, dask, settings: as for :func:`run`.
+        seed, workers, settings: as for :func:`run`.
+        dask: simulate the faults on this Dask scheduler (tcp://...), or start one (local). The
+            findings of the table, their annual estimate and their fixes are computed locally.
         profile: report the annual cost of each fault under this profile instead. With ``--find``,
             it gives a chain's frequency. With ``--max-down``, its other kinds of fault count too.
         find: search for chains of faults that cause split-brain, lost-writes, or an outage that
@@ -152,7 +155,7 @@ def faults(
         budget: the most chains to try; by default the single faults plus 1,000, at least 2,000.
         threshold: the amount of harm to ignore; by default 10s of split brain, 50 lost writes, or
             an outage that ends within 10min of the last repair.
-        no_fixes: skip the search for changes, which takes about half of the time.
+        no_fixes: skip the search for changes, which takes most of the time.
 
     Raises SpecError for an invalid design, and ValueError for any other invalid argument.
     """

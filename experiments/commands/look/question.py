@@ -49,7 +49,7 @@ def look(
         out: where to write the design.
         everything: explain each rule violation, and print all findings, faults and numbers, and
             the lines that apply each fix.
-        no_fixes: skip the search for changes, which takes about half of the time.
+        no_fixes: skip the search for changes, which takes most of the time.
     """
     from sengu.experiments.commands.look.answer import report_on
 

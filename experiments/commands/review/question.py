@@ -92,7 +92,7 @@ def review(
         study: save the study in this directory.
         host_costs: the annual cost of a host, such as ``1200`` or ``1200 EUR``.
         minute_costs: the cost of a minute of downtime.
-        no_fixes: skip the search for changes, which takes about half of the time.
+        no_fixes: skip the search for changes, which takes most of the time.
     """
     from sengu.experiments.api.planning import StudyRequest
     from sengu.experiments.api.prices import read_prices

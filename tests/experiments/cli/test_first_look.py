@@ -124,6 +124,17 @@ def test_no_fixes_skips_the_search(
     assert "No change" not in out
 
 
+def test_json_without_fixes_makes_no_annual_estimate(
+    capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
+) -> None:
+    """If this fails, users would wait for figures that are not printed."""
+    target = "sengu.experiments.annual.batches.simulate"
+    monkeypatch.setattr(target, lambda *_: pytest.fail("an incident was simulated"))
+    options = ["--json", "--no-fixes", "--repeat", "1", "--workers", "1"]
+    assert main(["faults", "sentinel-2-hosts", *options]) == 0
+    assert '"fixes": []' in capsys.readouterr().out
+
+
 def test_sengu_without_arguments_suggests_a_first_command(
     capsys: pytest.CaptureFixture[str],
 ) -> None:
