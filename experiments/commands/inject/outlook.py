@@ -8,6 +8,7 @@ from functools import cached_property
 from typing import Final
 
 from sengu.experiments.results.formatting import format_elapsed
+from sengu.experiments.simulation.trials.fault_script import FaultCommand
 from sengu.experiments.simulation.trials.still_failing import describe_failures
 from sengu.experiments.simulation.trials.trial import Trial, run_trial
 from sengu.experiments.simulation.world.world import World
@@ -32,8 +33,12 @@ def has_split_brain(world: World) -> bool:
     return world.service.availability_class == "split-brain"
 
 
+def _has_failures(world: World) -> bool:
+    return bool(describe_failures(world))
+
+
 class Outlook:
-    """The future of a finished trial. The longer trial runs once, and only if it is needed."""
+    """The future of a finished trial. Each longer trial runs once, and only if it is needed."""
 
     def __init__(self, trial: Trial) -> None:
         self._trial = trial
@@ -43,6 +48,25 @@ class Outlook:
     @cached_property
     def _later(self) -> World:
         return run_trial(replace(self._trial.config, until_ns=self._until_ns)).world
+
+    @cached_property
+    def _repaired(self) -> tuple[World, World]:
+        """The worlds after an early and a late repair; the length of a fault can matter."""
+        return self._run_repair(self._trial.config.until_ns), self._run_repair(self._until_ns)
+
+    def _run_repair(self, repair_ns: int) -> World:
+        """Return the world some time after the lasting faults have ended at ``repair_ns``."""
+        config = self._trial.config
+        start_ns = self._trial.start_ns
+        lasting = {(fault.kind, fault.target, fault.start_ns) for fault in self._later.board.faults}
+
+        def shorten(fault: FaultCommand) -> FaultCommand:
+            if (fault.kind, fault.target, start_ns + fault.at_ns) not in lasting:
+                return fault
+            return replace(fault, lasts_ns=max(1, repair_ns - fault.at_ns))
+
+        faults = tuple(map(shorten, config.faults))
+        return run_trial(replace(config, faults=faults, until_ns=2 * self._until_ns)).world
 
     def describe_duration(self, seconds: float, is_harmed: Callable[[World], bool]) -> str:
         """Describe how long a harm lasts, of which the trial saw ``seconds``."""
@@ -59,8 +83,14 @@ class Outlook:
         if not targets:
             return "until an operator acts" if self._later.escalation is None else ""
         end = f"until {join_words(targets)} {'are' if targets[1:] else 'is'} back"
-        # A repair does not always demote the second master.
-        return f"at least {end}" if is_harmed is has_split_brain else end
+        # After the repair, operators may have work left, or a second master must be demoted.
+        if self._later.escalation is not None or is_harmed is has_split_brain:
+            return f"at least {end}"
+        if not any(map(is_harmed, self._repaired)):
+            return end
+        if all(is_harmed(world) and not world.board.faults for world in self._repaired):
+            return "until an operator acts"
+        return f"at least {end}"
 
     def describe(self) -> str:
         """Describe whether the design recovers on its own, and how to see more."""
@@ -73,7 +103,8 @@ class Outlook:
         if has_split_brain(later) and not is_down(later):
             outlook = f"the split brain lasts {self._describe_end(has_split_brain)}"
         else:
-            outlook = f"the outage lasts {self._describe_end(is_down)}"
+            is_harmed = is_down if is_down(later) else _has_failures
+            outlook = f"the outage lasts {self._describe_end(is_harmed)}"
         if later.escalation is not None:
             return f"Operators cannot help: {outlook}"
         has_people = self._trial.config.people is not None
