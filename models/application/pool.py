@@ -212,6 +212,11 @@ class Pool(Entity):
         return server.accepts_writes
 
     @property
+    def is_failing(self) -> bool:
+        """Whether the instance runs, but no server acknowledges its writes."""
+        return self.process.running and self.write_target is None
+
+    @property
     def is_serving(self) -> bool:
         """Whether requests are currently acknowledged, or buffered without failing."""
         return self.write_target is not None or self.is_buffering
@@ -459,6 +464,7 @@ class Pool(Entity):
     def _try_connect(self) -> None:
         """Resolve the name, and connect to the first address."""
         resolution = self.resolution
+        resolution.on_lookup()
         index = self._draw_server(resolution)
         attempt = self._predict_attempt(resolution, index)
         if attempt.succeeds and attempt.takes_ns and not self.waited_for_silent:

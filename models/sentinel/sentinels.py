@@ -25,7 +25,7 @@ from sengu.models.sentinel.group import SentinelGroup
 from sengu.models.sentinel.operators import SentinelMover, rejoin_second_master
 from sengu.models.sentinel.sentinel import Sentinel
 from sengu.models.sentinel.spec import SentinelSpec
-from sengu.models.sentinel.subscription import Subscription
+from sengu.models.sentinel.subscription import SubscriptionToAll, SubscriptionToOne
 from sengu.models.sentinel.timers import HELLO_NS
 from sengu.sim.clock import NS_PER_S
 from sengu.sim.network import Network
@@ -202,14 +202,19 @@ class Sentinels(ManagerOf[RedisStore]):
         members = self.group.members
         in_order = members if preferred is None else (preferred, *members)
         for sentinel in in_order:
-            route = self.network.route(host, sentinel.process.host.name)
-            if sentinel.process.running and route.tcp and not sentinel.event_loop.waits_for_disk:
+            if self.answers(sentinel, host):
                 return sentinel
         return None
 
+    def answers(self, sentinel: Sentinel, host: str) -> bool:
+        """Return whether a Sentinel answers a client on ``host``."""
+        route = self.network.route(host, sentinel.process.host.name)
+        return sentinel.process.running and route.tcp and not sentinel.event_loop.waits_for_disk
+
     def subscribe(self, client: Process, *, to_all: bool) -> Callable[[], Resolution]:
         """Subscribe to +switch-master on one Sentinel or on all, and return the client's lookup."""
-        return Subscription(self, client, to_all=to_all).resolve
+        subscription = SubscriptionToAll if to_all else SubscriptionToOne
+        return subscription(self, client).resolve
 
     # For scripts and operators --------------------------------------------------------------------
 

@@ -1,16 +1,12 @@
-"""A client's subscription to ``+switch-master``, which makes it leave the old master at once.
-
-Jedis subscribes to every Sentinel (``MasterListener`` in ``JedisSentinelPool.java`` of Jedis 3),
-and go-redis only to the one that it asks (``setSentinel`` and ``listen`` in ``sentinel.go`` of
-9.22). A client that does not reach a Sentinel when that publishes the message misses it.
-"""
+"""A client's subscription to ``+switch-master``, which makes it leave the old master at once."""
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Final
+from typing import TYPE_CHECKING, Final, NamedTuple
 
 from sengu.models.base.hosts.process import Process
 from sengu.models.base.network.resolution import Resolution
+from sengu.models.base.network.server import Server
 from sengu.sim.state import Entity, state
 from sengu.sim.watch import Watch
 
@@ -23,43 +19,120 @@ class Subscription(Entity):
     """The announcements that one client has received.
 
     Attributes:
-        to_all: whether it subscribes to every Sentinel.
         master: the address in the last announcement.
-        announcer: the Sentinel that sent it, which the client trusts until all Sentinels agree.
+        preferred: the Sentinel that the client asks first.
     """
 
     sentinels: Final[Sentinels]
     client: Final[Process]
-    to_all: Final[bool]
     master: str = state("")
-    announcer: Sentinel | None = state(None)
+    preferred: Sentinel | None = state(None)
 
-    def __init__(self, sentinels: Sentinels, client: Process, *, to_all: bool) -> None:
+    def __init__(self, sentinels: Sentinels, client: Process) -> None:
         super().__init__(client.kernel, f"{client.path}/{sentinels.store.name}/subscription")
         self.sentinels = sentinels
         self.client = client
-        self.to_all = to_all
         sentinels.group.subscribers = (*sentinels.group.subscribers, self._on_switch)
-        Watch(self.kernel, f"{self.path}/agreed", self._is_agreed, self._on_agreed, initial=False)
 
     def resolve(self) -> Resolution:
         """Return the master that the client connects to."""
-        resolution = self.sentinels.ask(self.client.host.name, self.announcer)
+        resolution = self.sentinels.ask(self.client.host.name, self.preferred)
         is_announced = any(server.address == self.master for server in resolution.servers)
         return resolution._replace(is_announced=is_announced)
 
+    def _hears(self, sentinel: Sentinel) -> bool:
+        return self.client.listening and self.sentinels.answers(sentinel, self.client.host.name)
+
     def _on_switch(self, sentinel: Sentinel, master: str) -> None:
-        preferred = sentinel if self.to_all else self.announcer
-        source = self.sentinels.find_answering(self.client.host.name, preferred)
-        if source is sentinel and self.client.listening:
+        raise NotImplementedError
+
+
+class SubscriptionToOne(Subscription):
+    """go-redis: it listens to one Sentinel, and takes another only if a lookup fails.
+
+    Source: ``MasterAddr``, ``setSentinel`` and ``listen`` in ``sentinel.go`` of go-redis 9.22.
+    """
+
+    def __init__(self, sentinels: Sentinels, client: Process) -> None:
+        super().__init__(sentinels, client)
+        self.preferred = sentinels.programs[0]
+
+    def resolve(self) -> Resolution:
+        """Return the master that the client connects to."""
+        return super().resolve()._replace(on_lookup=self._choose_sentinel)
+
+    def _choose_sentinel(self) -> None:
+        self.preferred = self.sentinels.find_answering(self.client.host.name, self.preferred)
+
+    def _on_switch(self, sentinel: Sentinel, master: str) -> None:
+        if sentinel is self.preferred and self._hears(sentinel):
             self.master = master
-            self.announcer = sentinel
 
-    def _is_agreed(self) -> bool:
-        if self.announcer is None:
-            return False
-        return all(sentinel.reported_master == self.master for sentinel in self.sentinels.programs)
 
-    def _on_agreed(self, is_agreed: bool) -> None:
-        if is_agreed:
-            self.announcer = None
+class _Answer(NamedTuple):
+    """The master that one incarnation of a client knows; a restart forgets it."""
+
+    incarnation: int = 0
+    servers: tuple[Server, ...] = ()
+
+
+class SubscriptionToAll(Subscription):
+    """Jedis: it listens to every Sentinel, and prefers the last announcer until all agree.
+
+    Source: ``currentHostMaster`` and ``MasterListener.run`` in ``JedisSentinelPool.java`` of
+    Jedis 3 (commit 003624a9).
+
+    Attributes:
+        cached: the last answer, which the client uses while no Sentinel answers.
+        missed: the Sentinels whose announcement has not arrived. Once one is reachable, either TCP
+            delivers the message, or the client resubscribes and asks for the master.
+    """
+
+    cached: _Answer = state(_Answer())
+    missed: tuple[Sentinel, ...] = state(())
+
+    def __init__(self, sentinels: Sentinels, client: Process) -> None:
+        super().__init__(sentinels, client)
+        kernel = self.kernel
+        Watch(kernel, f"{self.path}/agreed", self._find_confirmed, self._on_agreed, initial=None)
+        Watch(kernel, f"{self.path}/cache", self._read_answer, self._cache, initial=_Answer())
+        Watch(kernel, f"{self.path}/missed", self._find_reconnected, self._catch_up, initial=None)
+
+    def resolve(self) -> Resolution:
+        """Return the master that the client connects to."""
+        resolution = super().resolve()
+        incarnation, servers = self.cached
+        if resolution.servers or incarnation != self.client.incarnation:
+            return resolution
+        return resolution._replace(servers=servers)
+
+    def _read_answer(self) -> _Answer:
+        return _Answer(self.client.incarnation, self.resolve().servers)
+
+    def _cache(self, answer: _Answer) -> None:
+        self.cached = answer
+
+    def _on_switch(self, sentinel: Sentinel, master: str) -> None:
+        self.missed = tuple(other for other in self.missed if other is not sentinel)
+        if self._hears(sentinel):
+            self.master = master
+            self.preferred = sentinel
+        elif self.client.alive:
+            self.missed = (*self.missed, sentinel)
+
+    def _find_reconnected(self) -> Sentinel | None:
+        return next(filter(self._hears, self.missed), None)
+
+    def _catch_up(self, sentinel: Sentinel | None) -> None:
+        if sentinel is not None:
+            self._on_switch(sentinel, sentinel.reported_master)
+
+    def _find_confirmed(self) -> Sentinel | None:
+        """Return the last announcer if all Sentinels agree with it."""
+        reports = (sentinel.reported_master for sentinel in self.sentinels.programs)
+        is_agreed = self.preferred is not None and all(master == self.master for master in reports)
+        return self.preferred if is_agreed else None
+
+    def _on_agreed(self, announcer: Sentinel | None) -> None:
+        if announcer is self.preferred:
+            self.preferred = None

@@ -14,6 +14,7 @@ from typing import NamedTuple
 from sengu.models.base.hosts.process import Process
 from sengu.models.base.network.connection import Address, Attempt, End
 from sengu.models.base.network.server import Relay, Server
+from sengu.sim.engine import do_nothing
 
 
 class Resolution(NamedTuple):
@@ -29,6 +30,7 @@ class Resolution(NamedTuple):
         proxy: the proxy process that accepts the connections, if known.
         silent_first: the number of unresponsive hosts that are tried first.
         is_announced: whether the client was notified of this master, and so leaves any other.
+        on_lookup: called when the client really looks the master up, in order to connect.
     """
 
     servers: tuple[Server, ...] = ()
@@ -40,6 +42,7 @@ class Resolution(NamedTuple):
     proxy: Process | None = None
     silent_first: int = 0
     is_announced: bool = False
+    on_lookup: Callable[[], object] = do_nothing
 
     def has_same_destination(self, later: Resolution) -> bool:
         """Return whether ``later`` resolves to the same network destination as this result."""

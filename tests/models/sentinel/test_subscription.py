@@ -7,7 +7,7 @@ from dataclasses import replace
 import pytest
 
 from sengu.experiments.simulation.trials.trial import run_trial
-from tests.support.short_trials import run_faults
+from tests.support.short_trials import downtime_s, run_faults
 
 DESIGN = """
 hosts: [a, b, c, web]
@@ -28,6 +28,12 @@ PARTITION = ("cut a-b at 10s for 60s", "cut a-c at 10s for 60s")
         ("jedis", ("partition a,web at 10s for 60s",), 3000, 4000),
         # Its one Sentinel is cut off with the old master.
         ("go-redis", PARTITION, 3000, 4000),
+        # It stays with that Sentinel even if it is dead, since it has no reason to connect.
+        ("go-redis", ("down s1@a at 5s", *PARTITION), 3000, 4000),
+        # After a restart, it has found another Sentinel.
+        ("go-redis", ("down s1@a at 1s", "down app1 at 2s for 1s", *PARTITION), 280, 450),
+        # It learns of the failover when it reaches a Sentinel again, after 20 s.
+        ("jedis", (*PARTITION, "cut web-b at 10s for 20s", "cut web-c at 10s for 20s"), 1000, 2000),
         ("redis-py", SWITCHOVER, 500, 600),
     ],
 )
@@ -47,3 +53,16 @@ def test_go_redis_follows_only_its_own_sentinel() -> None:
     switches = {each.entity[-1]: each.time_ns for each in records if each.event == "+switch-master"}
     (left_ns,) = (each.time_ns for each in records if each.event == "disconnected")
     assert switches["b"] < switches["a"] <= left_ns < switches["a"] + 100_000_000
+
+
+@pytest.mark.parametrize(
+    ("client", "target", "recovers"),
+    [("jedis", "redis@a", True), ("jedis", "app1@web", False), ("go-redis", "redis@a", False)],
+)
+def test_only_a_running_jedis_reconnects_without_sentinels(
+    client: str, target: str, recovers: bool
+) -> None:
+    """If this fails, Jedis forgets its cached master, or a client uses one that it cannot have."""
+    faults = [f"down {sentinel} at 5s" for sentinel in ("s1", "s2", "s3")]
+    trial = run_faults(DESIGN % client, *faults, f"down {target} at 10s for 1s", until_s=120)
+    assert downtime_s(trial) < 5 if recovers else downtime_s(trial) == 110
