@@ -6,12 +6,14 @@ Faults are repaired by a :class:`~sengu.sim.repair.Crew`. Model card: ``docs/mod
 from __future__ import annotations
 
 from collections.abc import Callable
-from typing import ClassVar, Final
+from typing import Annotated, ClassVar, Final
 
-from pydantic import Field
+from pydantic import Field, ValidatorFunctionWrapHandler, field_validator
 
 from sengu.models.base.hosts.process import Process
 from sengu.models.base.spec.base import (
+    DURATION_OR_NEVER_SCHEMA,
+    NEVER,
     DistributionField,
     Duration,
     Name,
@@ -61,9 +63,11 @@ class SwapSpec(StrictModel):
     """
 
     kind: ClassVar[str] = "swaps"
-    every: PositiveDuration
-    """The interval between switchovers, at least 1 min. The first one occurs after one interval."""
-    stores: tuple[Name, ...] = Field(min_length=1)
+    every: Annotated[PositiveDuration, DURATION_OR_NEVER_SCHEMA]
+    """The interval between switchovers, at least 1 min. The first one occurs after one interval.
+    `never` is the same as no `swaps` block, and needs no other key.
+    """
+    stores: tuple[Name, ...] = Field(min_length=1, strict=False)  # See `_drop_never`.
     """The data stores to switch over."""
     takes: DistributionField
     """How long writes are stopped while an operator follows the runbook."""
@@ -97,6 +101,16 @@ class OperatorSpec(StrictModel):
     """
     swaps: SwapSpec | None = None
     """Switch over between master and replica at regular intervals."""
+
+    @field_validator("swaps", mode="wrap")
+    @classmethod
+    def _drop_never(cls, block: object, validate: ValidatorFunctionWrapHandler) -> object:
+        """Replace swaps that never occur by None. A file's lists arrive here as Python lists."""
+        if not isinstance(block, dict) or block.get("every") != NEVER:
+            return validate(block)
+        # The keys that are present must still be valid.
+        validate({"stores": ["any"], "takes": "1s", **block, "every": "1d"})
+        return None
 
 
 DEFAULT_OPERATOR: Final = OperatorSpec(restore_redundancy=RestoreSpec(after=Fixed(3600.0)))

@@ -119,6 +119,12 @@ Duration = Annotated[
 PositiveDuration = Annotated[Duration, AfterValidator(check_positive)]
 """A positive duration in nanoseconds, written with a unit in files."""
 
+NEVER: Final = "never"
+
+DURATION_OR_NEVER_SCHEMA: Final = _text_schema(
+    "duration or never", f"{_DURATION}|^{NEVER}$", "30d", NEVER
+)
+
 PerSecond = Annotated[
     float,
     BeforeValidator(read_rate),
