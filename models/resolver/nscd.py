@@ -49,8 +49,10 @@ class Nscd(Entity):
         self.expiry = Ticker(kernel, f"{self.path}/expiry", grid, self._is_stale, self._drop)
         self.slow_lookup = Timer(kernel, f"{self.path}/lookup")
         Watch(kernel, f"{self.path}/missing", self._miss_duration_ns, self._on_miss, initial=None)
-        file = resolver.hosts
-        Watch(kernel, f"{self.path}/flush", lambda: file.lines, self._drop, initial=file.lines)
+        Watch(kernel, f"{self.path}/flush", self._read_file, self._drop, initial=self._read_file())
+
+    def _read_file(self) -> object:
+        return self.resolver.hosts.lines, self.resolver.pins
 
     def _entry(self) -> tuple[NameAnswer, int]:
         """Return the entry that a lookup would add now, and its TTL; 0 if it is not cached."""

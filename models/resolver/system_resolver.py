@@ -22,7 +22,7 @@ from sengu.models.resolver.ordering import (
 )
 from sengu.models.resolver.spec import ResolverSpec
 from sengu.sim.engine import Kernel
-from sengu.sim.state import Entity
+from sengu.sim.state import Entity, state
 
 if TYPE_CHECKING:
     from sengu.models.resolver.nscd import Nscd
@@ -71,7 +71,11 @@ class DnsReply(Protocol):
 
 
 class SystemResolver(Entity):
-    """The C library's resolver on one host. ``dns`` is None if it has no local name server."""
+    """The C library's resolver on one host. ``dns`` is None if it has no local name server.
+
+    ``pins`` has the (name, address) pairs with which operators override the name service. Clients
+    see them like lines of the hosts file.
+    """
 
     host: Final[Host]
     spec: Final[ResolverSpec]
@@ -79,6 +83,7 @@ class SystemResolver(Entity):
     dns: Final[Callable[[str], DnsReply] | None]
     prefix_length: Final[Callable[[str], int]]
     nscd: Final[dict[str, Nscd]]
+    pins: tuple[tuple[str, str], ...] = state(())
 
     def __init__(
         self,
@@ -154,6 +159,25 @@ class SystemResolver(Entity):
         silent = reply.status == "timeout"
         return NameAnswer("try-again", wait_ns=self.silence_ns if silent else 0)
 
+    # Pins --------------------------------------------------------------------------------------
+
+    def pin(self, name: str, address: str) -> None:
+        """Resolve ``name`` to ``address``, whatever the name service answers."""
+        self.pins = (*self.pins, (name, address))
+
+    def unpin(self, name: str) -> None:
+        """Remove the pin of ``name``, if any."""
+        self.pins = tuple((other, address) for other, address in self.pins if other != name)
+
+    def pinned_addresses(self, name: str) -> tuple[str, ...]:
+        """Return the addresses to which ``name`` is pinned."""
+        return tuple(address for other, address in self.pins if other == name)
+
+    def resolve_unpinned(self, name: str) -> NameAnswer:
+        """Return the result of a lookup that bypasses nscd and the pins."""
+        from_file = self._apply_multi(self._read_file(name))
+        return self.merge_answers(name, from_file, apply_rule_9=self._should_sort)
+
     # Hosts file and sorting --------------------------------------------------------------------
 
     @property
@@ -161,11 +185,17 @@ class SystemResolver(Entity):
         return self.spec.call == "getaddrinfo"
 
     def addresses_on_all_lines(self, name: str) -> tuple[str, ...]:
+        """Return the pinned addresses of ``name``, or else all that the hosts file has."""
+        return self.pinned_addresses(name) or self._read_file(name)
+
+    def _read_file(self, name: str) -> tuple[str, ...]:
         """Return all addresses of ``name`` in the hosts file, unless nsswitch.conf skips it."""
         return () if self.spec.hosts == "dns" else self.hosts.addresses(name)
 
     def _addresses_in_file(self, name: str) -> tuple[str, ...]:
-        lines = self.addresses_on_all_lines(name)
+        return self._apply_multi(self.addresses_on_all_lines(name))
+
+    def _apply_multi(self, lines: tuple[str, ...]) -> tuple[str, ...]:
         return lines if self.spec.multi else lines[:1]
 
     def _prefixes(self, addresses: tuple[str, ...]) -> tuple[int, ...]:

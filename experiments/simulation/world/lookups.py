@@ -26,6 +26,7 @@ from sengu.models.base.stores.store import Store
 from sengu.models.endpoint.endpoints import Endpoints
 from sengu.models.haproxy.proxies import Proxies, backend_resolver, store_resolver
 from sengu.models.names.agent_resolver import AgentResolver
+from sengu.models.names.corrections import LocalName
 from sengu.models.names.names import Names
 from sengu.models.resolver.system_resolver import NameAnswer
 from sengu.sim.engine import Kernel
@@ -105,6 +106,16 @@ class Directory:
         assert name_service is not None
         cached = name_service.cached_name(process, name, runtime)
         return lambda: cached.answer
+
+    def find_local_name(self, store: str, use: StoreUseSpec, host: Host) -> LocalName | None:
+        """Return the name by which clients on a host find a master, if Consul publishes it."""
+        names = {"consul": self.agent_names, "system": self.names}.get(use.resolver)
+        if names is None or use.haproxy is not None:
+            return None
+        name = self.master_name(store, use)
+        if use.resolver == "system" and self.design.has_hosts_entry(name):
+            return None
+        return LocalName(names.resolver(host.name), name)
 
     def _agent_names(self, host: Host) -> Names:
         """Return the name service of the programs that query the Consul agent on their host."""

@@ -25,6 +25,7 @@ from sengu.models.base.people.operator import DAILY_CHECK, DEFAULT_OPERATOR, Ope
 from sengu.models.base.stores.replication_faults import STOP_REPLICATION
 from sengu.models.base.stores.runbook import Runbook
 from sengu.models.consul.services import add_deregistration_alert
+from sengu.models.names.corrections import NameCorrections
 from sengu.sim.distributions import Fixed
 from sengu.sim.repair import Crew
 from sengu.sim.watch import Watch
@@ -108,13 +109,9 @@ def start_operators(
         world.operators.extend(runbook.manager.assign_operators(infra, on_call))
     for name, runbook in sorted(runbooks.items()):
         if on_call is not None:
-            static_address = world.directory.static_addresses[name]
-            add_stuck_client_alert(on_call, world.service.pools[name], runbook, static_address)
-    for name, runbook in sorted(runbooks.items()):
-        if on_call is not None:
+            _attend_clients(world, on_call, runbook)
             add_stalled_disk_alert(on_call, runbook)
-            if name in spec.promote_by_hand:
-                add_promotion_alert(on_call, world.service.pools[name], runbook)
+            add_promotion_alert(on_call, world.service.pools[name], runbook)
             if not runbook.manager.demotes_second_master:
                 add_split_brain_alert(on_call, runbook)
         if restore is not None:
@@ -145,6 +142,28 @@ def switch_over(world: World, name: str, fenced: bool) -> None:
             is_attended=world.escalation is not None,
         )
     world.switchovers[name].request_switchover(fenced=fenced)
+
+
+def _attend_clients(world: World, on_call: OnCall, runbook: Runbook) -> None:
+    """Reconnect the failing clients of a store, and correct the names that they look up."""
+    store = runbook.store
+    pools = world.service.pools[store.name]
+    corrections = NameCorrections(runbook, world.board)
+
+    def correct_names(operator: Operator) -> None:
+        if len(store.writable_masters) != 1:
+            return
+        (master,) = store.writable_masters
+        if runbook.manager.is_superseded(master):
+            return
+        for pool in pools:
+            name = world.directory.find_local_name(store.name, pool.spec, pool.process.host)
+            if name and pool.is_failing and pool.end.route(master.process).open:
+                corrections.correct(operator, name, master.process.host.name)
+
+    static_address = world.directory.static_addresses[store.name]
+    add_stuck_client_alert(on_call, pools, runbook, static_address, correct_names)
+    on_call.add_alert(f"pinned/{store.name}", corrections.awaits_publishing, corrections.publish)
 
 
 def _attend_dead_programs(world: World, on_call: OnCall, routine: RestoreSpec) -> None:

@@ -49,7 +49,7 @@ class OnCall(NamedTuple):
         self,
         job: str,
         is_firing: Callable[[], object],
-        act: Callable[[Operator], bool],
+        act: Callable[[Alert], bool],
         *,
         name: str = "",
         verify_first: bool = True,
@@ -73,7 +73,7 @@ class Alert(Operator):
     on_call: Final[OnCall]
     job: Final[str]
     is_firing: Final[Callable[[], object]]
-    act: Final[Callable[[Operator], bool]]
+    act: Final[Callable[[Alert], bool]]
     verify_first: Final[bool]
     attempts: int = state(0)
     traced_actions: frozenset[str] = hidden(frozenset())
@@ -83,7 +83,7 @@ class Alert(Operator):
         on_call: OnCall,
         job: str,
         is_firing: Callable[[], object],
-        act: Callable[[Operator], bool],
+        act: Callable[[Alert], bool],
         name: str,
         *,
         verify_first: bool,
@@ -151,20 +151,33 @@ def _has_lost_master(runbook: Runbook, pools: tuple[Pool, ...]) -> bool:
     )
 
 
+def _has_broken_master(runbook: Runbook) -> bool:
+    """Return whether a running master cannot serve because of a latent fault."""
+    return any(
+        server.process.latent_noticed and server.is_master and server.process.running
+        for server in runbook.store.servers.values()
+    )
+
+
 def add_promotion_alert(on_call: OnCall, pools: tuple[Pool, ...], runbook: Runbook) -> None:
     """Add an alert for manual failover: promote a replica when the master has failed.
 
-    Nothing is done if the master has recovered meanwhile.
+    Without ``promote-by-hand``, this applies only to a master with a latent fault, which passes the
+    health checks of its manager. Nothing is done if the master has recovered meanwhile.
     """
     store = runbook.store
+    is_manual = store.name in on_call.spec.promote_by_hand
+
+    def has_failed() -> bool:
+        if not (is_manual or _has_broken_master(runbook)):
+            return False
+        return _has_lost_master(runbook, pools) and not runbook.stalled_server()
 
     def needs_promotion() -> bool:
-        if runbook.planned or not _has_lost_master(runbook, pools) or runbook.stalled_server():
-            return False
-        return runbook.candidate() is not None
+        return not runbook.planned and has_failed() and runbook.candidate() is not None
 
     def promote(operator: Operator) -> bool:
-        if not _has_lost_master(runbook, pools) or runbook.stalled_server():
+        if not has_failed():
             return False
         if (candidate := runbook.reachable_candidate()) is not None:
             operator.record("promotes", server=runbook.fail_over(candidate).address)
@@ -238,13 +251,17 @@ def start_dead_programs(
 
 
 def add_stuck_client_alert(
-    on_call: OnCall, pools: tuple[Pool, ...], runbook: Runbook, static_address: StaticAddress
+    on_call: OnCall,
+    pools: tuple[Pool, ...],
+    runbook: Runbook,
+    static_address: StaticAddress,
+    correct_names: Callable[[Operator], object],
 ) -> None:
     """Add an alert for clients of a store that keep failing, whatever the cause.
 
     The operator makes the master writable and publishes its name, corrects client settings that
     point to another server, restarts clients that have cached a wrong address, and resets all stuck
-    connections.
+    connections. ``correct_names`` is for names that publishing does not correct.
     """
     store = runbook.store
     is_manual = store.name in on_call.spec.promote_by_hand
@@ -253,12 +270,15 @@ def add_stuck_client_alert(
         awaits_promotion = is_manual and _has_lost_master(runbook, pools)
         if runbook.planned or awaits_promotion or runbook.stalled_server():
             return False  # Planned work is in progress, or another alert applies.
-        return any(pool.process.running and pool.write_target is None for pool in pools)
+        return any(pool.is_failing for pool in pools)
 
-    def reconnect(operator: Operator) -> bool:
+    def reconnect(operator: Alert) -> bool:
         if not is_failing():
             return False
+        awaits_publishing = runbook.is_name_stale() and not operator.attempts
         runbook.restore_service()
+        if not awaits_publishing:
+            correct_names(operator)
         if len(store.writable_masters) == 1 and static_address.server not in store.writable_masters:
             static_address.write_all(*store.writable_masters)
             operator.record(
@@ -277,7 +297,7 @@ def add_stuck_client_alert(
 
 def _has_cached_wrong_server(pool: Pool, runbook: Runbook) -> bool:
     """Return whether a failing client's runtime caches names, and has none of the masters."""
-    if not pool.process.running or pool.write_target is not None or pool.spec.runtime == "libc":
+    if not pool.is_failing or pool.spec.runtime == "libc":
         return False
     masters = runbook.store.writable_masters
     return bool(masters) and not any(master in pool.resolution.servers for master in masters)
@@ -285,7 +305,7 @@ def _has_cached_wrong_server(pool: Pool, runbook: Runbook) -> bool:
 
 def _is_stuck(pool: Pool, runbook: Runbook) -> bool:
     """Return whether a pool is failing in a way that a reconnect or a corrected name can fix."""
-    if not pool.process.running or pool.write_target is not None:
+    if not pool.is_failing:
         return False
     if pool.server is not None and pool.server.process.running:
         return True
