@@ -35,7 +35,7 @@ class Swaps(Entity):
     is the time for which writes are stopped while operators follow the runbook. ``old_master`` is
     the outgoing master; only `Switchovers` sets it. ``done``, ``skipped`` and ``wrong`` count the
     swaps that were completed, were skipped or abandoned, and went wrong. Without a ``crew``, nobody
-    repairs a swap that went wrong.
+    repairs a swap that went wrong. ``last_serving`` is the master when the latest swap began.
     """
 
     takes: Final[Distribution]
@@ -48,6 +48,7 @@ class Swaps(Entity):
     rank: Final[int]
     waits_for_name: bool = state(False)
     old_master: Server | None = state(None)
+    last_serving: Server | None = hidden(None)
     number: int = hidden(0)
     done: int = hidden(0)
     skipped: int = hidden(0)
@@ -75,6 +76,28 @@ class Swaps(Entity):
         self.is_name_published = is_name_published
         self.rank = kernel.claim_rank(self.path)
         Watch(kernel, f"{self.path}/name", self._is_new_master_published, self._finish, False)
+        Watch(
+            kernel,
+            f"{self.path}/masters",
+            lambda: runbook.store.writable_masters,
+            self._on_masters_changed,
+            initial=runbook.store.writable_masters,
+        )
+
+    def _on_masters_changed(self, masters: tuple[Server, ...]) -> None:
+        if masters:
+            self._set_proven(False)
+
+    def _set_proven(self, is_proven: bool) -> None:
+        """Begin or end the time in which a promotion of the old master is only a rollback."""
+        if self.last_serving is not None:
+            self.last_serving.process.is_proven = is_proven
+
+    def _open_swap(self, master: Server) -> None:
+        self.number += 1
+        self.runbook.planned = True
+        self.last_serving = master
+        self._set_proven(True)
 
     def _schedule(self, wait_ns: int, callback: Callable[[], object]) -> None:
         self.kernel.call_at(self.kernel.now + wait_ns, self.rank, callback)
@@ -85,10 +108,9 @@ class Swaps(Entity):
             self.skipped += 1
             self.operator.record("swap-skipped")
             return
-        self.number += 1
+        self._open_swap(self.runbook.store.writable_masters[0])
         self.operator.acts += 1
         self.operator.record("swap-begins", number=self.number)
-        self.runbook.planned = True
         self.runbook.stop_writes()
         stream = self.kernel.stream(self.path, "takes")
         self._schedule(self.takes.sample_ns(stream), self._promote_if_ready)
@@ -150,6 +172,7 @@ class Swaps(Entity):
         if self.runbook.is_promoting:
             self._schedule_verification()
         elif self.runbook.store.writable_masters:
+            self._set_proven(False)
             self.runbook.planned = False
         else:
             self._roll_back()
@@ -159,6 +182,7 @@ class Swaps(Entity):
             self._schedule_verification()
             return
         self.operator.record("swap-back")
+        self._set_proven(True)
         self.runbook.resume_writes()
         fallback = self.runbook.candidate()
         if self.runbook.store.writable_masters or fallback is None:
@@ -275,9 +299,9 @@ class Switchovers(Swaps):
         if not self.is_delegated:
             self.begin()
             return
-        self.number += 1
+        self._open_swap(self.old_master)
         self.operator.record("switchover", to=candidate.address)
-        runbook.planned = self.waits_for_name = True
+        self.waits_for_name = True
         self._schedule_verification()
 
     def _promote_if_ready(self) -> None:
@@ -301,6 +325,13 @@ class Switchovers(Swaps):
         else:
             self._abandon()
 
+    def _hand_over(self, server: Server) -> None:
+        if server is self.old_master:  # A rollback: now the failed successor is outgoing.
+            servers = self.runbook.store.servers.values()
+            successors = (other for other in servers if other.is_master and other is not server)
+            self.old_master = next(successors, None)
+        super()._hand_over(server)
+
     def _is_new_master_published(self) -> bool:
         return super()._is_new_master_published() and not self._routes_to_old_master
 
@@ -313,6 +344,9 @@ class Switchovers(Swaps):
     def _restart_clients(self) -> None:
         """Close the connections to an old master that is still running, once no proxy uses it."""
         old_master = self.old_master
+        if old_master is not self.last_serving:  # An operator has rolled back.
+            super()._restart_clients()
+            return
         if old_master is None or not old_master.process.running:
             return
         if (

@@ -74,6 +74,8 @@ class Process(Entity):
         latent_faults: the number of defects that appear only on promotion, such as configuration
             drift.
         latent_noticed: true from the time a latent fault appears until all of them are repaired.
+        is_proven: whether it served until a swap that has not succeeded yet. Promoting it is then a
+            rollback, which reveals no latent fault.
         logins_refused: the number of active faults that make it accept connections but reject new
             logins.
         disk_full: the number of active faults that prevent writes to its data directory.
@@ -94,6 +96,7 @@ class Process(Entity):
     incarnation: int = state(0)
     latent_faults: int = hidden(0)
     latent_noticed: bool = state(False)
+    is_proven: bool = hidden(False)
     logins_refused: int = state(0)
     disk_full: int = state(0)
     is_wanted: bool = state(True)
@@ -197,7 +200,7 @@ class Process(Entity):
 
     def reveal_latent_faults(self) -> None:
         """Expose any latent faults, because the process has been promoted."""
-        if self.latent_faults:
+        if self.latent_faults and not self.is_proven:
             self.latent_noticed = True
 
     def kill(self) -> None:

@@ -4,8 +4,10 @@ from __future__ import annotations
 
 import pytest
 
+from sengu.models.base.files.errors import SpecError
 from sengu.sim.engine import Engine
-from tests.support.people_worlds import ACKNOWLEDGE_S, RESTART_S, OperatorWorld
+from tests.support.people_worlds import ACKNOWLEDGE_S, FAILOVER_S, RESTART_S, OperatorWorld
+from tests.support.shipped_specs import design_of
 
 TAKES_S, EVERY_S = 60.0, 3600.0
 STORES = [
@@ -185,6 +187,93 @@ def test_a_swap_reveals_a_broken_replica_and_rolls_back(
     assert masters(world, store) == [old]
     world.run_until(4 * EVERY_S + 2400.0 + 1800.0)
     assert masters(world, store) == [new]
+
+
+PROMOTING = (
+    "deck-redis",
+    "deck-full-manual",
+    "deck-mysql",
+    "mysql-orchestrator",
+    "patroni-3-hosts",
+    "cloudnative-pg",
+    "innodb-cluster",
+    "redis-cluster-3-hosts",
+    "aurora",
+)
+
+
+def find_servers(design: str) -> tuple[str, str, list[str]]:
+    """Return the first store of a design, its master and its replicas."""
+    name, store = next(iter(OperatorWorld(design).world.stores.items()))
+    master = store.first_master.address
+    return name, master, [address for address in store.servers if address != master]
+
+
+@pytest.mark.parametrize("verb", ["swap", "switchover"])
+@pytest.mark.parametrize("design", PROMOTING)
+def test_a_rollback_does_not_break_the_old_master(design: str, verb: str) -> None:
+    """If this fails, a master that has just served fails because it is promoted again."""
+    store, old, replicas = find_servers(design)
+    faults = (*(f"latent {replica} at 10s" for replica in replicas), f"{verb} {store} at 60s")
+    downtimes_s = []
+    for own_fault in ((), (f"latent {old} at 10s",)):
+        world = OperatorWorld(design, swaps(store), faults=(*faults, *own_fault))
+        world.run_until(1800.0)
+        assert world.log("swap-back")
+        assert masters(world, store) == [old]
+        downtimes_s.append(world.close().class_seconds("down"))
+    assert downtimes_s[0] == downtimes_s[1] < 300.0
+
+
+@pytest.mark.parametrize(("design", "store", "old", "new"), STORES)
+def test_the_next_swap_reveals_the_fault_of_the_old_master(
+    design: str, store: str, old: str, new: str
+) -> None:
+    """If this fails, a server that was once the master can never be a broken replica."""
+    world = make_world(design, store, f"latent {old} at 10s")
+    world.run_until(2 * EVERY_S + 1800.0)
+    assert world.world.processes[old].latent_noticed
+    assert masters(world, store) == [new]
+
+
+@pytest.mark.parametrize("design", PROMOTING)
+def test_operators_replace_a_broken_master(design: str) -> None:
+    """If this fails, a working replica stays unused until the broken master is repaired."""
+    store, old, replicas = find_servers(design)
+    faults = (*(f"latent {replica} at 10s" for replica in replicas), f"down {old} at 60s for 8min")
+    world = OperatorWorld(design, "operator.restore-redundancy={after: 1h}", faults=faults)
+    world.run_until(7200.0)
+    assert masters(world, store) == [old]
+    assert world.world.service.success_share == 1.0
+
+
+def test_operators_promote_a_repaired_replica() -> None:
+    """If this fails, an outage lasts until the second of two broken servers is repaired."""
+    faults = (
+        "latent mysql@db02 at 10s for 1d",
+        "swap foo-db at 60s",
+        "hang mysql@db01 at 140s for 460s",
+    )
+    world = make_world("deck-mysql", "foo-db", *faults)
+    world.run_until(1800.0)
+    ((promoted_s, _),) = world.log("promotes")
+    assert promoted_s == pytest.approx(600.0 + 120.0 + ACKNOWLEDGE_S + FAILOVER_S)
+    assert world.world.service.success_share == 1.0
+    assert world.close().writes_lost == 0.0
+
+
+@pytest.mark.parametrize("block", [(), (swaps("foo-db"),)])
+def test_never_is_the_same_as_no_swaps(block: tuple[str, ...]) -> None:
+    """If this fails, a sweep of the period cannot include the design without swaps."""
+    never = design_of("deck-mysql", (*block, "operator.swaps.every=never"))
+    assert never == design_of("deck-mysql")
+
+
+@pytest.mark.parametrize("block", ["every: never, take: 1s", "every: 30, stores: [x], takes: 1s"])
+def test_swaps_are_validated_strictly(block: str) -> None:
+    """If this fails, `never` hides a misspelt key, or a period needs no unit."""
+    with pytest.raises(SpecError, match=r"'take'|add a unit"):
+        design_of("deck-mysql", (f"operator.swaps={{{block}}}",))
 
 
 def test_writes_resume_if_sentinels_refuse_the_failover() -> None:
