@@ -73,6 +73,16 @@ def find_timeout_option(driver: Driver | None) -> tuple[str, str]:
     return driver.code, "tcp-user-timeout" if "tcp_user" in driver.code else "read-timeout"
 
 
+def find_connect_option(driver: Driver | None) -> tuple[str, str]:
+    """Return the client's advised connect timeout, as its setting and as a duration; or nothing."""
+    if driver is None:
+        return "a connect timeout of 5 seconds", "5s"
+    for name, value in driver.advised.items():
+        if (option := driver.options[name]).key == "connect-timeout":
+            return f"{name}={value}", f"{value}{option.unit}"
+    return "", ""
+
+
 def find_role_option(driver: Driver | None) -> str:
     """Return the setting that selects the primary among several hosts; libpq's by default."""
     role = ("target_session_attrs", "read-write") if driver is None else driver.role

@@ -10,7 +10,12 @@ from sengu.models.application.call_advice import (
     propose_next_address,
     propose_no_dns_cache,
 )
-from sengu.models.application.instructions import find_driver, find_role_option, find_timeout_option
+from sengu.models.application.instructions import (
+    find_connect_option,
+    find_driver,
+    find_role_option,
+    find_timeout_option,
+)
 from sengu.models.application.log_lines import APPLICATION_LOG
 from sengu.models.base.changes import (
     describe_location,
@@ -72,14 +77,30 @@ def propose_master_discovery(design: DesignSpec, system: System) -> Iterator[Pro
 
 
 def propose_client_timeout(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
-    """Propose a client timeout, so that a silent connection is dropped before the TCP timeout."""
+    """Propose client timeouts, so that a silent host is given up before the TCP timeouts."""
     for name, application in design.applications.items():
-        for store, use in application.stores.items():
-            if min(use.read_timeout, use.tcp_user_timeout) > _ADVISED_TIMEOUT_NS:
-                option, key = find_timeout_option(find_driver(design, store, use.client))
-                if key:
-                    path = f"applications.{name}.stores.{store}.{key}=30s"
-                    yield ProposedChange(f"Set {option} in the clients of {name}", (path,))
+        for store in application.stores:
+            if timeouts := _list_missing_timeouts(design, name, store):
+                yield ProposedChange(
+                    f"Set {' and '.join(timeouts)} in the clients of {name}",
+                    tuple(timeouts.values()),
+                    labels=("client timeouts",),
+                )
+
+
+def _list_missing_timeouts(design: DesignSpec, application: str, store: str) -> dict[str, str]:
+    """Return the override for each option. A client that drops a dead host may try it again."""
+    use = design.applications[application].stores[store]
+    path = f"applications.{application}.stores.{store}"
+    driver = find_driver(design, store, use.client)
+    timeouts = {}
+    option, key = find_timeout_option(driver)
+    if key and min(use.read_timeout, use.tcp_user_timeout) > _ADVISED_TIMEOUT_NS:
+        timeouts[option] = f"{path}.{key}=30s"
+    option, duration = find_connect_option(driver)
+    if duration and use.connect_timeout > _ADVISED_TIMEOUT_NS:
+        timeouts[option] = f"{path}.connect-timeout={duration}"
+    return timeouts
 
 
 def propose_read_timeout(design: DesignSpec, system: System) -> Iterator[ProposedChange]:

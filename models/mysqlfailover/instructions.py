@@ -58,6 +58,7 @@ class _MysqlFailoverRenderer(Renderer):
             lines = (f"net.ipv4.{key.replace('-', '_')} = {n}" for (key,), n in sysctls.items())
             text = f"in /etc/sysctl.conf {change.where}; applies at the next boot"
             yield Step(text, tuple(lines), "sysctl.conf")
+            yield warn("a sysctl affects all connections of its host")
         values = {**others.split("fencing", "exec-fail-check", *_HOOKS)[1].values}
         on_failure = change.values.get(("fencing", "on-failure"))
         if on_failure and not change.new.survives_scripts:

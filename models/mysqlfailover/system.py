@@ -43,7 +43,6 @@ def propose_tcp_timeouts(design: DesignSpec, system: System) -> Iterator[Propose
                 tuple(
                     f"mysqlfailover.{name}.{key.replace('_', '-')}={lower[key]}" for key in lower
                 ),
-                note="these sysctls apply to all connections of that host",
                 labels=("shorter TCP timeouts",),
             )
 

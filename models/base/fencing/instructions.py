@@ -12,7 +12,9 @@ from sengu.models.base.fencing.names import (
     SET_READ_ONLY,
     list_actions,
 )
-from sengu.models.base.instructions import BlockChange, Step, caution, require
+from sengu.models.base.instructions import BlockChange, Step, caution, require, warn
+
+_HEALTHY_MASTER: Final = "fencing can power off a healthy master that is only unreachable"
 
 _DUTIES: Final = {
     POWER_OFF: "power the old master's host off, and succeed only once it is off",
@@ -39,6 +41,8 @@ def describe_scripts(change: BlockChange, key: str, hook: str, link: str = "") -
     for action in list_new_actions(change, key):
         state = f"{hook} begins with a script that must {_DUTIES[action]}"
         yield require(f"{state}; it gives up after {timeout_s:g} s", link)
+        if action == POWER_OFF:
+            yield warn(_HEALTHY_MASTER)
 
 
 def describe_power_control(change: BlockChange, *, aborts: bool) -> Iterator[Step]:
@@ -46,4 +50,5 @@ def describe_power_control(change: BlockChange, *, aborts: bool) -> Iterator[Ste
     if aborts and change.split("power-control", "on-failure")[0]:
         yield caution("a host that loses power with its controller blocks the failover")
     if change.values.get(("fencing", "power-control")) == "out-of-band":
+        yield warn(_HEALTHY_MASTER)
         yield require("the fencing script reaches the power controller without the hosts' network")
