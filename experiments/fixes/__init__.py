@@ -5,12 +5,15 @@
 3. Check that *step* against all single faults, for its costs. Repeat from 2 on the changed design.
 4. Confirm all steps with one annual estimate. Only its figures are printed.
 5. Search separately for the fix of each finding that no step reduces.
+6. Examine the final design for what can still go wrong.
 
 plan.py              runs all of this; search.py: the loop of 2 and 3
 incident_sample.py   the sample, and its replay in a changed design
 ranking.py           successive halving
 steps.py             one step, with its costs and its example
 changed_design.py    simulates a change on top of earlier ones
+costs.py             replays the costs of a step after later steps
+residual.py          what remains after all steps; unlisted.py: new hosts that never fail
 
 candidates.py        the changes to try; options.py: those of single options
 tiebreakers.py       a third site for all majorities and single failover managers

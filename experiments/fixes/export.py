@@ -34,7 +34,7 @@ def export_steps(evaluator: FixEvaluator, plan: Plan, faults: Sequence[str]) -> 
     for number, step in enumerate(plan.steps, 1):
         remedy, example = step.remedy, step.example
         fault = example.before.outcome.fault if example else ""
-        entry = {
+        entry: dict[str, object] = {
             "step": number,
             "change": remedy.change.text,
             "example": example.text if example else "",
@@ -45,9 +45,12 @@ def export_steps(evaluator: FixEvaluator, plan: Plan, faults: Sequence[str]) -> 
                 "step": step.completed_by,
             },
             "costs": [*remedy.costs],
+            "warning": remedy.warning,
             "set": [*step.settings],
             "apply": [line.to_json() for line in evaluator.list_steps(plan.merge(number))],
             "annual": estimate_effect(evaluator, step.settings).to_json(),
         }
+        if plan.residual and number == len(plan.steps):
+            entry["remaining"] = plan.residual.to_json()
         steps[fault if fault in faults else faults[0]].append(entry)
     return steps

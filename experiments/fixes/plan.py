@@ -4,24 +4,27 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
-from functools import reduce
+from functools import partial, reduce
 
 from sengu.experiments.annual.estimate import YearlyTotal
 from sengu.experiments.api.progress import show_phase
 from sengu.experiments.fixes.attribution import MIN_EFFECT
 from sengu.experiments.fixes.candidates import undoes
 from sengu.experiments.fixes.changed_design import ChangedEvaluator
+from sengu.experiments.fixes.costs import mark_dependencies
 from sengu.experiments.fixes.incident_sample import IncidentSample
 from sengu.experiments.fixes.ranking import NEARLY
 from sengu.experiments.fixes.remedies import add_fixes, evaluate
+from sengu.experiments.fixes.residual import Residual, find_residual
 from sengu.experiments.fixes.screening import replay_worst
 from sengu.experiments.fixes.search import MAX_STEPS, Steps, StepSearch
-from sengu.experiments.fixes.steps import check_step, mark_dependencies
+from sengu.experiments.fixes.steps import check_step
 from sengu.experiments.fmea.annual_effect import AnnualEffect, weigh_year
 from sengu.experiments.fmea.changes import is_reduced, measure_trials
 from sengu.experiments.fmea.evaluator import FixEvaluator, Scenario, Settings
 from sengu.experiments.fmea.findings import SHOWN, Finding
 from sengu.experiments.fmea.harm_groups import ANNUAL_HARMS, MAJOR_SHARE
+from sengu.experiments.fmea.weaknesses import measure_severity
 from sengu.experiments.study.analysis.materiality import ANNUAL_SHARE
 from sengu.models.base.changes import combine
 from sengu.models.base.system import ProposedChange
@@ -36,12 +39,16 @@ class Plan:
         effect: the annual estimates without and with all steps; None until they are confirmed.
         findings: the first findings. One that no step reduces may have a fix of its own.
         reduced_by: the number of the step that reduces a finding, by its number; both from 1.
+        residual: what can still go wrong after all steps; None until they are confirmed.
+        further_flaw: a flaw that is not among ``findings``, with its fix; see `fix_worst_flaw`.
     """
 
     steps: Steps = ()
     effect: AnnualEffect | None = None
     findings: Sequence[Finding] = ()
     reduced_by: Mapping[int, int] = field(default_factory=dict)
+    residual: Residual | None = None
+    further_flaw: Finding | None = None
 
     @property
     def settings(self) -> Settings:
@@ -58,16 +65,21 @@ def plan_changes(
     findings: Sequence[Finding],
     year: YearlyTotal | None,
     on_plan: Callable[[Plan], object] = lambda plan: None,
+    *,
+    with_others: bool = True,
 ) -> Plan:
     """Return the recommended changes. ``on_plan`` gets each draft, so that Ctrl-C loses none.
 
     If no step is found on the year's incidents, the fixes of single findings become the steps.
+    Otherwise, they are searched for only ``with_others``.
     """
     plan = Plan()
     if year and any(finding.is_flaw for finding in findings):
         plan = _rank_steps(evaluator, findings, year, on_plan)
         on_plan(plan)
-    plan = _fix_others(evaluator, _match_findings(evaluator, plan, findings[:SHOWN]))
+    plan = _match_findings(evaluator, plan, findings[:SHOWN])
+    if with_others or not plan.steps:
+        plan = _fix_others(evaluator, plan)
     fixed = plan.findings
     if year and not plan.steps:
         on_plan(plan)
@@ -76,7 +88,22 @@ def plan_changes(
     fixed = [_drop_contradiction(finding, plan) for finding in plan.findings]
     if year:
         fixed = [_confirm_fix(evaluator, finding) for finding in fixed]
-    return replace(plan, steps=tuple(mark_dependencies(evaluator, plan.steps)), findings=fixed)
+    return _add_residual(evaluator, replace(plan, findings=fixed))
+
+
+def fix_worst_flaw(evaluator: FixEvaluator, plan: Plan, findings: Sequence[Finding]) -> Plan:
+    """Search once more, for the most severe flaw that a plan has neither examined nor reduced."""
+    examined = {finding.root_cause for finding in plan.findings}
+    flaws = [finding for finding in findings if finding.is_flaw and finding.reason]
+    changes = [each.remedy.change.settings for each in plan.findings if each.remedy]
+    for flaw in sorted(flaws, key=measure_severity, reverse=True):
+        helps = partial(_helps, evaluator, flaw)
+        if flaw.root_cause in examined or any(map(helps, (plan.settings, *changes))):
+            continue
+        with show_phase("fix of the worst flaw"):
+            (fixed,) = add_fixes([flaw], evaluator)
+        return replace(plan, further_flaw=_confirm_fix(evaluator, _drop_contradiction(fixed, plan)))
+    return plan
 
 
 def attach_fixes(evaluator: FixEvaluator, plan: Plan) -> Iterator[Finding]:
@@ -138,6 +165,14 @@ def _confirm(evaluator: FixEvaluator, steps: Steps, least: int = 1) -> Plan:
     return Plan()
 
 
+def _add_residual(evaluator: FixEvaluator, plan: Plan) -> Plan:
+    if not plan.steps:
+        return plan
+    with show_phase("remaining faults"):
+        steps = tuple(mark_dependencies(evaluator, plan.steps))
+        return replace(plan, steps=steps, residual=find_residual(evaluator, steps))
+
+
 def _match_findings(evaluator: FixEvaluator, plan: Plan, findings: Sequence[Finding]) -> Plan:
     """Add some findings to a plan. Those that a step reduces need no fix of their own."""
     matched = [*findings]
@@ -151,11 +186,7 @@ def _match_findings(evaluator: FixEvaluator, plan: Plan, findings: Sequence[Find
 
 def _find_step(evaluator: FixEvaluator, plan: Plan, finding: Finding) -> int:
     """Return the number of the step that reduces a finding most; 0 if the plan does not."""
-
-    def helps(settings: Settings) -> bool:
-        after = evaluator.replay_one(Scenario(settings, finding.placement), finding.outcome.mode)
-        return after is not None and is_reduced(finding.outcome, after, finding.harm)
-
+    helps = partial(_helps, evaluator, finding)
     for number, step in enumerate(plan.steps, 1):
         if (
             finding.remedy
@@ -171,6 +202,11 @@ def _find_step(evaluator: FixEvaluator, plan: Plan, finding: Finding) -> int:
         amounts += measure_trials(finding.harm, trial) if trial else [0.0]
     numbers = sorted(range(1, len(amounts)), key=lambda n: amounts[n] - amounts[n - 1])
     return next(number for number in numbers if helps(plan.steps[number - 1].settings))
+
+
+def _helps(evaluator: FixEvaluator, finding: Finding, settings: Settings) -> bool:
+    after = evaluator.replay_one(Scenario(settings, finding.placement), finding.outcome.mode)
+    return after is not None and is_reduced(finding.outcome, after, finding.harm)
 
 
 def _persists(finding: Finding, effect: AnnualEffect | None) -> bool:

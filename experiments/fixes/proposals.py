@@ -123,7 +123,11 @@ def describe_separate_fixes(plan: Plan) -> list[Proposal]:
             proposals[frozenset(settings)] = known._replace(
                 results=(*known.results, result), findings=(*known.findings, number)
             )
-    return [*proposals.values()]
+    fixes = [*proposals.values()]
+    if (flaw := plan.further_flaw) and (remedy := flaw.remedy):
+        results = flaw.title, f"With this change, {remedy.result}."
+        fixes.append(Proposal(ascii_uppercase[len(fixes)], remedy, remedy.change.settings, results))
+    return fixes
 
 
 def describe_unfixed(plan: Plan, *, with_reasons: bool = False) -> Iterator[str]:
@@ -133,10 +137,12 @@ def describe_unfixed(plan: Plan, *, with_reasons: bool = False) -> Iterator[str]
         for number, finding in enumerate(plan.findings, 1)
         if finding.reason and not (finding.remedy or finding.inherent or number in plan.reduced_by)
     }
+    numbers = join_words([*advice], "or")
     if with_reasons:
         yield from (f"Fix for finding {number}: {text}" for number, text in advice.items())
+    elif advice and plan.steps and not any(finding.is_searched for finding in plan.findings):
+        yield f"No step reduces finding {numbers}; --all searches for separate fixes."
     elif advice:
-        numbers = join_words([*advice], "or")
         has_changes = plan.steps or any(finding.remedy for finding in plan.findings)
         change = "further change" if has_changes else "change"
         yield f"No {change} worth making was found for finding {numbers}; sengu improve tries more."

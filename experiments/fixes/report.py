@@ -39,6 +39,8 @@ def format_changes(
             yield from _format_effect(plan.effect)
         else:
             yield "No annual estimate has confirmed these changes."
+        if plan.residual:
+            yield from map(wrap_item, plan.residual.describe(everything=everything))
         if command:
             yield Verbatim(f"To try them: {command}")
     if fixes := describe_separate_fixes(plan):

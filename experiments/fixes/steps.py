@@ -9,7 +9,7 @@ from sengu.experiments.api.annual_table import HEADLINE
 from sengu.experiments.api.prices import list_paid_hosts
 from sengu.experiments.fixes.changed_design import ChangedEvaluator
 from sengu.experiments.fixes.screening import list_moves, list_regressions, replay_worst
-from sengu.experiments.fmea.changes import is_reduced, measure_trials, worsened_harm
+from sengu.experiments.fmea.changes import measure_trials
 from sengu.experiments.fmea.evaluator import BASELINE, FixEvaluator, Scenario, Settings
 from sengu.experiments.fmea.findings import SHOWN, Finding, describe_harm
 from sengu.experiments.fmea.harm_groups import ANNUAL_HARMS
@@ -65,8 +65,7 @@ def check_step(
 ) -> PlanStep:
     """Simulate a valid change against all single faults, and choose its example."""
     design = evaluator.design.spec
-    changed = evaluator.build(Scenario(change.settings))
-    assert changed is not None
+    changed = evaluator.require(Scenario(change.settings))
     example = _find_example(evaluator, change, findings)
     if example:
         costs = list_regressions(example.before, evaluator, change)
@@ -84,30 +83,6 @@ def check_step(
     if example and change.changes_topology and _only_moves(evaluator, change, example.before):
         remedy = remedy._replace(objection="moved")
     return PlanStep(remedy, evaluator.add(change.settings), example)
-
-
-def mark_dependencies(evaluator: FixEvaluator, steps: Sequence[PlanStep]) -> Iterator[PlanStep]:
-    """Yield each step with its ``completed_by``."""
-    for index, step in enumerate(steps):
-        numbers = (
-            number
-            for number, later in enumerate(steps[index + 1 :], index + 2)
-            if _removes_cost(evaluator, later, step)
-        )
-        yield step._replace(completed_by=next(numbers, 0))
-
-
-def _removes_cost(evaluator: FixEvaluator, later: PlanStep, step: PlanStep) -> bool:
-    cost = step.remedy.worst_cost
-    if cost is None or (cost.harm == "outage" and fault_row(cost.outcome).worst.is_brief):
-        return False
-    after = evaluator.replay_one(Scenario(later.settings, cost.placement), cost.mode)
-    if after is None or not fault_row(after).duration_of(cost.harm).is_brief:
-        return False
-    return (
-        is_reduced(cost.outcome, after, cost.harm)
-        and worsened_harm(cost.before, after) != cost.harm
-    )
 
 
 def _only_moves(evaluator: FixEvaluator, change: ProposedChange, finding: Finding) -> bool:

@@ -282,6 +282,12 @@ class FixEvaluator:
             self._designs[scenario] = self._load(scenario)
         return self._designs[scenario]
 
+    def require(self, scenario: Scenario) -> DesignSpec:
+        """Return the design of a scenario that is known to be valid."""
+        design = self.build(scenario)
+        assert design is not None
+        return design
+
     def _load(self, scenario: Scenario) -> DesignSpec | None:
         settings = scenario.settings
         if scenario.placement != INITIAL:
@@ -328,7 +334,8 @@ class FixEvaluator:
         seeds, cache = seeds or self.seeds, self._outcomes
         own = {mode: adapted for mode in modes if (adapted := self._adapt(scenario, mode))}
         for mode in own.values():
-            if complete := cache.get((scenario, mode, self.seeds)):
+            complete = cache.get((scenario, mode, self.seeds))
+            if complete and {*seeds} <= {*self.seeds}:
                 trials = complete.trials[seeds.start - self.seeds.start :][: len(seeds)]
                 cache[scenario, mode, seeds] = replace(
                     complete, first_seed=seeds.start, trials=trials
@@ -445,7 +452,7 @@ class FixEvaluator:
         pairs = [(old and earlier[old], now[new]) for new, old in suspects.items()]
         pairs.sort(key=lambda pair: pair[1].severity, reverse=True)
         rates = FaultRates(changed, self.profile)
-        regressions = (_find_regression(*pair, placement, changed, rates) for pair in pairs)
+        regressions = (find_regression(*pair, placement, changed, rates) for pair in pairs)
         is_erratic = any(
             len({trial.serving == "by a person" for trial in after.trials}) > 1
             and before.service != "by a person"
@@ -484,7 +491,7 @@ def _may_be_worse(before: FaultOutcome | None, after: FaultOutcome) -> bool:
     return (ends_differently and not after.harmless) or worsened_harm(before, after) is not None
 
 
-def _find_regression(
+def find_regression(
     before: FaultOutcome | None,
     after: FaultOutcome,
     placement: Placement,

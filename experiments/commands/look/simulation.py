@@ -136,7 +136,8 @@ class FirstLook:
         """Print the recommended changes; after Ctrl-C, those that were found so far."""
         drafts = [Plan()]
         try:
-            drafts.append(plan_changes(evaluator, findings, year, drafts.append))
+            plan = plan_changes(evaluator, findings, year, drafts.append, with_others=everything)
+            drafts.append(plan)
         finally:
             command = format_command(drafts[-1], self._design, self._called)
             emit(*format_changes(drafts[-1], command, everything=everything))

@@ -17,7 +17,7 @@ from sengu.experiments.commands.faults.search.preview import Preview, preview
 from sengu.experiments.commands.run.answer import Results
 from sengu.experiments.figures.drawings.scene import Scene, pick_key_scenes, record_scenes
 from sengu.experiments.fixes.causes import find_causes
-from sengu.experiments.fixes.plan import Plan, estimate_effect, plan_changes
+from sengu.experiments.fixes.plan import Plan, estimate_effect, fix_worst_flaw, plan_changes
 from sengu.experiments.fixes.proposals import (
     describe_separate_fixes,
     describe_steps,
@@ -187,8 +187,11 @@ def add_changes(review: Review, execution: Execution) -> Review:
     """Return a review with the recommended changes, and the annual estimate after each."""
     evaluator = review.evaluator
     year = review.annual[review.subject, next(iter(review.profiles))]
+    subject = review.designs[review.subject]
+    flaws = [*filter(None, [subject.verdict.worst_flaw]), *subject.findings]
     with evaluator.use_workers(execution.workers, execution.dask):
-        changes = plan_changes(evaluator, review.designs[review.subject].findings, year)
+        changes = plan_changes(evaluator, subject.findings, year)
+        changes = fix_worst_flaw(evaluator, changes, flaws)
         changed = _estimate_fixes(review.plan, evaluator, changes)
     return replace(review, changes=changes, changed=changed, has_changes=True)
 

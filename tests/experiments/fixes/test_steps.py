@@ -7,6 +7,7 @@ from sengu.experiments.api.designs import Design, parse_design
 from sengu.experiments.commands.faults.answer import analyse_design
 from sengu.experiments.fixes.candidates import proposed_changes, undoes
 from sengu.experiments.fixes.changed_design import ChangedEvaluator
+from sengu.experiments.fixes.costs import mark_dependencies
 from sengu.experiments.fixes.incident_sample import IncidentSample
 from sengu.experiments.fixes.plan import (
     Plan,
@@ -14,11 +15,16 @@ from sengu.experiments.fixes.plan import (
     _confirm_fix,
     _drop_contradiction,
     _match_findings,
+    plan_changes,
 )
-from sengu.experiments.fixes.proposals import describe_separate_fixes, describe_steps
+from sengu.experiments.fixes.proposals import (
+    describe_separate_fixes,
+    describe_steps,
+    describe_unfixed,
+)
 from sengu.experiments.fixes.ranking import Finalist, choose
 from sengu.experiments.fixes.remedies import evaluate
-from sengu.experiments.fixes.steps import PlanStep, check_step, mark_dependencies
+from sengu.experiments.fixes.steps import PlanStep, check_step
 from sengu.experiments.fmea.annual_effect import AnnualEffect, weigh_year
 from sengu.experiments.fmea.evaluator import BASELINE, FixEvaluator
 from sengu.experiments.fmea.findings import describe_harm
@@ -91,10 +97,22 @@ def test_json_includes_the_earlier_steps(faults):
     steps = {step["step"]: step for row in rows for step in row["steps"]}
     assert {*steps[1]["set"]} < {*steps[2]["set"]}
     assert steps[1]["annual"]["after"] != steps[2]["annual"]["after"]
+    assert [number for number in steps if "remaining" in steps[number]] == [len(steps)]
     fixes = [fix for row in rows for fix in row["fixes"] if fix["step"]]
     assert fixes
     for fix in fixes:
         assert all(fix[key] == steps[fix["step"]][key] for key in ("set", "apply", "annual"))
+
+
+def test_separate_fixes_can_be_left_out(faults):
+    """The screen would wait for a search that it does not print, or deny that a fix exists."""
+    plan = plan_changes(
+        faults._evaluator, faults._analysis.findings, faults._year, with_others=False
+    )
+    assert plan.settings == faults._plan.settings
+    assert not any(finding.is_searched for finding in plan.findings)
+    (text,) = describe_unfixed(Plan(plan.steps, findings=plan.findings[:1]))
+    assert text == "No step reduces finding 1; --all searches for separate fixes."
 
 
 @pytest.mark.slow
