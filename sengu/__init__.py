@@ -34,9 +34,11 @@ from importlib import import_module
 from pathlib import Path
 from typing import Any, Final
 
+from sengu._source import ROOT as _ROOT
+
 _HERE: Final = Path(__file__).parent
-if not (_HERE / "sim").is_dir():  # a checkout without symbolic links, as on Windows
-    __path__.append(str(_HERE.parent))
+if _ROOT != _HERE:
+    __path__.append(str(_ROOT))
 
 _MODULES: Final = {
     alias.name: statement.module

@@ -40,6 +40,7 @@ second_faults.py the harm that pairs could do, which guides their sample
 sampling.py      quasi-random points, and the durations that they select
 batches.py       spreads incidents over workers, and remembers their outcomes
 incidents.py     simulates one incident; injector.py starts its fault; setup.py: its inputs
+cache_keys.py    what its outcome depends on, for the cache on disk
 meter.py         measures its harm
 weighting.py     moves an incident to a few weighted application hosts
 

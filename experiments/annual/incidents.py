@@ -7,6 +7,7 @@ from typing import Final, NamedTuple
 
 import numpy as np
 
+from sengu.experiments.annual.cache_keys import make_incident_key
 from sengu.experiments.annual.harm import (
     Floats,
 )
@@ -17,6 +18,7 @@ from sengu.experiments.annual.sampling import Injection
 from sengu.experiments.annual.setup import Setup
 from sengu.experiments.annual.sources import IncidentSource, read_sources
 from sengu.experiments.annual.weighting import Placement, find_weighting
+from sengu.experiments.cache.memoize import cached
 from sengu.experiments.simulation.recording.driven_world import (
     DrivenWorld,
     Resettable,
@@ -176,6 +178,7 @@ def read_outline(setup: Setup, subjects: Subjects) -> Outline:
 
 
 @exclusive
+@cached(make_incident_key)
 def simulate(incident: Incident) -> Outcome:
     """Simulate an incident; the outcome depends on nothing else.
 

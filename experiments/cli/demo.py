@@ -12,6 +12,7 @@ from typing import TYPE_CHECKING, Annotated, Final
 import typer
 
 from sengu.experiments.api.argument_types import YEARS
+from sengu.experiments.cli.cache_option import add_cache_option
 from sengu.experiments.cli.options import Workers, is_given
 from sengu.experiments.cli.output import show
 from sengu.experiments.cli.reporting import print_note, stream_output
@@ -53,7 +54,7 @@ _Years = Annotated[
 
 def register(app: typer.Typer) -> None:
     """Add the command to ``app``."""
-    app.command(name="demo")(demo)
+    app.command(name="demo")(add_cache_option(demo))
 
 
 def demo(

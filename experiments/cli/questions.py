@@ -19,6 +19,7 @@ from sengu.experiments.api.progress import emit
 from sengu.experiments.api.provenance import add_provenance, collect_provenance
 from sengu.experiments.api.question import Argument, FileOption, Question, ViewOption, get_usage
 from sengu.experiments.cli.advanced_options import add_estimator_options, add_execution_options
+from sengu.experiments.cli.cache_option import add_cache_option
 from sengu.experiments.cli.completion import complete_design, complete_profile
 from sengu.experiments.cli.config_options import (
     parse_clients,
@@ -100,7 +101,8 @@ def register(app: typer.Typer, questions: Iterable[Question]) -> None:
     """Add a command for each question to ``app``."""
     for question in questions:
         command = _build_command(question)
-        for add_options in (*_EXTRA_OPTIONS.get(question.name, ()), add_script_option):
+        extra_options = _EXTRA_OPTIONS.get(question.name, ())
+        for add_options in (*extra_options, add_script_option, add_cache_option):
             command = add_options(command)
         app.command(name=question.name, help=question.text)(command)
 

@@ -10,6 +10,8 @@ from math import ceil
 from statistics import median
 from typing import Final, NamedTuple
 
+from sengu.experiments.cache.keys import hash_design
+from sengu.experiments.cache.memoize import cached
 from sengu.experiments.fmea.consequences import (
     EVERYBODY,
     RETURNS,
@@ -456,6 +458,12 @@ def run_batch(batch: TrialBatch) -> dict[int, Consequences]:
     return {seed: _run_trials(design, None, seed, fault) for seed in seeds}
 
 
+def _make_key(design: DesignSpec, fleet: Fleet | None, seed: int, fault: FailureMode) -> object:
+    """Return the cache key of `_run_trials`; a fleet follows from the design and the fault."""
+    return hash_design(design), fleet is None, seed, fault
+
+
+@cached(_make_key)
 def _run_trials(
     design: DesignSpec, fleet: Fleet | None, seed: int, fault: FailureMode
 ) -> Consequences:
@@ -506,9 +514,10 @@ class _RunnerCache:
         self, design: DesignSpec, fleet: Fleet | None, seed: int, operators: str = ""
     ) -> tuple[TrialRunner, ConsequenceRecorder]:
         """Return the runner of a design or its fleet for a seed, built on first use."""
-        key = seed, operators, fleet is None, design
-        for index, (cached, _, _) in enumerate(self._entries):
-            if cached == key:
+        # Unlike equality, the hash distinguishes two orders of the same hosts.
+        key = seed, operators, fleet is None, _hash_design(design), design
+        for index, (entry_key, _, _) in enumerate(self._entries):
+            if entry_key == key:
                 _, runner, recorder = self._entries.pop(index)
                 break
         else:

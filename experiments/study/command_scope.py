@@ -10,6 +10,8 @@ from contextlib import contextmanager
 from contextvars import ContextVar
 from typing import TYPE_CHECKING, Final
 
+from sengu.experiments.cache.session import flush_cache
+
 if TYPE_CHECKING:
     from sengu.experiments.study.process_map import ProcessMap
 
@@ -18,7 +20,10 @@ _MAPS: Final = ContextVar["dict[int, ProcessMap] | None"]("maps", default=None)
 
 @contextmanager
 def share_workers() -> Iterator[dict[int, ProcessMap]]:
-    """Yield the shared maps, by their number of workers. The outermost block ends the processes."""
+    """Yield the shared maps, by their number of workers.
+
+    The outermost block ends the processes, and saves the new outcomes in the cache.
+    """
     maps = _MAPS.get()
     if maps is not None:
         yield maps
@@ -32,6 +37,7 @@ def share_workers() -> Iterator[dict[int, ProcessMap]]:
             stop_shared_workers()
         finally:
             _MAPS.reset(token)
+            flush_cache()
 
 
 def stop_shared_workers() -> None:

@@ -22,7 +22,7 @@ from sengu.experiments.simulation.recording.garbage import collect_between_runs,
 from sengu.experiments.study.errors import StudyRefused
 from sengu.experiments.study.safe_path import safe_path
 from sengu.experiments.study.version import source_digest
-from sengu.experiments.study.workers import block_signals
+from sengu.experiments.study.workers import block_signals, pack_call, run_call
 
 P = ParamSpec("P")
 T = TypeVar("T")
@@ -146,7 +146,7 @@ class DaskExecutor(Executor):
         future.set_running_or_notify_cancel()
         try:
             remote = self._executor.submit(
-                run_if_same_source, self._digest, pickle.dumps((fn, args, kwargs))
+                run_if_same_source, self._digest, pickle.dumps(pack_call(fn, *args, **kwargs))
             )
         except RuntimeError as error:
             raise ClusterLost(
@@ -184,10 +184,9 @@ def run_if_same_source(digest: str, pickled: bytes) -> Any:
             f"--dask: a worker has a different sengu version: source {source_digest()}, "
             f"expected {digest}"
         )
-    fn, args, kwargs = pickle.loads(pickled)
     # A worker may have several threads, but only one world can run in a process at a time.
     with _WORLD_LOCK:
-        return fn(*args, **kwargs)
+        return run_call(pickled)
 
 
 def _summarise_error(error: BaseException) -> str:

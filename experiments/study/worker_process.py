@@ -23,6 +23,7 @@ from sengu.experiments.study.workers import (
     WorkStopped,
     describe_exit,
     init_worker,
+    pack_call,
     prepare_spawn,
     run_abortable,
 )
@@ -64,7 +65,7 @@ class WorkerProcess:
     def send(self, work: Callable[[Any], object], item: object) -> None:
         """Start ``work(item)``; raises StudyError if the process has died."""
         pickled = BytesIO()
-        _SpecPickler(pickled).dump((work, (item,), {}))
+        _SpecPickler(pickled).dump(pack_call(work, item))
         try:
             self.connection.send_bytes(pickled.getvalue())
         except OSError:

@@ -34,6 +34,8 @@ from queue import SimpleQueue
 from types import FrameType
 from typing import Any, Final, ParamSpec, TypeVar
 
+from sengu.experiments.cache.session import export_settings
+from sengu.experiments.cache.settings import inherit_settings
 from sengu.experiments.simulation.recording.garbage import collect_between_runs, freeze_modules
 from sengu.experiments.study.command_scope import stop_shared_workers
 from sengu.experiments.study.container import read_limits, read_machine_memory_bytes
@@ -169,8 +171,9 @@ class Workers(ProcessPoolExecutor):
 
     def submit(self, fn: Callable[P, T], /, *args: P.args, **kwargs: P.kwargs) -> Future[T]:
         """Submit ``fn``; any workers started for it ignore Ctrl-C and SIGTERM."""
+        call = pack_call(fn, *args, **kwargs)
         with prepare_spawn(fn):
-            future = super().submit(run_abortable, pickle.dumps((fn, args, kwargs)))
+            future = super().submit(run_abortable, pickle.dumps(call))
         future.__class__ = _CancellableFuture
         return future
 
@@ -290,14 +293,25 @@ class _Stop:
     can_abort = False
 
 
+def pack_call(fn: Callable[P, object], /, *args: P.args, **kwargs: P.kwargs) -> object:
+    """Return what a worker needs for a call, which includes the caller's cache settings."""
+    return fn, args, kwargs, export_settings()
+
+
+def run_call(pickled: bytes) -> Any:
+    """Run the pickled result of `pack_call`."""
+    fn, args, kwargs, cache_settings = pickle.loads(pickled)
+    with inherit_settings(cache_settings):
+        return fn(*args, **kwargs)
+
+
 def run_abortable(pickled: bytes) -> Any:
     """Unpickle and run a call in a worker, so that slow imports can be aborted too."""
     _Stop.can_abort = True
     try:
         if _Stop.requested:
             raise WorkStopped
-        fn, args, kwargs = pickle.loads(pickled)
-        return fn(*args, **kwargs)
+        return run_call(pickled)
     finally:
         _Stop.can_abort = False
 

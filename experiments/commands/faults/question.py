@@ -145,8 +145,7 @@ def faults(
         lasts: the time to repair each fault.
         trials: the number of trials per fault; by default 8, or 2 with ``--pairs``.
         seed, workers, settings: as for :func:`run`.
-        dask: simulate the faults on this Dask scheduler (tcp://...), or start one (local). The
-            findings of the table, their annual estimate and their fixes are computed locally.
+        dask: a Dask scheduler (tcp://..., or local) for the faults. Findings and fixes stay local.
         profile: report the annual cost of each fault under this profile instead. With ``--find``,
             it gives a chain's frequency. With ``--max-down``, its other kinds of fault count too.
         find: search for chains of faults that cause split-brain, lost-writes, or an outage that
@@ -160,6 +159,7 @@ def faults(
     Raises SpecError for an invalid design, and ValueError for any other invalid argument.
     """
     from sengu.experiments.commands.faults.answer import estimate_yearly_faults, tabulate_faults
+    from sengu.experiments.commands.faults.search.command import find_chains
 
     table_options: dict[str, Any] = {"pairs": pairs, "lasts": lasts, "trials": trials}
     run_options: dict[str, Any] = {"seed": seed, "workers": workers, "dask": dask}
@@ -167,8 +167,6 @@ def faults(
     table_options |= {"against": against, "max_down": max_down, "no_fixes": no_fixes}
     _check_combination(find, profile, scope, table_options)
     if find is not None:
-        from sengu.experiments.commands.faults.search.command import find_chains
-
         return find_chains(design, find, profile=profile, settings=settings, **scope, **run_options)
     if profile is None or max_down is not None:
         return tabulate_faults(design, settings, profile, **table_options, **run_options)

@@ -20,6 +20,7 @@ from sengu.experiments.study.errors import StudyRefused
 from sengu.experiments.study.execution import Execution, run_study
 from sengu.experiments.study.plan import Study, StudyPoint
 from sengu.experiments.study.version import source_digest
+from sengu.experiments.study.workers import pack_call
 from sengu.sim.clock import NS_PER_S
 
 DAY_NS = 86_400 * NS_PER_S
@@ -73,7 +74,7 @@ def test_an_invalid_address_is_refused_at_once(address: str) -> None:
 
 def test_a_worker_with_another_source_is_refused() -> None:
     """If this fails, some of the years would come from a different version."""
-    call = pickle.dumps((max, (2, 3), {}))
+    call = pickle.dumps(pack_call(max, 2, 3))
     assert run_if_same_source(source_digest(), call) == 3
     with pytest.raises(StudyRefused, match="a worker has a different sengu"):
         run_if_same_source("0" * 16, call)

@@ -6,12 +6,13 @@ from collections.abc import Callable, Iterable, Sequence
 from functools import partial
 from typing import Final, NamedTuple, TypeVar
 
+from sengu.experiments.cache.keys import hash_design, name_function
+from sengu.experiments.cache.memoize import cached
 from sengu.experiments.commands.faults.search.chain import Chain
 from sengu.experiments.commands.faults.search.goals import Goal
 from sengu.experiments.commands.faults.search.states import Phase, StateRecorder
 from sengu.experiments.simulation.maps import MapInOrder
 from sengu.experiments.simulation.recording.garbage import collect_after_run
-from sengu.experiments.simulation.trials.fault_script import parse_fault
 from sengu.experiments.simulation.trials.runner import TrialRunner
 from sengu.experiments.simulation.trials.trial import TrialConfig, parse_script
 from sengu.models.assembly.design.design import DesignSpec
@@ -68,10 +69,9 @@ class Experiment(NamedTuple):
 
     def run(self, chain: Chain) -> Run:
         """Simulate a chain; raises ValueError if the design lacks one of its targets."""
-        runner, recorder = _RUNNERS.get(self.design, chain.seed)
-        faults = tuple(parse_fault(text, runner.names) for text in chain.texts)
+        config = self.build_trial_config(chain)
         try:
-            harm = self.goal.measure(runner.run(faults, self.until_ns(chain)))
+            harm, phases = _run_trial(config, self.goal)
         except (SpecError, CodeError):
             raise  # the user's own script is wrong
         except Exception as error:
@@ -80,7 +80,7 @@ class Experiment(NamedTuple):
             if self.on_crash is not None:
                 self.on_crash(crash)
             return crash
-        return Run(chain, harm, tuple(recorder.phases))
+        return Run(chain, harm, phases)
 
     def is_harmful(self, run: Run) -> bool:
         """Return whether a run's harm exceeds the threshold."""
@@ -112,6 +112,19 @@ class Experiment(NamedTuple):
                 for crash in crashes:
                     self.on_crash(crash)
         return results
+
+
+def _make_key(config: TrialConfig, goal: Goal) -> object:
+    design = hash_design(config.design)
+    return design, config.seed, config.faults, config.until_ns, name_function(goal.measure)
+
+
+@cached(_make_key)
+def _run_trial(config: TrialConfig, goal: Goal) -> tuple[float, tuple[Phase, ...]]:
+    """Return the harm and the phases of a chain's trial."""
+    runner, recorder = _RUNNERS.get(config.design, config.seed)
+    trial = runner.run(config.faults, config.until_ns)
+    return goal.measure(trial), tuple(recorder.phases)
 
 
 def release_worlds() -> None:

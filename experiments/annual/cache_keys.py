@@ -1,0 +1,35 @@
+"""The cache key of an incident. It omits failure rates, so that a corrected rate still hits."""
+
+from __future__ import annotations
+
+from functools import lru_cache
+from typing import TYPE_CHECKING
+
+from sengu.experiments.cache.keys import PROSE_FIELDS, hash_design, hash_spec, hash_value
+from sengu.experiments.spec.profile import ProfileSpec
+from sengu.models.base.spec.cache import cache_per_design
+
+if TYPE_CHECKING:
+    from sengu.experiments.annual.incidents import Incident
+    from sengu.experiments.annual.setup import Setup
+
+_hash_history = lru_cache(maxsize=1024)(hash_value)
+
+
+def make_incident_key(incident: Incident) -> object:
+    """Return everything that the outcome of an incident depends on."""
+    setup, subjects, history, *faults = incident
+    return _make_setup_key(setup), subjects, _hash_history(history), faults
+
+
+def _make_setup_key(setup: Setup) -> object:
+    return hash_design(setup.design), _hash_profile(setup.profile), setup.seed
+
+
+@cache_per_design
+def _hash_profile(profile: ProfileSpec) -> str:
+    """Hash a profile. Rates affect an incident only by choosing what an at-boot fault follows."""
+    has_boot_faults = any(fault.at_boot is not None for fault in profile.faults.values())
+    omitted = ("source",) if has_boot_faults else ("source", "every")
+    faults = {name: hash_spec(fault, omit=omitted) for name, fault in profile.faults.items()}
+    return hash_value((faults, hash_spec(profile, omit=("faults", "extends", *PROSE_FIELDS))))

@@ -1,0 +1,100 @@
+"""Convert records to JSON data and back, exactly. Unlike pickle, decoding can run no other code.
+
+A scalar stands for itself. Anything else is a list: the name of its type, then its items.
+"""
+
+from __future__ import annotations
+
+import dataclasses
+from collections.abc import Callable, Iterable
+from functools import cache
+from ipaddress import IPv4Interface
+from typing import Any, Final, get_args, get_type_hints
+
+import numpy as np
+from pydantic import BaseModel
+
+_SCALARS: Final = frozenset((type(None), bool, int, float, str))
+
+_CONTAINERS: Final[dict[str, Callable[[list[Any]], object]]] = {
+    "tuple": tuple,
+    "list": list,
+    "dict": dict,
+    "frozenset": frozenset,
+    "ndarray": np.array,
+    "float64": lambda items: np.float64(*items),
+}
+
+
+class Uncacheable(Exception):
+    """Raised for a value that data cannot describe completely, such as a user's own class."""
+
+
+def encode(value: Any) -> Any:
+    """Return a value as JSON data; raises Uncacheable."""
+    kind = type(value)
+    if kind in _SCALARS:
+        return value
+    if kind is frozenset:
+        return [kind.__name__, *sorted(map(encode, value), key=repr)]
+    return [kind.__name__, *map(encode, _list_items(value))]
+
+
+def _list_items(value: Any) -> Iterable[object]:
+    kind: type = type(value)
+    if kind is tuple or kind is list:
+        return tuple(value)
+    if kind is dict:
+        return tuple(value.items())
+    if (names := list_fields(kind)) is not None:
+        return [getattr(value, name) for name in names]
+    if kind in (np.ndarray, np.float64) and value.dtype == np.float64 and value.ndim <= 1:
+        return map(float, value.flat)
+    if kind is IPv4Interface:
+        return [str(value)]
+    raise Uncacheable(kind.__name__)
+
+
+@cache
+def list_fields(kind: type) -> tuple[str, ...] | None:
+    """Return the fields of one of sengu's own record types; None for any other type."""
+    if not kind.__module__.startswith("sengu."):
+        return None
+    if dataclasses.is_dataclass(kind):
+        return tuple(field.name for field in dataclasses.fields(kind))
+    if issubclass(kind, BaseModel):
+        return tuple(kind.model_fields)
+    return getattr(kind, "_fields", None)
+
+
+class Decoder:
+    """The inverse of `encode`. It builds only the records that occur in a type annotation."""
+
+    def __init__(self, annotation: object) -> None:
+        self._builders = dict(_CONTAINERS)
+        self._records: set[type] = set()
+        self._add_records(annotation)
+
+    def decode(self, data: Any) -> Any:
+        """Return a value; raises LookupError, TypeError or ValueError for other data."""
+        if type(data) is not list:
+            return data
+        name, *items = data
+        return self._builders[name]([*map(self.decode, items)])
+
+    def _add_records(self, annotation: object) -> None:
+        for argument in get_args(annotation):
+            self._add_records(argument)
+        if not isinstance(annotation, type) or annotation in self._records:
+            return
+        if (names := list_fields(annotation)) is None:
+            return
+
+        def build(items: list[Any]) -> object:
+            return annotation(**dict(zip(names, items, strict=True)))
+
+        assert annotation.__name__ not in self._builders, "two records have the same name"
+        self._builders[annotation.__name__] = build
+        self._records.add(annotation)
+        for field_annotation in get_type_hints(annotation).values():
+            self._add_records(field_annotation)
