@@ -211,9 +211,9 @@ def simulate(incident: Incident) -> Outcome:
         run.kernel.run_until(start_ns + delay_ns)
         inject(run, stage.sources[injections[1].source], injections[1])
     _run_until_faults_end(run, start_ns)
-    active_s = to_seconds(run.kernel.now - start_ns)
+    end_ns = run.kernel.now
     if incident.second:
-        run.kernel.run_until(run.kernel.now + _SETTLING_NS)
+        _settle_pair(run, start_ns)
     else:
         _run_to_rest(run)
 
@@ -221,7 +221,7 @@ def simulate(incident: Incident) -> Outcome:
         harm=meter.read_harm(),
         state=read_rest_state(run.world, incident.subjects),
         duration_s=to_seconds(run.kernel.now - start_ns),
-        active_s=active_s,
+        active_s=to_seconds(max(end_ns, meter.boot_faults_end_ns) - start_ns),
         cost=world_cost + _RESET_COST + run.kernel.events - events_before,
         side_effects=baseline.find_side_effects(run.world),
         boot_faults=count_boot_faults(armed),
@@ -325,6 +325,14 @@ def _run_until_faults_end(run: DrivenWorld, start_ns: int) -> None:
         if due_ns > start_ns + _MAX_FAULT_NS:
             raise NotIntegrable("some faults last for more than a century")
         run.kernel.step()
+
+
+def _settle_pair(run: DrivenWorld, start_ns: int) -> None:
+    """Run for `_SETTLING_NS`; again after an at-boot fault that outlasts this time."""
+    run.kernel.run_until(run.kernel.now + _SETTLING_NS)
+    if run.world.board.active:
+        _run_until_faults_end(run, start_ns)
+        run.kernel.run_until(run.kernel.now + _SETTLING_NS)
 
 
 def _run_to_rest(run: DrivenWorld) -> None:

@@ -19,7 +19,9 @@ class IncidentMeter:
     """The harm in a world from now on.
 
     Attributes:
-        redundancy: the condition of the data stores just before a fault first ended.
+        redundancy: the condition of the data stores just before a fault first ended. An at-boot
+            fault takes precedence over the fault that booted its host.
+        boot_faults_end_ns: when the last at-boot fault ended; 0 if none has.
     """
 
     def __init__(self, run: DrivenWorld) -> None:
@@ -29,6 +31,8 @@ class IncidentMeter:
         self._losses_before = self._count_total_losses()
         self._incidents_before = len(run.recorder.incidents)
         self.redundancy: tuple[Redundancy, ...] = ()
+        self._boot_causes = {source.lifecycle.cause for source in run.world.boot_sources}
+        self.boot_faults_end_ns = 0
         run.world.board.listen(self._on_fault)
 
     def read_harm(self) -> Floats:
@@ -41,8 +45,13 @@ class IncidentMeter:
         return harm
 
     def _on_fault(self, fault: Fault, began: bool) -> None:
-        if not (began or self.redundancy):
+        if began:
+            return
+        is_at_boot = fault.cause in self._boot_causes
+        if not self.redundancy or (is_at_boot and not self.boot_faults_end_ns):
             self.redundancy = read_redundancy(self._world)
+        if is_at_boot:
+            self.boot_faults_end_ns = self._world.kernel.now
 
     def _read_totals(self) -> Floats:
         self._recorder.close()
