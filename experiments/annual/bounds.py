@@ -16,8 +16,11 @@ _NORMAL_975: Final = 1.96
 _ROUGH_SHARE: Final = 0.25
 """Heuristic: a mean with a larger relative standard error is marked as rough."""
 
-_NEVER_SEEN: Final = 3.69
+NEVER_SEEN: Final = 3.69
 """The upper 97.5 % bound of a Poisson mean after no event."""
+
+WIDE_RISK_BOUND: Final = 0.1
+"""Heuristic: a larger allowance for missed split brains leaves a small risk too vague to use."""
 
 
 class Estimate(NamedTuple):
@@ -64,7 +67,7 @@ class Estimate(NamedTuple):
 
     def _zero_interval(self, n: int, period: str, largest: float) -> Interval:
         """Return the Poisson upper bound of a harm that no observation had."""
-        high = min(_NEVER_SEEN * self.hidden, largest)
+        high = min(NEVER_SEEN * self.hidden, largest)
         return Interval(
             estimate=0.0,
             low=0.0,
@@ -72,7 +75,7 @@ class Estimate(NamedTuple):
             method=f"never seen; {UNDERSAMPLED_CAUSES}" if high else "never seen",
             n=n,
             events=0,
-            p_any_high=min(1.0, _NEVER_SEEN / max(n, 1)),
+            p_any_high=min(1.0, NEVER_SEEN / max(n, 1)),
             period=period,
         )
 
@@ -98,7 +101,7 @@ class Estimate(NamedTuple):
         """Return how far the upper bound of ``self - other`` is above its estimate."""
         standard_error = float(np.sqrt(np.mean((self.errors - other.errors) ** 2)))
         hidden = max(0.0, self.hidden - other.hidden)
-        paired = hypot(_NORMAL_975 * standard_error, _NEVER_SEEN * hidden)
+        paired = hypot(_NORMAL_975 * standard_error, NEVER_SEEN * hidden)
 
         above = (self.interval(n).high or 0.0) - self.value
         below = other.value - (other.interval(n).low or 0.0)

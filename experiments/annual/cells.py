@@ -192,11 +192,11 @@ class Cell:
     ) -> Generator[list[Incident], list[Outcome], list[Outcome]]:
         """Divide the harm between a fault and the at-boot faults that followed it.
 
-        The fault has the harm of the same incident without them, and the state that it leaves with
-        them. Each of them has the harm that it adds, in a cell of its own.
+        The fault has the harm and the duration of the same incident without them, and the state
+        that it leaves with them. Each of them has the harm that it adds, in a cell of its own.
         """
         plain = {
-            incident: incident._replace(first=incident.first._replace(has_boot_faults=False))
+            incident: incident._replace(first=incident.first.without_boot_faults())
             for incident, outcome in simulated
             if outcome.boot_faults and not self.moves_only
         }
@@ -206,12 +206,18 @@ class Cell:
             without = dict(zip(plain, plain_outcomes, strict=True))
         outcomes = []
         for incident, both in simulated:
-            harm = without.get(incident, both).harm
-            state = both.state
+            alone = without.get(incident, both)
             if self.source.follows:
-                harm = subtract_harms(both.harm, [harm])
-                state = self.stratum.state
-            outcomes.append(both._replace(harm=harm, state=state))
+                added = subtract_harms(both.harm, [alone.harm])
+                outcome = both._replace(harm=added, state=self.stratum.state)
+            else:
+                outcome = both._replace(
+                    harm=alone.harm,
+                    duration_s=alone.duration_s,
+                    active_s=alone.active_s,
+                    redundancy=alone.redundancy,
+                )
+            outcomes.append(outcome)
         return outcomes
 
     @property
@@ -225,6 +231,12 @@ class Cell:
     def weights(self) -> Floats:
         """The probability that each point represents."""
         return weigh(np.array([point.likelihood_ratio for point in self.points]))
+
+    @property
+    def mean_active_s(self) -> float:
+        """The mean duration of the fault."""
+        duration = self.source.duration
+        return duration.mean_s if duration else self.probe.active_s
 
     @property
     def mean_duration_s(self) -> float:

@@ -30,6 +30,7 @@ FULL: Final = Effort(
     joint_worlds=32,
     ages_worlds=True,
     race_size=16,
+    bound_events=100_000,
 )
 """Heuristic: the effort of every printed estimate. 10,000 events take about a CPU second."""
 
@@ -46,11 +47,11 @@ OnProgress = Callable[[float], object]
 def count_fallback_years(sources: Sequence[IncidentSource], *, rough: bool) -> int:
     """Return the whole years that replace one estimate of the model."""
     years = (FULL if sources and not rough else ROUGH).years
-    excess = max(1.0, sum(source.per_year for source in sources) / _MANY_FAULTS)
+    excess = max(1.0, count_faults(sources) / _MANY_FAULTS)
     return max(2, round(years / excess))
 
 
-def build_table(
+def build_tables(
     design: DesignSpec,
     profile: ProfileSpec,
     seed: int,
@@ -60,28 +61,45 @@ def build_table(
     min_levels: tuple[float, ...] = (),
     map_over: MapInOrder = map,
     on_progress: OnProgress = lambda share: None,
-) -> IncidentTable:
+) -> list[IncidentTable]:
     """Simulate the incidents of a design; raises NotIntegrable if the model does not apply.
 
-    ``rates`` are its sources at each set of rates that the table must serve. The result does not
-    depend on ``map_over``, which spreads the incidents over workers. See `Effort` for the levels.
+    ``rates`` are its sources at one or more sets of rates. Each gets a table, with the same single
+    incidents and its own pairs. The result does not depend on ``map_over``, which spreads the
+    incidents over workers. See `Effort` for the levels.
     """
-    by_rate = sorted(rates, key=lambda sources: -sum(source.per_year for source in sources))
-    distinct = {tuple(source.per_year for source in sources): sources for sources in by_rate}
+    by_rate = sorted(rates, key=count_faults, reverse=True)
+    distinct = {_list_rates(sources): sources for sources in by_rate}
     highest, *others = distinct.values()
     require_integrable(design, highest)
     try:
         integration = Integration(design, profile, highest, seed, map_over)
         effort = ROUGH if rough else FULL
         integration.run(effort._replace(min_levels=min_levels), on_progress)
-        if others:
-            # Other states and faults may matter most at the lowest rates.
-            integration.sources = others[-1]
-            more = integration.cost + FULL.max_events
-            integration.run(FULL._replace(max_events=more, overtime=1), on_progress)
-        return integration.table()
+        if not others:
+            return [integration.table()] * len(rates)
+
+        # Other states and faults may matter most at the lowest rates.
+        integration.change_rates(others[-1])
+        more = integration.cost + FULL.max_events
+        integration.run(FULL._replace(max_events=more, overtime=1), on_progress)
+        tables = {}
+        for key, sources in distinct.items():
+            integration.change_rates(sources)
+            integration.sample_pairs(effort)
+            tables[key] = integration.table()
+        return [tables[_list_rates(sources)] for sources in rates]
     finally:
         release_worlds()
+
+
+def count_faults(sources: Sequence[IncidentSource]) -> float:
+    """Return the faults a year of all sources together."""
+    return sum(_list_rates(sources))
+
+
+def _list_rates(sources: Sequence[IncidentSource]) -> tuple[float, ...]:
+    return tuple(source.per_year for source in sources)
 
 
 def require_integrable(design: DesignSpec, sources: Sequence[IncidentSource]) -> None:

@@ -144,6 +144,19 @@ def subtract_harms(together: Floats, apart: Sequence[Floats]) -> Floats:
     return excess
 
 
+def subtract_excess(larger: Floats, smaller: Floats) -> Floats:
+    """Return the difference of two results of `subtract_harms`, with and without one more fault.
+
+    An episode that both have subtracted cancels.
+    """
+    columns = _find_columns(larger, "subtracted_episode_s")
+    own_s = np.where(larger[columns] > smaller[columns], larger[columns], 0.0)
+    excess = subtract_harms(larger, [smaller])
+    excess[columns] = np.maximum(excess[columns], own_s)
+    excess[LONG] = count_long_split_brains(excess)
+    return excess
+
+
 def mark_episodes(harm: Floats, episodes_s: Sequence[float]) -> None:
     """Enter the longest split-brain episode of each data store."""
     _by_store(harm, "episode_s")[:] = episodes_s

@@ -43,7 +43,7 @@ def _inject_at_boot(run: DrivenWorld, source: IncidentSource, injection: Injecti
     boot_sources = list(run.world.boot_sources.items())
     own, host = boot_sources[source.number]
     bounds = list(accumulate(source.follows_shares))
-    position = run.kernel.stream("annual", "boot").uniform() * bounds[-1]
+    position = run.kernel.stream("annual", "boot").uniform_at(injection.nonce) * bounds[-1]
     earlier = source.follows[bisect_left(bounds, position)]
     if earlier.exposed_hosts:
         site_fault_stream(run.kernel, earlier.cause, earlier.target, host).put(0.0)

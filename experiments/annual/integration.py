@@ -22,6 +22,7 @@ from sengu.experiments.annual.ageing import (
     list_drifting_causes,
 )
 from sengu.experiments.annual.batches import BatchRunner, Steps, find_outline
+from sengu.experiments.annual.bounds import NEVER_SEEN, WIDE_RISK_BOUND
 from sengu.experiments.annual.cells import FIRST_SIZE, Cell
 from sengu.experiments.annual.chains import Chain
 from sengu.experiments.annual.harm import (
@@ -99,6 +100,7 @@ class Effort(NamedTuple):
         joint_worlds: the size of the sample of joint states, if the design has several parts.
         ages_worlds: whether to use aged worlds where the saved ones fail their check.
         race_size: the least sample of a frequent race; see `Cell.is_race`.
+        bound_events: the extra work that a wide upper bound of the split-brain risk justifies.
         min_levels: the errors of the headline harms are relative to at least these means.
     """
 
@@ -110,6 +112,7 @@ class Effort(NamedTuple):
     joint_worlds: int = 8
     ages_worlds: bool = False
     race_size: int = FIRST_SIZE
+    bound_events: int = 0
     min_levels: tuple[float, ...] = ()
 
     @property
@@ -136,8 +139,6 @@ class _Coupled(Exception):
 class Integration:
     """The growing table of incidents of one design under one profile.
 
-    ``sources`` may be replaced by the same sources at other rates between two runs.
-
     Attributes:
         parts: the division of the design, with the couplings that have been observed.
         unweighted: the causes for which weighted hosts have failed their check.
@@ -161,6 +162,7 @@ class Integration:
         self._drifting = list_drifting_causes(design, sources)
         self._stores = tuple(find_outline(self._setup, frozenset()).write_rates)
         self._planned_cost = 0
+        self._pair_sizes: dict[str, int] = {}
         self._divide(DesignParts(design))
 
     def _divide(self, parts: DesignParts) -> None:
@@ -177,6 +179,7 @@ class Integration:
         self._joint = JointStrata(self._setup, self._chains, wide)
         self._overlaps: Overlaps | None = None
         self._refinement_cost = 0
+        self._bound_cost = 0
         self._runner.cost = 0
 
     @property
@@ -196,7 +199,7 @@ class Integration:
         """
         self._planned_cost = max(self._planned_cost, effort.max_events * effort.overtime)
         self._runner.on_progress = lambda: on_progress(min(1.0, self.cost / self._planned_cost))
-        refinements = self._refine, self._refine_pairs, self._refine_races
+        refinements = self._refine, self._refine_pairs, self._refine_races, self._refine_bound
         while True:
             try:
                 model = self._explore(effort)
@@ -208,6 +211,25 @@ class Integration:
                     return
             except _Coupled as error:
                 self._divide(self.parts.with_couplings(error.couplings))
+
+    def change_rates(self, sources: list[IncidentSource]) -> None:
+        """Continue with the same sources at other rates.
+
+        Single incidents serve any rates. Pairs are chosen by the rates, so they begin again; those
+        that are chosen again are remembered.
+        """
+        if self._overlaps:
+            self._pair_sizes |= {
+                cell.key: len(cell.pairs) for cell in self._overlaps.cells if cell.pairs
+            }
+        self._overlaps = None
+        self.sources = sources
+
+    def sample_pairs(self, effort: Effort) -> None:
+        """Like `run`, but leave the single incidents as they are."""
+        model = self._explore_pairs(effort, self._solve())
+        while self._refine_pairs(effort, model):
+            model = self._solve()
 
     def table(self) -> IncidentTable:
         """Return the incidents so far."""
@@ -264,15 +286,20 @@ class Integration:
             self._run_exploration(self._joint.explore(model, effort.joint_worlds), rates)
             model = self._solve()
         self._require_reproducible_states(effort, model)
+        return self._explore_pairs(effort, model)
+
+    def _explore_pairs(self, effort: Effort, model: AnnualModel) -> AnnualModel:
+        """Begin the samples of pairs that could matter; return the model with them."""
+        levels = _TOLERANCES * _levels(model, effort)
         shares = dict(zip(self._strata(), model.occupancy.tolist(), strict=True))
         whole = {stratum: shares[stratum] for stratum in self._joint.strata.values()} or shares
         if self._overlaps and self._overlaps.covers(whole):
-            steps = self._overlaps.explore(_TOLERANCES * _levels(model, effort))
+            steps = self._overlaps.explore(levels)
             if not steps:
                 return model
         else:
-            self._overlaps = self._plan_overlaps(shares, whole)
-            steps = self._overlaps.explore(_TOLERANCES * _levels(model, effort))
+            self._overlaps = self._plan_overlaps(shares, whole, levels)
+            steps = self._overlaps.explore(levels)
         self._runner.run(steps)
         return self._solve()
 
@@ -373,7 +400,9 @@ class Integration:
                     steps.append(cell.refine())
         self._simulate(steps)
 
-    def _plan_overlaps(self, shares: dict[Stratum, float], whole: dict[Stratum, float]) -> Overlaps:
+    def _plan_overlaps(
+        self, shares: dict[Stratum, float], whole: dict[Stratum, float], levels: Floats
+    ) -> Overlaps:
         """Return empty samples of overlapping faults, in the states of the ``whole`` design."""
         cells = {cell: shares[cell.stratum] for cell in self._cells() if not cell.moves_only}
         seconds = SecondFaults(
@@ -383,7 +412,7 @@ class Integration:
             shares=cells,
             are_related=self._touches.T @ self._touches,
         )
-        return Overlaps(seconds, self._representatives, cells, whole)
+        return Overlaps(seconds, self._representatives, cells, whole, levels, self._pair_sizes)
 
     # Allocation -----------------------------------------------------------------------------------
 
@@ -441,6 +470,27 @@ class Integration:
             and cell.is_race
         ]
         self._simulate(steps)
+        return bool(steps)
+
+    def _refine_bound(self, effort: Effort, model: AnnualModel) -> bool:
+        """Spend extra work while the allowance for missed split brains dwarfs the risk."""
+        if self._bound_cost >= effort.bound_events:
+            return False
+        candidates = list(self._pair_candidates(model))
+        for cell, sample in zip(self._cells(), model.table.cells, strict=True):
+            missed = np.zeros(len(_TARGETED))
+            missed[LONG] = model.rate_missed_splits(sample, LONG_SPLIT_BRAIN_S)
+            candidates.append(_Candidate(missed**2, cell.refinement_cost, cell.refine))
+        variances = np.sum([candidate.variances for candidate in candidates], axis=0)
+        goals = np.full(len(_TARGETED), np.inf)
+        goals[LONG] = (max(WIDE_RISK_BOUND, _levels(model, effort)[LONG]) / NEVER_SEEN) ** 2
+        spent = self.cost
+        budget = spent + effort.bound_events - self._bound_cost
+        chosen = _allocate(candidates, variances, goals, spent=spent, budget=budget)
+        steps = [candidate.refine() for candidate in chosen]
+        self._simulate(steps)
+        self._bound_cost += self.cost - spent
+        self._refinement_cost += self.cost - spent
         return bool(steps)
 
     def _candidates(self, model: AnnualModel) -> Iterator[_Candidate]:
@@ -504,7 +554,7 @@ def _select_for_part(
 
 def _require_rare_overlaps(cells: list[Cell], rates: Floats) -> None:
     """Raise NotIntegrable unless the incidents of one state mostly occur alone."""
-    active_s = sum(rates[cell.number] * cell.mean_duration_s for cell in cells)
+    active_s = sum(rates[cell.number] * cell.mean_disturbance_s for cell in cells)
     if active_s / YEAR_S > _MAX_LOAD:  # The mean number of active incidents, by Little's law.
         raise NotIntegrable("faults overlap often")
     windows_s = sorted(

@@ -16,11 +16,18 @@ from collections import defaultdict
 from collections.abc import Sequence
 from functools import cached_property
 from hashlib import shake_128
+from math import hypot
 from typing import Final
 
 import numpy as np
 
-from sengu.experiments.annual.harm import Floats, Ints, limit_data_loss
+from sengu.experiments.annual.harm import (
+    EPISODE,
+    Floats,
+    Ints,
+    count_long_split_brains,
+    limit_data_loss,
+)
 from sengu.experiments.annual.sources import IncidentSource
 from sengu.experiments.annual.table import CellSample, IncidentTable, OverlapSample, error_factor
 from sengu.experiments.annual.walk import draw_joint_states
@@ -187,6 +194,11 @@ class AnnualModel:
         for cell in self.table.cells:
             rewards[cell.state] += self._rate_in(cell) * cell.weights @ cell.harms
         return rewards
+
+    def rate_missed_splits(self, cell: CellSample, longer_than_s: float) -> float:
+        """Return the long split brains a year that one outcome missed by a sample would add."""
+        p_hidden = cell.hidden_weights @ count_long_split_brains(cell.hidden_harms, longer_than_s)
+        return self.frequency_of(cell) * hypot(p_hidden, cell.tail_error(EPISODE, longer_than_s))
 
     def hidden_moves(self, cell: CellSample) -> Floats:
         """Return the probability with which a sample may have missed a move to each state.

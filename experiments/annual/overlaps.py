@@ -4,13 +4,14 @@ This is the second term of an expansion in the fault rates. Three faults at once
 share is smaller again by the fraction of time in which a fault is active.
 
 Each cause of a first fault has two samples: one of second faults that hit a master, and one of all
-others. A long fault that is harmless alone is thus sure to meet a failover.
+others. A long fault that is harmless alone is thus sure to meet a failover. A second cause that
+could do much of their harm is split off as a further sample, so that it cannot crowd out the rest.
 """
 
 from __future__ import annotations
 
 from collections import Counter, defaultdict
-from collections.abc import Mapping, Sequence
+from collections.abc import Container, Iterator, Mapping, Sequence
 from typing import Final
 
 import numpy as np
@@ -26,12 +27,23 @@ from sengu.experiments.annual.harm import (
 )
 from sengu.experiments.annual.pairs import Opening, Pair, PairSampler, choose, to_shares
 from sengu.experiments.annual.sampling import PointSequence, find_mean_age_s
-from sengu.experiments.annual.second_faults import FirstFault, Potential, SecondFaults
+from sengu.experiments.annual.second_faults import (
+    Bools,
+    FirstFault,
+    Potential,
+    SecondFaults,
+    SecondGroup,
+)
 from sengu.experiments.annual.strata import Stratum
 from sengu.experiments.annual.table import OverlapSample, PairDetails
 
 _FIRST_SIZES: Final = ((0.005, 4), (0.3, 8), (3.0, 16))
 """Heuristic: the first size of a sample whose pairs could add more than a share of some harm."""
+
+_MAJOR_OF_HARM: Final = 0.3
+_MAJOR_OF_PAIRS: Final = 0.1
+"""Heuristic: a second cause has its own sample if its worst case exceeds both these shares: of an
+annual harm, and of the worst case of all second causes."""
 
 _P_ESCAPE: Final = 0.75
 """Heuristic: the probability that one pair of two sources misses a harm that they can do."""
@@ -46,11 +58,13 @@ FirstFaults = Mapping[int, Sequence[tuple[float, FirstFault]]]
 class PairCell:
     """The growing sample of the pairs whose first fault has one cause.
 
-    ``strata`` are the states of the whole design, with their shares of the time.
+    ``strata`` are the states of the whole design, with their shares of the time, and ``potential``
+    is the result of `_sum_potentials`.
 
     Attributes:
         key: the name of its random numbers.
-        main_sources: the first and the second source that overlap for the longest time.
+        worst_harms: the annual `Potential.worst_harms`.
+        main_sources: the first and the second source that could cause the most downtime.
         pairs: the sample, each with the coordinate that chose its first fault; in that order.
     """
 
@@ -60,13 +74,16 @@ class PairCell:
         seconds: SecondFaults,
         strata: Mapping[Stratum, float],
         *,
-        hits_master: bool,
+        key: str,
+        group: SecondGroup,
+        potential: Potential,
     ) -> None:
         numbers = list(firsts)
-        self.key = f"{seconds.sources[numbers[0]].cause} {'master' if hits_master else 'other'}"
-        self._sequence = PointSequence(next(iter(strata)).setup.seed, "overlaps", self.key)
-        self._sampler = PairSampler(seconds, self._sequence, hits_master=hits_master)
-        self._potential = _sum_potentials(firsts, seconds, hits_master=hits_master)
+        self.key = key
+        self._sequence = PointSequence(next(iter(strata)).setup.seed, "overlaps", key)
+        self._sampler = PairSampler(seconds, self._sequence, group)
+        self._potential = potential.select(group.sources)
+        self.worst_harms = self._potential.worst_harms
         row, second = divmod(int(self._potential.down_s.argmax()), len(seconds.sources))
         self.main_sources = numbers[row], second
         self._main_rate = float(seconds.rates[list(self.main_sources)].prod())
@@ -77,17 +94,10 @@ class PairCell:
         self._openings = []
         for number, incidents in firsts.items():
             stores = (store for _, first in incidents for store in first.stores)
-            is_stale = hits_master and any(store.has_stale_replica for store in stores)
+            is_stale = group.hits_master and any(store.has_stale_replica for store in stores)
             for stratum in strata:
                 self._openings.append(Opening(number, stratum, "age" if is_stale else "length"))
         self.pairs: list[tuple[float, Pair]] = []
-
-    @property
-    def possible_harms(self) -> Floats:
-        """The downtime, split brain and lost writes a year if every pair did its worst."""
-        potential = self._potential
-        harms: Floats = np.sum([potential.down_s, potential.split_s, potential.writes_lost], (1, 2))
-        return harms
 
     @property
     def cost(self) -> int:
@@ -108,7 +118,7 @@ class PairCell:
 
     def list_hidden(self, stores: tuple[str, ...]) -> OverlapSample:
         """Return what the sample may have missed: an outage, and a failover that goes wrong."""
-        pairs, down_s, failovers, split_s, writes_lost = map(np.sum, self._potential)
+        pairs, _, down_s, failovers, split_s, writes_lost = map(np.sum, self._potential)
         failover = {}
         for name, total in (("split_brain_s", split_s), ("writes_lost", writes_lost)):
             for key in (name, *(f"{name}:{store}" for store in stores)):
@@ -128,10 +138,11 @@ class PairCell:
 
 
 class Overlaps:
-    """The samples of all pairs.
+    """The samples of all pairs, at one set of fault rates.
 
     ``shares`` has the occupancy of each cell's state, and ``strata`` that of each state of the
-    whole design.
+    whole design. ``levels`` are the headline harms of single faults. ``min_sizes`` has the sizes
+    that samples have needed at other rates, by key.
     """
 
     def __init__(
@@ -140,14 +151,23 @@ class Overlaps:
         representatives: Sequence[int],
         shares: Mapping[Cell, float],
         strata: Mapping[Stratum, float],
+        levels: Floats,
+        min_sizes: Mapping[str, int],
     ) -> None:
         self._strata = strata
+        self._min_sizes = min_sizes
         self.cells = []
-        for firsts in _group_first_faults(seconds, representatives, shares):
-            for hits_master in (True, False):
-                cell = PairCell(firsts, seconds, strata, hits_master=hits_master)
-                if cell.possible_harms.any():
-                    self.cells.append(cell)
+        causes = [source.cause for source in seconds.sources]
+        for cause, firsts in _group_first_faults(seconds, representatives, shares).items():
+            for name, hits_master in ((f"{cause} master", True), (f"{cause} other", False)):
+                potential = _sum_potentials(firsts, seconds, hits_master=hits_master)
+                for key, sources in _split_by_cause(name, potential, causes, levels, min_sizes):
+                    group = SecondGroup(sources, hits_master)
+                    cell = PairCell(
+                        firsts, seconds, strata, key=key, group=group, potential=potential
+                    )
+                    if cell.worst_harms.any():
+                        self.cells.append(cell)
 
     @property
     def size(self) -> int:
@@ -163,10 +183,10 @@ class Overlaps:
         """Return the first work on the samples that could matter beside these headline harms."""
         steps = []
         for cell in self.cells:
-            share = (cell.possible_harms / levels[:LONG]).max()
+            share = (cell.worst_harms / levels[:LONG]).max()
             sizes = [size for min_share, size in _FIRST_SIZES if share > min_share]
             if sizes and not cell.pairs:
-                steps.append(cell.refine(max(sizes)))
+                steps.append(cell.refine(max(*sizes, self._min_sizes.get(cell.key, 0))))
         return steps
 
     def to_sample(self, stores: tuple[str, ...]) -> OverlapSample:
@@ -200,29 +220,42 @@ class Overlaps:
         )
 
 
+def _split_by_cause(
+    name: str, potential: Potential, causes: Sequence[str], levels: Floats, known: Container[str]
+) -> Iterator[tuple[str, Bools]]:
+    """Yield the key and the sources of each major or ``known`` second cause, and then the rest."""
+    least = np.maximum(_MAJOR_OF_HARM * levels[:LONG], _MAJOR_OF_PAIRS * potential.worst_harms)
+    rest = np.ones(len(causes), np.bool_)
+    for cause in dict.fromkeys(causes):
+        key = f"{name} {cause}"
+        sources = np.array(causes) == cause
+        if key in known or (potential.select(sources).worst_harms > least).any():
+            rest &= ~sources
+            yield key, sources
+    yield name, rest
+
+
 def _group_first_faults(
     seconds: SecondFaults, representatives: Sequence[int], shares: Mapping[Cell, float]
-) -> list[FirstFaults]:
+) -> Mapping[str, FirstFaults]:
     """Return the first faults of each cause."""
     typical = defaultdict[int, list[tuple[float, FirstFault]]](list)
     for cell, share in shares.items():
         typical[cell.number].append((share, _describe_first_fault(cell)))
     by_cause = defaultdict[str, dict[int, list[tuple[float, FirstFault]]]](dict)
     for number, source in enumerate(seconds.sources):
-        if not source.follows:
-            by_cause[source.cause][number] = [
-                (share, first._replace(number=number))
-                for share, first in typical[representatives[number]]
-            ]
-    return list(by_cause.values())
+        by_cause[source.cause][number] = [
+            (share, first._replace(number=number))
+            for share, first in typical[representatives[number]]
+        ]
+    return by_cause
 
 
 def _describe_first_fault(cell: Cell) -> FirstFault:
     """Return a cell's mean incident, with the effect of its probe."""
-    duration = cell.source.duration
     return FirstFault(
         number=cell.number,
-        active_s=duration.mean_s if duration else cell.probe.active_s,
+        active_s=cell.mean_active_s,
         duration_s=cell.mean_disturbance_s,
         age_s=max(find_mean_age_s(cell.source), cell.mean_disturbance_s / 2),
         stores=cell.probe.redundancy,

@@ -2,6 +2,9 @@
 
 The first fault is simulated alone beforehand. That shows where the masters are while it lasts, so
 the second fault can be aimed at one.
+
+An at-boot fault is simulated with the fault that boots its host. That one has pairs of its own,
+with clean boots, so their excess is subtracted.
 """
 
 from __future__ import annotations
@@ -11,7 +14,7 @@ from typing import Final, NamedTuple
 
 import numpy as np
 
-from sengu.experiments.annual.harm import FAILOVERS, LOST, Floats, subtract_harms
+from sengu.experiments.annual.harm import FAILOVERS, LOST, Floats, subtract_excess, subtract_harms
 from sengu.experiments.annual.incidents import GRID_NS, Incident, Outcome
 from sengu.experiments.annual.sampling import (
     Injection,
@@ -19,7 +22,7 @@ from sengu.experiments.annual.sampling import (
     Proposal,
     select_injection,
 )
-from sengu.experiments.annual.second_faults import FirstFault, SecondFaults
+from sengu.experiments.annual.second_faults import FirstFault, SecondFaults, SecondGroup
 from sengu.experiments.annual.strata import Draw, Stratum
 from sengu.sim.clock import YEAR_S, from_seconds
 
@@ -34,6 +37,9 @@ _FOLLOWS_RATES: Final = 0.2
 
 _STALE_LOSS: Final = 3.0
 """Heuristic: the weight of the possible loss while a replica is stale."""
+
+_Measurement = Generator[list[Incident], list[Outcome], tuple[Floats, int]]
+"""Work that returns an excess harm, and the cost of measuring it."""
 
 
 class Opening(NamedTuple):
@@ -65,12 +71,10 @@ class Pair(NamedTuple):
 class PairSampler:
     """Simulates the pairs at the points of a sequence."""
 
-    def __init__(
-        self, seconds: SecondFaults, sequence: PointSequence, *, hits_master: bool
-    ) -> None:
+    def __init__(self, seconds: SecondFaults, sequence: PointSequence, group: SecondGroup) -> None:
         self._seconds = seconds
         self._sequence = sequence
-        self._hits_master = hits_master
+        self._group = group
 
     def simulate(
         self, opening: Opening, index: int
@@ -95,7 +99,7 @@ class PairSampler:
         second_s = self._find_duration_s(number, second)
         delay_s, window_s = self._choose_delay(first, number, second_s, index)
         both = incident._replace(second=(from_seconds(delay_s), second))
-        excess, cost = yield from _measure_excess(both, alone, self._seconds.is_harmful[number])
+        excess, cost = yield from self._measure_pair(both, alone, opening.number, number)
         return Pair(
             opening=opening,
             second=number,
@@ -106,21 +110,55 @@ class PairSampler:
             rivals=self._count_rivals(first, number, delay_s, excess),
         )
 
+    def _measure_pair(
+        self, both: Incident, alone: Outcome, first: int, second: int
+    ) -> _Measurement:
+        """Measure the excess of two sources, without that of a boot before the first one."""
+        excess, cost = yield from self._measure_second(both, alone, second)
+        if not self._seconds.sources[first].follows:
+            return excess, cost
+        assert both.second is not None
+        delay_ns, _ = both.second
+        clean = both._replace(first=both.first.without_boot_faults())
+        [boot] = yield [clean._replace(second=None)]
+        cost += boot.cost
+        if delay_ns >= from_seconds(boot.duration_s):
+            return excess, cost
+        clean_excess, clean_cost = yield from self._measure_second(clean, boot, second)
+        return subtract_excess(excess, clean_excess), cost + clean_cost
+
+    def _measure_second(self, both: Incident, alone: Outcome, second: int) -> _Measurement:
+        """Measure the excess of a second fault, without that of a boot before it."""
+        is_harmful = self._seconds.is_harmful[second]
+        excess, cost = yield from _measure_excess(both, alone, is_harmful)
+        if not self._seconds.sources[second].follows:
+            return excess, cost
+        assert both.second is not None
+        delay_ns, injection = both.second
+        clean = both._replace(second=(delay_ns, injection.without_boot_faults()))
+        clean_excess, clean_cost = yield from _measure_excess(clean, alone, is_harmful)
+        return subtract_excess(excess, clean_excess), cost + clean_cost
+
     def _inject(
         self, number: int, index: int, dimension: int, proposal: Proposal
     ) -> tuple[Injection, float]:
         nonce = self._sequence.nonce(2 * index + (dimension == _SECOND_DURATION))
-        return select_injection(
-            self._seconds.sources[number],
+        source = self._seconds.sources[number]
+        injection, ratio = select_injection(
+            source,
             position=self._sequence.coordinate(index, dimension),
             hosts_position=nonce / 2**52,
             nonce=nonce,
             proposal=proposal,
         )
+        if source.booted_hosts:
+            injection = injection.without_boot_faults()
+        return injection, ratio
 
     def _score_sources(self, first: FirstFault) -> Floats:
         """Return a mixture of the sources' shares in the possible downtime, loss and pairs."""
-        potential = self._seconds.assess(first, hits_master=self._hits_master)
+        potential = self._seconds.assess(first, hits_master=self._group.hits_master)
+        potential = potential.select(self._group.sources)
         losses = to_shares(potential.writes_lost)
         if any(store.has_stale_replica for store in first.stores):
             losses *= _STALE_LOSS
@@ -145,7 +183,7 @@ class PairSampler:
         start_s = first.duration_s - window_s
         has_dead_server = any(store.has_dead_server for store in first.stores)
         is_brief = 0 < second_s < _AT_RETURN * (first.active_s - start_s)
-        if not (self._hits_master and has_dead_server and is_brief):
+        if not (self._group.hits_master and has_dead_server and is_brief):
             return start_s + position * window_s, window_s
 
         edges_s = np.array([start_s, first.active_s - second_s, first.active_s, first.duration_s])
@@ -169,10 +207,8 @@ class PairSampler:
         return per_year * delay_s / YEAR_S / float(self._seconds.rates[number])
 
 
-def _measure_excess(
-    both: Incident, first: Outcome, is_second_harmful: bool
-) -> Generator[list[Incident], list[Outcome], tuple[Floats, int]]:
-    """Return the excess harm of a pair, and the cost of measuring it.
+def _measure_excess(both: Incident, first: Outcome, is_second_harmful: bool) -> _Measurement:
+    """Measure the joint harm of two incidents, minus the harm of each.
 
     The second fault is repeated alone with the same random numbers and timer phases. The cells
     count it in the state that the first one leaves, so after a failover it follows that one.

@@ -60,6 +60,10 @@ class Injection(NamedTuple):
     nonce: int
     has_boot_faults: bool = True
 
+    def without_boot_faults(self) -> Injection:
+        """Return the same fault with clean boots; of an at-boot fault, only the one before it."""
+        return self._replace(has_boot_faults=False)
+
 
 class PointSequence:
     """A randomised low-discrepancy sequence in the unit cube."""

@@ -1,7 +1,7 @@
 """`estimate_study`, the source of all annual estimates, and the files in ``annual/``.
 
-Points that differ only in their failure rates share a table of incidents. Each table is one file,
-and depends neither on the executor nor on interruptions.
+Points that differ only in their failure rates share a table of single incidents, and have their own
+pairs of faults. Each table is one file, and depends neither on the executor nor on interruptions.
 """
 
 from __future__ import annotations
@@ -11,7 +11,7 @@ import json
 import zlib
 from collections.abc import Iterator, Mapping, Sequence
 from contextlib import AbstractContextManager, nullcontext
-from dataclasses import asdict
+from dataclasses import asdict, replace
 from functools import partial
 from pathlib import Path
 from typing import Any, Final, NamedTuple
@@ -21,7 +21,8 @@ import numpy as np
 from sengu.experiments.annual.estimate import YearlyTotal
 from sengu.experiments.annual.estimator import (
     OnProgress,
-    build_table,
+    build_tables,
+    count_faults,
     require_integrable,
     summarise_table,
 )
@@ -77,12 +78,12 @@ class TableTask(NamedTuple):
 
 
 class Tabulation(NamedTuple):
-    """A table of incidents with the sources of each point that shares it, or why there is none.
+    """The table and the sources of each point of a group, or why there are none.
 
     ``version`` is that of the sengu that stored it.
     """
 
-    table: IncidentTable | None
+    tables: Sequence[IncidentTable] = ()
     sources: Sequence[Sequence[IncidentSource]] = ()
     fallback: str = ""
     version: str = ""
@@ -150,6 +151,7 @@ def _plan_tables(
 ) -> dict[tuple[int, ...], Tabulation | TableTask]:
     """Return the stored table of each group of points, or else the task that simulates it."""
     tasks: dict[tuple[int, ...], Tabulation | TableTask] = {}
+    refusals: list[tuple[str, StudyPoint]] = []
     for group in map(tuple, group_points(study.points)):
         points = [study.points[index] for index in group]
         if stored := _load(directory, group[0], points):
@@ -160,9 +162,25 @@ def _plan_tables(
             known[index] if known else list_sources(point.design, point.profile)
             for index, point in zip(group, points, strict=True)
         ]
-        require_integrable(points[0].design, [source for listed in sources for source in listed])
-        tasks[group] = TableTask(points[0], sources, study.seed, rough, min_levels)
+        try:
+            require_integrable(points[0].design, [each for listed in sources for each in listed])
+        except NotIntegrable as error:
+            refusals.append((str(error), points[0]))
+        else:
+            tasks[group] = TableTask(points[0], sources, study.seed, rough, min_levels)
+    if refusals:
+        reason, point = refusals[0]
+        raise NotIntegrable(_name_point(reason, point, study) if tasks else reason)
     return tasks
+
+
+def _name_point(reason: str, point: StudyPoint, study: Study) -> str:
+    """Add which of several points forces all of them into whole years."""
+    if any(other.design_name != point.design_name for other in study.points):
+        reason += f" with {point.design_name}"
+    if any(other.profile_name != point.profile_name for other in study.points):
+        reason += f" under {point.profile_name}"
+    return reason
 
 
 def _estimate_points(
@@ -180,20 +198,25 @@ def _estimate_points(
     for group, task in workers.progress.track(tasks.items()):
         if isinstance(task, TableTask):
             tabulation = next(new)
+            if tabulation.fallback:
+                # A shared table is simulated at its highest rates.
+                busiest = group[np.argmax([count_faults(sources) for sources in task.sources])]
+                reason = _name_point(tabulation.fallback, study.points[busiest], study)
+                tabulation = Tabulation(fallback=reason)
             _save(directory, group[0], tabulation)
         else:
             tabulation = task
-        if tabulation.table is None:
+        if tabulation.fallback:
             raise NotIntegrable(tabulation.fallback)
-        for index, sources in zip(group, tabulation.sources, strict=True):
-            estimates[index] = summarise_table(tabulation.table, sources, study.seed, rough=rough)
+        for index, table, sources in zip(group, tabulation.tables, tabulation.sources, strict=True):
+            estimates[index] = summarise_table(table, sources, study.seed, rough=rough)
     return [estimates[index] for index in range(len(study.points))]
 
 
 def tabulate(task: TableTask, on_progress: OnProgress, map_over: MapInOrder) -> Tabulation:
     """Simulate the incidents that serve some points."""
     try:
-        table = build_table(
+        tables = build_tables(
             task.point.design,
             task.point.profile,
             task.seed,
@@ -204,8 +227,8 @@ def tabulate(task: TableTask, on_progress: OnProgress, map_over: MapInOrder) -> 
             on_progress=on_progress,
         )
     except NotIntegrable as error:
-        return Tabulation(None, fallback=str(error))
-    return Tabulation(table, task.sources)
+        return Tabulation(fallback=str(error))
+    return Tabulation(tables, task.sources)
 
 
 def _save(directory: Path | None, first: int, tabulation: Tabulation) -> None:
@@ -216,8 +239,10 @@ def _save(directory: Path | None, first: int, tabulation: Tabulation) -> None:
         "version": program_version(),
         "fallback": tabulation.fallback,
     }
-    if (table := tabulation.table) is not None:
+    if tabulation.tables:
+        table, *others = tabulation.tables
         document |= asdict(table) | {"harms": harm_names(table.stores)}
+        document["further_pairs"] = [_write_pairs(other) for other in others]
         document["sources"] = [
             [{name: getattr(source, name) for name in _SOURCE_FIELDS} for source in sources]
             for sources in tabulation.sources
@@ -227,6 +252,11 @@ def _save(directory: Path | None, first: int, tabulation: Tabulation) -> None:
         (directory / ANNUAL).mkdir(exist_ok=True)
         with atomic_write(_path_of(directory, first), synced=True) as path:
             path.write_bytes(content)
+
+
+def _write_pairs(table: IncidentTable) -> dict[str, Any]:
+    details = asdict(table.pair_details) if table.pair_details else None
+    return {"overlaps": table.overlaps, "pair_details": details}
 
 
 def _identify(directory: Path, first: int) -> str:
@@ -257,12 +287,12 @@ def _load(directory: Path | None, first: int, points: Sequence[StudyPoint]) -> T
         if not _belongs(document, directory, first, points[0]):
             return None
         if document["fallback"]:
-            return Tabulation(None, fallback=document["fallback"])
+            return Tabulation(fallback=document["fallback"])
         sources = [
             list(_read_sources(*pair)) for pair in zip(document["sources"], points, strict=True)
         ]
         version = document.get("version") or read_json_object(directory / SPEC)["version"]
-        return Tabulation(_read_table(document), sources, version=version)
+        return Tabulation(_read_tables(document), sources, version=version)
     except (OSError, EOFError, zlib.error, ValueError, LookupError, TypeError):
         return None
 
@@ -274,6 +304,15 @@ def _read_sources(stored: list[dict[str, Any]], point: StudyPoint) -> Iterator[I
             yield source._replace(planned=planned)
         else:
             yield source._replace(every=point.profile.faults[source.cause].every)
+
+
+def _read_tables(document: dict[str, Any]) -> list[IncidentTable]:
+    """Build the table of each point. Without ``further_pairs``, all share the pairs too."""
+    first = _read_table(document)
+    if "further_pairs" not in document:
+        return [first] * len(document["sources"])
+    others = (_read_table(document | {"cells": []} | pairs) for pairs in document["further_pairs"])
+    return [first, *(replace(other, cells=first.cells) for other in others)]
 
 
 def _read_table(document: dict[str, Any]) -> IncidentTable:

@@ -1,5 +1,8 @@
 """Annual figures are right when a second fault meets the first."""
 
+import gzip
+import json
+
 import numpy as np
 import pytest
 
@@ -7,17 +10,21 @@ import sengu
 from sengu.experiments.annual.harm import (
     assume_single_episodes,
     count_long_split_brains,
+    subtract_excess,
     subtract_harms,
     to_vector,
 )
 from sengu.experiments.simulation.trials.trial import TrialConfig, parse_script, run_trial
 from sengu.sim.clock import NS_PER_S
-from tests.experiments.annual.small_cases import estimate, fault, profile
-from tests.validation.campaign.closed_forms import CASES, REDIS, cut_replica
-from tests.validation.campaign.exact import contains, estimate_case
+from tests.experiments.annual.small_cases import ALONE, estimate, fault, profile
+from tests.support.parameters import slow_unless
+from tests.validation.campaign.closed_forms import CASES, REDIS, cut_replica, two_second_causes
+from tests.validation.campaign.exact import contains, estimate_case, read_last_row, sweep_case
+
+SLOW_CASES = ("both-stuck-at-boot", "two-second-causes")
 
 
-@pytest.mark.parametrize("name", CASES)
+@pytest.mark.parametrize("name", slow_unless(lambda name: name not in SLOW_CASES, CASES))
 def test_the_estimate_matches_the_closed_form(name):
     """If this fails, a long fault that is harmless alone would seem to cost nothing."""
     case = CASES[name]()
@@ -28,6 +35,66 @@ def test_the_estimate_matches_the_closed_form(name):
         interval = year.interval_of(harm)
         assert contains(interval, answer)
         assert year.fallback or interval.high - interval.low < 0.7 * answer
+
+
+def test_each_row_of_a_sweep_has_its_own_pairs():
+    """If this fails, pairs chosen at a high rate would put a low rate's loss 45 times too low."""
+    case = two_second_causes()
+    sweep = sweep_case(case)
+    assert contains(read_last_row(sweep).interval_of("writes_lost"), case.answers["writes_lost"])
+
+
+def test_a_stored_sweep_keeps_the_pairs_of_each_row(tmp_path):
+    """If this fails, a reopened sweep would print other figures."""
+    rates = profile(db=fault("down", ["db"], "1y", "9d"), web=fault("down", ["web"], "1y", "9d"))
+    vary = {"profile.faults.db.mtbf": ["1y", "1000y"]}
+    sweep = sengu.sweep(ALONE, rates, vary, out=tmp_path, workers=1)
+    often, rarely = (
+        year.distribution.model.table for year in sweep._stored.estimates.totals.values()
+    )
+    assert often.pair_details.sizes != rarely.pair_details.sizes
+    assert sengu.open_study(tmp_path).frame.equals(sweep.frame)
+
+    # Before 0.12.0, all rows shared the pairs of one table.
+    path = tmp_path / "annual" / "0.json.gz"
+    document = json.loads(gzip.decompress(path.read_bytes()))
+    del document["further_pairs"]
+    path.write_bytes(gzip.compress(json.dumps(document).encode()))
+    first, last = sengu.open_study(tmp_path)._stored.estimates.totals.values()
+    assert first.distribution.model.table is last.distribution.model.table
+
+
+@pytest.mark.parametrize(
+    ("key", "values", "forcing"), [("lasts", ["1d", "90d"], "90d"), ("mtbf", ["1y", "50d"], "50d")]
+)
+def test_a_sweep_names_the_value_that_needs_whole_years(key, values, forcing):
+    """If this fails, one extreme value would make all rows rough, with no hint which to drop."""
+    rates = profile(crash=fault("down", ["db"], "1y", "10d"))
+    sweep = sengu.sweep(ALONE, rates, {f"profile.faults.crash.{key}": values}, workers=1)
+    assert f"because faults overlap often with crash.{key}={forcing}." in " ".join(
+        str(sweep).split()
+    )
+
+
+@pytest.mark.parametrize("seed", range(6))
+def test_the_seed_does_not_decide_on_whole_years(seed):
+    """If this fails, two sampled durations would turn a load of 0.09 into one above the limit."""
+    rates = profile(crash=fault("down", ["db"], "1y", {"law": "exponential", "mean": "36d"}))
+    assert not estimate(ALONE, rates, seed, rough=True).fallback
+
+
+def test_an_outage_at_boot_is_counted_once():
+    """If this fails, pairs would repeat a boot's harm, or cut a long at-boot fault short."""
+    stuck = {"fault": "down", "on": "redis", "at-boot": "50%", "lasts": "20d"}
+    rates = profile(
+        reboot=fault("reboot", ["db"], "1y"), stuck=stuck, crash=fault("down", ["web"], "1y", "20d")
+    )
+    model = estimate(ALONE, rates).distribution.model
+    excess_s = model.table.overlaps.harms[:, 0]
+    from_pairs_s = model.frequencies[-excess_s.size :] @ excess_s
+    # Either outage begins during the other, and they share 10 of their 20 days on average.
+    overlaps_per_year = 2 * 0.5 * 20 / (365.25 + 20)
+    assert from_pairs_s == pytest.approx(-overlaps_per_year * 10 * 86400, rel=0.4)
 
 
 def test_a_stored_study_names_the_long_fault(tmp_path):
@@ -92,3 +159,17 @@ def test_a_pair_subtracts_indicators(together_s, apart_s, count):
     harms = np.array([to_vector({"split_brain_s": s}, ("db",)) for s in (together_s, *apart_s)])
     assume_single_episodes(harms)
     assert count_long_split_brains(subtract_harms(harms[0], harms[1:])) == count
+
+
+@pytest.mark.parametrize(
+    ("with_fault_s", "without_s", "count"),
+    [((90, 0), (0, 0), 1), ((90, 0), (90, 0), 0), ((0, 90), (0, 90), 0), ((90, 90), (0, 0), 0)],
+)
+def test_an_at_boot_pair_subtracts_the_episodes_of_its_boot(with_fault_s, without_s, count):
+    """If this fails, a split brain that the boot causes or prevents would count twice."""
+    times_s = (*with_fault_s, *without_s)
+    harms = np.array([to_vector({"split_brain_s": s}, ("db",)) for s in times_s])
+    assume_single_episodes(harms)
+    larger = subtract_harms(harms[0], [harms[1]])
+    smaller = subtract_harms(harms[2], [harms[3]])
+    assert count_long_split_brains(subtract_excess(larger, smaller)) == count

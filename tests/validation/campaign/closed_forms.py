@@ -44,11 +44,16 @@ REDIS: Final[Block] = {
 
 
 class ClosedForm(NamedTuple):
-    """A design, a profile, and the annual mean of some harms."""
+    """A design, a profile, and the annual mean of some harms.
+
+    ``swept`` is a second fault, and another MTBF for it. The answers must also hold in a sweep that
+    has a row with that value.
+    """
 
     design: Block
     profile: Block
     answers: dict[str, float]
+    swept: tuple[str, str] | None = None
 
 
 def _fault(kind: str, on: str | list[str], mtbf: str, **duration: str) -> Block:
@@ -179,6 +184,108 @@ def two_stores() -> ClosedForm:
     return ClosedForm(design, {"faults": faults, "people": _PEOPLE}, answers)
 
 
+def dead_template() -> ClosedForm:
+    """Redis fails over once a year, and consul-template is dead for a week, once in five years.
+
+    The hosts file then stays stale for half that week, unless a second failover comes first, which
+    takes a share f D / 3 off that; as much again is lost because that failover starts no outage.
+    The web host's crash adds 300 s, and ordinary failovers and restarts 35 s.
+    """
+    use = {"resolver": "consul-template", "leaves-on-read-only": True}
+    design = {
+        "hosts": {"dc": ["r1", "r2", "ops", "web"]},
+        "redis": {"shop": {"master": "r1", "replicas": ["r2"]}},
+        "sentinel": {"shop": {"processes": ["r1", "r2", "ops"], "down-after-milliseconds": "5s"}},
+        "consul": {"servers": ["ops"]},
+        "names": {"hosts": ["web"]},
+        "applications": {"web": {"instances": ["web"], "stores": {"shop": use}}},
+    }
+    faults = {
+        "template": _fault("down", "consul-templates", "5y", lasts="7d"),
+        "crash": _fault("down", ["r1", "r2", "web"], "1y", lasts="3min"),
+        "out-of-memory": _fault("kill", "redis", "0.5y"),
+    }
+    lasts_s = 7 * DAY_S
+    stale_s = _share(7, 5) * lasts_s / 2 * (1 - 2 / 3 * lasts_s / YEAR_S)
+    return ClosedForm(
+        design, {"faults": faults}, {"down_s": stale_s + 335}, ("out-of-memory", "3d")
+    )
+
+
+def dead_resolver() -> ClosedForm:
+    """Open connections outlive a dead Consul agent, but none can be made after Redis restarts.
+
+    No master moves. Users wait from the first restart, at a rate f, until the end of the week D:
+    D - (1 - exp(-f D)) / f. Each restart alone takes about a second.
+    """
+    design = {
+        "hosts": {"dc": ["db", "ops", "web"]},
+        "redis": {"shop": {"master": "db", "appendonly": True}},
+        "consul": {"servers": ["ops"], "services": {"shop": {"check": {"interval": "10s"}}}},
+        "applications": {"web": {"instances": ["web"], "stores": {"shop": "consul"}}},
+    }
+    faults = {
+        "resolver": _fault("down", ["consul@web"], "5y", lasts="7d"),
+        "restart": _fault("kill", "redis", "1y"),
+        "pause": _fault("hang", ["db"], "10d", lasts="10ms"),
+    }
+    waited_s = 7 * DAY_S - (1 - exp(-7 * DAY_S / YEAR_S)) * YEAR_S
+    down_s = (1 - _share(7, 5)) / 5 * waited_s + 1
+    return ClosedForm(design, {"faults": faults}, {"down_s": down_s}, ("pause", "1d"))
+
+
+def stopped_at_boot() -> ClosedForm:
+    """The replica boots twice a year, and one time in ten does not replicate for a week."""
+    faults = {
+        "crash": _fault("down", ["db1", "db2"], "0.5y", lasts="30min"),
+        "not-started": {
+            "fault": "stop-replication",
+            "on": "mysql",
+            "at-boot": "10%",
+            "lasts": "7d",
+        },
+        "web-crash": _WEB_CRASH,
+    }
+    answers = {"writes_lost": 2 * 0.1 * _loss_per_break(7, 2)}
+    return ClosedForm(MYSQL, {"faults": faults, "people": _PEOPLE}, answers, ("crash", "30d"))
+
+
+def both_stuck_at_boot() -> ClosedForm:
+    """After one reboot in fifty, an application stays down for two weeks. Users need one of two.
+
+    Both faults of the pair are at-boot faults. An instance is up for 50 reboots between them, which
+    gives its share u with the boots of 2 min. Both are down for u^2. The database adds its crash.
+    """
+    webs = ["web1", "web2"]
+    design = {
+        "hosts": {"dc": ["db", *webs]},
+        "redis": {"shop": {"master": "db"}},
+        "applications": {"web": {"instances": webs, "stores": ["shop"]}},
+    }
+    faults = {
+        "reboot": _fault("reboot", webs, "30d"),
+        "stuck": {"fault": "down", "on": "applications", "at-boot": "2%", "lasts": "14d"},
+        "crash": _fault("down", ["db"], "1y", lasts="1h"),
+    }
+    u = 14 / (50 * 30 + 14) + 120 / (30 * DAY_S)
+    return ClosedForm(
+        design, {"faults": faults}, {"down_s": u**2 * YEAR_S + 3720}, ("reboot", "14d")
+    )
+
+
+def two_second_causes() -> ClosedForm:
+    """Host crashes promote a broken replica; in the sweep's other row, crashes of mysqld do."""
+    faults = {
+        "broken": _fault("stop-replication", "mysql", "2y", lasts="14d"),
+        "host-crash": _fault("down", ["db1", "db2"], "2y", lasts="1h"),
+        "mysqld-crash": _fault("down", "mysql", "100y", lasts="10min"),
+        "web-crash": _WEB_CRASH,
+    }
+    answers = {"writes_lost": (1 - _share(14, 2)) / 2 * _loss_per_break(14, 0.51)}
+    profile = {"faults": faults, "people": _PEOPLE}
+    return ClosedForm(MYSQL, profile, answers, ("mysqld-crash", "14d"))
+
+
 CASES: Final[dict[str, Callable[[], ClosedForm]]] = {
     case.__name__.replace("_", "-"): case
     for case in (
@@ -190,5 +297,10 @@ CASES: Final[dict[str, Callable[[], ClosedForm]]] = {
         slow_repairs,
         unlinked_redis_replica,
         two_stores,
+        dead_template,
+        dead_resolver,
+        stopped_at_boot,
+        both_stuck_at_boot,
+        two_second_causes,
     )
 }

@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import argparse
 import sys
+from collections.abc import Sequence
 from statistics import fmean, median
 from typing import Final
 
@@ -25,15 +26,36 @@ def estimate_case(case: ClosedForm, seed: int = 0) -> YearlyTotal:
     return estimate_year(design.spec, sengu.Profile.of(case.profile).spec, seed)
 
 
+def sweep_case(case: ClosedForm, seed: int = 0) -> sengu.Results:
+    """Return the sweep of a case; its last row is the case itself."""
+    assert case.swept is not None
+    cause, other = case.swept
+    vary = {f"profile.faults.{cause}.mtbf": [other, case.profile["faults"][cause]["mtbf"]]}
+    return sengu.sweep(case.design, case.profile, vary, seed=seed, workers=1)
+
+
+def read_last_row(sweep: sengu.Results) -> YearlyTotal:
+    """Return the estimate of a sweep's last row."""
+    *_, year = sweep._stored.estimates.totals.values()
+    return year
+
+
 def contains(interval: Interval, answer: float) -> bool:
     """Return whether an interval has both bounds, and the answer between them."""
     return (interval.low or 0.0) <= answer <= (interval.high or 0.0)
 
 
 def report_case(name: str, seeds: range) -> bool:
-    """Print a row for each harm of a case, and return whether its coverage is sufficient."""
+    """Print a case alone and in its sweep, and return whether its coverage is sufficient."""
     case = CASES[name]()
-    years = [estimate_case(case, seed) for seed in seeds]
+    is_sufficient = _report_years(name, case, [estimate_case(case, seed) for seed in seeds])
+    if case.swept:
+        rows = [read_last_row(sweep_case(case, seed)) for seed in seeds]
+        is_sufficient &= _report_years(f"{name}, in a sweep", case, rows)
+    return is_sufficient
+
+
+def _report_years(name: str, case: ClosedForm, years: Sequence[YearlyTotal]) -> bool:
     is_sufficient = True
     for harm, answer in case.answers.items():
         intervals = [year.interval_of(harm) for year in years]
@@ -42,7 +64,7 @@ def report_case(name: str, seeds: range) -> bool:
         width = median((interval.high or 0.0) - (interval.low or 0.0) for interval in intervals)
         figures = f"{answer:,.0f} | {mean:,.0f} | {covered} | {100 * width / answer:.0f} %"
         print(f"| {name} | {harm} | {figures} |", flush=True)
-        is_sufficient &= covered >= _MIN_COVERAGE * len(seeds)
+        is_sufficient &= covered >= _MIN_COVERAGE * len(years)
     return is_sufficient
 
 
