@@ -5,6 +5,7 @@ from __future__ import annotations
 from functools import lru_cache
 from typing import TYPE_CHECKING
 
+from sengu.experiments.annual.sources import BOOTING_KINDS
 from sengu.experiments.cache.keys import PROSE_FIELDS, hash_design, hash_spec, hash_value
 from sengu.experiments.spec.profile import ProfileSpec
 from sengu.models.base.spec.cache import cache_per_design
@@ -30,6 +31,8 @@ def _make_setup_key(setup: Setup) -> object:
 def _hash_profile(profile: ProfileSpec) -> str:
     """Hash a profile. Rates affect an incident only by choosing what an at-boot fault follows."""
     has_boot_faults = any(fault.at_boot is not None for fault in profile.faults.values())
-    omitted = ("source",) if has_boot_faults else ("source", "every")
-    faults = {name: hash_spec(fault, omit=omitted) for name, fault in profile.faults.items()}
+    faults = {}
+    for name, fault in profile.faults.items():
+        needs_rate = has_boot_faults and fault.fault in BOOTING_KINDS
+        faults[name] = hash_spec(fault, omit=("source",) if needs_rate else ("source", "every"))
     return hash_value((faults, hash_spec(profile, omit=("faults", "extends", *PROSE_FIELDS))))

@@ -18,7 +18,7 @@ from sengu.sim.clock import YEAR_NS, YEAR_S
 from sengu.sim.distributions import Distribution, Exponential
 from sengu.sim.engine import Kernel
 
-_BOOTING_KINDS: Final = ("down", "shutdown", "reboot")
+BOOTING_KINDS: Final = ("down", "shutdown", "reboot")
 """The faults that end with a boot of their hosts.
 
 An at-boot fault after any other boot, as after fencing, counts as part of that incident.
@@ -178,7 +178,7 @@ def _list_planned_work(world: World, profile: ProfileSpec) -> Iterator[IncidentS
 
 
 def _list_booted_hosts(world: World, kind: str, targets: Sequence[str]) -> tuple[str, ...]:
-    if kind not in _BOOTING_KINDS or not world.boot_sources:
+    if kind not in BOOTING_KINDS or not world.boot_sources:
         return ()
     hosts = {host for target in targets for host in world.targets.names.hosts_of(target)}
     return tuple(sorted(hosts.intersection(world.boot_sources.values())))

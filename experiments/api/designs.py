@@ -240,9 +240,8 @@ class Design(Loaded[DesignSpec]):
         return cls(draft_document(read_deployment([source]), name, str(source)))
 
     def _check_buildable(self) -> None:
-        from sengu.experiments.simulation.world.building import build_world
+        from sengu.experiments.simulation.trials.trial import list_targets
         from sengu.experiments.study.size_limit import MAX_HOSTS
-        from sengu.sim.engine import Kernel
 
         if not all(script.has_code for script in self.spec.scripts.values()):
             return  # Without its code, the design can be inspected but not run.
@@ -250,7 +249,7 @@ class Design(Loaded[DesignSpec]):
         if len(self.spec.hosts) > MAX_HOSTS:
             return  # Building may take quadratic time, and most commands refuse this design.
         try:
-            build_world(self.spec, ProfileSpec(title="nothing goes wrong"), Kernel(), traced=False)
+            list_targets(self.spec)  # This builds a world, unless an earlier command has.
         except ValueError as error:
             raise SpecError(self._document.label, 0, 0, str(error)) from None
 

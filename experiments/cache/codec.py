@@ -8,10 +8,10 @@ from __future__ import annotations
 import dataclasses
 from collections.abc import Callable, Iterable
 from functools import cache
+from importlib import import_module
 from ipaddress import IPv4Interface
 from typing import Any, Final, get_args, get_type_hints
 
-import numpy as np
 from pydantic import BaseModel
 
 _SCALARS: Final = frozenset((type(None), bool, int, float, str))
@@ -21,8 +21,9 @@ _CONTAINERS: Final[dict[str, Callable[[list[Any]], object]]] = {
     "list": list,
     "dict": dict,
     "frozenset": frozenset,
-    "ndarray": np.array,
-    "float64": lambda items: np.float64(*items),
+    # `sengu check` imports this module, and must not wait for NumPy.
+    "ndarray": lambda items: import_module("numpy").array(items),
+    "float64": lambda items: import_module("numpy").float64(*items),
 }
 
 
@@ -48,7 +49,8 @@ def _list_items(value: Any) -> Iterable[object]:
         return tuple(value.items())
     if (names := list_fields(kind)) is not None:
         return [getattr(value, name) for name in names]
-    if kind in (np.ndarray, np.float64) and value.dtype == np.float64 and value.ndim <= 1:
+    is_numpy = kind.__module__ == "numpy" and kind.__name__ in _CONTAINERS
+    if is_numpy and value.dtype == "float64" and value.ndim <= 1:
         return map(float, value.flat)
     if kind is IPv4Interface:
         return [str(value)]

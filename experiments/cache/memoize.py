@@ -10,18 +10,21 @@ from typing import ParamSpec, TypeVar, cast, get_type_hints
 
 from sengu.experiments.cache.codec import Decoder, Uncacheable, encode
 from sengu.experiments.cache.keys import hash_value
-from sengu.experiments.cache.session import find_session
+from sengu.experiments.cache.session import find_open_session, find_session
 
 P = ParamSpec("P")
 R = TypeVar("R")
 
 
-def cached(make_key: Callable[..., object]) -> Callable[[Callable[P, R]], Callable[P, R]]:
+def cached(
+    make_key: Callable[..., object], *, is_cheap: bool = False
+) -> Callable[[Callable[P, R]], Callable[P, R]]:
     """Cache a function. Its return annotation lists the records that may be read from the disk.
 
     ``make_key`` takes the same arguments, and returns **everything** that the result depends on,
     apart from sengu's own files. It raises Uncacheable to bypass the cache. An exception of the
-    function is never cached.
+    function is never cached. A function that ``is_cheap`` takes less time than opening the cache,
+    so it uses the cache only after another function has.
     """
 
     def decorate(function: Callable[P, R]) -> Callable[P, R]:
@@ -34,7 +37,7 @@ def cached(make_key: Callable[..., object]) -> Callable[[Callable[P, R]], Callab
 
         @wraps(function)
         def wrapper(*args: P.args, **kwargs: P.kwargs) -> R:
-            session = find_session()
+            session = find_open_session() if is_cheap else find_session()
             if session is None or (key := hash_call(*args, **kwargs)) is None:
                 return function(*args, **kwargs)
             if stored := session.get(key):

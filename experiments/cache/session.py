@@ -82,6 +82,11 @@ def find_session() -> Session | None:
         return _sessions[directory]
 
 
+def find_open_session() -> Session | None:
+    """Return `find_session` if this process has already used the cache, and else None."""
+    return find_session() if _sessions else None
+
+
 def export_settings() -> Settings:
     """Return the settings for a worker, which must not cache the work of outdated code."""
     return read_settings() if find_session() else DISABLED

@@ -12,6 +12,8 @@ from dataclasses import dataclass, replace
 from functools import cache
 from typing import Final
 
+from sengu.experiments.cache.keys import hash_design
+from sengu.experiments.cache.memoize import cached
 from sengu.experiments.simulation.recording.driven_world import RunConfig, build_run
 from sengu.experiments.simulation.recording.recorder import Recorder
 from sengu.experiments.simulation.trials.fault_script import FaultCommand, parse_fault
@@ -194,6 +196,7 @@ def no_faults() -> ProfileSpec:
 
 
 @cache_per_design
+@cached(hash_design, is_cheap=True)
 def list_targets(design: DesignSpec) -> TargetNames:
     """Return the possible fault targets of a design."""
     return build_world(design, no_faults(), Kernel(), traced=False).targets.names

@@ -8,6 +8,8 @@ from functools import partial
 from statistics import fmean
 from typing import Final
 
+from sengu.experiments.cache.keys import hash_design
+from sengu.experiments.cache.memoize import cached
 from sengu.experiments.simulation.recording.driven_world import (
     DrivenWorld,
     Resettable,
@@ -37,6 +39,13 @@ def measure_wait_s(design: DesignSpec, profile: ProfileSpec, seed: int, trial: i
     return fmean(measure_waits_s(design, profile, seed, trial, find_master_hosts(design)))
 
 
+def _make_key(
+    design: DesignSpec, profile: ProfileSpec, seed: int, trial: int, hosts: Sequence[str]
+) -> object:
+    return hash_design(design), profile, seed, trial, hosts
+
+
+@cached(_make_key)
 def measure_waits_s(
     design: DesignSpec, profile: ProfileSpec, seed: int, trial: int, hosts: Sequence[str]
 ) -> list[float]:

@@ -19,6 +19,8 @@ from sengu.experiments.cli import main
 from sengu.experiments.fmea.failure_modes import REPAIRED_NS, possible_faults
 from sengu.experiments.fmea.survey import TrialBatch, run_batch
 from sengu.experiments.simulation.recording.driven_world import Resettable
+from sengu.experiments.simulation.trials import trial
+from sengu.experiments.simulation.trials.waits import find_master_hosts, measure_waits_s
 from tests.support.shipped_specs import design_of, profile_of
 
 DESIGN = """
@@ -66,7 +68,7 @@ def write_inputs(more_faults: str = "", **changes: object) -> Setup:
 
 
 def simulate_sample(setup: Setup, size: int = 12) -> object:
-    """Return the outcomes of some random incidents and single faults, with all their fields."""
+    """Return the outcomes of some random incidents and trials, with all their fields."""
     random = Random(0)
     sources = list_sources(setup.design, setup.profile)
     outcomes = []
@@ -76,6 +78,8 @@ def simulate_sample(setup: Setup, size: int = 12) -> object:
     seeds = range(setup.seed, setup.seed + 1)
     for fault in random.sample(possible_faults(setup.design, REPAIRED_NS), size // 3):
         outcomes.append(run_batch(TrialBatch(setup.design, seeds, fault)))
+    hosts = find_master_hosts(setup.design)
+    outcomes.append(measure_waits_s(setup.design, trial.no_faults(), setup.seed, 0, hosts))
     flush_cache()
     return encode(outcomes)
 
@@ -107,6 +111,7 @@ def test_a_changed_input_is_simulated_again(more_faults: str, change: dict[str, 
     [
         ("", {"crash_rate": "1000y"}),
         ("", {"cut_rate": "{law: weibull, shape: 3, mean: 9d}"}),
+        (AT_BOOT, {"cut_rate": "9d"}),
     ],
 )
 def test_a_changed_rate_still_hits(
@@ -131,6 +136,15 @@ def test_the_outcomes_of_every_system_are_cached(name: str, resets: list[None]) 
     resets.clear()
     assert simulate_sample(setup) == cold
     assert not resets
+
+
+@pytest.mark.usefixtures("resets")
+def test_a_known_design_is_validated_without_a_world(monkeypatch: pytest.MonkeyPatch) -> None:
+    """A repeated search would build a world for each of hundreds of candidates."""
+    simulate_sample(write_inputs(), size=1)
+    expected = trial.list_targets(sengu.design("deck-full").spec)
+    monkeypatch.setattr(trial, "build_world", lambda *_, **__: pytest.fail("a world was built"))
+    assert trial.list_targets(sengu.design("deck-full").spec) == expected
 
 
 def test_a_design_with_scripts_bypasses_the_cache(cache_file: Path, resets: list[None]) -> None:

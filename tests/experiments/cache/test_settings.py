@@ -13,6 +13,7 @@ import pytest
 from sengu.experiments.cache.database import FILE_NAME
 from sengu.experiments.cache.memoize import cached
 from sengu.experiments.cache.session import flush_cache
+from sengu.experiments.cache.settings import disable_cache
 from sengu.experiments.cli import main
 from sengu.experiments.fmea.failure_modes import REPAIRED_NS, possible_faults
 from sengu.experiments.fmea.survey import TrialBatch, run_batch
@@ -65,6 +66,16 @@ def test_no_cache_applies_to_one_command(cache_file: Path) -> None:
     assert cache_file.exists()
 
 
+def test_checking_a_design_does_not_open_the_cache(cache_file: Path) -> None:
+    """A command that simulates no fault would wait for NumPy, and write a file."""
+    code = (
+        "import sys; from sengu.experiments.cli import main; main(['check', 'patroni-haproxy']);"
+        "sys.exit('numpy' in sys.modules)"
+    )
+    subprocess.run([sys.executable, "-c", code], capture_output=True, check=True)
+    assert not cache_file.parent.exists()
+
+
 @contextmanager
 def start_workers(kind: str) -> Iterator[MapInOrder]:
     if kind == "pool":
@@ -80,8 +91,9 @@ def test_running_workers_obey_their_caller(
     kind: str, cache_file: Path, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """A worker would use the environment that it started with, or lose its last outcomes."""
-    design = design_of("sentinel-2-hosts")
-    batch = TrialBatch(design, range(1), possible_faults(design, REPAIRED_NS)[0])
+    with disable_cache():
+        design = design_of("sentinel-2-hosts")
+        batch = TrialBatch(design, range(1), possible_faults(design, REPAIRED_NS)[0])
     with start_workers(kind) as map_over:
         list(map_over(abs, [0]))
         monkeypatch.setenv("SENGU_NO_CACHE", "1")
