@@ -1,8 +1,8 @@
-"""Compare the time and memory of every main command with those of the previous release.
+"""Measure the time and memory of every main command: first, repeated, and in the previous release.
 
-Run with ``python -m tests.benchmarks.answers [NAME ...]``. Each command runs in a process of its
-own, start-up included, with one worker unless it says otherwise. The versions alternate. A
-command's line about the annual downtime is printed too, since a wider interval is no speed-up.
+Run with ``python -m tests.benchmarks.answers [NAME ...] [--runs RUN ...]``. Each command runs in a
+process of its own, start-up included, with one worker unless it says otherwise. Each ratio is to
+the line above it. The annual downtime is printed too, since a wider interval is no speed-up.
 """
 
 from __future__ import annotations
@@ -20,12 +20,18 @@ from typing import Final
 from tests.benchmarks.earlier import Usage, measure, unpack
 from tests.benchmarks.stores import build_service
 
-RELEASE: Final = "7ca7f88d"
+RELEASE: Final = "11b202d8"
 _ROOT: Final = Path(__file__).parents[2]
+
+RUNS: Final = ("release", "no-cache", "first", "repeated")
+"""The previous release, then this checkout without a cache, with an empty one, and once more."""
 
 COMMANDS: Final = {
     "readme": "readme.yaml --profile two-regions",
     "readme-run": "run readme.yaml --profile two-regions",
+    "baseline": "baseline.yaml --profile two-regions",
+    "baseline-sweep": "sweep baseline.yaml --profile two-regions "
+    "--vary sentinel.cache.quorum=1,2,3",
     "shop-run": "run shop.yaml --profile evidence-2026",
     "1-store": "run 1-store.yaml --profile evidence-2026",
     "10-stores": "run 10-stores.yaml --profile evidence-2026",
@@ -64,6 +70,7 @@ SIZES: Final = {
 def write_inputs(directory: Path) -> None:
     """Put the files that the commands name into a directory."""
     shutil.copytree(Path(__file__).parent / "inputs", directory)
+    shutil.copy(_ROOT / "notebooks/baseline.yaml", directory)
     for name, size in SIZES.items():
         (directory / f"{name}.yaml").write_text(json.dumps(build_service(*size)))
 
@@ -78,28 +85,52 @@ def describe(usage: Usage) -> str:
     )
 
 
-def main(arguments: Sequence[str] | None = None) -> int:
-    """Run the benchmark and print the results. Always returns 0."""
-    commands = COMMANDS | CURRENT_ONLY
-    parser = argparse.ArgumentParser(prog="answers", description=__doc__)
-    parser.add_argument("names", nargs="*", default=[*commands], help=", ".join(commands))
-    with TemporaryDirectory(prefix="sengu-earlier-") as directory:
-        release, inputs = Path(directory, "release"), Path(directory, "inputs")
-        unpack(RELEASE, release)
+def measure_runs(name: str, runs: Sequence[str], root: Path) -> dict[str, Usage]:
+    """Run a command in several ways, each in a new directory, and print a line for each."""
+    words = [sys.executable, "-m", "sengu", *shlex.split((COMMANDS | CURRENT_ONLY)[name])]
+    if "--workers" not in words:
+        words += ["--workers", "1"]
+    usages: dict[str, Usage] = {}
+    previous = None
+    for run in runs:
+        if run == "release" and name in CURRENT_ONLY:
+            continue
+        inputs = root / name / run
         write_inputs(inputs)
-        for name in parser.parse_args(arguments).names:
-            words = [sys.executable, "-m", "sengu", *shlex.split(commands[name])]
-            if "--workers" not in words:
-                words += ["--workers", "1"]
-            before = measure(words, inputs, release) if name in COMMANDS else None
-            if before is not None:
-                print(f"{name:<12}{RELEASE:<9}{describe(before)}", flush=True)
-            now = measure(words, inputs, _ROOT)
-            ratio = ""
-            if before is not None and before.code == now.code:
-                ratio = f"  ratio {now.cpu_s / before.cpu_s:.2f}"
-            print(f"{name:<12}{'now':<9}{describe(now)}{ratio}", flush=True)
-    return 0
+        source = root / RELEASE if run == "release" else _ROOT
+        cache = root / name / "cache" if run in ("first", "repeated") else None
+        usage = measure(words, inputs, source, cache)
+        ratio = ""
+        if previous is not None and previous.code == usage.code:
+            ratio = f"  ratio {usage.cpu_s / previous.cpu_s:.2f}"
+        print(f"{name:<16}{run:<9}{describe(usage)}{ratio}", flush=True)
+        usages[run] = usage
+        previous = usage
+    return usages
+
+
+def main(arguments: Sequence[str] | None = None) -> int:
+    """Run the benchmark and print the results. Returns 1 if the cache has changed an answer."""
+    names = [*COMMANDS, *CURRENT_ONLY]
+    parser = argparse.ArgumentParser(prog="answers", description=__doc__)
+    parser.add_argument("names", nargs="*", default=names, help=", ".join(names))
+    parser.add_argument("--runs", nargs="+", choices=RUNS, default=("release", "first", "repeated"))
+    options = parser.parse_args(arguments)
+    if unknown := {*options.names} - {*names}:
+        parser.error(f"unknown name {min(unknown)!r}")
+    runs = [run for run in RUNS if run in options.runs]
+    if "repeated" in runs and "first" not in runs:
+        parser.error("repeated needs first")
+    code = 0
+    with TemporaryDirectory(prefix="sengu-answers-") as directory:
+        if "release" in runs:
+            unpack(RELEASE, Path(directory, RELEASE))
+        for name in dict.fromkeys(options.names):
+            usages = measure_runs(name, runs, Path(directory))
+            if len({usage.output for run, usage in usages.items() if run != "release"}) > 1:
+                print(f"{name}: the output depends on the cache")
+                code = 1
+    return code
 
 
 if __name__ == "__main__":

@@ -29,9 +29,16 @@ class Usage(NamedTuple):
     output: bytes
 
 
-def measure(command: Sequence[str], directory: Path, source: Path | None = None) -> Usage:
-    """Run a command in a directory, with the sengu of ``source`` or else of that directory."""
+def measure(
+    command: Sequence[str], directory: Path, source: Path | None = None, cache: Path | None = None
+) -> Usage:
+    """Run a command in a directory, with the sengu of ``source`` or else of that directory.
+
+    It has a cache on disk only if ``cache`` names a directory.
+    """
     environment = os.environ | {"PYTHONPATH": str((source or directory).resolve())}
+    if cache is not None:
+        environment |= {"SENGU_NO_CACHE": "0", "SENGU_CACHE_DIR": str(cache)}
     started_s = time.monotonic()
     with subprocess.Popen(
         command, cwd=directory, env=environment, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL
