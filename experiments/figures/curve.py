@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
-from typing import TYPE_CHECKING, Final, NamedTuple
+from typing import TYPE_CHECKING, Any, Final, NamedTuple
 
 from sengu.experiments.figures.labels import (
     add_legend_below,
@@ -16,7 +16,8 @@ from sengu.experiments.figures.labels import (
     set_heading,
 )
 from sengu.experiments.figures.picture import NotDrawable, add_panel_below
-from sengu.experiments.figures.size import em, is_narrow
+from sengu.experiments.figures.point_labels import label_points
+from sengu.experiments.figures.size import em
 from sengu.experiments.figures.style import figure_style, harm_colour, series_style
 from sengu.experiments.results.statistics.interval import Interval
 from sengu.experiments.spec.phrases import pluralise
@@ -64,6 +65,7 @@ class CurveText(NamedTuple):
         names: each parameter in words.
         footnote, legend, x_ticks: the user's replacements, as in `PlotOptions`.
         zero: the label of a point without any event.
+        named_points: the points that the title compares. They always have a label.
     """
 
     title: str
@@ -73,6 +75,7 @@ class CurveText(NamedTuple):
     legend: Sequence[str] | None = None
     x_ticks: Sequence[str] = ()
     zero: str = "none"
+    named_points: frozenset[str] = frozenset()
 
 
 def plot_curve(
@@ -127,8 +130,10 @@ def plot_curve(
         footnote = f"{' '.join(define_metrics(sweep, metrics))}\n{method}"
         set_footnote(panels[-1], footnote if text.footnote is None else text.footnote)
         apply_layout(ax)
+        named = _locate_points(lines, text.named_points, x_parameter, positions)
         for panel, curves, metric in drawn:
-            _label_points(panel, curves, metric, sweep.fit_scale(metric), text.zero)
+            colours = [_choose_style(n, len(curves), metric)[0] for n in range(len(curves))]
+            label_points(panel, curves, colours, sweep.fit_scale(metric), text.zero, named)
     return ax
 
 
@@ -195,9 +200,7 @@ def _draw_lines(
     handles: list[Artist] = []
     size = 0.6 * em(ax)
     for number, curve in enumerate(curves):
-        colour, dashes = (
-            series_style(number) if len(curves) > 1 else (harm_colour(metric.total.number), "-")
-        )
+        colour, dashes = _choose_style(number, len(curves), metric)
         shift = (number - (len(curves) - 1) / 2) * _SHIFT_EMS * em(ax)
         shifted = offset_copy(ax.transData, ax.get_figure(root=True), shift, 0, "points")
         style = {
@@ -225,32 +228,24 @@ def _draw_lines(
     return handles
 
 
-def _label_points(
-    ax: Axes, curves: Sequence[dict[float, Interval]], metric: Metric, scale: Scale, zero: str
-) -> None:
-    """Print each estimate beyond its error bar, unless the labels would be crowded."""
-    if len(curves) > 2:
-        return
-    labels = []
-    for number, curve in enumerate(curves):
-        colour = series_style(number)[0] if len(curves) > 1 else harm_colour(metric.total.number)
-        for x, value in curve.items():
-            other = curves[number - 1].get(x, value)
-            is_below = (value.estimate, number) < (other.estimate, len(curves) - 1 - number)
-            y = (value.low if is_below else value.high) or value.estimate
-            top = ax.get_ylim()[1]
-            if value.needed or y > 0.9 * top or (is_below and y < 0.15 * top):
-                continue
-            text = scale.text(value.estimate)
-            label = ax.annotate(text if value.estimate else zero, (x, y),
-                                (0, (-0.4 if is_below else 0.4) * em(ax)), color=colour,
-                                textcoords="offset points", ha="center", weight="bold",
-                                va="top" if is_below else "bottom", in_layout=False)  # fmt: skip
-            labels.append(label)
-    boxes = [label.get_window_extent() for label in labels]
-    if is_narrow(ax) or any(box.count_overlaps(boxes) > 1 for box in boxes):
-        for label in labels:
-            label.remove()
+def _choose_style(number: int, count: int, metric: Metric) -> tuple[str, Any]:
+    """Return the colour and the dashes of one of ``count`` lines."""
+    return series_style(number) if count > 1 else (harm_colour(metric.total.number), "-")
+
+
+def _locate_points(
+    lines: Sequence[Sequence[DesignSummary]],
+    names: frozenset[str],
+    x_parameter: str,
+    positions: Mapping[str, float],
+) -> list[tuple[int, float]]:
+    """Return the index of the line and the x position of each named point."""
+    return [
+        (number, positions[swept_values(point.design)[x_parameter]])
+        for number, line in enumerate(lines)
+        for point in line
+        if point.design in names
+    ]
 
 
 def _label_ticks(values: Sequence[str], current: str | None, own: Sequence[str]) -> Sequence[str]:

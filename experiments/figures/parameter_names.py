@@ -7,6 +7,7 @@ from collections.abc import Iterable, Mapping
 from typing import Any, Final
 
 from sengu.experiments.results.wording import cause_label
+from sengu.experiments.spec.phrases import capitalise_first
 from sengu.experiments.study.analysis.sweep import find_swept_paths
 from sengu.models.assembly.systems import SYSTEMS
 
@@ -59,16 +60,13 @@ def name_swept(document: Mapping[str, Any], keys: Iterable[str]) -> dict[str, st
     return dict(zip(paths, name_distinctly(paths.values()), strict=True))
 
 
-def reword_title(title: str, names: Mapping[str, str]) -> str:
-    """Replace the keys in the conclusion of a sweep by their names."""
-    if not names:
-        return title
-    key = "|".join(map(re.escape, names))
-    pattern = rf"(?:with |(?<=, ))({key})=|(\b(?:as|with|of|or) |, )({key})(?=[ ,]|$)"
-    return re.sub(
-        pattern, lambda m: f"{names[m[1]]}: " if m[1] else f"{m[2]}{_as_noun(names[m[3]])}", title
-    )
+def name_with_value(name: str, value: str) -> str:
+    """Join a setting's name and its value: ``Sentinel quorum 2``. A word needs quotation marks."""
+    if name in _PHRASES.values():
+        name = capitalise_first(name)
+    return f"{name} {value}" if value[:1].isdigit() else f"“{name}: {value}”"
 
 
-def _as_noun(name: str) -> str:
+def as_noun(name: str) -> str:
+    """Return a setting's name as it stands within a sentence."""
     return f"“{name}”" if name == _PHRASES["leaves-on-read-only"] else f"the {name}"

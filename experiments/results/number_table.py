@@ -22,7 +22,7 @@ _PADDING: Final = 3
 _CELL_WIDTHS: Final = range(29, 10, -2)
 """The width of a table, the padding of a column, and the cell widths to try in turn."""
 
-_MAX_ROWS_WITH_INTERVALS: Final = 8
+MAX_ROWS_WITH_INTERVALS: Final = 8
 """Heuristic: with their intervals, more rows would not fit on one screen."""
 
 
@@ -67,7 +67,7 @@ def fit_number_table(
     ``names`` are the heading of the first column, and the name of each row. Unless ``complete``, a
     long table has no intervals.
     """
-    has_intervals = complete or len(names) - 1 <= _MAX_ROWS_WITH_INTERVALS
+    has_intervals = complete or len(names) - 1 <= MAX_ROWS_WITH_INTERVALS
     for width in _CELL_WIDTHS:
         rows = build_rows(width)
         if not has_intervals:

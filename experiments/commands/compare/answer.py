@@ -161,7 +161,7 @@ class Comparison(AnnualResults):
         """The recommendation with its reason; under several profiles, one line for each."""
         lead = "Under {}. " if len(self.recommendations) > 1 else ""
         advice = self.recommendations.items()
-        return "\n".join(lead.format(profile) + item.text for profile, item in advice)
+        return "\n".join(lead.format(profile) + item.brief for profile, item in advice)
 
     @property
     def frame(self) -> pd.DataFrame:
@@ -289,7 +289,9 @@ class Comparison(AnnualResults):
                 gaps = describe_gaps(self._shown, profile)
                 yield from format_paragraph(
                     [
-                        prefix + advice.text + self._host_count_note,
+                        prefix
+                        + (advice.text if complete else advice.brief)
+                        + self._host_count_note,
                         *gaps,
                         *self._explain(advice, profile),
                     ]

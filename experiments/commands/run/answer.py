@@ -76,9 +76,8 @@ from sengu.experiments.study.analysis.promise import AT_MOST, PERIODS_A_YEAR, Pr
 from sengu.experiments.study.analysis.stages import describe_stuck_clients
 from sengu.experiments.study.analysis.sweep import list_swept_keys
 from sengu.experiments.study.analysis.sweep_changes import SweptPoints
-from sengu.experiments.study.analysis.sweep_conclusion import conclude
+from sengu.experiments.study.analysis.sweep_conclusion import Conclusion, conclude
 from sengu.experiments.study.analysis.sweep_metrics import (
-    CONCLUSION_METRICS,
     FALSE_REMOVALS,
     add_sweep_metrics,
     read_sweep_points,
@@ -525,12 +524,13 @@ class Results(AnnualResults):
         return [find_swept_metric(name) for name in self._stored.context.metrics]
 
     @cached_property
+    def _conclusion(self) -> Conclusion:
+        return conclude(self._sweep, self._metrics)
+
+    @cached_property
     def conclusion(self) -> str:
-        """The significant effects in a sweep, in words; empty if there are none."""
-        if not self._is_sweep:
-            return ""
-        of_stores = [metric for metric in self._metrics if metric.store]
-        return conclude(self._sweep, [*of_stores, *CONCLUSION_METRICS])
+        """A sweep's best value and significant effects, in words; empty if it has no effect."""
+        return self._conclusion.text if self._is_sweep else ""
 
     def __repr__(self) -> str:
         summaries = self._stored.estimates.summaries

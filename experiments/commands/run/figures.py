@@ -174,9 +174,9 @@ def _draw_waterfall(study: StoredStudy, target: PlotTarget) -> Axes:
 
 def _draw_curve(study: StoredStudy, target: PlotTarget) -> Axes:
     from sengu.experiments.figures.curve import CurveText, plot_curve
-    from sengu.experiments.figures.parameter_names import name_swept, reword_title
+    from sengu.experiments.figures.parameter_names import name_swept
     from sengu.experiments.figures.stored_study import describe_subject
-    from sengu.experiments.study.analysis.sweep_conclusion import format_conclusion_title
+    from sengu.experiments.figures.sweep_title import compose_title
 
     metric_names = split_metrics(study.choice.metric or "downtime")
     study = _measure_missing(study, set(metric_names))
@@ -192,11 +192,12 @@ def _draw_curve(study: StoredStudy, target: PlotTarget) -> Axes:
     stores += [store for point in study.result.points for store in point.design.stores]
     require_stores(metrics, stores, has_model=bool(study.result.estimates.totals))
     words = name_swept(study.document, names)
-    title = reword_title(format_conclusion_title(sweep, metrics, [x_parameter]), words)
+    title = compose_title(sweep, metrics, words, x_parameter)
     choice = study.choice
     subtitle = describe_subject(study.result) if choice.subtitle is None else choice.subtitle
     text = CurveText(
-        title=title,
+        title=title.text,
+        named_points=title.points,
         subject=". ".join(filter(None, (subtitle, choice.note))),
         names=words,
         footnote=choice.footnote,
@@ -233,15 +234,15 @@ def _list_swept_parameters(study: StoredStudy) -> tuple[str, ...]:
 
 def _draw_heat(study: StoredStudy, target: PlotTarget) -> Axes:
     from sengu.experiments.figures.heat import plot_heat
-    from sengu.experiments.figures.parameter_names import name_swept, reword_title
-    from sengu.experiments.study.analysis.sweep_conclusion import format_conclusion_title
+    from sengu.experiments.figures.parameter_names import name_swept
+    from sengu.experiments.figures.sweep_title import compose_title
 
     summaries = study.finished_summaries
     number = _resolve_metric(study, "heat")
     metric = find_swept_metric(number, [number])
     sweep = replace(SweptPoints.of(study.result), summaries=summaries)
     names = name_swept(study.document, swept_values(summaries[0].design))
-    title = reword_title(format_conclusion_title(sweep, [metric]), names)
+    title = compose_title(sweep, [metric], names).text
     return plot_heat(
         summaries, target.axes(), title=title, metric=number, names=names, seed=study.seed
     )

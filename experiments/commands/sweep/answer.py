@@ -22,8 +22,10 @@ from sengu.experiments.commands.run.metric_names import (
     split_metrics,
 )
 from sengu.experiments.commands.run.promises import SloRequest
+from sengu.experiments.commands.sweep.main_table import format_main_table, has_intervals
 from sengu.experiments.commands.sweep.tables import (
     choose_columns,
+    is_seen,
     list_changing_metrics,
     render_differences,
     render_levels,
@@ -42,10 +44,14 @@ from sengu.experiments.study.analysis.loads import (
 from sengu.experiments.study.analysis.no_effect import describe_ineffective
 from sengu.experiments.study.analysis.stages import describe_stuck_clients
 from sengu.experiments.study.analysis.sweep import Variation, combinations, label, swept_values
-from sengu.experiments.study.analysis.sweep_conclusion import has_small_effect
+from sengu.experiments.study.analysis.sweep_conclusion import (
+    describe_failed_failovers,
+    has_small_effect,
+)
 from sengu.experiments.study.analysis.sweep_metrics import (
     FAILOVER_OUTAGE,
     LOAD_METRICS,
+    OVERLOAD,
     add_sweep_metrics,
 )
 from sengu.experiments.study.context import StudyContext
@@ -175,43 +181,68 @@ class Sweep(Results):
         yield from format_notes(self.notes)
 
     def printed(self) -> Iterable[Table | str]:
-        return self._build_parts(complete=False)
+        yield from self._build_parts(complete=False)
+        yield "Paired differences and all metrics: --all"
 
     def details(self) -> Iterable[Table | str]:
-        """Yield the output of ``--all``: every column, with its intervals."""
+        """Yield the output of ``--all``: every metric, and the paired differences."""
         return self._build_parts(complete=True)
 
     def _build_parts(self, *, complete: bool) -> Iterable[Table | str]:
         stored = self._stored
-        summaries = self._sweep.summaries
-        points = self._stored.points
         estimates = stored.estimates
-        runs = max(summary.runs + summary.failed for summary in summaries)
-        sample = pluralise(runs, summaries[0].observation)
-        if estimates.totals:
-            sample = f"up to {sample}"
-        title = f"{self.base} under {summaries[0].profile}, {sample} for each row"
-        columns = choose_columns(self._sweep, self._metrics, complete=complete)
-        yield render_levels(self._sweep, columns, title, complete=complete)
-        balances = read_balances(stored)
-        ineffective = (
-            describe_ineffective(estimates, summaries, self.paths, points) if points else []
-        )
+        ineffective = []
+        if stored.points:
+            ineffective = describe_ineffective(
+                estimates, self._sweep.summaries, self.paths, stored.points
+            )
         has_effect = len(ineffective) < len(self.paths)
-        if has_effect and len(summaries) > 1:
-            yield ""
-            yield render_differences(self._sweep, columns)
-        if is_load_notable(balances):
-            yield from render_balances(balances, points)
+        if complete:
+            yield from self._render_all_tables(has_effect=has_effect)
+        else:
+            yield from self._render_main_table()
+        yield ""
         if has_effect:
-            yield f"Conclusion: {self.conclusion or self._describe_no_effect()}"
+            first, *rest = self._conclusion.paragraphs or [self._describe_no_effect()]
+            yield from (f"Conclusion: {first}", *rest)
+        if not (has_effect and self._conclusion.metrics):
+            yield from describe_failed_failovers(self._sweep)
         yield from ineffective
         for metric in self._metrics:
             if metric.store and metric.total == SPLIT_BRAIN_RISK and not estimates.totals:
                 yield f"The {metric.name} is omitted, because whole years do not record it."
         yield from describe_stuck_clients(stored)
-        yield from describe_mistakes(point.profile for point in stored.points)
+        if complete:
+            yield from describe_mistakes(point.profile for point in stored.points)
         yield from stored.describe_methods()
+
+    def _render_main_table(self) -> Iterable[Table | str]:
+        title = f"An average year of {self.base} under {self._sweep.summaries[0].profile}"
+        if not self._stored.estimates.totals:
+            title += f", {self._describe_sample()}"
+        yield f"{title} (95 % CI)" if has_intervals(self._sweep) else title
+        required = [*self._metrics, *self._conclusion.metrics]
+        if is_seen(self._sweep, OVERLOAD):
+            required.append(OVERLOAD)
+        yield from format_main_table(self._sweep, required)
+
+    def _render_all_tables(self, *, has_effect: bool) -> Iterable[Table | str]:
+        summaries = self._sweep.summaries
+        title = f"{self.base} under {summaries[0].profile}, {self._describe_sample()}"
+        columns = choose_columns(self._sweep, self._metrics)
+        yield render_levels(self._sweep, columns, title)
+        if has_effect and len(summaries) > 1:
+            yield ""
+            yield render_differences(self._sweep, columns)
+        balances = read_balances(self._stored)
+        if is_load_notable(balances):
+            yield from render_balances(balances, self._stored.points)
+
+    def _describe_sample(self) -> str:
+        summaries = self._sweep.summaries
+        runs = max(summary.runs + summary.failed for summary in summaries)
+        sample = f"{pluralise(runs, summaries[0].observation)} for each row"
+        return f"up to {sample}" if self._stored.estimates.totals else sample
 
     def _describe_no_effect(self) -> str:
         estimates = self._stored.estimates
@@ -224,9 +255,9 @@ class Sweep(Results):
 
     def _draw(self) -> Picture:
         """Draw the figure of ``--figure``."""
-        metrics = self._metrics or list(
-            dict.fromkeys((DOWNTIME, *list_changing_metrics(self._sweep)))
-        )
+        candidates = (*self._conclusion.metrics, DOWNTIME, *list_changing_metrics(self._sweep))
+        main = list(dict.fromkeys(candidates))[:2]
+        metrics = self._metrics or sorted(main, key=lambda metric: metric != DOWNTIME)
         return self.figure("curve", metric=",".join(metric.word for metric in metrics[:2]))
 
     def json(self) -> object:
@@ -240,7 +271,7 @@ class Sweep(Results):
         for point, estimated in zip(points, self._stored.estimates.to_json(), strict=False):
             point["annual"] = estimated
         reference = sweep.find_reference(sweep.summaries)
-        metrics = choose_columns(sweep, self._metrics, complete=True)
+        metrics = choose_columns(sweep, self._metrics)
         for point, summary in zip(points, sweep.summaries, strict=True):
             changes = (
                 sweep.compare(m, reference, summary) for m in metrics if summary is not reference

@@ -27,7 +27,7 @@ if TYPE_CHECKING:
             "--figure FILE", "Draw the result: .png, .svg or .pdf.", "_draw", Output.PICTURE
         ),
     ),
-    prints=(ViewOption("--all", "Print every column, with its intervals.", "details"),),
+    prints=(ViewOption("--all", "Print every metric, and the paired differences.", "details"),),
 )
 def sweep(
     design: DesignLike,
@@ -48,8 +48,8 @@ def sweep(
 ) -> Sweep:
     """Simulate several values of a setting, all with the same fault sequence.
 
-    Every combination is simulated. The output has the metrics of each, their paired differences
-    from the current value, and one conclusion.
+    Every combination is simulated. The output has the metrics of each, and a conclusion: the best
+    value, with its gain and its cost. A failure rate has only an effect.
 
     Args:
         design: a name from ``sengu list``, or a YAML file.
@@ -57,7 +57,7 @@ def sweep(
         vary: a setting and its values: ``sentinel.foo.quorum=1,2,3``. For a setting of the
             profile, add a prefix: ``profile.people.crew=1,2``.
         metric: the metric to draw, or two as A,B, named as for ``sengu plot curve``. The tables
-            then include them. Default: downtime, and the first other metric that changes. For one
+            then include them. Default: the first two that the conclusion names. For one
             data store, add its name to split-brain, split-brain-risk or writes-lost, as in
             ``split-brain-risk:cache``.
         years: see :func:`run` for this and the remaining arguments, and for the errors.

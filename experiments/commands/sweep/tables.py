@@ -1,4 +1,4 @@
-"""The tables of a sweep: the metrics of each point, and their differences from the current one."""
+"""The tables of ``sweep --all``: each point's metrics, and their paired differences."""
 
 from __future__ import annotations
 
@@ -13,7 +13,6 @@ from sengu.experiments.results.metrics import HARM, SPLIT_BRAIN_RISK, Metric
 from sengu.experiments.results.number_table import fit_number_table, stacked_cell
 from sengu.experiments.results.scale import Scale
 from sengu.experiments.simulation.trials.waits import FAILURE_DURATION_S
-from sengu.experiments.spec.phrases import join_words
 from sengu.experiments.study.analysis.sweep import swept_values
 from sengu.experiments.study.analysis.sweep_metrics import (
     CONCLUSION_METRICS,
@@ -30,11 +29,8 @@ if TYPE_CHECKING:
     from sengu.experiments.results.summary import DesignSummary
     from sengu.experiments.study.analysis.sweep_changes import SweptPoints
 
-_MAIN_METRICS: Final = (*HARM, SPLIT_BRAIN_RISK)
+MAIN_METRICS: Final = (*HARM, SPLIT_BRAIN_RISK)
 """The metrics that have a column whether or not they change."""
-
-_MAX_OTHERS: Final = 2
-"""The number of other columns that fit beside them."""
 
 
 def list_changing_metrics(
@@ -50,46 +46,29 @@ def list_changing_metrics(
     ]
 
 
-def choose_columns(
-    sweep: SweptPoints, asked: Sequence[Metric] = (), *, complete: bool = False
-) -> list[Metric]:
-    """Return the main, changing and requested metrics, or all; the load has a table of its own."""
-    others = [*CONCLUSION_METRICS] if complete else list_changing_metrics(sweep)
+def choose_columns(sweep: SweptPoints, asked: Sequence[Metric] = ()) -> list[Metric]:
+    """Return all measured metrics, the main ones first; the load has a table of its own."""
+    others = [*CONCLUSION_METRICS]
     if sweep.outages and len(sweep.outages.seconds) < len(sweep.summaries):
         others.insert(0, FAILOVER_OUTAGE)  # Some point does not recover.
     wanted = dict.fromkeys((*asked, *others))
-    extra = [metric for metric in wanted if metric not in (*_MAIN_METRICS, *LOAD_METRICS)]
+    extra = [metric for metric in wanted if metric not in (*MAIN_METRICS, *LOAD_METRICS)]
     loads = [metric for metric in asked if metric in LOAD_METRICS]
-    columns = *_MAIN_METRICS, *extra[: None if complete else _MAX_OTHERS], *loads
+    columns = *MAIN_METRICS, *extra, *loads
     return [m for m in columns if any(point.estimate(m.number) for point in sweep.summaries)]
 
 
-def render_levels(
-    sweep: SweptPoints, metrics: Sequence[Metric], title: str, *, complete: bool = False
-) -> Table:
-    """Return a row for each point. Unless ``complete``, metrics that are always 0 are omitted."""
-    unseen = [] if complete else [metric for metric in metrics[1:] if not _is_seen(sweep, metric)]
-    columns = [metric for metric in metrics if metric not in unseen]
-    notes = define_metrics(sweep, [m for m in columns if m in (FAILOVER_OUTAGE, SPLIT_BRAIN_RISK)])
-    if unseen:
-        names = [_name_event(sweep, metric) for metric in unseen]
-        notes.append(f"None seen: {join_words(names)}.")
-    return _render(sweep, sweep.summaries, columns, _format_level, title, notes, complete)
-
-
-def _name_event(sweep: SweptPoints, metric: Metric) -> str:
-    """Name what a metric counts; the risk counts long split brains."""
-    if metric.total != SPLIT_BRAIN_RISK:
-        return metric.name
-    name = f"split brain over {format_seconds(sweep.summaries[0].long_split_brain_s)}"
-    return f"{name} in {metric.store}" if metric.store else name
+def render_levels(sweep: SweptPoints, metrics: Sequence[Metric], title: str) -> Table:
+    """Return a row for each point."""
+    notes = define_metrics(sweep, [m for m in metrics if m in (FAILOVER_OUTAGE, SPLIT_BRAIN_RISK)])
+    return _render(sweep, sweep.summaries, metrics, _format_level, title, notes)
 
 
 def render_differences(sweep: SweptPoints, metrics: Sequence[Metric]) -> Table:
     """Return each other point's differences from the current one, or else from the first."""
     reference = sweep.find_reference(sweep.summaries)
     others = [point for point in sweep.summaries if point is not reference]
-    columns = [*metrics[:1], *(metric for metric in metrics[1:] if _is_seen(sweep, metric))]
+    columns = [*metrics[:1], *(metric for metric in metrics[1:] if is_seen(sweep, metric))]
     notes = []
     if list_changing_metrics(sweep, columns):
         notes.append("(!) Significant, and large enough to matter.")
@@ -98,10 +77,11 @@ def render_differences(sweep: SweptPoints, metrics: Sequence[Metric]) -> Table:
             notes.append(f"The current {name} is not among the values, so the first is used.")
     title = f"Paired difference from {reference.design}"
     cell = partial(_format_difference, sweep, reference)
-    return _render(sweep, others, columns, cell, title, notes, complete=True)
+    return _render(sweep, others, columns, cell, title, notes)
 
 
-def _is_seen(sweep: SweptPoints, metric: Metric) -> bool:
+def is_seen(sweep: SweptPoints, metric: Metric) -> bool:
+    """Return whether any point has some of a metric."""
     return any(float(point.estimate(metric.number) or 0.0) for point in sweep.summaries)
 
 
@@ -112,7 +92,6 @@ def _render(
     cell: Callable[[DesignSummary, Metric, Scale, int], str],
     title: str,
     notes: Sequence[str],
-    complete: bool,
 ) -> Table:
     scales = {metric: sweep.fit_scale(metric) for metric in metrics}
     headings = [name_with_unit(metric, scale.unit) for metric, scale in scales.items()]
@@ -127,13 +106,17 @@ def _render(
     def build_rows(width: int) -> list[list[str]]:
         return [[cell(point, *column, width) for column in scales.items()] for point in points]
 
-    return fit_number_table(title, names, headings, build_rows, notes, complete=complete)
+    return fit_number_table(title, names, headings, build_rows, notes, complete=True)
+
+
+def format_missing(metric: Metric) -> str:
+    """Return the cell of a point without an estimate."""
+    return f"over {format_seconds(FAILURE_DURATION_S)}" if metric == FAILOVER_OUTAGE else "-"
 
 
 def _format_level(point: DesignSummary, metric: Metric, scale: Scale, width: int) -> str:
     if (value := point.estimate(metric.number)) is None:
-        limit = format_seconds(FAILURE_DURATION_S)
-        return f"over {limit}" if metric == FAILOVER_OUTAGE else "-"
+        return format_missing(metric)
     value = to_display(value, metric)
     number = scale.refine(value.estimate or value.high or 0.0).number
     if metric.total == SPLIT_BRAIN_RISK and not value.events:

@@ -73,6 +73,8 @@ class Recommendation:
         decisive: the part of ``better`` that is large enough to matter.
         possible: the advantages that are large enough to matter, but not significant.
         cost: the part of ``reason`` about much more split brain that does not decide; or empty.
+        contenders: the recommended design, or those between which the rule cannot decide.
+        asides: the parts of ``reason`` about insignificant differences that decide nothing.
     """
 
     design: str
@@ -83,6 +85,8 @@ class Recommendation:
     decisive: Mapping[tuple[str, str], tuple[Metric, ...]] = field(default_factory=dict)
     possible: Mapping[tuple[str, str], tuple[Metric, ...]] = field(default_factory=dict)
     cost: str = ""
+    contenders: tuple[str, ...] = ()
+    asides: tuple[str, ...] = ()
 
     def list_dominating(self, design: str) -> list[str]:
         """Return the designs that dominate this one; only those rule it out."""
@@ -96,6 +100,14 @@ class Recommendation:
         """The recommendation with its reason."""
         head = "Trade-off" if self.outcome == "trade-off" else "No recommendation"
         return f"{f'Take {self.design}' if self.design else head}: {self.reason}"
+
+    @property
+    def brief(self) -> str:
+        """The `text` without its asides."""
+        text = self.text
+        for aside in self.asides:
+            text = text.replace(aside, "", 1)
+        return text
 
     def to_json(self) -> dict[str, object]:
         """Convert to JSON data, with metrics by command-line name, such as ``split-brain``."""
@@ -161,7 +173,7 @@ def recommend(
     }
     evidence = _Evidence(differences, metrics, mean_of, decided)
     contenders = [design for design in designs if not evidence.list_winners(design)] or designs
-    outcome, reason = _choose_outcome(evidence, designs, contenders)
+    outcome, reason, finalists, asides = _choose_outcome(evidence, designs, contenders)
     if outcome == "take" and decided:
         costs = [*evidence.describe_advantages(designs, contenders, metrics)]
         reason += f" But {'; '.join(costs)}." if costs else ""
@@ -176,7 +188,9 @@ def recommend(
     undecided = evidence.undecided_metrics(contenders if len(contenders) > 1 else designs)
     if design and undecided:
         bounds = [evidence.describe_bound(design, metric) for metric in undecided]
-        reason += f" Not significant, but it may have {join_words(bounds, 'or')}."
+        doubt = f" Not significant, but it may have {join_words(bounds, 'or')}."
+        reason += doubt
+        asides += (doubt,)
     return Recommendation(
         design,
         outcome,
@@ -186,6 +200,8 @@ def recommend(
         evidence.decisive,
         evidence.possible,
         cost,
+        tuple(finalists),
+        asides,
     )
 
 
@@ -219,21 +235,30 @@ def _describe_split_cost(
     )
 
 
+class _Outcome(NamedTuple):
+    """The fields of a `Recommendation` that follow from the dominance between designs."""
+
+    outcome: str
+    reason: str
+    contenders: Sequence[str]
+    asides: tuple[str, ...] = ()
+
+
 def _choose_outcome(
     evidence: _Evidence, designs: Sequence[str], contenders: Sequence[str]
-) -> tuple[str, str]:
+) -> _Outcome:
     """Return the outcome and its reason; ``contenders`` are the designs that no other one beats."""
     decided, counted = evidence.decided, evidence.counted
     conflicts = [*evidence.describe_advantages(contenders, contenders, counted)]
     lead = "; ".join(evidence.describe_advantages(contenders, designs, counted))
     if len(conflicts) < 2 and (shortfall := evidence.describe_shortfall()):
         so_far = f" So far, {lead}." if lead else ""
-        return "too few years", f"{shortfall}.{so_far}"
+        return _Outcome("too few years", f"{shortfall}.{so_far}", designs)
     first, *tied = contenders
     others = (design for design in designs if design != first)
     unbeaten = [design for design in others if first not in evidence.list_winners(design)]
     if not unbeaten:
-        return "take", f"it{lead.removeprefix(first)}."
+        return _Outcome("take", f"it{lead.removeprefix(first)}.", [first])
     if not tied:
         # Significance is not transitive: `first` may not beat a design that a third one beats.
         return _choose_outcome(evidence, designs, [first, *unbeaten])
@@ -241,13 +266,18 @@ def _choose_outcome(
     defeats = "; ".join(map(evidence.describe_defeat, beaten))
     losers = f" Ruled out: {join_words(beaten)}, since {defeats}." if beaten else ""
     if conflicts:
-        conflicts += evidence.describe_advantages(contenders, contenders, counted, possible=True)
-        return "trade-off", f"{'; '.join(conflicts)}.{losers}"
+        asides = []
+        for design in contenders:
+            for doubt in evidence.describe_advantages([design], contenders, counted, possible=True):
+                conflicts.append(doubt)
+                if not evidence.is_blocking(design, designs):
+                    asides.append(f"; {doubt}")
+        return _Outcome("trade-off", f"{'; '.join(conflicts)}.{losers}", contenders, tuple(asides))
     subject = f"{decided.name} does not differ" if decided else "no headline metric differs"
     has_minor = not decided and any(evidence.list_undecisive_excesses(contenders, contenders))
     degree = "significantly and by enough to decide" if has_minor else "significantly"
     reason = f"{subject} {degree} between {join_words(contenders)}.{losers}"
-    return "no significant difference", reason
+    return _Outcome("no significant difference", reason, contenders)
 
 
 class _Evidence:
@@ -324,6 +354,18 @@ class _Evidence:
     def list_winners(self, design: str) -> list[str]:
         """Return the designs that dominate this one in the counted metrics."""
         return _list_dominating(design, self.decisive, self.possible, self.counted)
+
+    def is_blocking(self, design: str, designs: Sequence[str]) -> bool:
+        """Return whether a design's possible advantages stand against an otherwise clear winner."""
+        return any(
+            self.possible[design, winner]
+            for winner in _list_dominating(design, self.decisive, {}, self.counted)
+            if not any(
+                m in self.counted
+                for other in designs
+                for m in self.decisive.get((other, winner), ())
+            )
+        )
 
     def describe_advantages(
         self,

@@ -58,12 +58,18 @@ class Change(NamedTuple):
 
 @dataclass(frozen=True)
 class SweptPoints:
-    """The points of a sweep; ``current`` has each parameter's unchanged value, if it is swept."""
+    """The points of a sweep.
+
+    Attributes:
+        current: each parameter's unchanged value, if it is swept.
+        settings: the parameters that a designer chooses. Only these can have a best value.
+    """
 
     estimates: AnnualEstimates
     summaries: Sequence[DesignSummary]
     current: Mapping[str, str] = field(default_factory=dict)
     outages: FailoverOutages | None = None
+    settings: Sequence[str] = ()
     _changes: dict[object, Change | None] = field(default_factory=dict, init=False)
 
     @classmethod
@@ -74,7 +80,13 @@ class SweptPoints:
             [add_store_metrics(summary) for summary in read_sweep_points(result)],
             current=result.context.current,
             outages=result.context.outages,
+            settings=_list_settings(result),
         )
+
+    @property
+    def names(self) -> list[str]:
+        """The names of the parameters."""
+        return list(swept_values(self.summaries[0].design))
 
     def find_reference(self, points: Sequence[DesignSummary]) -> DesignSummary:
         """Return the first of the points that have the most current values."""
@@ -126,3 +138,15 @@ class SweptPoints:
         )
         paired = self.estimates.difference(metric, end.point, start.point)
         return paired or difference_of_means(*bounded)
+
+
+def _list_settings(result: StudyResult) -> list[str]:
+    """Return the parameters that change the design, except the rates of its workload."""
+    designs = {point.design_name: point.design for point in result.points}
+    summaries = result.estimates.summaries
+    settings = []
+    for name in swept_values(summaries[0].design):
+        first, *others = (designs.get(p.design) for p in group_into_lines(summaries, name)[0])
+        if not name.endswith("rate") and any(design != first for design in others):
+            settings.append(name)
+    return settings

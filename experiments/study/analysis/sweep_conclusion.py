@@ -1,8 +1,4 @@
-"""The conclusion of a sweep: the effects of a parameter, without a recommendation.
-
-It compares the current value with the value that changes the most metrics, all else being equal.
-A second value is named if it improves what the first does not, or has the opposite effect.
-"""
+"""The conclusion of a sweep in words: each parameter's best value, with its gain and its cost."""
 
 from __future__ import annotations
 
@@ -10,185 +6,160 @@ from collections.abc import Callable, Iterator, Sequence
 from math import ceil
 from typing import TYPE_CHECKING, Final, NamedTuple
 
-from sengu.experiments.results.formatting import format_percent
-from sengu.experiments.results.metrics import DOWNTIME, SPLIT_BRAIN_RISK, Metric
-from sengu.experiments.spec.phrases import capitalise_first, join_words
-from sengu.experiments.study.analysis.sweep import parse_numeric_values, swept_values
+from sengu.experiments.results.formatting import format_seconds
+from sengu.experiments.results.metrics import DOWNTIME, Metric
+from sengu.experiments.simulation.trials.waits import FAILURE_DURATION_S
+from sengu.experiments.spec.phrases import join_words
+from sengu.experiments.study.analysis.materiality import MANY_WRITES
+from sengu.experiments.study.analysis.sweep import swept_values
+from sengu.experiments.study.analysis.sweep_effects import (
+    Effect,
+    Step,
+    find_other_best,
+    list_effects,
+    list_steps,
+    read_value,
+)
 from sengu.experiments.study.analysis.sweep_metrics import CONCLUSION_METRICS, to_display
 
 if TYPE_CHECKING:
     from sengu.experiments.results.summary import DesignSummary
+    from sengu.experiments.study.analysis.best_value import BestValues
     from sengu.experiments.study.analysis.sweep_changes import Change, SweptPoints
 
-_MAX_EACH_WAY: Final = 2
-"""Heuristic: the maximum number of metrics that a sentence names in each direction."""
+_WEIGHTS: Final = (
+    f"Weights: 1 min of downtime = 1 min of split brain = {MANY_WRITES:,} lost writes."
+)
 
-_MAX_FACTOR: Final = 100
-"""Heuristic: the largest ratio to print; above it, the two values are printed instead."""
+_MAX_LISTED: Final = 3
+"""The number of points without a failover that a sentence lists."""
 
 
-class Step(NamedTuple):
-    """Two points that differ only in the parameter ``name``, and the changes between them."""
+class Conclusion(NamedTuple):
+    """The paragraphs of a conclusion, and the metrics that they name, the main one first."""
 
-    name: str
-    start: DesignSummary
-    end: DesignSummary
-    changes: list[Change]
-
-    @property
-    def effects(self) -> list[Change]:
-        """The changes that matter."""
-        return [change for change in self.changes if change.matters]
+    paragraphs: Sequence[str]
+    metrics: Sequence[Metric] = ()
 
     @property
-    def falling(self) -> set[Metric]:
-        """The metrics that improve enough to matter."""
-        return {
-            effect.metric
-            for effect in self.effects
-            if effect.after.estimate < effect.before.estimate
-        }
-
-    @property
-    def rising(self) -> set[Metric]:
-        """The metrics that worsen enough to matter."""
-        return {effect.metric for effect in self.effects} - self.falling
+    def text(self) -> str:
+        """The whole conclusion; empty if there is none."""
+        return " ".join(self.paragraphs)
 
 
-def conclude(sweep: SweptPoints, metrics: Sequence[Metric] = CONCLUSION_METRICS) -> str:
-    """Return the conclusion for the first parameter that has an effect, or ""."""
-    names = list(swept_values(sweep.summaries[0].design))
-    steps = list(_list_steps(sweep, metrics, names))
-    chosen = _choose_steps(steps)
-    if not chosen:
-        bound = _bound_change(sweep, steps, DOWNTIME)
-        return bound and f"Over all values of {join_words(names)}, downtime changes by {bound}."
-    sentences = []
-    for step in chosen:
-        first, last, others = _step_values(step)
-        changes = _join_effects(sweep, step, _describe_change)
-        sentences.append(f"From {step.name}={first} to {last}{others}, {changes}.")
-    is_named = any(effect.metric == DOWNTIME for step in chosen for effect in step.effects)
-    bound = "" if is_named else _bound_change(sweep, chosen, DOWNTIME)
-    if bound:
-        scope = "Between these" if len(chosen) == 1 else "In each case"
-        sentences.append(f"{scope}, downtime changes by {bound}.")
-    return " ".join(sentences)
+def conclude(sweep: SweptPoints, asked: Sequence[Metric] = ()) -> Conclusion:
+    """Describe each parameter that has an effect. Effects on the ``asked`` metrics are named."""
+    effects = list_effects(sweep, [*asked, *CONCLUSION_METRICS])
+    if not effects:
+        bound = bound_change(sweep, list(list_steps(sweep, [DOWNTIME], sweep.names)), DOWNTIME)
+        sentence = f"Over all values of {join_words(sweep.names)}, downtime changes by {bound}."
+        return Conclusion([sentence] if bound else [])
+    paragraphs = []
+    is_weighted = False
+    for effect in effects:
+        other = find_other_best(sweep, effect)
+        paragraphs.append(" ".join(_describe_effect(sweep, effect, other, asked)))
+        is_weighted |= any(best and best.is_trade_off for best in (effect.best, other))
+    paragraphs += describe_failed_failovers(sweep)
+    if is_weighted:
+        paragraphs.append(_WEIGHTS)
+    steps = [step for effect in effects for step in effect.steps]
+    named = (change.metric for step in steps for change in step.select_main(asked))
+    return Conclusion(paragraphs, list(dict.fromkeys(named)))
 
 
-def format_conclusion_title(
-    sweep: SweptPoints, metrics: Sequence[Metric], names: Sequence[str] = ()
-) -> str:
-    """Format the conclusion as a title that starts with the effect of ``names``, or of any."""
-    names = names or list(swept_values(sweep.summaries[0].design))
-    steps = list(_list_steps(sweep, metrics, names))
-    varied = join_words(names, "or")
-    if chosen := _choose_steps(steps):
-        return _format_steps_title(sweep, _merge_trend(sweep, chosen, metrics))
-    if bound := _bound_change(sweep, steps, metrics[0]):
-        return capitalise_first(f"{metrics[0].name} changes by {bound} with {varied}")
-    verdict = "No significant effect"
-    if has_small_effect(sweep, metrics, names):
-        verdict = "Only a small effect"
-    elif sweep.estimates.has_few_years:
-        verdict = "Too few years to show an effect"
-    return f"{verdict} of {varied} on {join_words([metric.name for metric in metrics], 'or')}"
+def _describe_effect(
+    sweep: SweptPoints, effect: Effect, other: BestValues | None, asked: Sequence[Metric]
+) -> Iterator[str]:
+    name = effect.name
+    conditions = list_conditions(sweep, effect.steps[0].start, name)
+    condition = f" (with {_format_values(conditions)})" if conditions else ""
+    if effect.best:
+        lead = "A trade-off; " if effect.best.is_trade_off else ""
+        yield f"{lead}{_state_best(sweep, name, effect.best)}{condition}."
+        condition = ""
+    for step in effect.steps:
+        first, last = step.values
+        changes = join_changes(sweep, step.select_main(asked), describe_change)
+        yield f"From {name}={first} to {last}{condition}, {changes}."
+    is_changed = any(step.restrict_to([DOWNTIME]).effects for step in effect.steps)
+    if not is_changed and (bound := bound_change(sweep, effect.steps, DOWNTIME)):
+        yield f"Annual downtime changes by {bound}."
+    if other:
+        here = swept_values(effect.steps[0].start.design)
+        there = swept_values(other.points[0].design)
+        differing = {key: there[key] for key in there if key != name and there[key] != here[key]}
+        yield (
+            f"The best value depends on {join_words(list(differing))}: "
+            f"with {join_words(list(differing.values()))}, {_state_best(sweep, name, other)}."
+        )
 
 
-def _format_steps_title(sweep: SweptPoints, steps: Sequence[Step]) -> str:
-    """Describe each step from left to right; only the first names the parameters."""
-    main, *rest = (_orient(sweep, step) for step in steps)
-    first, last, others = _step_values(main)
-    changes = _join_effects(sweep, main, _describe_ratio)
-    title = f"{changes} as {main.name} goes from {first} to {last}{others}"
-    for step in rest:
-        first, last, _ = _step_values(step)
-        title += f"; from {first} to {last}, {_join_effects(sweep, step, _describe_ratio)}"
-    return capitalise_first(title)
+def _state_best(sweep: SweptPoints, name: str, best: BestValues) -> str:
+    return f"{name}={list_best_values(sweep, name, best)} {describe_rank(best)}"
+
+
+def list_best_values(sweep: SweptPoints, name: str, best: BestValues) -> str:
+    """List the best values in the order of the sweep: ``1 and 2 (current)``."""
+    values = (read_value(point, name) for point in sweep.summaries if point in best.points)
+    current = sweep.current.get(name)
+    return join_words([f"{value} (current)" if value == current else value for value in values])
+
+
+def describe_rank(best: BestValues) -> str:
+    """Return the predicate of the best values: ``is best``."""
+    if best.are_all:
+        return "are tied in annual harm"
+    if len(best.points) > 1:
+        return "are tied for the least harm"
+    return "does the least harm" if best.is_trade_off else "is best"
+
+
+def list_conditions(sweep: SweptPoints, point: DesignSummary, name: str) -> dict[str, str]:
+    """Return the other parameters' values at a point, unless they are the current ones."""
+    values = swept_values(point.design).items()
+    return {key: value for key, value in values if key != name and value != sweep.current.get(key)}
+
+
+def _format_values(values: dict[str, str]) -> str:
+    return ", ".join(f"{key}={value}" for key, value in values.items())
+
+
+def describe_failed_failovers(sweep: SweptPoints) -> list[str]:
+    """Name the values with which the service usually stays down after a master's host dies."""
+    outages = sweep.outages
+    points = [point.design for point in sweep.summaries]
+    failed = [point for point in points if outages and point not in outages.seconds]
+    if outages is None or not failed:
+        return []
+    subject = "any of these values" if failed == points else _name_points(sweep, failed)
+    limit = format_seconds(FAILURE_DURATION_S)
+    return [
+        f"With {subject}, no failover restores service within {limit} when {outages.host} dies."
+    ]
+
+
+def _name_points(sweep: SweptPoints, points: Sequence[str]) -> str:
+    """Name some points, if possible by the values of one parameter."""
+    for name in sweep.names:
+        values = list(dict.fromkeys(swept_values(point)[name] for point in points))
+        if sum(read_value(point, name) in values for point in sweep.summaries) == len(points):
+            return f"{name}={join_words(values, 'or')}"
+    listed = [f"({point})" for point in points[:_MAX_LISTED]]
+    if len(points) > _MAX_LISTED:
+        listed.append(f"{len(points) - _MAX_LISTED} more")
+    return join_words(listed, "or")
 
 
 def has_small_effect(
     sweep: SweptPoints, metrics: Sequence[Metric] = CONCLUSION_METRICS, names: Sequence[str] = ()
 ) -> bool:
     """Return whether any change is significant, however small it is."""
-    steps = _list_steps(sweep, metrics, names or list(swept_values(sweep.summaries[0].design)))
+    steps = list_steps(sweep, metrics, names or sweep.names)
     return any(change.is_significant for step in steps for change in step.changes)
 
 
-def _list_steps(
-    sweep: SweptPoints, metrics: Sequence[Metric], names: Sequence[str]
-) -> Iterator[Step]:
-    for name in names:
-        for start, others in sweep.list_lines(name):
-            for end in others:
-                yield _measure_step(sweep, metrics, name, start, end)
-
-
-def _measure_step(
-    sweep: SweptPoints,
-    metrics: Sequence[Metric],
-    name: str,
-    start: DesignSummary,
-    end: DesignSummary,
-) -> Step:
-    changes = (sweep.compare(metric, start, end) for metric in metrics)
-    return Step(name, start, end, list(filter(None, changes)))
-
-
-def _choose_steps(steps: Sequence[Step]) -> list[Step]:
-    """Return up to two steps of the first line that has effects: the main one, and a contrast."""
-    effective = [step for step in steps if step.effects]
-    if not effective:
-        return []
-    first = effective[0]
-    line = [step for step in effective if step.name == first.name and step.start is first.start]
-    main = max(line, key=_weigh)
-    improving = [step for step in line if step.falling - main.falling]
-    opposite = [step for step in line if step.rising & main.falling]
-    if contrasts := improving or opposite:
-        return [main, max(contrasts, key=_weigh)]
-    return [main]
-
-
-def _weigh(step: Step) -> tuple[int, float]:
-    """Return the number of a step's effects, and the sum of their relative sizes."""
-    levels = [sorted((effect.before.estimate, effect.after.estimate)) for effect in step.effects]
-    return len(levels), sum(1 - low / high for low, high in levels)
-
-
-def _merge_trend(
-    sweep: SweptPoints, steps: Sequence[Step], metrics: Sequence[Metric]
-) -> Sequence[Step]:
-    """Join the steps on either side of the current value, unless a metric turns there."""
-    left = [step for step in steps if not _is_rightward(sweep, step)]
-    right = [step for step in steps if _is_rightward(sweep, step)]
-    if not (left and right):
-        return steps
-    (down,) = left
-    (up,) = right
-    whole = _measure_step(sweep, metrics, up.name, down.end, up.end)
-    keeps_rises = whole.rising >= down.falling | up.rising
-    keeps_falls = whole.falling >= down.rising | up.falling
-    return [whole] if keeps_rises and keeps_falls else [down, up]
-
-
-def _is_rightward(sweep: SweptPoints, step: Step) -> bool:
-    """Return whether a step has the direction of a plot's x-axis."""
-    first, last, _ = _step_values(step)
-    if values := parse_numeric_values([first, last]):
-        return values[0] < values[1]
-    return sweep.summaries.index(step.start) < sweep.summaries.index(step.end)
-
-
-def _orient(sweep: SweptPoints, step: Step) -> Step:
-    """Return the step in the direction of a plot's x-axis."""
-    if _is_rightward(sweep, step):
-        return step
-    changes = [change._replace(before=change.after, after=change.before) for change in step.effects]
-    return Step(step.name, step.end, step.start, changes)
-
-
-def _bound_change(sweep: SweptPoints, steps: Sequence[Step], metric: Metric) -> str:
+def bound_change(sweep: SweptPoints, steps: Sequence[Step], metric: Metric) -> str:
     """Bound the relative change of an annual estimate in these steps: ``under 2 %``."""
     changes = [change for step in steps for change in step.changes if change.metric == metric]
     if not (sweep.estimates.totals and changes and all(c.before.estimate for c in changes)):
@@ -200,28 +171,20 @@ def _bound_change(sweep: SweptPoints, steps: Sequence[Step], metric: Metric) -> 
     return f"under {max(1, ceil(100 * reach))} %"
 
 
-def _step_values(step: Step) -> tuple[str, str, str]:
-    """Return the parameter's two values, and the other parameters' values in parentheses."""
-    start = swept_values(step.start.design)
-    end = swept_values(step.end.design)
-    others = ", ".join(f"{key}={value}" for key, value in start.items() if key != step.name)
-    return start[step.name], end[step.name], f" (with {others})" if others else ""
-
-
-def _join_effects(
-    sweep: SweptPoints, step: Step, describe: Callable[[SweptPoints, Change], str]
+def join_changes(
+    sweep: SweptPoints, changes: Sequence[Change], describe: Callable[[SweptPoints, Change], str]
 ) -> str:
     """Describe the falling and the rising metrics, joined by "but"."""
     phrases: dict[str, list[str]] = {"fall": [], "rise": []}
-    for effect in step.effects:
-        metric = effect.metric
-        verb = "rise" if effect.after.estimate > effect.before.estimate else "fall"
+    for change in changes:
+        metric = change.metric
+        verb = "rise" if change.after.estimate > change.before.estimate else "fall"
         ending = "" if metric.column and not metric.unit else "s"
-        phrases[verb].append(f"{metric.name} {verb}{ending} {describe(sweep, effect)}")
-    return ", but ".join(join_words(some[:_MAX_EACH_WAY]) for some in phrases.values() if some)
+        phrases[verb].append(f"{metric.name} {verb}{ending} {describe(sweep, change)}")
+    return ", but ".join(join_words(some) for some in phrases.values() if some)
 
 
-def _describe_change(sweep: SweptPoints, effect: Change) -> str:
+def describe_change(sweep: SweptPoints, effect: Change) -> str:
     """Describe an absolute change: ``from 15.0 min to 0.18 min a year``."""
     metric = effect.metric
     years = ""
@@ -245,18 +208,3 @@ def _describe_change(sweep: SweptPoints, effect: Change) -> str:
         else f"{before}{per_year} to {after}"
     )
     return f"from {ends} ({years})" if years else f"from {ends}"
-
-
-def _describe_ratio(sweep: SweptPoints, effect: Change) -> str:
-    """Describe a relative change: ``6-fold``, ``by 40 %``."""
-    before = effect.before.estimate
-    after = effect.after.estimate
-    low, high = sorted((before, after))
-    # A percentage of a percentage would be ambiguous.
-    is_share = effect.metric.total == SPLIT_BRAIN_RISK or "%" in effect.metric.unit
-    if is_share or high > _MAX_FACTOR * low or not effect.has_reliable_means:
-        return _describe_change(sweep, effect)
-    roughly = "roughly " if effect.before.is_rough or effect.after.is_rough else ""
-    if after >= 2 * before:
-        return f"{roughly}{round(high / low)}-fold"
-    return f"by {roughly}{format_percent((high - low) / before)}"

@@ -12,6 +12,7 @@ import pytest
 import sengu
 from sengu.experiments.annual import estimator
 from sengu.experiments.api import studies
+from sengu.experiments.api.display import render_text
 from sengu.experiments.cli import main
 
 TITLE = "$5 <b>shop</b> a_b $x^2$"
@@ -51,7 +52,10 @@ def read_texts(path: str) -> list[str]:
 
 def test_the_figure_has_the_numbers_of_the_table(capsys: pytest.CaptureFixture[str]) -> None:
     """If this fails, a plot needs whole years, or 2 h 2 min and 2 h 10 min look alike."""
-    assert main([*SWEEP, "--vary", "hosts.a.boot=1min,120s,20min", "--figure", "boot.svg"]) == 0
+    command = [*SWEEP, "--vary", "hosts.a.boot=1min,120s,20min"]
+    assert main([*command, "--figure", "boot.svg"]) == 0
+    screen = capsys.readouterr().out
+    assert main([*command, "--all"]) == 0
     levels, differences = capsys.readouterr().out.split("Paired difference from boot=120s")
     rows = dict(re.findall(r"^ +(\d+\w+(?: \(current\))?) +(\d+) ", levels, re.MULTILINE))
     assert [*rows] == ["1min", "120s (current)", "20min"]
@@ -59,7 +63,12 @@ def test_the_figure_has_the_numbers_of_the_table(capsys: pytest.CaptureFixture[s
     assert (now - fast, slow - now) == (1, 18)
     assert re.search(r"1min +-1\.0 +[^(]", differences)
     assert re.search(r"20min +\+18 \(!\)", differences)
-    assert f"From boot=120s to 20min, downtime rises from {now} min to {slow} min" in differences
+    assert f"From boot=120s to 20min, downtime rises from {now} min to {slow} min" in " ".join(
+        screen.split()
+    )
+    cells = re.findall(r"(?m)^  \w+ +(\d+ min(?: \*)?)", screen)
+    assert cells == [f"{fast} min", f"{now} min", f"{slow} min *"]
+    assert len(screen.splitlines()) <= 18
     labels = {f"{minutes} min" for minutes in rows.values()}
     assert {*labels, "(current)", f"Design: {TITLE}"} <= {*read_texts("boot.svg")}
 
@@ -69,7 +78,7 @@ def test_the_first_value_replaces_a_missing_current_one(capsys: pytest.CaptureFi
     vary = ["--vary", "redis.db.appendonly=yes,no", "--vary", "hosts.a.boot=10min,1min"]
     assert main([*SWEEP, *vary, "--figure", "two.svg"]) == 0
     printed = " ".join(capsys.readouterr().out.split())
-    assert "Paired difference from appendonly=no, boot=10min" in printed
+    assert "* Differs clearly from appendonly=no, boot=10min" in printed
     assert "The current boot is not among the values" in printed
     assert "(current)" not in printed
     assert {"yes", "no", "(current)"} <= {*read_texts("two.svg")}
@@ -105,7 +114,9 @@ def test_a_value_that_prevents_the_failover_is_shown() -> None:
     """If this fails, the length of a trial is passed off as the outage per failover."""
     sweep = sengu.sweep(SHOP, POWER, {"sentinel.shop.quorum": [2, 3]}, workers=1)
     assert sweep.frame["failover_outage_s"].isna().tolist() == [False, True]
-    assert "over 30 min" in str(sweep)
+    assert sweep.conclusion.startswith("quorum=2 (current) is best.")
+    assert "With quorum=3, no failover restores service within 30 min when a dies." in str(sweep)
+    assert "over 30 min" in render_text(sweep.details())
 
 
 @pytest.mark.parametrize("profiles", [["power.yaml"], ["power.yaml", "often.yaml"]])

@@ -11,6 +11,7 @@ import pytest
 import sengu
 from sengu.experiments.annual import estimator
 from sengu.experiments.api import studies
+from sengu.experiments.api.display import render_text
 from sengu.experiments.api.planning import StudyRequest, build_varied_study
 from sengu.experiments.study import annual_tables
 from sengu.experiments.study.execution import Execution
@@ -53,7 +54,7 @@ def test_a_sweep_finds_the_cost_of_a_quorum_of_all() -> None:
     """A hundred years would show no significant effect of a setting that prevents failover."""
     sweep = sengu.sweep(SHOP, CRASHES, {QUORUM: [2, 3]}, workers=1)
     assert "downtime rises from" in sweep.conclusion
-    assert "incidents for each row" in words(sweep)
+    assert "incidents for each row" in render_text(sweep.details())
     for kind in ("curve", "ccdf", "nines", "waterfall", "pareto"):
         assert sweep.figure(kind).figure.axes
 

@@ -177,3 +177,11 @@ def test_only_a_dominated_design_is_ruled_out() -> None:
     assert advice.outcome == "trade-off"
     dominating = [advice.list_dominating(design) for design in ("fast", "safe", "poor")]
     assert dominating == [[], [], ["fast", "safe"]]
+
+
+def test_an_insignificant_difference_is_printed_only_if_it_blocks() -> None:
+    """If this fails, doubts that decide nothing bury the answer, or a deciding one is hidden."""
+    clear = apply_rule({"a": (11, 90, 90), "b": (10, 9, 9)})
+    assert clear.brief == clear.text.partition(" Not significant")[0] != clear.text
+    blocked = apply_rule({"a": (10, 0, 90), "b": (14, 0, 9)})
+    assert "a may have less downtime" in blocked.brief

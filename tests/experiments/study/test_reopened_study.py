@@ -63,7 +63,7 @@ def test_a_reopened_sweep_equals_the_new_one(method, request, tmp_path) -> None:
     """A reopened sweep would forget its current value, its threshold and its outages."""
     new = request.getfixturevalue(method)
     reopened = sengu.open_study(new.directory)
-    assert new.conclusion.startswith("From down-after-milliseconds=30s to 5s")
+    assert "From down-after-milliseconds=30s to 5s" in new.conclusion
     assert reopened.conclusion == new.conclusion
     assert str(reopened) == str(new)
     assert "failover_outage_s" in new.frame
@@ -205,7 +205,7 @@ def test_the_frame_has_every_displayed_metric(by_model) -> None:
     """A user would take the needless failovers of the frame for the displayed false ones."""
     columns = by_model.frame.to_dict("list")
     assert "failovers_false_per_year" in columns
-    for metric in choose_columns(by_model._sweep, complete=True):
+    for metric in choose_columns(by_model._sweep):
         shown = [point.numbers[metric.number].estimate for point in by_model._sweep.summaries]
         assert shown in columns.values(), metric.word
 

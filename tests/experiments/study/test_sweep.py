@@ -53,7 +53,7 @@ def test_a_value_of_the_profile_can_be_varied(capsys: pytest.CaptureFixture[str]
     """If this fails, failure rates cannot be swept."""
     vary = "profile.faults.vpn-flap.every.mean=5d,50d"
     assert main(["sweep", "deck-redis", "--vary", vary, "--profile", "cloud-2015", *SHORT]) == 0
-    assert re.search(r"vpn-flap\.every\.mean .* 50d ", capsys.readouterr().out, re.DOTALL)
+    assert re.search(r"vpn-flap\.every\.mean\s.* 50d ", capsys.readouterr().out, re.DOTALL)
 
 
 def test_an_invalid_variation_gives_a_one_line_error(capsys: pytest.CaptureFixture[str]) -> None:

@@ -13,7 +13,9 @@ import pandas as pd
 import pytest
 
 import sengu
-from sengu.experiments.results.metrics import DOWNTIME, SPLIT_BRAIN
+from sengu.experiments.api.display import render_text
+from sengu.experiments.figures.sweep_title import compose_title
+from sengu.experiments.results.metrics import DOWNTIME, SPLIT_BRAIN, SPLIT_BRAIN_RISK
 from sengu.experiments.results.statistics.interval import Interval
 from sengu.experiments.results.statistics.means import mean
 from sengu.experiments.results.summary import DesignSummary
@@ -21,7 +23,6 @@ from sengu.experiments.study.analysis.paired_comparison import PAIRED_BY
 from sengu.experiments.study.analysis.sweep_changes import SweptPoints
 from sengu.experiments.study.analysis.sweep_conclusion import (
     conclude,
-    format_conclusion_title,
 )
 from sengu.sim.clock import YEAR_S
 from tests.support.given_years import given_years
@@ -40,29 +41,38 @@ def words(answer: object) -> str:
 
 
 def build_sweep(
-    downtimes: Sequence[float], split_brains: Sequence[float], needed: int | None = None
+    downtimes: Sequence[float],
+    split_brains: Sequence[float],
+    needed: int | None = None,
+    names: Sequence[str] = (),
 ) -> SweptPoints:
     """Return the points x=1, 2, ... whose 40 years scatter around these means."""
     rows, summaries = [], []
     for x, (minutes, seconds) in enumerate(zip(downtimes, split_brains, strict=True), 1):
+        name = names[x - 1] if names else f"x={x}"
         scatter = [1 + ((year + x) % 5 - 2) / 10 for year in range(40)]
         numbers = {
             metric.number: replace(mean([level * factor for factor in scatter]), needed=needed)
             for metric, level in ((DOWNTIME, minutes), (SPLIT_BRAIN, seconds))
         }
-        summaries.append(DesignSummary(f"x={x}", "p", 40, 0, 40.0, "year", 40, numbers))
+        numbers[SPLIT_BRAIN_RISK.number] = Interval(0.0, 0.0, 0.09, "", 40, 0)
+        summaries.append(DesignSummary(name, "p", 40, 0, 40.0, "year", 40, numbers))
         rows += [
-            (f"x={x}", "p", year, "ok", YEAR_S, 60 * minutes * factor, seconds * factor)
+            (name, "p", year, "ok", YEAR_S, 60 * minutes * factor, seconds * factor)
             for year, factor in enumerate(scatter)
         ]
     runs = pd.DataFrame(rows, columns=[*PAIRED_BY, DOWNTIME.column, SPLIT_BRAIN.column])
     return SweptPoints(given_years(runs, summaries), summaries)
 
 
+def title_of(sweep: SweptPoints, metrics: Sequence[Any], axis: str = "") -> str:
+    return compose_title(sweep, metrics, {"x": "x", "y": "y"}, axis).text
+
+
 def conclusion(
     downtimes: Sequence[float], split_brains: Sequence[float], needed: int | None = None
 ) -> str:
-    return conclude(build_sweep(downtimes, split_brains, needed), [DOWNTIME, SPLIT_BRAIN])
+    return conclude(build_sweep(downtimes, split_brains, needed)).text
 
 
 @pytest.mark.parametrize(
@@ -70,20 +80,24 @@ def conclusion(
     [
         (
             [15, 20, 60],
-            ["to 3, downtime rises", "to 1, downtime falls"],
-            "Downtime rises 4-fold as x goes from 1 to 3",
+            ["1 to 3, downtime rises"],
+            "Downtime rises 4-fold as the x goes from 1 to 3",
         ),
         (
             [5, 20, 25],
-            ["to 1, downtime falls", "to 3, downtime rises"],
-            "Downtime rises 5-fold as x goes from 1 to 3",
+            ["1 to 3, downtime rises"],
+            "Downtime rises 5-fold as the x goes from 1 to 3",
         ),
         (
             [20, 20, 15, 60],
-            ["to 4, downtime rises", "to 3, downtime falls"],
-            "Downtime rises 3-fold as x goes from 2 to 4; from 2 to 3, downtime falls by 25 %",
+            ["2 to 4, downtime rises", "2 to 3, downtime falls"],
+            "Downtime rises 3-fold as the x goes from 2 to 4; from 2 to 3, downtime falls by 25 %",
         ),
-        ([20, 20, 60], ["to 3, downtime rises"], "Downtime rises 3-fold as x goes from 2 to 3"),
+        (
+            [20, 20, 60],
+            ["2 to 3, downtime rises"],
+            "Downtime rises 3-fold as the x goes from 2 to 3",
+        ),
     ],
 )
 def test_an_improvement_is_named_beside_a_cost(
@@ -91,14 +105,50 @@ def test_an_improvement_is_named_beside_a_cost(
 ) -> None:
     """If this fails, the value with the largest effect hides the one that helps."""
     sweep = replace(build_sweep(downtimes, [5] * len(downtimes)), current={"x": "2"})
-    assert re.findall(r"From x=2 (.*?) from", conclude(sweep, [DOWNTIME])) == sentences
-    assert format_conclusion_title(sweep, [DOWNTIME]) == title
+    assert re.findall(r"From x=(.*?) from", conclude(sweep).text) == sentences
+    assert title_of(sweep, [DOWNTIME]) == title
+
+
+@pytest.mark.parametrize(
+    ("downtimes", "split_brains", "verdict", "step"),
+    [
+        ([1, 3, 15], [400, 10, 5], "A trade-off; x=2 does the least harm", "3 to 2"),
+        ([9, 2, 15], [5, 5, 5], "x=2 is best", "3 to 2"),
+        ([9, 20, 2], [5, 5, 5], "x=3 (current) is best", "3 to 2"),
+        ([2, 2.01, 15], [5, 5, 5], "x=1 and 2 are tied for the least harm", "3 to 1"),
+    ],
+)
+def test_a_setting_has_a_best_value(downtimes, split_brains, verdict, step) -> None:
+    """If this fails, the conclusion or the title names the most extreme value, not the best."""
+    rate = replace(build_sweep(downtimes, split_brains), current={"x": "3"})
+    setting = replace(rate, settings=["x"])
+    text = conclude(setting).text
+    assert text.startswith(f"{verdict}. From x={step}, downtime")
+    assert ("Weights:" in text) == ("trade-off" in verdict)
+    title = title_of(setting, [DOWNTIME, SPLIT_BRAIN])
+    assert title.startswith(f"x {verdict.partition('=')[2]}: from {step}, downtime")
+    assert conclude(rate).text.startswith("From x=")
+
+
+@pytest.mark.parametrize("depends", [False, True])
+def test_the_larger_of_two_effects_comes_first(depends: bool) -> None:
+    """If this fails, the order of --vary hides the main result, or a best value's condition."""
+    names = ["x=1, y=1", "x=2, y=1", "x=1, y=2", "x=2, y=2"]
+    sweep = build_sweep([60, 45, 5, 9 if depends else 3], [5] * 4, names=names)
+    sweep = replace(sweep, current={"x": "1"}, settings=["x", "y"])
+    larger, smaller = conclude(sweep).paragraphs
+    assert larger.startswith("y=2 is best.")
+    assert smaller.startswith("x=2 is best (with y=1).")
+    assert smaller.endswith("depends on y: with 2, x=1 (current) is best.") == depends
+    title = compose_title(sweep, [DOWNTIME], {"x": "Quorum", "y": "Crew"})
+    assert re.match(r"Crew 2 is best: .*\. Quorum 2 is best \(Crew: 1\)", title.text)
+    assert title.points == set(names[:3])
 
 
 def test_a_title_does_not_span_a_minimum() -> None:
     """If this fails, a title compares the two ends, and hides that both are worse."""
     sweep = replace(build_sweep([40, 20, 60], [100, 400, 800]), current={"x": "2"})
-    title = format_conclusion_title(sweep, [DOWNTIME, SPLIT_BRAIN])
+    title = title_of(sweep, [DOWNTIME, SPLIT_BRAIN])
     assert re.match("Downtime falls .* from 1 to 2; from 2 to 3, downtime rises 3-fold", title)
 
 
@@ -141,10 +191,10 @@ def test_a_bound_for_one_parameter_holds_the_others_constant() -> None:
         ),
     )
     sweep = SweptPoints(figures, summaries)
-    titles = [format_conclusion_title(sweep, [DOWNTIME], [name]) for name in "xy"]
+    titles = [title_of(sweep, [DOWNTIME], name) for name in "xy"]
     assert titles == [
-        "Downtime changes by under 2 % with x",
-        "Downtime changes by under 4 % with y",
+        "Downtime changes by under 2 % with the x",
+        "Downtime changes by under 4 % with the y",
     ]
 
 
@@ -180,9 +230,9 @@ def test_an_effect_in_every_year_outweighs_the_allowance_for_unseen_outages() ->
     ]
     runs = pd.DataFrame(rows, columns=[*PAIRED_BY, DOWNTIME.column])
     sweep = SweptPoints(given_years(runs, summaries), summaries)
-    assert conclude(sweep, [DOWNTIME]).endswith("a year (in 20 of 20 paired years).")
-    title = format_conclusion_title(sweep, [DOWNTIME])
-    assert title == "Downtime rises 3-fold as x goes from 1s to 30s"
+    assert conclude(sweep).text.endswith("a year (in 20 of 20 paired years).")
+    title = title_of(sweep, [DOWNTIME])
+    assert title == "Downtime rises 3-fold as the x goes from 1s to 30s"
 
 
 def wide_interval(estimate: float) -> Interval:
@@ -208,7 +258,7 @@ def test_detection_time_follows_the_retries(pings: sengu.Results) -> None:
         # At least one round of retries; at most the sleep, two rounds, and twice 3 s.
         round_s = row["pings"] * row["ping-wait"]
         assert round_s < row["estimate"] < 15 + 2 * round_s + 6
-    assert pings.conclusion.startswith("From pings=3 to 1 (with ping-wait=3s)")
+    assert "From pings=3 to 1, " in pings.conclusion
     assert "detection time falls" in words(pings)
     assert words(pings).count("Conclusion:") == 1
 
@@ -287,7 +337,7 @@ def test_run_and_sweep_report_the_load() -> None:
         results.figure("curve")
     vary = {ORDER: ["by-name", "shuffled"]}
     swept = sengu.sweep("deck-names", "no-faults", vary, years=20, horizon="1min", workers=1)
-    assert "Load on the instances of foo-app" in words(swept)
+    assert "Load on the instances of foo-app" in render_text(swept.details())
     assert "the busiest instance's share falls from 100 % to" in words(swept)
 
 
