@@ -176,7 +176,7 @@ class Loaded(Exclusive, Generic[M]):
         return f"<{self.kind} {self.name}: {self.title}>"
 
 
-@unlisted("deployment", "remarks", "require_service")
+@unlisted("deployment", "draft_arguments", "remarks", "require_service")
 class Design(Loaded[DesignSpec]):
     """A design: hosts, the programs on them, and their settings.
 
@@ -211,6 +211,13 @@ class Design(Loaded[DesignSpec]):
     def deployment(self) -> Deployment | None:
         """The configuration files from which this process drafted the design, if any."""
         return self._document.deployment
+
+    @property
+    def draft_arguments(self) -> tuple[str, ...]:
+        """The arguments of ``sengu design`` that give this draft; none if it has a file."""
+        if self.deployment is None or self.file is not None:
+            return ()
+        return self._document.draft_arguments or (self.word,)
 
     @property
     def short_yaml(self) -> str:

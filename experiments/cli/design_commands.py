@@ -4,7 +4,9 @@ from __future__ import annotations
 
 import os
 import textwrap
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator, Mapping, Sequence
+from contextlib import suppress
+from dataclasses import replace
 from pathlib import Path
 from typing import TYPE_CHECKING, Annotated
 
@@ -17,8 +19,15 @@ from sengu.experiments.cli.options import Overrides, Profile, refuse_repeated_pa
 from sengu.experiments.cli.output import show_json, use_utf_8_if_redirected
 
 if TYPE_CHECKING:
+    from sengu.experiments.spec.catalogue import Document
     from sengu.experiments.spec.profile import FaultSpec, PeopleSpec, ProfileSpec
     from sengu.models.assembly.design.design import DesignSpec
+
+
+_Short = Annotated[
+    bool,
+    typer.Option("--short", help="Print the file as it was written, with only the edits of --set."),
+]
 
 
 def register(app: typer.Typer) -> None:
@@ -78,6 +87,7 @@ def show(
     ],
     profile: Profile = "",
     overrides: Overrides = None,
+    short: _Short = False,
 ) -> None:
     """Print a design with every default filled in and every assumption marked.
 
@@ -89,31 +99,26 @@ def show(
 
     Example: `sengu show deck-redis --profile cloud-2015 > my-design.yaml`
     """
-    from sengu.experiments.cli.reporting import print_note
-    from sengu.experiments.commands.check.documents import describe_document, document_of, kind_of
+    from sengu.experiments.commands.check.documents import document_of, kind_of
     from sengu.experiments.spec.catalogue import find, load_profile, split_overrides
     from sengu.experiments.spec.completion import assumption_comments
     from sengu.experiments.spec.load import read_spec
     from sengu.experiments.spec.shipped import shipped
     from sengu.experiments.study.spec_json import SPEC
     from sengu.models.assembly.design.design import DesignSpec
-    from sengu.models.base.files.errors import SpecError
 
     use_utf_8_if_redirected()
     if design not in shipped("design") and os.path.isfile(os.path.join(design, SPEC)):
-        if overrides:
-            raise UsageError(f"--set applies to a design, but {design} is a results directory")
+        if overrides or short:
+            flag = "--set" if overrides else "--short"
+            raise UsageError(f"{flag} applies to a design, but {design} is a results directory")
         typer.echo("\n---\n".join(_format_study(Path(design), profile)))
         return
     document = document_of(design)
     if kind_of(document) == "profile":
         if overrides or profile:
             raise UsageError(f"{design} is a profile: leave out --set and --profile")
-        typer.echo(document.text.rstrip("\n"))
-        try:
-            describe_document(design)
-        except SpecError as error:
-            print_note(f"warning: this profile is invalid:\n{error}")
+        _show_profile(design, document, short=short)
         return
     refuse_repeated_paths("--set", overrides or [])
     for_design, for_profile = split_overrides(overrides or [])
@@ -121,10 +126,50 @@ def show(
         raise UsageError("--set profile.KEY=VALUE requires --profile")
     document = find("design", design)
     spec, completed = read_spec(document.root(), DesignSpec, for_design, folder=document.folder)
-    lines = list(_format_design(document.name, spec, assumption_comments(completed.assumptions)))
+    lines = _format_short(document, for_design) if short else []
+    if not lines:
+        lines += _format_design(document.name, spec, assumption_comments(completed.assumptions))
     if profile:
         lines += _format_profile(*load_profile(profile, for_profile), spec)
     typer.echo("\n".join(lines))
+
+
+def _show_profile(word: str, document: Document, *, short: bool) -> None:
+    """Print a profile's file, and warn of any error in it."""
+    from sengu.experiments.cli.reporting import print_note
+    from sengu.experiments.commands.check.documents import describe_document
+    from sengu.models.base.files.errors import SpecError
+
+    text = _relocate(document.text, document.folder) if short else document.text
+    typer.echo(text.rstrip("\n"))
+    try:
+        describe_document(word)
+    except SpecError as error:
+        print_note(f"warning: this profile is invalid:\n{error}")
+
+
+def _format_short(document: Document, overrides: Sequence[str]) -> list[str]:
+    """Return the lines of the edited file; none if it would not read back as the same design."""
+    from sengu.experiments.api.designs import Design
+    from sengu.experiments.cli.reporting import print_note
+    from sengu.models.base.files.errors import SpecError
+
+    design = Design(document, overrides)
+    with suppress(SpecError):
+        text = _relocate(design.short_yaml, document.folder)
+        if Design(replace(document, text=text)).spec == design.spec:
+            return text.splitlines()
+    print_note("note: these edits do not fit the file's short forms, so every value is printed")
+    return []
+
+
+def _relocate(text: str, folder: Path | None) -> str:
+    """Make the paths in a file of another directory absolute, so that a copy works here too."""
+    from sengu.experiments.spec.rewriting import anchor_paths
+
+    if folder is None or folder.resolve() == Path.cwd():
+        return text
+    return anchor_paths(text, folder.resolve())
 
 
 def _format_study(directory: Path, profile: str) -> Iterator[str]:

@@ -8,6 +8,7 @@ from __future__ import annotations
 import inspect
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from contextlib import AbstractContextManager, contextmanager
+from dataclasses import replace
 from pathlib import Path
 from shlex import join
 from typing import TYPE_CHECKING, Annotated, Any, Final, get_args
@@ -175,7 +176,8 @@ def _load_design(files: list[str], config_options: Mapping[str, list[str]]) -> o
     deployment = DesignInput.of(files, **parsed).deployment
     assert deployment is not None  # these options are rejected with a design
     print_note(f"to see what was assumed, run: sengu design {join(argv)} > {_DRAFT_NAME}")
-    return Design(draft_document(deployment, _DRAFT_NAME, _DRAFT_NAME), name="design")
+    document = draft_document(deployment, _DRAFT_NAME, _DRAFT_NAME)
+    return Design(replace(document, draft_arguments=tuple(argv)), name="design")
 
 
 def _print_answer(answer: Answer, view: str, printed: Sequence[Part]) -> None:

@@ -156,12 +156,12 @@ def format_command(plan: Plan, design: Design, arguments: Sequence[str]) -> str:
     """
     source, *options = arguments
     drafting = ""
-    if design.deployment and design.file is None:
+    if design.draft_arguments:
         draft = _choose_file(DRAFT_NAME)
-        drafting = f"sengu design {shlex.quote(source)} > {draft} && "
+        drafting = f"sengu design {shlex.join(design.draft_arguments)} > {draft} && "
         source = draft
     replaced = {setting.partition("=")[0] for setting in plan.settings}
-    words = ["sengu", "show", source]
+    words = ["sengu", "show", source, "--short"]
     for flag, value in zip(options[::2], options[1::2], strict=True):
         if flag == "--set" and value.partition("=")[0] not in replaced:
             words += [flag, value]

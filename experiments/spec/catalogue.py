@@ -56,6 +56,8 @@ class Document:
         has_lines: whether errors give line numbers; false for text generated from a dict.
         kind: design or profile; only a profile can extend another.
         deployment: the configuration files from which the text was just drafted, if any.
+        draft_arguments: the arguments with which ``sengu design`` repeats that draft, if they are
+            more than ``label``.
     """
 
     name: str
@@ -65,10 +67,11 @@ class Document:
     has_lines: bool = True
     kind: Kind = "design"
     deployment: Deployment | None = field(default=None, compare=False, repr=False)
+    draft_arguments: tuple[str, ...] = field(default=(), compare=False, repr=False)
 
     def __getstate__(self) -> dict[str, object]:
         """Leave out the configuration files: they cannot be pickled, and may contain passwords."""
-        return vars(self) | {"deployment": None}
+        return vars(self) | {"deployment": None, "draft_arguments": ()}
 
     def root(self, extended_by: tuple[str, ...] = ()) -> MappingNode:
         """Parse the document and merge it with its base; raise SpecError if that fails.

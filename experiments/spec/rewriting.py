@@ -11,11 +11,13 @@ from collections.abc import Callable, Iterator, Sequence
 from copy import deepcopy
 from difflib import SequenceMatcher
 from io import StringIO
+from pathlib import PurePath
 from typing import Any, Final
 
 from ruamel.yaml import YAML
 from ruamel.yaml.comments import CommentedMap, CommentedSeq
 
+from sengu.experiments.spec.catalogue import is_path
 from sengu.experiments.spec.completion import complete_document
 from sengu.experiments.spec.load import override_value
 from sengu.experiments.spec.nodes import MappingNode, to_plain
@@ -47,6 +49,26 @@ def apply_settings(text: str, settings: Sequence[str]) -> str:
     for setting in settings:
         after = override_value(after, DesignSpec, setting, short)
     return _rewrite(text, _expand(document), _expand(after))
+
+
+def anchor_paths(text: str, folder: PurePath) -> str:
+    """Prefix ``folder`` to the relative paths of trace files and of ``extends``."""
+
+    def anchor(node: Any) -> Any:
+        if isinstance(node, list):
+            for item in node:
+                anchor(item)
+        elif isinstance(node, dict):
+            for key, value in node.items():
+                is_trace = key == "file" and "trace" in node.values()
+                if is_trace or (key == "extends" and is_path(str(value))):
+                    node[key] = str(folder / value)
+                anchor(value)
+        return node
+
+    base = _round_trip(text, lambda node: node)
+    anchored = _round_trip(text, anchor)
+    return text if anchored == base else _restore_lines(text, base, anchored)
 
 
 def format_document(document: MappingNode) -> str:
