@@ -14,6 +14,7 @@ from sengu.experiments.figures.labels import (
     add_legend_below,
     apply_layout,
     ensure_height,
+    set_footnote,
     set_heading,
     set_log_ticks,
     space_px,
@@ -95,6 +96,7 @@ def plot_exceedance(
             _draw_series(ax, downtime, name, number, left)
         _format_axes(ax, downtime, left, right)
         set_heading(ax, downtime_title(downtime), subtitle)
+        set_footnote(ax)
         if grow:
             ensure_height(ax)
     return ax

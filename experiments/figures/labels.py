@@ -9,6 +9,7 @@ from functools import lru_cache, partial
 from itertools import chain
 from typing import TYPE_CHECKING, Any
 
+from sengu.experiments.figures.captions import get_captions
 from sengu.experiments.figures.size import SMALL, cell_bbox, em, figure_dpi, is_narrow, is_slide
 from sengu.experiments.figures.style import FONT, figure_style
 from sengu.experiments.results.formatting import format_range, format_seconds, short_number
@@ -55,6 +56,8 @@ def set_heading(ax: Axes, title: str, subtitle: str = "") -> None:
     """Set the title and the subtitle. Call this after the axes have been labelled."""
     from matplotlib.transforms import offset_copy
 
+    if (own := get_captions(ax).subtitle) is not None:
+        subtitle = own
     finish_axis_labels(ax)
     points = em(ax)
     left, available_px = _text_column(ax)
@@ -168,8 +171,10 @@ def wrap_title(title: str, max_chars: int) -> str:
     return "\n".join(lines)
 
 
-def set_footnote(ax: Axes, note: str) -> None:
+def set_footnote(ax: Axes, note: str = "") -> None:
     """Add a footnote below the axis labels and the legend. Call this after `set_heading`."""
+    if (own := get_captions(ax).footnote) is not None:
+        note = own
     apply_layout(ax)
     left, available_px = _text_column(ax)
     paragraphs = (wrap_text(text, available_px, ax, SMALL) for text in note.splitlines())

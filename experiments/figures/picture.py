@@ -12,6 +12,7 @@ from io import BytesIO
 from pathlib import Path
 from typing import TYPE_CHECKING, Final, cast
 
+from sengu.experiments.figures.captions import GENERATED, Captions, attach_captions
 from sengu.experiments.figures.fonts import use_system_fonts
 from sengu.experiments.figures.size import (
     SLIDE,
@@ -74,6 +75,7 @@ class PlotTarget:
 
     size: Size = SLIDE
     ax: Axes | None = None
+    captions: Captions = GENERATED
 
     @property
     def is_resizable(self) -> bool:
@@ -87,7 +89,7 @@ class PlotTarget:
         layout, which reserves space for titles and notes.
         """
         if self.ax is None:
-            return new_figure(self.size)[1]
+            return attach_captions(new_figure(self.size)[1], self.captions)
         figure = self.ax.get_figure(root=True)
         if figure is not None and figure.get_layout_engine() is None:
             figure.set_layout_engine("constrained")
@@ -99,7 +101,7 @@ class PlotTarget:
             _set_ticks(self.ax)
             self.ax.set_axisbelow(True)
             self.ax.spines[["top", "right"]].set_visible(False)
-        return self.ax
+        return attach_captions(self.ax, self.captions)
 
 
 def add_panel_below(ax: Axes) -> Axes:
@@ -157,9 +159,14 @@ def _style_context(figure: Figure) -> AbstractContextManager[None]:
     return figure_style(choose_font_size(figure.get_figwidth()))
 
 
-def make_target(ax: Axes | None, size: str | tuple[float, float]) -> PlotTarget:
+def make_target(
+    ax: Axes | None,
+    size: str | tuple[float, float],
+    subtitle: str | None = None,
+    footnote: str | None = None,
+) -> PlotTarget:
     """Return the target of a plot: the caller's axes, or a new figure of the given size."""
-    return PlotTarget(parse_size(size), ax)
+    return PlotTarget(parse_size(size), ax, Captions(subtitle, footnote))
 
 
 class Picture(Exclusive):

@@ -19,7 +19,7 @@ class PlotOptions:
         rows: the maximum number of rows of a timeline; None means eight.
         title, x_label, y_labels: replacements for the generated texts; one y label for each panel.
         note: a remark below the title of a curve.
-        subtitle, footnote: replacements for those of a curve; None keeps them, and "" removes them.
+        subtitle, footnote: see `Captions`.
         legend: a label for each line of a curve; None keeps the legend, and no label removes it.
         x_ticks: a label for each value on the x-axis of a curve.
     """
@@ -44,8 +44,6 @@ class PlotOptions:
         """Name the given texts that only a curve takes."""
         texts = {
             "a note": self.note or None,
-            "a subtitle": self.subtitle,
-            "a footnote": self.footnote,
             "legend labels": self.legend,
             "tick labels": self.x_ticks or None,
         }

@@ -18,6 +18,7 @@ from sengu.experiments.figures.labels import (
     ensure_height,
     fit_xlim_to_labels,
     point_names,
+    set_footnote,
     set_heading,
     space_px,
     text_width_px,
@@ -87,6 +88,7 @@ def plot_waterfall(
             rows = {name: [bar] for name, bar in zip([*names, TOTAL], bars, strict=True)}
             set_up_bar_axes(ax, rows, (), _X_LABEL)
             set_heading(ax, _title(rows_by_design), sample)
+            set_footnote(ax)
             draw_bars(ax, rows, grow=grow)
         else:
             colours = dict(zip(selected, _PART_COLOURS, strict=False)) | {others: MUTED}
@@ -94,6 +96,7 @@ def plot_waterfall(
             set_up_bar_axes(ax, steps, (), _X_LABEL)
             _add_legend(ax, styles)
             set_heading(ax, _title(rows_by_design), sample)
+            set_footnote(ax)
             _draw_stacks(ax, steps, styles, grow=grow)
     return ax
 

@@ -217,11 +217,13 @@ class Comparison(AnnualResults):
         ax: Axes | None = None,
         size: str | tuple[float, float] = "slide",
         title: str = "",
+        subtitle: str | None = None,
+        footnote: str | None = None,
     ) -> Picture:
         """Draw each design's paired difference from the best, with its confidence interval.
 
         ``metric`` is downtime, split-brain or writes-lost. ``profile`` selects one of several
-        profiles. ``ax``, ``size`` and ``title`` are as in :meth:`sengu.Results.figure`.
+        profiles. The other arguments are as in :meth:`sengu.Results.figure`.
         """
         from sengu.experiments.figures.differences import plot_differences
         from sengu.experiments.figures.labels import describe_summaries, relabel
@@ -242,7 +244,7 @@ class Comparison(AnnualResults):
             and ranking.standings[1].sure
             if ranking.standings[0].design != by_profile[ranking.profile].standings[0].design
         )
-        target = make_target(ax, size)
+        target = make_target(ax, size, subtitle, footnote)
         drawn = plot_differences(
             [*by_profile.values()],
             target.axes(),

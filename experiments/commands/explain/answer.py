@@ -241,16 +241,22 @@ class Explanation(Rows):
         *,
         ax: Axes | None = None,
         size: str | tuple[float, float] = "slide",
+        subtitle: str | None = None,
+        footnote: str | None = None,
     ) -> Picture:
         """Draw the timeline of the incident with this index (default: the worst incident).
 
-        ``ax`` and ``size`` are as in :meth:`sengu.Results.figure`.
+        The other arguments are as in :meth:`sengu.Results.figure`.
         """
         from sengu.experiments.commands.explain.timeline import draw_incident
+        from sengu.experiments.figures.picture import make_target
 
         report = self._select_report(incident)
         return draw_incident(
-            report.incident, report.impact().partition(" (")[0], self._clock, ax, size
+            report.incident,
+            report.impact().partition(" (")[0],
+            self._clock,
+            make_target(ax, size, subtitle, footnote),
         )
 
     def post_mortem(self, incident: int | None = None) -> str:

@@ -9,14 +9,12 @@ import pandas as pd
 
 from sengu.experiments.commands.explain.incidents import Incident
 from sengu.experiments.commands.explain.log_events import identify_program
-from sengu.experiments.figures.picture import Picture, make_target, to_picture
+from sengu.experiments.figures.picture import Picture, PlotTarget, to_picture
 from sengu.experiments.figures.timeline import draw_timeline
 from sengu.experiments.simulation.timeline.lanes import CLASS_LANE
 from sengu.experiments.simulation.timeline.timeline import Timeline
 
 if TYPE_CHECKING:
-    from matplotlib.axes import Axes
-
     from sengu.experiments.commands.explain.local_time import LocalTime
 
 _MARGIN_S: Final = 10.0
@@ -31,12 +29,11 @@ def draw_incident(
     incident: Incident,
     title: str,
     clock: LocalTime,
-    ax: Axes | None,
-    size: str | tuple[float, float],
+    target: PlotTarget,
 ) -> Picture:
     """Draw the timeline of an incident, with the time of day on its axis."""
     timeline = build_timeline(incident)
-    axes = draw_timeline(timeline, make_target(ax, size), title=title)
+    axes = draw_timeline(timeline, target, title=title)
     origin_s, unit_s = timeline.origin_s, _AXIS_UNITS_S[axes.get_xlabel().rpartition(" ")[2]]
     axes.xaxis.set_major_formatter(lambda tick, _: clock.time(origin_s + tick * unit_s))
     axes.set_xlabel(f"{clock.format_date(origin_s)}{clock.name(origin_s)}")

@@ -473,16 +473,21 @@ class Faults(Rows):
         return stated, assumed
 
     def figure(
-        self, *, ax: Axes | None = None, size: str | tuple[float, float] = "slide"
+        self,
+        *,
+        ax: Axes | None = None,
+        size: str | tuple[float, float] = "slide",
+        subtitle: str | None = None,
+        footnote: str | None = None,
     ) -> Picture:
         """Draw the harmful faults and their consequences; raises NotDrawable if there are none.
 
-        ``ax`` and ``size`` are the same as for :meth:`sengu.Results.figure`.
+        The arguments are the same as for :meth:`sengu.Results.figure`.
         """
         from sengu.experiments.commands.faults.figure import plot_faults
         from sengu.experiments.figures.picture import make_target, to_picture
 
-        place = make_target(ax, size)
+        place = make_target(ax, size, subtitle, footnote)
         axes = place.axes()
         plot_faults(self.harmful, axes, design=self.design.name, grow=place.is_resizable)
         return to_picture(axes, axes.get_title(loc="left"))
@@ -631,10 +636,15 @@ class FaultChanges(Rows):
         ]
 
     def figure(
-        self, *, ax: Axes | None = None, size: str | tuple[float, float] = "slide"
+        self,
+        *,
+        ax: Axes | None = None,
+        size: str | tuple[float, float] = "slide",
+        subtitle: str | None = None,
+        footnote: str | None = None,
     ) -> Picture:
         """Draw the faults of the changed design; see :meth:`Faults.figure`."""
-        return self.now.figure(ax=ax, size=size)
+        return self.now.figure(ax=ax, size=size, subtitle=subtitle, footnote=footnote)
 
     def printed(self) -> Iterable[Table | str]:
         return [*self.parts(), *_list_commands(self.commands)]

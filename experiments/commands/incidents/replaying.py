@@ -76,16 +76,21 @@ class Replay(Answer):
         return "\n".join([_TRACE_HEADER, *lines])
 
     def figure(
-        self, *, ax: Axes | None = None, size: str | tuple[float, float] = "slide"
+        self,
+        *,
+        ax: Axes | None = None,
+        size: str | tuple[float, float] = "slide",
+        subtitle: str | None = None,
+        footnote: str | None = None,
     ) -> Picture:
         """Return the timeline of the incident, to be shown or saved.
 
-        ``ax`` and ``size`` are as for :meth:`sengu.Results.figure`.
+        The arguments are as for :meth:`sengu.Results.figure`.
         """
         from sengu.experiments.commands.incidents.figure import draw_incident, format_incident_title
         from sengu.experiments.figures.picture import make_target, to_picture
 
-        target, differs = make_target(ax, size), bool(self.difference)
+        target, differs = make_target(ax, size, subtitle, footnote), bool(self.difference)
         axes = draw_incident(self.incident, self.timeline, target, differs=differs)
         return to_picture(axes, f"{format_incident_title(self.incident)} ({self.incident['id']})")
 

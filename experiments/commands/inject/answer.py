@@ -204,17 +204,22 @@ class Trials(Answer):
         ax: Axes | None = None,
         size: str | tuple[float, float] = "slide",
         rows: int | None = None,
+        subtitle: str | None = None,
+        footnote: str | None = None,
     ) -> Picture:
         """Draw the timeline of a trial; raise ValueError if there is no such trial.
 
-        ``ax``, ``size`` and ``rows`` are as in :meth:`sengu.Results.figure`.
+        The other arguments are as in :meth:`sengu.Results.figure`.
         """
         from sengu.experiments.figures.picture import make_target
         from sengu.experiments.figures.timeline import MAX_ROWS, draw_trial
 
         rows = MAX_ROWS if rows is None else read_integer("rows", rows, 1, 1000)
         return draw_trial(
-            self._get_config(trial), get_display_title(self.design), make_target(ax, size), rows
+            self._get_config(trial),
+            get_display_title(self.design),
+            make_target(ax, size, subtitle, footnote),
+            rows,
         )
 
     def logs(self, directory: Path | str, trial: int = 0) -> list[Path]:

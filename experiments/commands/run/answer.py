@@ -473,7 +473,7 @@ class Results(AnnualResults):
             rows: for timeline, the maximum number of rows; by default eight.
             title, xlabel, ylabel: replace the generated texts; ylabel may list one for each panel.
             note: for curve, a remark below the title.
-            subtitle, footnote: for curve, replace the generated text; "" removes it.
+            subtitle, footnote: replace the generated text; "" removes it.
             legend: for curve, a label for each line; False removes the legend.
             xticklabels: for curve, a label for each swept value, in the order of the sweep.
 

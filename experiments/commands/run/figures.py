@@ -16,6 +16,7 @@ from sengu.experiments.commands.run.metric_names import (
     require_stores,
     split_metrics,
 )
+from sengu.experiments.figures.captions import Captions
 from sengu.experiments.figures.picture import NotDrawable, PlotTarget, find_added_panels
 from sengu.experiments.figures.plot_options import PlotOptions
 from sengu.experiments.figures.stored_study import StoredStudy
@@ -91,6 +92,8 @@ def draw_figure(kind: str, result: StudyResult, options: PlotOptions, target: Pl
         raise NotDrawable("nines is a table, and has no axes to label")
     if kind != "curve" and (texts := options.list_curve_texts()):
         raise NotDrawable(f"only a curve takes {join_words(texts)}")
+    if kind != "curve":  # A curve adds its note to the subtitle.
+        target = replace(target, captions=Captions(options.subtitle, options.footnote))
     study = StoredStudy(result, options)
     if kind in OF_WHOLE_YEARS:
         study = study.simulate_years()

@@ -101,10 +101,17 @@ class Sensitivity(Answer):
         return {"title": self.title, "rows": rows}
 
     def figure(
-        self, *, ax: Axes | None = None, size: str | tuple[float, float] = "slide"
+        self,
+        *,
+        ax: Axes | None = None,
+        size: str | tuple[float, float] = "slide",
+        subtitle: str | None = None,
+        footnote: str | None = None,
     ) -> Picture:
         """Return a tornado chart; available only with the one-at-a-time method."""
-        return self.results.figure("tornado", ax=ax, size=size)
+        return self.results.figure(
+            "tornado", ax=ax, size=size, subtitle=subtitle, footnote=footnote
+        )
 
     def __repr__(self) -> str:
         return f"<sensitivity to {', '.join(self.frame['parameter'])}>"

@@ -356,18 +356,23 @@ class Tuning(Rows):
             yield from _describe_patch_file(self.patch, written["patch"])
 
     def figure(
-        self, *, ax: Axes | None = None, size: str | tuple[float, float] = "slide"
+        self,
+        *,
+        ax: Axes | None = None,
+        size: str | tuple[float, float] = "slide",
+        subtitle: str | None = None,
+        footnote: str | None = None,
     ) -> Picture:
         """Plot the trade-off between outage length and needless failovers.
 
         The outage is the one that follows the failure of a master's host.
-        ``ax`` and ``size`` are as in :meth:`sengu.Results.figure`.
+        The arguments are as in :meth:`sengu.Results.figure`.
         """
         from sengu.experiments.commands.tune.figure import plot_choices
         from sengu.experiments.figures.picture import make_target, to_picture
 
         title, *_ = self._summary
-        axes = make_target(ax, size).axes()
+        axes = make_target(ax, size, subtitle, footnote).axes()
         plot_choices(self.choices, self._tried, axes, title=title.rstrip("."))
         return to_picture(axes, title)
 

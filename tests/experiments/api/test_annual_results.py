@@ -7,6 +7,7 @@ import pickle
 import re
 from collections.abc import Callable, Iterator
 from datetime import timedelta
+from functools import partial
 from pathlib import Path
 from typing import Any
 
@@ -235,3 +236,20 @@ def test_a_curve_shows_a_note_as_text(sweep: Any) -> None:
     assert any(note in " ".join(text.get_text().split()) for text in picture.figure.axes[0].texts)
     with pytest.raises(ValueError, match="only a curve takes a note"):
         sweep.figure("ccdf", note=note)
+
+
+@pytest.mark.parametrize("kind", ["nines", "ccdf", "waterfall", "pareto", "compare", "inject"])
+def test_every_figure_takes_a_subtitle_and_a_footnote(sweep: Any, kind: str) -> None:
+    """If this fails, a slide keeps its seed and its overrides in the caption."""
+    draw = partial(sweep.figure, kind)
+    if kind == "compare":
+        draw = sweep.compare().figure
+    elif kind == "inject":
+        draw = sengu.inject("sentinel-3-hosts", "down a at 60s for 1min").figure
+
+    def read_captions(**captions: str) -> list[str]:
+        texts = draw(**captions).figure.axes[0].texts
+        return [text.get_text() for text in texts if text.get_gid() in ("sample", "notes")]
+
+    assert read_captions(subtitle="Above", footnote="Below") == ["Above", "Below"]
+    assert read_captions(subtitle="", footnote="") == []

@@ -94,11 +94,16 @@ class FaultChains(Rows):
         return bool(self.chains)
 
     def figure(
-        self, *, ax: Axes | None = None, size: str | tuple[float, float] = "slide"
+        self,
+        *,
+        ax: Axes | None = None,
+        size: str | tuple[float, float] = "slide",
+        subtitle: str | None = None,
+        footnote: str | None = None,
     ) -> Picture:
         """Draw the timeline of the first chain; raises NotDrawable if none was found.
 
-        ``ax`` and ``size`` are the same as for :meth:`sengu.Results.figure`.
+        The arguments are the same as for :meth:`sengu.Results.figure`.
         """
         from sengu.experiments.api.designs import get_display_title
         from sengu.experiments.figures.picture import NotDrawable, make_target
@@ -107,7 +112,9 @@ class FaultChains(Rows):
         if not self._findings:
             raise NotDrawable("no chain was found, so there is nothing to draw")
         config = self._search.experiment.build_trial_config(self._findings[0].run.chain)
-        return draw_trial(config, get_display_title(self.design), make_target(ax, size))
+        return draw_trial(
+            config, get_display_title(self.design), make_target(ax, size, subtitle, footnote)
+        )
 
     def json(self) -> object:
         search = self._search

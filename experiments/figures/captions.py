@@ -1,0 +1,35 @@
+"""A user's own subtitle and footnote, which replace the generated ones of any figure.
+
+They are attached to the axes before anything is drawn, since the layout depends on them.
+"""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Final, NamedTuple
+from weakref import WeakKeyDictionary
+
+if TYPE_CHECKING:
+    from matplotlib.axes import Axes
+
+
+class Captions(NamedTuple):
+    """The replacements; None keeps the generated text, and "" removes it."""
+
+    subtitle: str | None = None
+    footnote: str | None = None
+
+
+GENERATED: Final = Captions()
+
+_BY_AXES: Final[WeakKeyDictionary[Axes, Captions]] = WeakKeyDictionary()
+
+
+def attach_captions(ax: Axes, captions: Captions) -> Axes:
+    """Set the captions of the next plot on these axes, and return them."""
+    _BY_AXES[ax] = captions
+    return ax
+
+
+def get_captions(ax: Axes) -> Captions:
+    """Return the captions of the plot on these axes."""
+    return _BY_AXES.get(ax, GENERATED)
