@@ -279,12 +279,28 @@ def _merge_mapping(
     for key, value in after.items():
         if key in existing_keys:
             current = node[existing_keys[key]]
-            node[existing_keys[key]] = _merge(
+            merge = _merge_hosts if (key, shape) == ("hosts", (DesignSpec,)) else _merge
+            node[existing_keys[key]] = merge(
                 current, before.get(key), value, child_shape(shape, key)
             )
         elif key not in before or before[key] != value:
             node[key] = _to_short_form(value)
     return node
+
+
+def _merge_hosts(node: Any, before: Any, after: Any, shape: Shape) -> Any:
+    """Merge the ``hosts`` block. Hosts that are listed by site stay so, if they have no options."""
+    is_by_site = isinstance(node, dict) and any(isinstance(item, list) for item in node.values())
+    if is_by_site and all([*host] == ["site"] for host in after.values()):
+        return _merge(node, _group_by_site(before), _group_by_site(after), shape)
+    return _merge(node, before, after, shape)
+
+
+def _group_by_site(hosts: Tree) -> Tree:
+    sites: Tree = {}
+    for name, host in hosts.items():
+        sites.setdefault(host["site"], []).append(name)
+    return sites
 
 
 def _to_short_form(value: Any) -> Any:
