@@ -47,7 +47,7 @@ class RemainingLoss(NamedTuple):
     @property
     def text(self) -> str:
         """Its target, such as ``west while b is master``."""
-        return f"{self.fault.target}{_describe_placement(self.placement)}"
+        return f"{self.fault.target}{self.placement.condition}"
 
 
 class RemainingCost(NamedTuple):
@@ -63,7 +63,7 @@ class RemainingCost(NamedTuple):
         cost = self.regression
         when = cost.when
         if cost.mode.fault.host != cost.placement.host:
-            when += _describe_placement(cost.placement)
+            when += cost.placement.condition
         if not self.has_rate:
             when += " (no rate)"
         return cost._replace(when=when).text
@@ -152,13 +152,6 @@ def find_residual(evaluator: FixEvaluator, steps: Sequence[PlanStep]) -> Residua
         unlisted=find_unlisted(evaluator.design.spec, design, evaluator.profile),
         has_sites=len(design.sites) > 1,
     )
-
-
-def _describe_placement(placement: Placement) -> str:
-    hosts = [*dict.fromkeys(placement.moves.values())]
-    if not hosts:
-        return ""
-    return f" while {join_words(hosts)} {'is master' if len(hosts) == 1 else 'are masters'}"
 
 
 def _list_errors(design: DesignSpec) -> tuple[str, ...]:

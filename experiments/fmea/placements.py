@@ -9,6 +9,8 @@ from __future__ import annotations
 from collections.abc import Collection, Iterable, Iterator, Mapping
 from typing import TYPE_CHECKING, Final, NamedTuple
 
+from sengu.experiments.spec.phrases import join_words
+
 if TYPE_CHECKING:
     from sengu.experiments.fmea.survey import FaultOutcome
     from sengu.models.assembly.design.design import DesignSpec
@@ -28,6 +30,14 @@ class Placement(NamedTuple):
     def moves(self) -> dict[str, str]:
         """The host of each master that has moved, by store."""
         return dict([(self.store, self.host), *self.others]) if self.store else {}
+
+    @property
+    def condition(self) -> str:
+        """The moved masters as a suffix, such as `` while b is master``; it may be empty."""
+        hosts = [*dict.fromkeys(self.moves.values())]
+        if not hosts:
+            return ""
+        return f" while {join_words(hosts)} {'is master' if len(hosts) == 1 else 'are masters'}"
 
     def settings(self, design: DesignSpec) -> tuple[str, ...]:
         """Return the overrides that give a design this placement; empty if there are none."""

@@ -2,18 +2,23 @@
 
 from __future__ import annotations
 
-from collections import Counter
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Sequence
 from typing import TYPE_CHECKING, NamedTuple
 
 from sengu.experiments.fmea.changes import FEW_WRITES
 from sengu.experiments.fmea.failure_modes import STOP_ALL
 from sengu.experiments.fmea.findings import describe_harm
 from sengu.experiments.fmea.placements import INITIAL
+from sengu.experiments.fmea.survival import (
+    FatalLosses,
+    describe_failovers,
+    describe_survival,
+    find_fatal_losses,
+    select_losses,
+)
 from sengu.experiments.fmea.verdict_table import VerdictTable, build_verdict_table
 from sengu.experiments.fmea.violations import list_violations
 from sengu.experiments.fmea.weaknesses import measure_severity
-from sengu.experiments.fmea.wording import NO_HARM, FaultRow, fault_row
 from sengu.experiments.spec.phrases import join_first, join_words
 from sengu.models.base.files.findings import finding_sort_key
 
@@ -24,26 +29,16 @@ if TYPE_CHECKING:
     from sengu.models.assembly.design.design import DesignSpec
 
 
-class FatalLosses(NamedTuple):
-    """The hosts and sites whose loss a design does not survive.
-
-    Those that are not in ``always`` are fatal only after a failover.
-    """
-
-    hosts: list[str]
-    sites: list[str]
-    always: list[str]
-
-
 class DesignVerdict(NamedTuple):
     """The losses that a design survives, and its worst single fault.
 
     Attributes:
-        text: the verdict in a line, with its qualifiers.
+        text: the verdict, with the fatal faults and its qualifiers.
         table: the single faults that support it.
         fatal: the losses that it does not survive.
         is_sound: it has no flaw; see `design_verdict`.
         worst_flaw: its worst flaw, if a trial shows one.
+        failover: the failover time as a sentence, for places without the table; it may be empty.
     """
 
     text: str
@@ -51,6 +46,7 @@ class DesignVerdict(NamedTuple):
     fatal: FatalLosses
     is_sound: bool = False
     worst_flaw: Finding | None = None
+    failover: str = ""
 
     @property
     def summary(self) -> str:
@@ -74,29 +70,36 @@ def design_verdict(
     """
     has_pair = any(finding.is_pair and finding.reason for finding in rated)
     rated = [finding for finding in rated if not finding.is_pair]
-    rows = _select_losses(outcomes)
-    fatal = _find_fatal_losses(design, rows, weaknesses)
+    rows = select_losses(outcomes)
+    fatal = find_fatal_losses(design, rows, weaknesses)
     is_fragile = any(row.is_lasting for lost, row in rows.items() if (lost,) != design.sites)
     flaws = [finding for finding in weaknesses if finding.is_flaw]
     if not (flaws or is_fragile):
         flaws = [finding for finding in rated if finding.is_flaw and finding.reason]
     cases = _list_worst_cases(design, flaws) if flaws else weaknesses[:1]
     table = build_verdict_table(design, outcomes, weaknesses, cases)
-    if flaws:
-        caveat = "It can lose all data." if any(flaw.loses_all_data for flaw in flaws) else ""
-    else:
+    caveat = ""
+    if flaws and _is_inconclusive(design) and any(flaw.loses_all_data for flaw in flaws):
+        caveat = "It can lose all data."
+    elif not flaws:
         caveat = _describe_violation(design, files) or _describe_doubt(design)
         if not caveat and any(finding.is_flaw for finding in rated):
             caveat = "But it has a long outage or split brain of unknown cause."
     is_sound = not (flaws or caveat or is_fragile)
-    survives = _describe_survival(design, fatal, flaws)
+    survives = describe_survival(design, fatal, flaws)
     if is_sound:
         text = f"The design is sound: it {survives}"
         if has_pair:
             text += " But much of its harm comes from two faults at once."
     else:
         text = f"{_qualify_survival(design, survives, fatal)} {caveat}".rstrip()
-    return DesignVerdict(text, table, fatal, is_sound, worst_flaw=cases[0] if flaws else None)
+    failover = "" if _is_inconclusive(design) else describe_failovers(design, rows)
+    return DesignVerdict(text, table, fatal, is_sound, cases[0] if flaws else None, failover)
+
+
+def _is_inconclusive(design: DesignSpec) -> bool:
+    """Return whether a guess decides what happens when a host is lost."""
+    return bool(design.provenance and design.provenance.decisive)
 
 
 def _qualify_survival(design: DesignSpec, survives: str, fatal: FatalLosses) -> str:
@@ -132,54 +135,6 @@ def _describe_violation(design: DesignSpec, files: Deployment | None) -> str:
         f"But it breaks the rule “{first.rule.title}” ({first.breach.values}). "
         f"{first.rule.happens} Fix (not simulated): {first.breach.advice}."
     )
-
-
-def _select_losses(outcomes: Iterable[FaultOutcome]) -> dict[str, FaultRow]:
-    """Return the consequences of losing each host and site."""
-    losses = (outcome for outcome in outcomes if outcome.mode.fault.is_loss)
-    return {outcome.mode.fault.target: fault_row(outcome) for outcome in losses}
-
-
-def _find_fatal_losses(
-    design: DesignSpec, rows: Mapping[str, FaultRow], findings: Sequence[Finding]
-) -> FatalLosses:
-    """Return the hosts and sites whose loss causes a lasting outage or split brain."""
-    after_failover = {
-        target
-        for finding in findings
-        if finding.placement != INITIAL
-        for target, row in _select_losses(finding.outcomes).items()
-        if row.is_lasting
-    }
-    # The table omits a site with one host, since its loss is that of the host.
-    sizes = Counter(host.site for host in design.hosts.values())
-    lone = {host.site: name for name, host in design.hosts.items() if sizes[host.site] == 1}
-    always = [
-        target
-        for target in (*design.hosts, *design.sites)
-        if rows.get(lone.get(target, target), NO_HARM).is_lasting
-    ]
-    hosts = [host for host in design.hosts if host in always or host in after_failover]
-    fatal = {*always, *after_failover, *(site for site in lone if lone[site] in hosts)}
-    sites = [site for site in design.sites if site in fatal and site not in design.hosts]
-    return FatalLosses(hosts, sites, always)
-
-
-def _describe_survival(design: DesignSpec, fatal: FatalLosses, flaws: Sequence[Finding]) -> str:
-    """Describe the losses that a design survives, as a predicate."""
-    has_sites = len(design.sites) > 1
-    scope = "any host or site" if has_sites else "any host"
-    if fatal.hosts:
-        text = "does not survive every single fault."
-    elif has_sites and fatal.sites:
-        text = "survives the loss of any host, but not of every site."
-    elif any(flaw.is_lasting for flaw in flaws):
-        text = f"survives the loss of {scope}, but not every single fault."
-    elif flaws:
-        text = f"survives the loss of {scope}, but has a flaw."
-    else:
-        text = f"survives the loss of {scope}."
-    return text if has_sites else f"{text} All hosts are at one site."
 
 
 def _find_worst_fault(design: DesignSpec, flaws: Sequence[Finding]) -> Finding:
