@@ -31,7 +31,7 @@ from sengu.experiments.fmea.harm_groups import (
 )
 from sengu.experiments.fmea.pair_examples import find_pair_example
 from sengu.experiments.fmea.ranking import covers, rank_findings
-from sengu.experiments.fmea.rates import RARE_PER_YEAR
+from sengu.experiments.fmea.rates import RARE_PER_YEAR, FaultRates
 from sengu.experiments.fmea.verdict import DesignVerdict, design_verdict
 from sengu.experiments.fmea.weaknesses import explain_inherent, list_weaknesses, survey_placements
 from sengu.experiments.fmea.worst_loss import FatalLoss, find_worst_loss
@@ -113,7 +113,16 @@ def analyse(
         explanations = _explain_groups(year, groups, loss, evaluator, on_progress)
         rated = _remove_repeats(explanations, evaluator)
     verdict = design_verdict(design.spec, outcomes, weaknesses, rated, design.deployment)
-    return Analysis(verdict, rank_findings(weaknesses, rated, loss.finding if loss else None))
+    findings = rank_findings(weaknesses, rated, loss.finding if loss else None)
+    rates = FaultRates(design.spec, evaluator.profile)
+    return Analysis(verdict, [_add_source(finding, rates) for finding in findings])
+
+
+def _add_source(finding: Finding, rates: FaultRates) -> Finding:
+    """Name the profile's fault behind a weakness whose own share of the year is not known."""
+    if finding.sources or len(finding.outcome.mode.faults) > 1:
+        return finding
+    return finding._replace(part_of=rates.name_source(finding.fault))
 
 
 def _explain_groups(

@@ -71,6 +71,11 @@ class FaultRates:
             notes.append("on two or more hosts")
         return sum(origin.per_year for origin in origins), ", ".join(notes)
 
+    def name_source(self, fault: Fault) -> str:
+        """Return the profile's fault that contributes most to a rate; empty if none does."""
+        origins = self._origins.get(fault)
+        return max(origins, key=lambda origin: origin.per_year).name if origins else ""
+
     def per_year(self, fault: Fault) -> float:
         """Return the rate of a fault; a pause or a partition counts from one minute on."""
         return self._per_year.get(fault, 0.0)

@@ -122,3 +122,10 @@ def describe_yearly_cost(year: YearlyTotal, hosts: int, prices: Prices) -> str:
         estimate, interval = cost.text_parts(prices.format_cell, brief=True)
         parts.insert(0, f"{estimate} for downtime" + (f" ({interval})" if interval else ""))
     return join_words(parts)
+
+
+def shows_risk(review: Review) -> bool:
+    """Return whether the page's first table has the split-brain risk."""
+    year, *others = review.annual.values()
+    column = read_year(year, review.plan.long_split_brain_s)
+    return bool(others) or SPLIT_BRAIN_RISK in column.estimates
