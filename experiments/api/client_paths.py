@@ -21,11 +21,13 @@ def _list_marked_routes(design: Design) -> Iterator[tuple[Route, bool]]:
     return ((route, (*route.path, "resolver") in assumed) for route in list_routes(design.spec))
 
 
-def describe_paths(design: Design) -> list[str]:
+def describe_paths(design: Design, *, only_assumed: bool = False) -> list[str]:
     """Return a line for each application; stores and applications with one path are merged."""
     groups: dict[str, dict[str, list[Route]]] = {}
     for route, is_assumed in _list_marked_routes(design):
-        means = f"{route.means} (assumed)" if is_assumed else route.means
+        if only_assumed and not is_assumed:
+            continue
+        means = f"{route.means} (assumed)" if is_assumed and not only_assumed else route.means
         groups.setdefault(route.application, {}).setdefault(means, []).append(route)
     applications: dict[str, list[str]] = {}
     for name, routes in groups.items():

@@ -41,7 +41,7 @@ if TYPE_CHECKING:
 _TYPICAL_YEAR: Final = WORST_YEAR._replace(number="unserved_minutes_p50", word="typical-year")
 _PERCENTILES: Final = {_TYPICAL_YEAR: "  in a typical year", WORST_YEAR: "  1 year in 20, over"}
 
-_RATE_RANGE: Final = "with uncertain rates"
+RATE_RANGE: Final = "with uncertain rates"
 
 
 class YearColumn(NamedTuple):
@@ -182,7 +182,7 @@ def describe_intervals(summaries: Sequence[DesignSummary]) -> str:
 
 def list_year_rows(profile_name: str, column: YearColumn) -> list[list[str]]:
     """Return the headings and rows of one design. A row of one cell details the row above it."""
-    rows = [[f"An average year under {profile_name}", "estimate (95 % CI)", _RATE_RANGE]]
+    rows = [[f"An average year under {profile_name}", "estimate (95 % CI)", RATE_RANGE]]
     label = column.get_label(DOWNTIME)
     if column.down_s:
         label += f" ({format_percent(1 - column.down_s / YEAR_S)} available)"
@@ -206,7 +206,7 @@ def _compare_rows(designs: Sequence[YearColumn]) -> Iterator[list[str]]:
     first = designs[0]
     yield [first.get_label(DOWNTIME), *(design.estimates[DOWNTIME] for design in designs)]
     if any(design.ranges[DOWNTIME] for design in designs):
-        yield [f"  {_RATE_RANGE}", *(design.ranges[DOWNTIME] or "-" for design in designs)]
+        yield [f"  {RATE_RANGE}", *(design.ranges[DOWNTIME] or "-" for design in designs)]
     for metric in (*_PERCENTILES, *STORE_METRICS):
         if any(metric not in design.estimates for design in designs):
             continue

@@ -71,6 +71,21 @@ class Proposal(NamedTuple):
         if remedy.warning:
             yield remedy.warning
 
+    def list_essentials(self) -> Iterator[str]:
+        """Yield the remarks of a step, for a reader who also sees the costs of the final design."""
+        remedy = self.remedy
+        if not self.findings:
+            yield from self.results
+        if needs := [*self._list_needs()]:
+            yield f"Needs: {'; '.join(needs)}."
+        if costs := list_costs(remedy.change, ()):
+            yield f"Cost: {'; '.join(costs)}."
+        if self.completed_by:
+            cost = remedy.main_costs[0].text
+            yield f"Do not stop here: without step {self.completed_by}, {cost}."
+        if remedy.warning:
+            yield remedy.warning
+
     def _list_needs(self) -> Iterator[str]:
         remedy = self.remedy
         counts = {"more host": remedy.added_hosts, "more site": remedy.added_sites}

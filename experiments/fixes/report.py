@@ -25,16 +25,19 @@ if TYPE_CHECKING:
 
 
 def format_changes(
-    plan: Plan, command: str = "", *, everything: bool = False
+    plan: Plan, command: str = "", *, everything: bool = False, brief: bool = False
 ) -> Iterator[Table | str]:
     """Yield the steps, the year with all of them, their ``command``, and any separate fixes.
 
-    ``everything`` adds the notes, and the lines for the real programs.
+    ``everything`` adds the notes, and the lines for the real programs. ``brief`` omits what
+    the findings and the remaining costs say.
     """
     if plan.steps:
         yield ""
         yield "Changes, each on top of those before it"
-        yield from _format_proposals(describe_steps(plan), everything=everything)
+        yield from _format_proposals(
+            describe_steps(plan), everything=everything, brief=brief and bool(plan.residual)
+        )
         if plan.effect:
             yield from _format_effect(plan.effect)
         else:
@@ -52,10 +55,15 @@ def format_changes(
     yield from map(wrap_item, describe_unfixed(plan, with_reasons=everything))
 
 
-def _format_proposals(proposals: Iterable[Proposal], *, everything: bool) -> Iterator[str]:
+def _format_proposals(
+    proposals: Iterable[Proposal], *, everything: bool, brief: bool = False
+) -> Iterator[str]:
     for proposal in proposals:
         yield wrap_item(f"{proposal.label}  {proposal.title}")
-        for text in proposal.list_remarks(everything=everything):
+        remarks = (
+            proposal.list_essentials() if brief else proposal.list_remarks(everything=everything)
+        )
+        for text in remarks:
             yield wrap_item(f"   {text}")
         if everything:
             yield from indent_steps(proposal.remedy.steps)

@@ -113,10 +113,15 @@ class AnnualShare(NamedTuple):
         return sum(group.per_year for group in self.groups if group.harm == self.group.harm)
 
     @property
+    def faults_per_year(self) -> float:
+        """The annual frequency of its fault, whether or not it does this harm."""
+        return sum(group.rate for group in self.groups if group.harm == self.group.harm)
+
+    @property
     def frequency(self) -> str:
         """`per_year` in words, with what is counted unless every fault does this harm."""
         text = format_rate(self.per_year)
-        rate = sum(group.rate for group in self.groups if group.harm == self.group.harm)
+        rate = self.faults_per_year
         if isfinite(rate) and format_rate(rate) == text:
             return f"about {text}"
         return f"in {self.group.noun} about {text}"
@@ -235,22 +240,31 @@ class Finding(NamedTuple):
     def heading(self) -> str:
         """What the annual estimate says about it, as a sentence; without a rate, its `title`."""
         if self.annual is None:
-            rate = f"part of {self.part_of}" if self.part_of else "no rate"
-            return f"{self.title.removesuffix('.')} ({rate})."
+            return f"{self.title.removesuffix('.')} ({self.origin})."
         annual = self.annual
         return f"{capitalise_first(annual.faults)}: {annual.share}, {annual.frequency}."
 
     @property
     def details(self) -> list[tuple[str, str]]:
         """The example and the causes from its trial, as pairs of a label and a text."""
+        if self.annual and self.reason:
+            return [self._describe_example(self.annual), *self.explanations]
+        return self.explanations
+
+    @property
+    def origin(self) -> str:
+        """Its place in the profile, if its share of the annual figures is not known."""
+        return f"part of {self.part_of}" if self.part_of else "no rate"
+
+    @property
+    def explanations(self) -> list[tuple[str, str]]:
+        """The `details` without the example."""
         *details, (label, cause) = self._list_causes()
         if self.inherent:
             reason = "" if self.annual or self.inherent in self.cause else f": {self.inherent}"
             cause += f" Sound designs share this limit{reason}."
         if self.assumed:
             cause += " It affects only assumed hosts."
-        if self.annual and self.reason:
-            details.insert(0, self._describe_example(self.annual))
         return [*details, (label, cause)]
 
     def _describe_example(self, annual: AnnualShare) -> tuple[str, str]:

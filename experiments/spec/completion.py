@@ -127,13 +127,18 @@ def assumption_comments(assumptions: Iterable[Assumption]) -> dict[Path, str]:
 
 def format_assumptions(assumptions: Iterable[Assumption]) -> str:
     """Format the assumed times and rates on one line: `boot 2min, read-timeout 1s`."""
+    return ", ".join(list_assumed_values(assumptions))
+
+
+def list_assumed_values(assumptions: Iterable[Assumption]) -> list[str]:
+    """Return a phrase for each distinct assumed time or rate."""
     values = [
         pair for assumption in assumptions for pair in leaves(assumption.path, assumption.value)
     ]
     phrases = [f"{path[-1]} {value}" for path, value in values if _QUANTITY.fullmatch(str(value))]
     if (("network", "unreachable-hosts"), "reported-in-site") in values:
         phrases.append("connecting to a dead host fails quickly only within its site")
-    return ", ".join(dict.fromkeys(phrases))
+    return list(dict.fromkeys(phrases))
 
 
 def leaves(path: Path, value: Any) -> Iterator[tuple[Path, Any]]:

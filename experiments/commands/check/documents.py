@@ -12,8 +12,8 @@ from typing import Final
 from sengu.experiments.api.client_paths import describe_paths
 from sengu.experiments.api.designs import Design, Profile
 from sengu.experiments.spec.catalogue import Document, find, is_path
-from sengu.experiments.spec.completion import format_assumptions
-from sengu.experiments.spec.phrases import pluralise
+from sengu.experiments.spec.completion import format_assumptions, list_assumed_values
+from sengu.experiments.spec.phrases import capitalise_first, pluralise
 from sengu.experiments.spec.profile import ProfileSpec
 from sengu.experiments.spec.safeguards import assumed_safeguards
 from sengu.experiments.spec.shipped import Kind, shipped
@@ -24,8 +24,8 @@ from sengu.models.assembly.systems import SYSTEMS
 from sengu.models.base.spec.quantities import nearest
 from sengu.models.base.spec.shapes import known_keys
 
-_MAX_PATH_LINES: Final = 2
-"""Heuristic: the lines that the first screen has for the clients' paths."""
+_MAX_PATHS: Final = 2
+"""Heuristic: the assumed paths of clients that the first screen names."""
 
 
 def load_document(source: str) -> Design | Profile:
@@ -54,24 +54,36 @@ def describe_profile(profile: Profile) -> str:
     return f"{summary}\n    assumed: {assumed}" if assumed else summary
 
 
-def describe_design(design: Design, *, brief: bool = False) -> str:
-    """Describe a design and its assumptions; ``brief`` limits the lines on the clients' paths."""
-    lines = [f"design {design.name}, {_summarise_design(design.spec)}"]
-    if design.read_as:
-        lines.append(design.read_as)
-    paths = describe_paths(design)
-    if brief and len(paths) > _MAX_PATH_LINES:
-        more = f" (and {len(paths) - _MAX_PATH_LINES} more with --all)"
-        paths[_MAX_PATH_LINES - 1 :] = [paths[_MAX_PATH_LINES - 1] + more]
-    lines += paths
+def describe_design(design: Design) -> str:
+    """Describe a design, its clients' paths and its assumptions."""
+    lines = [f"design {design.name}, {_summarise_design(design.spec)}", design.read_as]
+    lines += describe_paths(design)
     if assumed := format_assumptions(design.assumptions):
         lines.append(f"assumed: {assumed}")
-    for safeguard in assumed_safeguards(design.spec, design.assumptions):
-        lines.append(
-            f"assumed safeguard: {safeguard.name} (not the program's default; "
-            f"if you lack it, write {safeguard.key}: {safeguard.absent})"
-        )
-    return "\n    ".join(lines)
+    lines += _describe_safeguards(design)
+    return "\n    ".join(filter(None, lines))
+
+
+def introduce_design(design: Design) -> str:
+    """Describe a design with only the assumptions that shape the answer; others are counted."""
+    lines = [f"{design.name}: {_summarise_design(design.spec)}", design.read_as]
+    paths = describe_paths(design, only_assumed=True)
+    defaults = list_assumed_values(design.assumptions)
+    named = [*paths[:_MAX_PATHS], *(text for text in defaults if text.startswith("write-rate"))]
+    if others := len(paths) + len(defaults) - len(named):
+        named.append(pluralise(others, "more value" if named else "default value"))
+    if named:
+        lines.append(f"Assumed: {'; '.join(named)}")
+    lines += map(capitalise_first, _describe_safeguards(design))
+    return "\n".join(filter(None, lines))
+
+
+def _describe_safeguards(design: Design) -> list[str]:
+    return [
+        f"assumed safeguard: {safeguard.name} (not the program's default; "
+        f"if you lack it, write {safeguard.key}: {safeguard.absent})"
+        for safeguard in assumed_safeguards(design.spec, design.assumptions)
+    ]
 
 
 def document_of(source: str) -> Document:

@@ -22,13 +22,14 @@ from sengu.experiments.commands.check.answer import describe_deployment, describ
 from sengu.experiments.commands.check.documents import (
     describe_design,
     describe_profile,
+    introduce_design,
     load_document,
 )
 from sengu.experiments.commands.look.files import read_all, write_draft
+from sengu.experiments.commands.look.violations import format_headlines
 from sengu.experiments.spec.configs.drafts.build import list_not_simulated
 from sengu.experiments.spec.configs.reports import (
     format_counts,
-    format_finding_headline,
     format_finding_lines,
 )
 from sengu.experiments.study.size_limit import refuse_large_design
@@ -38,9 +39,10 @@ from sengu.models.base.files.errors import SpecError
 
 if TYPE_CHECKING:
     from sengu.experiments.api.argument_types import ProfileLike
+    from sengu.models.base.files.findings import Finding as Violation
 
 MAX_LINES: Final = 5
-"""Heuristic: how many rule violations or unsimulated settings are listed without ``--all``."""
+"""Heuristic: how many unsimulated settings are listed without ``--all``."""
 
 
 class Printed(Answer):
@@ -75,10 +77,10 @@ def report_on(
     documents = {word: load_document(word) for word in file_set.designs}
     designs = {word: each for word, each in documents.items() if isinstance(each, Design)}
     profiles = {word: each for word, each in documents.items() if isinstance(each, Profile)}
-    for design in designs.values():
-        _check_design(design, everything=everything)
+    unprinted = {word: _check_design(each, everything=everything) for word, each in designs.items()}
     for word, given in profiles.items():
-        emit(_wrap(describe_profile(given)))
+        if everything or given.assumptions or not (designs or configs):
+            emit(_wrap(describe_profile(given)))
         if not designs and not configs:
             print_status(f"to simulate it: sengu run DESIGN --profile {quote(word)}")
         elif profile is not None:
@@ -100,7 +102,7 @@ def report_on(
         from sengu.experiments.commands.look.simulation import FirstLook
 
         look = FirstLook(design, word, sources if configs else [word], rates, workers)
-        look.run(everything=everything, no_fixes=no_fixes)
+        look.run(unprinted.get(word, ()), everything=everything, no_fixes=no_fixes)
     return Printed()
 
 
@@ -124,21 +126,24 @@ def _check_files(deployment: Deployment, *, everything: bool) -> None:
     if everything or not findings:
         emit(*describe_findings(findings, deployment))
     else:
-        emit(*map(Verbatim, _truncate([*map(format_finding_headline, serious)])))
+        emit(*format_headlines(serious))
         emit(f"{format_counts(findings)}; --all explains each one and how to fix it")
     for line in deployment.notes:
         print_status(line)
 
 
-def _check_design(design: Design, *, everything: bool) -> None:
-    """Print a design's description and rule violations."""
+def _check_design(design: Design, *, everything: bool) -> list[Violation]:
+    """Print a design's description and errors; return the violations that are not printed yet."""
     refuse_large_design(design.name, design.spec)
-    emit(_wrap(describe_design(design.require_service(), brief=not everything)))
-    findings = check_design(design)
+    describe = describe_design if everything else introduce_design
+    emit(_wrap(describe(design.require_service())))
+    violations = check_design(design)
     # A loose end means that another system is simulated than the user had in mind.
-    in_full = [each for each in findings if everything or each.rule.name in LOOSE_END_RULES]
-    headlines = [format_finding_headline(each) for each in findings if each not in in_full]
-    emit(*map(Verbatim, (*map(format_finding_lines, in_full), *_truncate(headlines))))
+    in_full = [each for each in violations if everything or each.rule.name in LOOSE_END_RULES]
+    others = [each for each in violations if each not in in_full]
+    errors = [each for each in others if each.rule.level == "error"]
+    emit(*map(Verbatim, map(format_finding_lines, in_full)), *format_headlines(errors))
+    return [each for each in others if each not in errors]
 
 
 def _wrap(description: str) -> str:

@@ -38,7 +38,7 @@ def look(
 ) -> Printed:
     """Check and simulate a design or configuration files, on one screen.
 
-    Prints what was read, contradictory settings, a verdict, the annual figures and their sources,
+    Prints what was read, contradictory settings, a verdict, the annual figures,
     three findings, and then changes that help. From configuration files, sengu
     builds a design and saves it in the current directory as my-design.yaml.
 
@@ -47,7 +47,7 @@ def look(
             unless --profile is given.
         sites, versions, clients, places: as for :func:`check`.
         out: where to write the design.
-        everything: explain each rule violation, and print all findings, faults and numbers, and
+        everything: explain each rule violation, and print all findings, faults and sources, and
             the lines that apply each fix.
         no_fixes: skip the search for changes, which takes most of the time.
     """

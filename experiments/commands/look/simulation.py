@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Iterator, Sequence
 from shlex import join
 from typing import TYPE_CHECKING, Final
@@ -10,22 +11,26 @@ from sengu.experiments.api.arguments import read_workers
 from sengu.experiments.api.design_input import choose_profile
 from sengu.experiments.api.display import Verbatim, format_notes
 from sengu.experiments.api.evidence import describe_unmeasured
-from sengu.experiments.api.progress import emit, show_annual_progress
+from sengu.experiments.api.progress import emit, print_status, show_annual_progress
 from sengu.experiments.api.year_table import read_year, year_table
 from sengu.experiments.commands.faults.answer import Faults, analyse_design
+from sengu.experiments.commands.look.brief_findings import format_by_fault
+from sengu.experiments.commands.look.brief_year import format_year
+from sengu.experiments.commands.look.violations import format_headlines, select_warnings
 from sengu.experiments.fixes.causes import find_causes
 from sengu.experiments.fixes.plan import Plan, plan_changes
 from sengu.experiments.fixes.proposals import format_command
 from sengu.experiments.fixes.report import format_changes
 from sengu.experiments.fmea.analysis import analyse, find_weaknesses
 from sengu.experiments.fmea.evaluator import FixEvaluator
-from sengu.experiments.fmea.findings import Finding
+from sengu.experiments.fmea.findings import SHOWN, Finding
 from sengu.experiments.fmea.safeguards import describe_safeguards
 from sengu.experiments.fmea.source_table import format_sources
-from sengu.experiments.fmea.table import format_findings, select_shown
+from sengu.experiments.fmea.table import format_findings
 from sengu.experiments.results.formatting import (
     format_percent,
 )
+from sengu.experiments.spec.phrases import join_words, pluralise
 from sengu.experiments.study.analysis.assumed_rates import (
     describe_mistakes,
     describe_profile_guess,
@@ -43,6 +48,8 @@ if TYPE_CHECKING:
     from sengu.experiments.annual.estimate import YearlyTotal
     from sengu.experiments.api.argument_types import ProfileLike
     from sengu.experiments.api.designs import Design
+    from sengu.experiments.fmea.verdict import DesignVerdict
+    from sengu.models.base.files.findings import Finding as Violation
 
 CAPACITY: Final = "Not simulated: whether the remaining hosts can carry the load."
 
@@ -67,8 +74,11 @@ class FirstLook:
         self._is_guessed = profile is None
         self._called = [word, *format_script_args(available_files())]
 
-    def run(self, *, everything: bool, no_fixes: bool) -> None:
-        """Print each part as soon as it is simulated; with ``everything``, include the tables."""
+    def run(self, violations: Sequence[Violation], *, everything: bool, no_fixes: bool) -> None:
+        """Print each part as soon as it is simulated; with ``everything``, include the tables.
+
+        ``violations`` are the warnings and notices of the design that are not printed yet.
+        """
         from sengu.experiments.api.planning import StudyRequest, build_study
         from sengu.experiments.study.frequent_faults import describe_frequent_faults
 
@@ -81,36 +91,41 @@ class FirstLook:
         with worker_map(self._workers) as map_over:
             profile = self._profile.spec
             evaluator = FixEvaluator(self._design, map_over, faults.outcomes, profile=profile)
-            findings, year = self._print_findings(evaluator, faults, everything)
+            verdict, findings, year = self._print_answer(evaluator, faults, violations, everything)
             if everything:
+                emit(*format_sources(year, profile, findings))
+                emit(*format_findings(findings, self._called, everything=True))
                 emit(*faults.table_parts(), CAPACITY)
-            search = self._print_chain(everything)
+            else:
+                emit(*_summarise_findings(findings, violations))
+            # A single fault that is not survived matters more than any chain.
+            search = self._print_chain(everything) if everything or not verdict.worst_flaw else ""
             emit(*describe_unmeasured(self._design.spec))
             if not no_fixes:
                 self._print_changes(evaluator, findings, year, everything)
         review = f"sengu review {join([*self._called, '--profile', self._profile.word])}"
         emit(Verbatim(f"Next: {review}"))
         if everything:
-            emit(
-                *(
-                    Verbatim(f"  or: {command}")
-                    for command in self._suggest_commands(faults, search)
-                )
-            )
+            commands = self._suggest_commands(faults, search)
+            emit(*(Verbatim(f"  or: {command}") for command in commands))
 
-    def _print_findings(
-        self, evaluator: FixEvaluator, faults: Faults, everything: bool
-    ) -> tuple[list[Finding], YearlyTotal]:
-        """Print the verdict, the annual figures, their sources and the findings.
+    def _print_answer(
+        self,
+        evaluator: FixEvaluator,
+        faults: Faults,
+        violations: Sequence[Violation],
+        everything: bool,
+    ) -> tuple[DesignVerdict, list[Finding], YearlyTotal]:
+        """Print the verdict and the annual figures, and find their causes.
 
-        If the estimate is interrupted or refused, the findings come from the single faults alone.
+        If the estimate is interrupted or refused, print the findings of the single faults alone.
         """
         spec, profile, outcomes = self._design.spec, self._profile.spec, faults.outcomes
         weaknesses = find_weaknesses(evaluator, outcomes)
         verdict, findings = analyse(evaluator, outcomes, weaknesses, None)
         # The annual estimate may still find a flaw; it changes no other verdict.
         if is_early := verdict.worst_flaw is not None:
-            emit(verdict.text, *verdict.table.parts())
+            emit(*_format_verdict(verdict, everything))
         try:
             with show_annual_progress() as progress:
                 year = estimate_year(
@@ -118,17 +133,16 @@ class FirstLook:
                 )
             if not is_early:
                 verdict, findings = find_causes(evaluator, outcomes, weaknesses, year)
-                emit(verdict.text, *verdict.table.parts())
+                emit(*_format_verdict(verdict, everything))
             emit(*describe_safeguards(evaluator), "")
             emit(*self._describe_year(year, everything), "")
             if is_early:
                 _, findings = find_causes(evaluator, outcomes, weaknesses, year)
         except BaseException:
             emit(*format_findings(findings, is_rated=False, everything=everything))
+            emit(*format_headlines(violations))
             raise
-        emit(*format_sources(year, profile, select_shown(findings, everything=everything)))
-        emit(*format_findings(findings, self._called, everything=everything))
-        return findings, year
+        return verdict, findings, year
 
     def _print_changes(
         self, evaluator: FixEvaluator, findings: list[Finding], year: YearlyTotal, everything: bool
@@ -136,11 +150,12 @@ class FirstLook:
         """Print the recommended changes; after Ctrl-C, those that were found so far."""
         drafts = [Plan()]
         try:
+            print_status("the answer above is complete; Ctrl-C stops the search for changes")
             plan = plan_changes(evaluator, findings, year, drafts.append, with_others=everything)
             drafts.append(plan)
         finally:
             command = format_command(drafts[-1], self._design, self._called)
-            emit(*format_changes(drafts[-1], command, everything=everything))
+            emit(*format_changes(drafts[-1], command, everything=everything, brief=not everything))
 
     def _print_chain(self, everything: bool) -> str:
         """Print the result of a quick search for chains; return the command for a full search."""
@@ -167,9 +182,12 @@ class FirstLook:
             yield from describe_profile_guess([design])
         else:
             yield from describe_profile_mismatch(design, profile.name, profile.spec)
-        yield year_table(profile.name, {self._design.name: read_year(year)})
+        if everything:
+            yield year_table(profile.name, {self._design.name: read_year(year)})
+            yield from describe_mistakes([profile.spec])
+        else:
+            yield from format_year(year, profile)
         yield from remark_on_year(year, brief=not everything)
-        yield from describe_mistakes([profile.spec])
         yield from format_notes(notes)
         if (share := year.assumed_share(self._design.spec)) >= ANNUAL_SHARE:
             yield f"{format_percent(share)} of the downtime comes from assumed parts."
@@ -181,3 +199,23 @@ class FirstLook:
         yield search
         if list_timeouts(self._design.spec):
             yield f"sengu tune {join(self._sources)}"
+
+
+def _format_verdict(verdict: DesignVerdict, everything: bool) -> list[Table | str]:
+    if everything:
+        return [verdict.text, *verdict.table.parts()]
+    return [f"{verdict.text} {verdict.failover}".rstrip()]
+
+
+def _summarise_findings(
+    findings: Sequence[Finding], violations: Sequence[Violation]
+) -> Iterator[str]:
+    """Yield the first findings, the warnings that they do not explain, and a count of the rest."""
+    shown = findings[:SHOWN]
+    warnings = select_warnings(violations, shown)
+    yield from format_by_fault(shown)
+    yield from format_headlines(warnings)
+    counts = Counter({"more finding": len(findings) - len(shown)})
+    counts.update(each.rule.level for each in violations if each not in warnings)
+    hidden = [pluralise(count, noun) for noun, count in counts.items() if count]
+    yield f"--all adds {join_words([*hidden, 'the single faults', 'examples'])}."

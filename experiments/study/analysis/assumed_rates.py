@@ -174,13 +174,15 @@ def describe_profile_mismatch(design: DesignSpec, name: str, profile: ProfileSpe
         yield _describe_sites(guess, name, profile)
 
 
-def describe_mistakes(profiles: Iterable[ProfileSpec]) -> Iterator[str]:
+def describe_mistakes(profiles: Iterable[ProfileSpec], *, brief: bool = False) -> Iterator[str]:
     """Say that operator mistakes are excluded, unless a profile has the shipped ones."""
     causes = {cause for profile in profiles for cause in profile.faults}
     holders = [list_shipped_profiles(cause) for cause in causes]
     if not causes or any(_MISTAKES in names for names in holders):
         return
-    if all(holders):
+    if all(holders) and brief:
+        yield "Operator mistakes are excluded."
+    elif all(holders):
         yield f"Operator mistakes are excluded; --profile {_MISTAKES} estimates them separately."
     else:
         yield "Operator mistakes are excluded, unless your profile lists them."
