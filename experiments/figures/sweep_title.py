@@ -33,7 +33,7 @@ if TYPE_CHECKING:
 _MAX_FACTOR: Final = 100
 """Heuristic: the largest ratio to print; above it, the two values are printed instead."""
 
-_MAX_LENGTH: Final = 200
+_MAX_LENGTH: Final = 225
 """Heuristic: the number of characters that fit into a title's lines."""
 
 
@@ -57,22 +57,16 @@ def compose_title(
         return SweepTitle(
             _describe_no_effect(sweep, metrics, words, [axis] if axis else sweep.names)
         )
-    text = ""
+    sentences: list[str] = []
     points: set[str] = set()
     for effect in effects:
-        for step in effect.steps:
-            if step is not effect.steps[0]:
-                longer = (
-                    f"{text}; {_describe_step(sweep, step if effect.best else orient(sweep, step))}"
-                )
-            else:
-                sentence = _describe_effect(sweep, effect, words)
-                longer = f"{text}. {sentence}" if text else sentence
-            if text and len(longer) > _MAX_LENGTH:
-                break
-            text = longer
-            points |= {step.start.design, step.end.design}
-    return SweepTitle(text, frozenset(points))
+        room = _MAX_LENGTH - len(". ".join(sentences))
+        wordings = _list_wordings(sweep, effect, words)
+        fitting = [text for text in wordings if len(text) <= room]
+        if fitting or not sentences:
+            sentences.append(fitting[0] if fitting else wordings[-1])
+            points |= {point.design for step in effect.steps for point in (step.start, step.end)}
+    return SweepTitle(". ".join(sentences), frozenset(points))
 
 
 def _restrict(effects: Sequence[Effect], metrics: Sequence[Metric]) -> list[Effect]:
@@ -85,20 +79,24 @@ def _restrict(effects: Sequence[Effect], metrics: Sequence[Metric]) -> list[Effe
     return restricted
 
 
-def _describe_effect(sweep: SweptPoints, effect: Effect, words: Mapping[str, str]) -> str:
-    """Describe the first step: after the best value, or else from left to right."""
-    step = effect.steps[0]
+def _list_wordings(sweep: SweptPoints, effect: Effect, words: Mapping[str, str]) -> list[str]:
+    """Return ever shorter sentences on an effect. Without a best value, they read left to right."""
     name = words[effect.name]
-    others = list_conditions(sweep, step.start, effect.name).items()
+    others = list_conditions(sweep, effect.steps[0].start, effect.name).items()
     condition = ", ".join(f"{words[key]}: {value}" for key, value in others)
     condition = condition and f" ({condition})"
     if effect.best and not effect.best.are_all:
         subject = name_with_value(name, list_best_values(sweep, effect.name, effect.best))
-        return f"{subject} {describe_rank(effect.best)}{condition}: {_describe_step(sweep, step)}"
-    step = orient(sweep, step)
-    first, last = step.values
-    changes = join_changes(sweep, step.effects, _describe_ratio)
-    return f"{capitalise_first(changes)} as {as_noun(name)} goes from {first} to {last}{condition}"
+        verdict = f"{subject} {describe_rank(effect.best)}{condition}"
+        if all(map(sweep.stays_down, effect.best.points)):
+            verdict += ", but does not fail over in time"
+        clauses = [_describe_step(sweep, step) for step in effect.steps]
+        return [f"{verdict}: {'; '.join(clauses)}", f"{verdict}: {clauses[0]}", verdict]
+    main, *rest = (orient(sweep, step) for step in effect.steps)
+    first, last = main.values
+    changes = capitalise_first(join_changes(sweep, main.effects, _describe_ratio))
+    lead = f"{changes} as {as_noun(name)} goes from {first} to {last}{condition}"
+    return ["; ".join([lead, *(_describe_step(sweep, step) for step in rest)]), lead]
 
 
 def _describe_step(sweep: SweptPoints, step: Step) -> str:

@@ -20,7 +20,7 @@ class BestValues(NamedTuple):
 
     Attributes:
         points: one point, or several that are tied; the one with the least weighted harm first.
-        is_trade_off: whether no point is best in every harm, so that the weights decide.
+        is_trade_off: whether no point is best in every respect.
         are_all: whether all points of the line are tied.
     """
 
@@ -42,6 +42,9 @@ def find_best(sweep: SweptPoints, line: Sequence[DesignSummary]) -> BestValues |
     if is_trade_off:
         least, *others = best
         best = [least, *(point for point in others if not _does_more_harm(sweep, point, least))]
+    # Giving up the failover is a cost, even if the profile rarely needs one.
+    if any(map(sweep.stays_down, best)) and not all(map(sweep.stays_down, line)):
+        is_trade_off = True
     return BestValues(best, is_trade_off, are_all=len(best) == len(line))
 
 

@@ -100,6 +100,10 @@ class SweptPoints:
             reference = self.find_reference(line)
             yield reference, [point for point in line if point is not reference]
 
+    def stays_down(self, point: DesignSummary) -> bool:
+        """Return whether most trials of a point do not recover from the loss of a master's host."""
+        return self.outages is not None and point.design not in self.outages.seconds
+
     def fit_scale(self, metric: Metric) -> Scale:
         """Return the scale for a metric's display values."""
         values = (point.estimate(metric.number) for point in self.summaries)

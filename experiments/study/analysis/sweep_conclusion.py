@@ -86,13 +86,20 @@ def _describe_effect(
     if not is_changed and (bound := bound_change(sweep, effect.steps, DOWNTIME)):
         yield f"Annual downtime changes by {bound}."
     if other:
-        here = swept_values(effect.steps[0].start.design)
-        there = swept_values(other.points[0].design)
-        differing = {key: there[key] for key in there if key != name and there[key] != here[key]}
-        yield (
-            f"The best value depends on {join_words(list(differing))}: "
-            f"with {join_words(list(differing.values()))}, {_state_best(sweep, name, other)}."
-        )
+        yield _describe_dependence(sweep, effect, other)
+
+
+def _describe_dependence(sweep: SweptPoints, effect: Effect, other: BestValues) -> str:
+    name = effect.name
+    here = swept_values(effect.steps[0].start.design)
+    there = swept_values(other.points[0].design)
+    differing = {key: there[key] for key in there if key != name and there[key] != here[key]}
+    if other.are_all:
+        return f"With {_format_values(differing)}, all its values are tied."
+    return (
+        f"The best value depends on {join_words(list(differing))}: "
+        f"with {join_words(list(differing.values()))}, {_state_best(sweep, name, other)}."
+    )
 
 
 def _state_best(sweep: SweptPoints, name: str, best: BestValues) -> str:
@@ -129,7 +136,7 @@ def describe_failed_failovers(sweep: SweptPoints) -> list[str]:
     """Name the values with which the service usually stays down after a master's host dies."""
     outages = sweep.outages
     points = [point.design for point in sweep.summaries]
-    failed = [point for point in points if outages and point not in outages.seconds]
+    failed = [point.design for point in sweep.summaries if sweep.stays_down(point)]
     if outages is None or not failed:
         return []
     subject = "any of these values" if failed == points else _name_points(sweep, failed)

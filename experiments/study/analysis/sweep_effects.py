@@ -88,16 +88,19 @@ def list_effects(sweep: SweptPoints, metrics: Sequence[Metric]) -> list[Effect]:
 
 
 def find_other_best(sweep: SweptPoints, effect: Effect) -> BestValues | None:
-    """Return the best values of the first line that shares none with the effect's line."""
-    if effect.best is None:
+    """Return the best values of a line that has other ones, or else of one where all are tied."""
+    if effect.best is None or effect.best.are_all:
         return None
+    tied = None
     values = {read_value(point, effect.name) for point in effect.best.points}
     for start, others in sweep.list_lines(effect.name):
         line = [start, *others]
         best = None if effect.best.points[0] in line else find_best(sweep, line)
         if best and values.isdisjoint(read_value(point, effect.name) for point in best.points):
             return best
-    return None
+        if best and best.are_all:
+            tied = tied or best
+    return tied
 
 
 def list_steps(

@@ -24,6 +24,7 @@ from sengu.experiments.study.analysis.sweep_changes import SweptPoints
 from sengu.experiments.study.analysis.sweep_conclusion import (
     conclude,
 )
+from sengu.experiments.study.failover_outages import FailoverOutages
 from sengu.sim.clock import YEAR_S
 from tests.support.given_years import given_years
 
@@ -128,6 +129,14 @@ def test_a_setting_has_a_best_value(downtimes, split_brains, verdict, step) -> N
     title = title_of(setting, [DOWNTIME, SPLIT_BRAIN])
     assert title.startswith(f"x {verdict.partition('=')[2]}: from {step}, downtime")
     assert conclude(rate).text.startswith("From x=")
+
+
+def test_a_value_without_a_failover_is_never_simply_best() -> None:
+    """If this fails, a slide recommends a quorum that leaves a dead host to an operator."""
+    outages = FailoverOutages("a", {"x=1": np.full(30, 7.0)})
+    sweep = replace(build_sweep([9, 2], [5, 5]), settings=["x"], outages=outages)
+    assert conclude(sweep).text.startswith("A trade-off; x=2 does the least harm.")
+    assert "but does not fail over" in title_of(sweep, [DOWNTIME])
 
 
 @pytest.mark.parametrize("depends", [False, True])
