@@ -93,6 +93,8 @@ class FailoverMonitors(ManagerOf[MySqlStore]):
             return self.fencing.obstacle
         if not modes:
             hosts = tuple(tool.process.host.name for tool in self.programs)
+            if all(tool.process.host.down for tool in self.programs):
+                return Cause("mysqlfailover on {} died with its host", (hosts,))
             return Cause("mysqlfailover on {} is not running", (hosts,))
         if modes == {"fail"}:
             return Cause("mysqlfailover is in mode fail, so it promotes no replica")

@@ -183,7 +183,7 @@ def ranked(design, outcomes, profile="two-regions"):
         (SHARD_AT_ONE_SITE, "down north", "all hosts of db-3 are down"),
         (ORCHESTRATED, "hang a", "to detect the failure (slave-net-timeout"),
         ("patroni-haproxy", "logins postgresql@a", "refuses logins, and Patroni does not replace"),
-        (MONITOR_ON_MASTER, "down db01", "mysqlfailover on db01 is not running"),
+        (MONITOR_ON_MASTER, "down db01", "mysqlfailover on db01 died with its host"),
         (SHORT_SESSIONS, "logins mysql@a", "the master on a refuses logins"),
         (CONSUL_ON_MASTER, "down a", "the scripts that register it cannot reach a Consul leader"),
         (ONE_CONSUL_SERVER, "hang api1", "its callers cannot reach a Consul leader"),

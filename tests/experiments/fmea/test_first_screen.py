@@ -62,7 +62,9 @@ def test_the_worst_fatal_loss_is_shown_with_all_its_causes():
     loss = find_worst_loss(TICKETS.spec, profile, weaknesses, []).finding
     shown = rank_findings(weaknesses, [split, outage, lost], loss)[:SHOWN]
     assert [finding.fault.name for finding in shown] == ["down db-a", "hang db-a", "down az-a"]
-    assert "mysqlfailover on ops is not running" in shown[2].cause and "Consul" in shown[2].cause
+    assert (
+        "mysqlfailover on ops died with its host" in shown[2].cause and "Consul" in shown[2].cause
+    )
     assert shown[2].heading.endswith("(part of zone).")
     assert ("zone", "-") in list_share_rows(year_with(down_s=60), shown)
 

@@ -62,7 +62,7 @@ MONITOR = "mysqlfailover.monitor.host=web2"
 SENTINELS = "sentinel.sessions.processes=[cache1, cache2, db2]"
 CONSUL = "consul.servers=[web1, web2, db2]"
 CAUSES = {
-    "Cause for orders": "mysqlfailover on ops1 is not running.",
+    "Cause for orders": "mysqlfailover on ops1 died with its host.",
     "Cause for sessions": "1 of 3 Sentinels is left; a failover needs 2.",
     "Also": "1 of 3 Consul servers is left; a majority is 2, so no new master could be published.",
 }
