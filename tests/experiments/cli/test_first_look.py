@@ -18,6 +18,12 @@ sentinel monitor shop 192.0.2.11 6379 2
 sentinel known-replica shop 192.0.2.12 6379
 sentinel known-sentinel shop 192.0.2.12 26379 0b
 """
+SHOP = """\
+hosts: {a: east, b: west, c: west}
+redis: {shop: {master: a, replicas: [b]}}
+sentinel: {shop: {processes: [a, b, c]}}
+applications: {web: {instances: [a, b], stores: [shop]}}
+"""
 HINTS = {
     "report": "there is no command 'report'; try sengu review",
     "sentinel.cnf": "sentinel.cnf: no such file; did you mean 'sentinel.conf'?",
@@ -71,7 +77,14 @@ def test_files_are_checked_drafted_and_simulated(capsys: pytest.CaptureFixture[s
     verdict, assumed = "One fault of 30 min", "not mentioned in any file: app1 and app2"
     places = [
         rest.index(text)
-        for text in (verdict, "An average year under", "\n1. ", "single faults", assumed)
+        for text in (
+            verdict,
+            "An average year under",
+            "Where it comes from",
+            "\n1. ",
+            "single faults",
+            assumed,
+        )
     ]
     assert places == sorted(places)
     title = rest[rest.index("\n1. ") : rest.index("\n   Cause: ")]
@@ -98,15 +111,15 @@ def test_a_design_is_simulated_as_it_is(
     monkeypatch.setenv("COLUMNS", "100")
     assert main(["sentinel-2-hosts"]) == 0
     out = capsys.readouterr().out
-    assert out.startswith("design sentinel-2-hosts, ")
+    assert out.startswith("sentinel-2-hosts: ")
     assert "error: Sentinel: no failover once one host is lost" in out
-    parts = "The design ", "One fault of", "Where it comes from", "\n1. ", "\n3. ", "Changes, "
+    parts = "The design ", "An average year", "What breaks", "\n1. ", "\n3. ", "Changes, "
     assert sorted(parts, key=out.index) == [*parts]
     assert out.count("Cause: ") == 3
     assert "Next: sengu review sentinel-2-hosts" in out
     assert not [line for line in out.splitlines() if line.startswith(" " * 5 + "#")]
     answer, _, changes = out.partition("\nChanges, ")
-    assert len(answer.splitlines()) <= 44
+    assert len(answer.splitlines()) <= 30
     assert len(changes.splitlines()) <= 30
     assert [path.name for path in Path().iterdir()] == ["sentinel.conf"]
 
@@ -124,6 +137,35 @@ def test_no_fixes_skips_the_search(
     assert out.count("Cause: ") == 3
     assert "Changes, " not in out
     assert "No change" not in out
+
+
+def test_the_first_screen_says_each_thing_once(
+    capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
+) -> None:
+    """If this fails, one partition fills the screen, or what was left out is not in --all."""
+    monkeypatch.setenv("COLUMNS", "80")
+    Path("shop.yaml").write_text(SHOP)
+    command = ["shop.yaml", "--profile", "two-regions", "--no-fixes", "--workers", "1"]
+    assert main(command) == 0
+    out = capsys.readouterr().out
+    assert len(out.splitlines()) <= 30
+    screen = " ".join(out.split())
+    assert main([*command, "--all"]) == 0
+    details = " ".join(capsys.readouterr().out.split())
+    for text in ("not of site west while b is master", "[majority-at-one-site]", "uncertain rates"):
+        assert text in screen and text in details
+    for text in ("zone-cut", "takes 34 s", "Guessed rates account for", "asking the Sentinels"):
+        assert screen.count(text) == 1
+    for text in ("One fault of", "Where it comes from", "Example", "[cut-off-master-takes-writes]"):
+        assert text in details and text not in screen
+    assert ", 1 warning, " in screen
+
+
+def test_a_warning_that_no_finding_explains_is_printed(capsys: pytest.CaptureFixture[str]) -> None:
+    """If this fails, the short screen hides a known bug of the stated version."""
+    Path("shop.yaml").write_text(SHOP.replace("{processes", "{version: '2015', processes"))
+    assert main(["shop.yaml", "--profile", "no-faults", "--no-fixes", "--workers", "1"]) == 0
+    assert "[sentinel-forgets-to-ping]" in capsys.readouterr().out
 
 
 def test_json_without_fixes_makes_no_annual_estimate(
@@ -216,4 +258,5 @@ def test_ctrl_c_keeps_the_findings(
     assert [out.count(f"\n{number}. ") for number in (1, 2, 3)] == [1, 1, 1]
     assert out.count("Cause: ") == 3
     assert "Changes, " not in out
+    assert "the answer above is complete; Ctrl-C stops" in err
     assert "Traceback" not in err

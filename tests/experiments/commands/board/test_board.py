@@ -342,7 +342,7 @@ def test_an_editing_session_in_the_browser(server: Server, tmp_path: Path) -> No
     with Tab(server.address, tmp_path / "profile", height=800) as tab:
         tab.find(HELPERS)
         tab.wait("['faults', 'year'].includes(document.body.dataset.phase)", 60)
-        assert tab.find("text('#summary')").startswith("The design does not survive every")
+        assert tab.find("text('#summary')").startswith("The design does not survive the")
         assert "Per year, under " in tab.find("text('#year th')")
         tab.drag("[data-host=w]", "[data-site=fra]")
         tab.wait("yaml().includes('w: fra') && document.body.dataset.phase == 'year'", 60)
