@@ -12,6 +12,7 @@ ranking.py           orders the findings; worst_loss.py: the fatal loss that is 
 harm_groups.py       the annual incidents by source and harm; examples.py: a trial for each group
 pair_examples.py     a trial for each group of overlapping faults
 weaknesses.py        the findings of the table, whatever their rates
+survival.py          the single faults that a design does not survive
 verdict.py           what the design survives, and its worst fault; violations.py: its rules
 verdict_table.py     the faults that support the verdict; harm_cells.py: their cells
 safeguards.py        what the verdict owes to assumed safeguards

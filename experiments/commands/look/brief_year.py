@@ -11,7 +11,7 @@ from sengu.experiments.results.formatting import format_percent, format_seconds
 from sengu.experiments.results.metrics import DOWNTIME, SPLIT_BRAIN, STORE_METRICS
 from sengu.experiments.results.number_table import compact_table
 from sengu.experiments.spec.phrases import join_words
-from sengu.experiments.spec.provenance import find_provenance
+from sengu.experiments.spec.provenance import ProfileEntry, find_provenance
 from sengu.experiments.study.analysis.assumed_rates import describe_mistakes
 from sengu.experiments.study.analysis.materiality import ANNUAL_SHARE, NOTEWORTHY
 
@@ -48,8 +48,8 @@ def format_year(year: YearlyTotal, profile: Profile) -> Iterator[Table | str]:
 def _list_remarks(year: YearlyTotal, profile: ProfileSpec) -> Iterator[str]:
     if year.mean_of("down_s"):
         yield f"{format_percent(year.availability)} available."
-    entries = (*profile.faults.items(), *profile.planned.items())
-    guesses = {name for name, entry in entries if find_provenance(name, entry).is_guess}
+    entries: dict[str, ProfileEntry] = {**profile.faults, **profile.planned}
+    guesses = {name for name, entry in entries.items() if find_provenance(name, entry).is_guess}
     guessed = year.restrict_to(fault for fault in year.faults if fault.source.cause in guesses)
     shares = []
     for harm, label in HEADLINE.items():

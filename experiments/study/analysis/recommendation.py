@@ -187,8 +187,7 @@ def recommend(
     design = contenders[0] if outcome == "take" else ""
     undecided = evidence.undecided_metrics(contenders if len(contenders) > 1 else designs)
     if design and undecided:
-        bounds = [evidence.describe_bound(design, metric) for metric in undecided]
-        doubt = f" Not significant, but it may have {join_words(bounds, 'or')}."
+        doubt = evidence.describe_doubt(design, undecided)
         reason += doubt
         asides += (doubt,)
     return Recommendation(
@@ -340,7 +339,12 @@ class _Evidence:
                 is_large = is_material(metric, excesses[other], self._mean_of(metric, design))
                 yield _Excess(design, other, metric, excesses[other], is_large)
 
-    def describe_bound(self, design: str, metric: Metric) -> str:
+    def describe_doubt(self, design: str, metrics: Sequence[Metric]) -> str:
+        """Return a further sentence on the undecided metrics of a recommended design."""
+        bounds = [self._describe_bound(design, metric) for metric in metrics]
+        return f" Not significant, but it may have {join_words(bounds, 'or')}."
+
+    def _describe_bound(self, design: str, metric: Metric) -> str:
         """State how much more of a metric a design may have than any other."""
         highs = [
             gains[metric].high

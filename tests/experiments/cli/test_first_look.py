@@ -154,7 +154,12 @@ def test_the_first_screen_says_each_thing_once(
     details = " ".join(capsys.readouterr().out.split())
     for text in ("not of site west while b is master", "[majority-at-one-site]", "uncertain rates"):
         assert text in screen and text in details
-    for text in ("zone-cut", "takes 34 s", "Guessed rates account for", "asking the Sentinels"):
+    for text in (
+        "zone-cut",
+        "typically takes",
+        "Guessed rates account for",
+        "asking the Sentinels",
+    ):
         assert screen.count(text) == 1
     for text in ("One fault of", "Where it comes from", "Example", "[cut-off-master-takes-writes]"):
         assert text in details and text not in screen
@@ -162,10 +167,12 @@ def test_the_first_screen_says_each_thing_once(
 
 
 def test_a_warning_that_no_finding_explains_is_printed(capsys: pytest.CaptureFixture[str]) -> None:
-    """If this fails, the short screen hides a known bug of the stated version."""
-    Path("shop.yaml").write_text(SHOP.replace("{processes", "{version: '2015', processes"))
+    """If this fails, the short screen hides a timer that is too short."""
+    Path("shop.yaml").write_text(
+        SHOP.replace("{processes", "{down-after-milliseconds: 500ms, processes")
+    )
     assert main(["shop.yaml", "--profile", "no-faults", "--no-fixes", "--workers", "1"]) == 0
-    assert "[sentinel-forgets-to-ping]" in capsys.readouterr().out
+    assert "[down-after-too-short]" in capsys.readouterr().out
 
 
 def test_json_without_fixes_makes_no_annual_estimate(

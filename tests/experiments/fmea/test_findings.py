@@ -231,8 +231,8 @@ def test_normal_failovers_and_hung_instances_are_not_findings():
     assert [finding.outcome.fault for finding in findings[:SHOWN]] == ["hang patroni@db1"]
     verdict = design_verdict(design.spec, outcomes, findings)
     assert (
-        verdict.text
-        == "The design survives the loss of any host or site, but not every single fault."
+        verdict.text == "The design survives the loss of any host or site. "
+        "It does not survive a hang of patroni on db1."
     )
     death, hang = verdict.table.rows
     assert death.label.startswith("host db1 (primary") and death.cells[0].startswith("3")
@@ -262,7 +262,10 @@ def test_findings_cover_the_master_after_a_failover():
     assert finding.when == "After a failover to b, when the site west is lost"
     assert Design.of(REDIS, finding.settings).spec.redis == MASTER_WITH_MAJORITY.spec.redis
     verdict = design_verdict(REDIS.spec, outcomes, findings)
-    assert verdict.text == "The design survives the loss of any host, but not of every site."
+    assert verdict.text == (
+        "The design survives the loss of any host, but not of site west while b is master. "
+        "Nor does it survive a partition."
+    )
     rows = verdict_rows(verdict)
     assert [*rows][1:] == ["site west is lost", "  with b as master"]
     assert rows["  with b as master"][0] == "until repaired" != rows["site west is lost"][0]
@@ -420,7 +423,7 @@ applications: {web: {instances: [app1], stores: [db]}}
     assert proxy.cause == "haproxy on lb1 is down, and has no redundant instance."
     assert proxy.advice.startswith("Run HAProxy on each host of the application.")
     verdict = design_verdict(design.spec, outcomes, [proxy])
-    assert verdict.text.endswith("not survive every single fault. All hosts are at one site.")
+    assert verdict.text.endswith("not survive the loss of lb1. All hosts are at one site.")
     assert [*verdict_rows(verdict)] == ["host lb1 dies"]
 
 
@@ -454,7 +457,7 @@ def test_the_loss_of_all_data_is_the_worst_case():
     """If this fails, an erased data set is reported as the few writes of one trial."""
     outcomes = survey(VOLATILE, "kill redis@a", "cut east-west")
     verdict = design_verdict(VOLATILE.spec, outcomes, ranked(VOLATILE, outcomes))
-    assert verdict.text.endswith("It can lose all data.")
+    assert verdict.text.endswith("It can lose all data when redis on a crashes.")
     crash, cut = verdict.table.rows
     assert (crash.label, crash.cells[2]) == ("redis on a crashes", "all data")
     assert (cut.label, cut.cells[1]) == ("east and west partitioned", "lasting")

@@ -90,14 +90,15 @@ def test_a_lost_site_has_a_cause_for_each_store_and_for_consul():
 
 
 @pytest.mark.parametrize(
-    ("left", "words"), [(MONITOR, "not running"), (SENTINELS, "Sentinels"), (CONSUL, "Consul")]
+    ("left", "words"),
+    [(MONITOR, "died with its host"), (SENTINELS, "Sentinels"), (CONSUL, "Consul")],
 )
 def test_each_cause_blocks_by_itself(left, words):
     """A cause would be named that does not matter, or one that has been removed."""
     design = Design.of(TICKETS, [each for each in (MONITOR, SENTINELS, CONSUL) if each != left])
     finding = find(design, "down east")
     assert finding.is_lasting
-    assert {*re.findall("not running|Sentinels|Consul", finding.cause)} == {words}
+    assert {*re.findall("died with its host|Sentinels|Consul", finding.cause)} == {words}
 
 
 def test_a_store_that_works_has_no_cause():

@@ -63,7 +63,7 @@ def build_sweep(
             for year, factor in enumerate(scatter)
         ]
     runs = pd.DataFrame(rows, columns=[*PAIRED_BY, DOWNTIME.column, SPLIT_BRAIN.column])
-    return SweptPoints(given_years(runs, summaries), summaries)
+    return SweptPoints(given_years(runs.assign(writes_lost=0.0), summaries), summaries)
 
 
 def title_of(sweep: SweptPoints, metrics: Sequence[Any], axis: str = "") -> str:
