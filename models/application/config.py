@@ -26,9 +26,10 @@ from sengu.models.application.destinations import (
     find_pin,
     find_replica_service,
 )
+from sengu.models.application.pinned_names import find_pinned_names
 from sengu.models.base.files.directives import Directive
 from sengu.models.base.files.errors import Mark
-from sengu.models.base.files.hosts import host_of, is_generic_host, is_local
+from sengu.models.base.files.hosts import dns_name, host_of, is_generic_host, is_local
 from sengu.models.base.files.placeholders import is_placeholder
 from sengu.models.base.files.programs import ConfiguredProgram
 from sengu.models.base.files.sourced import ASSUMED, Sourced
@@ -148,6 +149,11 @@ class Connection:
     def hosts(self) -> tuple[str, ...]:
         """The target hosts, in the order in which they are tried."""
         return self.directive.inside[0].words[1:]
+
+    @property
+    def names(self) -> list[str]:
+        """The ``hosts`` as a resolver sees them, without ports."""
+        return [dns_name(host_of(host)) for host in self.hosts]
 
     @property
     def is_in_same_compose_file(self) -> bool:
@@ -292,6 +298,21 @@ def _add_to_draft(draft: Draft) -> None:
                 _route_client(draft, writers, store)
             if writers[0].directive.words[0] != HOST_VARIABLE:
                 draft.stores[store.name] |= _infer_client_options(draft, writers[0])
+    _report_pinned_names(draft)
+
+
+def _report_pinned_names(draft: Draft) -> None:
+    """Cite each pin that the design simulates, and report the others as decisive guesses."""
+    unsimulated: dict[str, list[Directive]] = {}
+    for pin, store, is_used in find_pinned_names(draft):
+        resolver = draft.stores.get(store, {}).get("resolver")
+        is_fixed = pin.is_certain and isinstance(resolver, Sourced) and resolver.value == "fixed"
+        if is_fixed and pin.address in draft.aliases(draft.servers_of(store)[0]):
+            draft.stores[store]["resolver"] = Sourced("fixed", draft.origin(pin.line))
+        elif is_used:
+            unsimulated.setdefault(pin.name, []).append(pin.line)
+    for name, lines in unsimulated.items():
+        draft.decisive.append(f"that {name} is not pinned, despite {draft.place(lines[0])}")
 
 
 def _route_client(draft: Draft, writers: list[Connection], store: Group) -> None:

@@ -7,7 +7,7 @@ from collections.abc import Iterator
 from typing import TYPE_CHECKING, Final, Literal, NamedTuple
 
 from sengu.models.base.files.addresses import address_of
-from sengu.models.base.files.hosts import host_of
+from sengu.models.base.files.hosts import dns_name, host_of
 from sengu.models.base.files.sourced import ASSUMED, as_name
 from sengu.models.consul.config import CONSUL_FILES
 from sengu.models.consul.config_services import Registration, find_service_with_replicas
@@ -51,7 +51,7 @@ class Destination(NamedTuple):
 def find_destination(inventory: Inventory, connection: Connection, store: Group) -> Destination:
     """Return what a connection to a data store connects to."""
     deployment, kind = inventory.deployment, connection.driver.store
-    names = [host_of(word).removesuffix(".") for word in connection.hosts]
+    names = [_resolve(inventory, connection, host_of(word)) for word in connection.hosts]
     hosts = tuple(as_name(inventory.machines.name(_strip_node_domain(name))) for name in names)
     ports = {address_of(word, _DEFAULT_PORTS[kind]).port for word in connection.hosts}
     own_ports = {address.port for address in deployment.listening[kind]} or {_DEFAULT_PORTS[kind]}
@@ -70,6 +70,17 @@ def find_destination(inventory: Inventory, connection: Connection, store: Group)
     if services and is_direct and not (proxies and _PROXY_SERVICE.search(services[0])):
         return Destination("consul", tuple(services))
     return Destination("unknown", hosts)
+
+
+def _resolve(inventory: Inventory, connection: Connection, host: str) -> str:
+    """Return the address to which the client's own host pins a name, or else the name."""
+    lookups = inventory.deployment.lookups
+    pin = lookups.find_certain_pin(connection.mark, dns_name(host))
+    if pin is not None:
+        is_known_host = as_name(inventory.machines.name(pin.address)) in inventory.hosts
+        if is_known_host or pin.name in lookups.moving:
+            return pin.address
+    return host.removesuffix(".")
 
 
 def find_replica_service(
@@ -131,8 +142,7 @@ def find_pin(inventory: Inventory, connection: Connection, store: Group) -> Pin 
     has_failover = len(store.hosts) > 1 and not blocks.isdisjoint(
         _MANAGERS[connection.driver.store]
     )
-    # A generated hosts file can point any name to the primary.
-    if kind == "servers" and has_failover and "names" not in blocks:
+    if kind == "servers" and has_failover:
         return Pin.to_server("the application", hosts[0], store.name, store.block)
     return None
 

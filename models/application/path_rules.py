@@ -124,6 +124,8 @@ def no_client_uses_it(deployment: Deployment) -> Iterator[Breach]:
     yield from _find_in_design(deployment, "unused", "notice")
     for kind, blocks in STORE_BLOCKS.items():
         writers = list_writers(deployment, kind)
+        if any(name in deployment.lookups.moving for each in writers for name in each.names):
+            continue  # a pin of such a name has its own finding
         for store in deployment.inventory.groups_of(*blocks) if writers else ():
             destinations = (find_destination(deployment.inventory, each, store) for each in writers)
             if {destination.kind for destination in destinations} <= {"servers", "sentinels"}:

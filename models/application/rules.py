@@ -5,11 +5,12 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import TYPE_CHECKING, Final
 
-from sengu.models.application.config import APPLICATION_FILES, Connection, connections, list_writers
+from sengu.models.application.config import APPLICATION_FILES, Connection, connections
 from sengu.models.application.connections.driver import KERNEL, KERNEL_DOCS, READ_TIMEOUT_KEYS
 from sengu.models.application.connections.drivers import FALL_BACK, MULTI_HOST_MODE
 from sengu.models.application.destinations import STORE_BLOCKS, find_pin
 from sengu.models.application.instructions import RENDERER
+from sengu.models.application.pinned_names import PinnedName, find_pinned_names
 from sengu.models.base.files.addresses import address_of
 from sengu.models.base.files.errors import Mark
 from sengu.models.base.files.findings import Breach, rule
@@ -189,15 +190,39 @@ def takes_any_host(deployment: Deployment) -> Iterator[Breach]:
     source="https://www.postgresql.org/docs/current/libpq-connect.html#LIBPQ-MULTIPLE-HOSTS",
 )
 def bypasses_failover(deployment: Deployment) -> Iterator[Breach]:
-    """Find clients that name one server of a store with failover, or one of several proxies."""
+    """Find pinned names, and clients that name only one of several servers or proxies."""
     for config in deployment.of(APPLICATION_FILES):
         for line in config.root.each("pinned"):
             yield Breach(line.mark, line.words[1], line.words[2])
-    for kind, blocks in STORE_BLOCKS.items():
-        for connection in list_writers(deployment, kind):
-            for store in deployment.inventory.groups_of(*blocks):
-                if pin := find_pin(deployment.inventory, connection, store):
-                    yield Breach(connection.mark, pin.problem, pin.instead)
+    pinned_names = find_pinned_names(deployment.inventory)
+    yield from map(_describe_pinned_name, pinned_names)
+    reported = {pinned.pin.line for pinned in pinned_names}
+    for connection in deployment.writers:
+        for store in deployment.inventory.groups_of(*STORE_BLOCKS[connection.driver.store]):
+            pin = find_pin(deployment.inventory, connection, store)
+            if pin is None:
+                continue
+            answer = deployment.lookups.find_certain_pin(connection.mark, connection.names[0])
+            if answer is None:
+                yield Breach(connection.mark, pin.problem, pin.instead)
+            elif answer.line not in reported:
+                place = deployment.inventory.place(answer.line)
+                yield Breach(connection.mark, f"{pin.problem} (by {place})", pin.instead)
+
+
+def _describe_pinned_name(pinned: PinnedName) -> Breach:
+    name, address, line, _ = pinned.pin
+    values = f"{line.mark.source} pins {name} to {address}"
+    if not pinned.is_used:
+        values += "; no client in these files looks it up there"
+    return Breach(
+        line.mark,
+        values,
+        f"no fixed address for {name}, so that Consul answers",
+        source="https://thekelleys.org.uk/dnsmasq/docs/dnsmasq-man.html",
+        level=None if pinned.is_used else "notice",
+        title="A fixed address overrides a name that should follow the failover",
+    )
 
 
 _FAILOVER: Final = "https://dev.mysql.com/doc/connector-j/en/connector-j-config-failover.html"

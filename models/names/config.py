@@ -14,10 +14,10 @@ from pathlib import PurePath
 from typing import TYPE_CHECKING, Any, Final, NamedTuple
 
 from sengu.models.base.files.directives import Directive
-from sengu.models.base.files.hosts import host_of
 from sengu.models.base.files.options import Options
 from sengu.models.base.files.programs import ConfiguredProgram
 from sengu.models.base.files.sourced import ASSUMED, PLACED, Sourced, as_name
+from sengu.models.base.files.values import read_int
 from sengu.models.consul.config import CONSUL_SCRIPTS
 from sengu.models.consul_template.config import CONSUL_TEMPLATE_FILES, HOSTS_TEMPLATES
 from sengu.models.dnsmasq.config import DNSMASQ_FILES
@@ -82,6 +82,21 @@ def _add(draft: Draft) -> None:
     if has_hosts_file:
         draft.origin(*listed.values(), *(line for line in node_lines if line.words[0] == "node"))
         draft.blocks["names"] = _build_names_block(draft)
+    else:
+        _report_extended_ttls(draft)
+
+
+def _report_extended_ttls(draft: Draft) -> None:
+    """Report ``min-cache-ttl``, with which dnsmasq keeps an old address despite Consul's TTL."""
+    if not (draft.services or any("lookup" in use for use in draft.stores.values())):
+        return
+    for config in draft.deployment.of(DNSMASQ_FILES):
+        line = config.root.last("min-cache-ttl")
+        if line and read_int(line, 0):
+            draft.uncertain.append(
+                f"that dnsmasq keeps no old address, despite {draft.place(line)}"
+            )
+            return
 
 
 def _master_services(draft: Draft) -> Iterator[PublishedName]:
@@ -107,12 +122,15 @@ def _route_clients(draft: Draft, published: PublishedName, *, has_hosts_file: bo
     matches = [
         (connection.directive, host)
         for connection in connections
-        for host in (host_of(address).removesuffix(".") for address in connection.hosts)
-        if re.fullmatch(published.pattern, host)
+        for host in connection.names
+        if re.fullmatch(published.pattern, host, re.IGNORECASE)
     ]
     if matches:
         name, origin = matches[0][1], draft.origin(matches[0][0])
         _place_clients(draft, [directive for directive, _ in matches])
+        lookups = draft.deployment.lookups
+        if all(lookups.find_certain_pin(directive.mark, host) for directive, host in matches):
+            return  # the application's reader routes the clients to the pinned address
     elif connections:
         return
     else:

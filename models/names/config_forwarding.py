@@ -1,7 +1,7 @@
 """Compare the upstream servers of dnsmasq with what the Consul agents serve.
 
-A domain fails only if all its servers do, because dnsmasq tries each of them. A server that cannot
-be matched to an agent's files is assumed to work.
+A name goes to its most specific domain, which fails only if all its servers do, because dnsmasq
+tries each of them. A server that cannot be matched to an agent's files is assumed to work.
 """
 
 from __future__ import annotations
@@ -9,10 +9,12 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from typing import TYPE_CHECKING, Final, NamedTuple
 
-from sengu.models.base.files.hosts import host_of, is_address, is_local
+from sengu.models.base.files.hosts import is_address, is_local
 from sengu.models.base.files.placeholders import is_placeholder
-from sengu.models.consul.config_listeners import DNS_PORT, DnsListener, list_listeners, locate_file
-from sengu.models.dnsmasq.config import DNSMASQ_FILES, Forwarder, list_forwarders
+from sengu.models.consul.config_listeners import DNS_PORT, DnsListener, list_listeners
+from sengu.models.consul_template.config import CONSUL_TEMPLATE_FILES, HOSTS_TEMPLATES
+from sengu.models.dnsmasq.config import DNSMASQ_FILES, Forwarder, select_domain
+from sengu.models.names.config_lookups import HostResolver
 
 if TYPE_CHECKING:
     from sengu.models.assembly.configs.inventory import Inventory
@@ -31,32 +33,55 @@ class Mismatch(NamedTuple):
 
 def find_mismatches(inventory: Inventory) -> Iterator[Mismatch]:
     """Yield a mismatch for each dnsmasq that cannot resolve Consul's names."""
-    by_location: dict[str, list[Forwarder]] = {}
-    for config in inventory.deployment.of(DNSMASQ_FILES):
-        forwarders = by_location.setdefault(locate_file(inventory, config), [])
-        forwarders += list_forwarders(config.root)
-    listeners = [*list_listeners(inventory)] if by_location else []
-    for location, forwarders in by_location.items():
+    if not inventory.deployment.of(DNSMASQ_FILES):
+        return
+    listeners = [*list_listeners(inventory)]
+    for location, resolver in inventory.deployment.lookups.resolvers.items():
         by_domain: dict[str, list[Mismatch | None]] = {}
-        for forwarder in forwarders:
-            if _is_meant_for_consul(forwarder, listeners):
+        for forwarder in resolver.forwarders:
+            if forwarder.address and _is_meant_for_consul(forwarder, listeners):
                 results = by_domain.setdefault(forwarder.domain, [])
                 results.append(_find_mismatch(forwarder, location, listeners))
         failing = [results[0] for results in by_domain.values() if results[0] and all(results)]
         if len(failing) < len(by_domain):  # a leftover line is harmless beside one that works
-            failing = [miss for miss in failing if _is_looked_up(inventory, miss.forwarder.domain)]
+            failing += _find_unforwarded(inventory, resolver)
+            names = _list_names(inventory, location, listeners)
+            used = {server.domain for name in names for server in resolver.find_forwarders(name)}
+            failing = [mismatch for mismatch in failing if mismatch.forwarder.domain in used]
         yield from failing[:1]
 
 
+def _find_unforwarded(inventory: Inventory, resolver: HostResolver) -> Iterator[Mismatch]:
+    """Yield Consul's domains that have no server, unless a generated file may have their names."""
+    if inventory.deployment.of(HOSTS_TEMPLATES) or inventory.deployment.of(CONSUL_TEMPLATE_FILES):
+        return
+    served = {forwarder.domain for forwarder in resolver.forwarders if forwarder.address}
+    domains = inventory.deployment.lookups.moving.domains
+    for forwarder in resolver.forwarders:
+        if forwarder.domain not in served and select_domain(forwarder.domain, domains):
+            yield Mismatch(forwarder, "is never asked for that domain", "no such line")
+
+
+def _list_names(inventory: Inventory, location: str, listeners: Sequence[DnsListener]) -> list[str]:
+    """Return the names that a host's clients look up, or else those of all clients.
+
+    If none is Consul's, a service is assumed, and a name in each subdomain that has its own line.
+    """
+    lookups = inventory.deployment.lookups
+    clients = inventory.deployment.writers
+    local = [client for client in clients if location in lookups.client_locations[client.mark]]
+    names = [name for client in local or clients for name in client.names if not is_address(name)]
+    if any(select_domain(name, lookups.moving.domains) for name in names):
+        return names
+    lines = lookups.resolvers[location].forwarders
+    for domain in {domain for listener in listeners for domain in listener.domains[:1]}:
+        names.append(f"consul.service.{domain}")
+        names += (f"any.{line.domain}" for line in lines if line.domain.endswith(f".{domain}"))
+    return names
+
+
 def _is_within(name: str, domain: str) -> bool:
-    return f".{name}".endswith(f".{domain}")
-
-
-def _is_looked_up(inventory: Inventory, domain: str) -> bool:
-    clients = (
-        client for store in inventory.deployment.listening for client in inventory.writers(store)
-    )
-    return any(_is_within(host_of(host), domain) for client in clients for host in client.hosts)
+    return f".{name.lstrip('*.')}".endswith(f".{domain.lstrip('*.')}")
 
 
 def _is_meant_for_consul(forwarder: Forwarder, listeners: Sequence[DnsListener]) -> bool:

@@ -10,6 +10,7 @@ from functools import cached_property
 from pathlib import PurePath
 from typing import Final, NamedTuple
 
+from sengu.models.application.config import Connection, list_writers
 from sengu.models.assembly.configs.config import TEMPLATE_NOTE, Config, Release
 from sengu.models.assembly.configs.inventory import Inventory, build_inventory
 from sengu.models.assembly.configs.kubernetes.workloads import resolve_pods
@@ -24,6 +25,7 @@ from sengu.models.base.files.gaps import Gap, is_within
 from sengu.models.base.files.hosts import host_in_path
 from sengu.models.base.files.placeholders import is_placeholder
 from sengu.models.base.files.programs import ConfiguredProgram
+from sengu.models.names.config_lookups import Lookups
 
 _SKIPPED_FILE: Final = re.compile(
     r"(?:.*: not read|left out): (?P<file>\S+)"
@@ -178,6 +180,16 @@ class Deployment:
     def inventory(self) -> Inventory:
         """The data stores and their managers, each with its hosts."""
         return build_inventory(self)
+
+    @cached_property
+    def writers(self) -> list[Connection]:
+        """The connections and host variables that may carry writes, to any kind of store."""
+        return [connection for store in STORES for connection in list_writers(self, store)]
+
+    @cached_property
+    def lookups(self) -> Lookups:
+        """How each client resolves its names, for both the rules and the draft."""
+        return Lookups(self.inventory)
 
     def older(self, program: str, than: str) -> bool | None:
         """Return whether a program is older than a version; None if its version is unknown."""

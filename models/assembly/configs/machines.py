@@ -14,9 +14,10 @@ from functools import partial
 from pathlib import PurePath
 from typing import TYPE_CHECKING
 
-from sengu.models.assembly.configs.programs import HOSTS, PROGRAMS_BY_PRECEDENCE
+from sengu.models.assembly.configs.programs import PROGRAMS_BY_PRECEDENCE
 from sengu.models.base.files.hosts import HostAliases, is_address, is_site_name, own_aliases
 from sengu.models.base.files.placeholders import is_placeholder
+from sengu.models.names.config_hosts import HOSTS, list_machine_aliases
 
 if TYPE_CHECKING:
     from sengu.models.assembly.configs.config import Config
@@ -44,7 +45,7 @@ class Machines:
             for extract in extractors
             for group in files
         )
-        for aliases in (*map(_find_own_aliases, files), *listed):
+        for aliases in (*map(_find_own_aliases, files), *listed, list_machine_aliases(deployment)):
             for words in _select_unambiguous_aliases(aliases):
                 self.join(*words)
         # Prefer a name such as pg1 to an address.

@@ -8,10 +8,8 @@ from typing import Final
 
 from sengu.models.application.config import APPLICATION_FILES, PGBOUNCER
 from sengu.models.assembly.systems import SYSTEMS
-from sengu.models.base.files.formats.lines import read_hosts
 from sengu.models.base.files.formats.mappings import is_yaml
 from sengu.models.base.files.formats.sections import read_unit
-from sengu.models.base.files.hosts import host_aliases
 from sengu.models.base.files.known_options import KnownOptions
 from sengu.models.base.files.programs import ConfiguredProgram, key_pattern
 from sengu.models.cloudnative_pg.config import CLOUDNATIVE_PG_FILES
@@ -30,6 +28,7 @@ from sengu.models.mysql.topology import TOPOLOGY_FILES
 from sengu.models.mysql_router.config import ROUTER_FILES
 from sengu.models.mysqlfailover.config import MYSQLFAILOVER_FILES
 from sengu.models.names.config import NAME_FILES
+from sengu.models.names.config_hosts import HOSTS
 from sengu.models.orchestrator.config import ORCHESTRATOR_FILES
 from sengu.models.patroni.config import PATRONI_FILES
 from sengu.models.postgresql.config import POSTGRESQL_FILES
@@ -47,13 +46,6 @@ SYSTEMD: Final = ConfiguredProgram(
     re.compile(r"^[ \t]*(\[)(?:Unit|Service|Install)\]", re.MULTILINE),
     known_options=KnownOptions("assembly/configs", "systemd.toml"),
 )
-HOSTS: Final = ConfiguredProgram(
-    "/etc/hosts",
-    read_hosts,
-    re.compile(r"(?!)"),
-    lists=lambda root: (host_aliases(line.words) for line in root.inside),
-)
-"""The hosts file. It has no signature word, so :func:`program_of` checks every line instead."""
 
 PROGRAMS: Final = (
     SENTINEL_FILES,

@@ -49,6 +49,11 @@ def host_of(text: str) -> str:
     return host if colon and ":" not in host else address
 
 
+def dns_name(text: str) -> str:
+    """Return a name as resolvers compare it: in lower case, and without a final dot."""
+    return text.lower().removesuffix(".")
+
+
 def is_address(text: str) -> bool:
     """Return whether a word is an IP address rather than a name."""
     return _ADDRESS.fullmatch(text) is not None
