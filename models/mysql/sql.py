@@ -35,7 +35,9 @@ _SOURCE_HOST: Final = rf"\b(?:SOURCE|MASTER)_HOST\s*=\s*\\?['\"](?:({HOST})\\?['
 _SOURCE_OPTION: Final = (
     r"\b(?:SOURCE|MASTER)_(CONNECT_RETRY|RETRY_COUNT|DELAY|HEARTBEAT_PERIOD)\s*=\s*([\d.]+)"
 )
-_AUTO_POSITION: Final = r"\b(?:SOURCE|MASTER)_(AUTO_POSITION|USE_GTID)\s*=\s*(\w*)"
+_AUTO_POSITION: Final = r"\b((?:SOURCE|MASTER)_(?:AUTO_POSITION|USE_GTID))\s*=\s*(\w*)"
+# The numbers are MySQL's values, and the words MariaDB's.
+_POSITIONING: Final = {"0": "off", "no": "off", "1": "on", "slave_pos": "on", "current_pos": "on"}
 _CHANGE_SOURCE: Final = r"\bCHANGE\s+(MASTER|REPLICATION\s+SOURCE)\s+TO\b([^;]{0,2000})"
 _OPTION_VALUE: Final = re.compile(r"""=\s*(?:'[^']*'|\\?"[^"]*"|\d+|[^\s,]+)""")
 # SET GLOBAL or SET PERSIST: scope, name and value.
@@ -108,32 +110,27 @@ def read_sql(lines: Text, host: str = "") -> Iterator[Directive]:
             yield _make_directive(scope, host, name, value, mark)
         elif name.endswith("read-only") and value.lower() in ("1", "on", "true"):
             yield _make_directive(scope, host, "read-only", value, mark)
-    yield from _read_positioning(lines)
+    yield from _read_positioning(lines, host)
     yield from _read_admin_api(lines, host)
 
 
-def _read_positioning(lines: Text) -> Iterator[Directive]:
-    """Yield how replicas find their position: ``positioning gtid|unknown|file [PREFIX]``.
-
-    ``PREFIX`` is that of the statement's options. Auto-positioning is off by default.
-    """
+def _read_positioning(lines: Text, host: str) -> list[Directive]:
+    """Return ``positioning on|off|default|unknown HOST OPTION`` lines, in order of appearance."""
+    by_offset = {}
     for match, mark in find_matches(_AUTO_POSITION, lines):
-        if match[2] == "1" or match[1].upper() == "USE_GTID":  # only MariaDB has the latter
-            yield Directive(("positioning", "gtid"), mark)
-        elif match[2] != "0":
-            yield Directive(("positioning", "unknown"), mark)
+        value = _POSITIONING.get(match[2].lower(), "unknown")
+        by_offset[match.start()] = Directive(("positioning", value, host, match[1].upper()), mark)
     for match, mark in find_matches(_CHANGE_SOURCE, lines):
         options = match[2].upper()
-        names = _OPTION_VALUE.sub(" ", match[2]).partition('"')[0]
-        if switch := re.search(_AUTO_POSITION, options):
-            uses_file = switch[2] == "0"
-        elif "$" in names or is_placeholder(re.sub(r"(?:SOURCE|MASTER)_\w+", "", names)):
-            yield Directive(("positioning", "unknown"), mark)
+        if re.search(_AUTO_POSITION, options):
             continue
-        else:
-            uses_file = re.search(r"_HOST\s*=", options) is not None
-        if uses_file:
-            yield Directive(("positioning", "file", match[1].split()[-1].upper()), mark)
+        names = _OPTION_VALUE.sub(" ", match[2]).partition('"')[0]
+        option = f"{match[1].split()[-1].upper()}_AUTO_POSITION"
+        if "$" in names or is_placeholder(re.sub(r"(?:SOURCE|MASTER)_\w+", "", names)):
+            by_offset[match.start()] = Directive(("positioning", "unknown", host, option), mark)
+        elif re.search(r"_HOST\s*=", options):
+            by_offset[match.start()] = Directive(("positioning", "default", host, option), mark)
+    return [by_offset[offset] for offset in sorted(by_offset)]
 
 
 def _read_admin_api(lines: Text, host: str) -> Iterator[Directive]:

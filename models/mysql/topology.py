@@ -13,7 +13,7 @@ from typing import TYPE_CHECKING, Final
 
 from sengu.models.base.files.directives import Directive
 from sengu.models.base.files.errors import Mark
-from sengu.models.base.files.hosts import host_aliases
+from sengu.models.base.files.hosts import host_aliases, host_of
 from sengu.models.base.files.known_options import KnownOptions
 from sengu.models.base.files.programs import ConfiguredProgram
 from sengu.models.base.files.servers import Server
@@ -74,8 +74,8 @@ def _read(text: str, name: str) -> Directive:
     ]
     chained = (entry for entry in replicas if len(entry["role"]) > len(replicas[0]["role"]))
     directives += (line(entry.start(), "chained") for entry in chained)
-    if flag := re.search(r"^[ -]*\+ \S+ +\[.*,GTID\b", text, re.MULTILINE):
-        directives.append(line(flag.start(), "positioning", "gtid"))
+    for flag in re.finditer(r"^[ -]*\+ (\S+) +\[.*,GTID\b", text, re.MULTILINE):
+        directives.append(line(flag.start(), "positioning", "seen", host_of(flag[1]), ""))
     mark = Mark(name, 1, 1)
     return Directive((), mark, (*directives, *read_sql(lines_at(text, mark, numbered=True))))
 
@@ -92,7 +92,7 @@ def topology_lines(deployment: Deployment, *words: str) -> list[Directive]:
         line
         for config in configs
         for line in config.root.each(*words)
-        if (line.words[0] not in ("set", "unnamed") and line.words != ("positioning", "unknown"))
+        if line.words[0] not in ("set", "unnamed")
         or config.instance
         or line.mark.source not in evaluated
         if not (
@@ -100,15 +100,6 @@ def topology_lines(deployment: Deployment, *words: str) -> list[Directive]:
             and _FAILOVER_SCRIPT.match(PurePath(line.mark.source).name)
         )
     ]
-
-
-def find_file_positioning(deployment: Deployment) -> Directive | None:
-    """Return a statement that sets up replication without auto-positioning, if none enables it."""
-    files = deployment.of(TOPOLOGY_FILES)
-    is_enabled = any(file.root.last("positioning", "gtid") for file in files)
-    if is_enabled or topology_lines(deployment, "positioning", "unknown"):
-        return None
-    return next(iter(topology_lines(deployment, "positioning", "file")), None)
 
 
 def _server_lists(deployment: Deployment, store: str) -> Iterator[list[Server]]:

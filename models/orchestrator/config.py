@@ -19,8 +19,8 @@ from sengu.models.base.files.programs import ConfiguredProgram, name_pattern
 from sengu.models.base.files.servers import Server
 from sengu.models.base.files.sourced import ASSUMED, Sourced
 from sengu.models.base.files.values import is_enabled, read_int
-from sengu.models.mysql.config import STORE, is_mariadb, mysql_servers
-from sengu.models.mysql.topology import find_file_positioning
+from sengu.models.mysql.config import STORE, mysql_servers
+from sengu.models.mysql.positioning import Positioning, find_file_positioning
 
 if TYPE_CHECKING:
     from sengu.models.assembly.configs.config import Config
@@ -121,16 +121,13 @@ def has_pseudo_gtid(deployment: Deployment) -> bool:
     )
 
 
-def find_missing_auto_position(deployment: Deployment) -> Directive | None:
+def find_missing_auto_position(deployment: Deployment) -> Positioning | None:
     """Return the replication statement that keeps Orchestrator from using GTIDs.
 
-    Orchestrator 3.2.6 reads each replica's ``Auto_Position``, whatever its ``gtid_mode`` is
-    (``UsingOracleGTID`` in ``instance_dao.go``, and ``GetMasterRecoveryType``).
+    Orchestrator (730db91f) reads ``Auto_Position`` or MariaDB's ``Using_Gtid``, whatever
+    ``gtid_mode`` is (``instance_dao.go``), and needs it on every replica (``analysis_dao.go``).
     """
-    has_mariadb = any(is_mariadb(deployment, server) for server in mysql_servers(deployment))
-    if has_mariadb or deployment.release("mariadb") or has_pseudo_gtid(deployment):
-        return None
-    return find_file_positioning(deployment)
+    return None if has_pseudo_gtid(deployment) else find_file_positioning(deployment.inventory)
 
 
 def _add(draft: Draft) -> None:
@@ -150,7 +147,7 @@ def _add(draft: Draft) -> None:
         draft.decisive.append(f"that GTIDs are on, despite {draft.place(gtid_off)}")
     elif statement := find_missing_auto_position(draft.deployment):
         draft.decisive.append(
-            f"that replicas use auto-positioning, despite {draft.place(statement)}"
+            f"that replicas use auto-positioning, despite {draft.place(statement.line)}"
         )
     if not root.inside:
         draft.decisive.append("that Orchestrator recovers this cluster (its file was not provided)")

@@ -42,6 +42,7 @@ from sengu.models.orchestrator.instructions import (
 if TYPE_CHECKING:
     from sengu.models.assembly.configs.deployment import Deployment
 
+_SLAVE_POS_WARNING: Final = "a replica's gtid_slave_pos must cover the data that it already has"
 _DOCS: Final = "https://github.com/percona/orchestrator/blob/master/docs"
 
 
@@ -100,18 +101,17 @@ def promotion_not_applied(deployment: Deployment) -> Iterator[Breach]:
     source=f"{_DOCS}/topology-recovery.md",
 )
 def failover_needs_gtids(deployment: Deployment) -> Iterator[Breach]:
-    """Find a lack of ``gtid_mode`` or auto-positioning, except with MariaDB or Pseudo-GTID."""
+    """Find a lack of ``gtid_mode`` or auto-positioning, except with Pseudo-GTID."""
     if not _settings(deployment) or has_pseudo_gtid(deployment):
         return
-    statement = find_missing_auto_position(deployment)
-    if statement and deployment.inventory.groups_of("mysql"):
-        option = f"{statement.value}_AUTO_POSITION"
-        instead = f"{option}=1 on each replica, without a log file and position"
+    if statement := find_missing_auto_position(deployment):
+        is_mysql = statement.option.endswith("AUTO_POSITION")
+        setting = f"{statement.option}={1 if is_mysql else 'slave_pos'}"
         yield Breach(
-            statement.mark,
-            f"replication is set up without {option}=1",
-            instead,
-            warnings=(AUTO_POSITION_WARNING,),
+            statement.line.mark,
+            f"replication is set up without {setting}",
+            f"{setting} on each replica, without a log file and position",
+            warnings=(AUTO_POSITION_WARNING if is_mysql else _SLAVE_POS_WARNING,),
         )
     gtids = GTID_OPTIONS[0]
     for server in _monitored_servers(deployment):

@@ -72,3 +72,40 @@ def test_replication_by_file_is_an_error(tmp_path: Path, files: dict[str, str]) 
 def test_possible_gtid_use_is_no_error(tmp_path: Path, files: dict[str, str]) -> None:
     """If this fails, a cluster that may fail over correctly fails the check."""
     assert RULE not in rules(write(tmp_path, FILES | files))
+
+
+ON, OFF = (f"{CHANGE}, MASTER_AUTO_POSITION={value};\n" for value in (1, 0))
+NO_GTID = f"{CHANGE}, MASTER_USE_GTID=no;\n"
+MARIADB = {f"db{n}/my.cnf": f"[mariadb]\nreport_host=db{n}\nlog_bin=on\n" for n in (1, 2, 3)}
+
+
+def commands(*statements: tuple[str, str]) -> dict[str, str]:
+    lines = (f'mysql -h {host} -e "{sql.strip()}"\n' for host, sql in statements)
+    return {"setup.sh": "".join(("#!/bin/sh\n", *lines))}
+
+
+@pytest.mark.parametrize(
+    ("files", "place"),
+    [
+        ({"db2/a.sql": ON, "db3/a.sql": OFF}, "db3/a.sql:1"),
+        ({"db2/a.sql": OFF, "db3/a.sql": ON}, "db2/a.sql:1"),
+        ({"db2.sql": OFF, "db3.sql": ON}, "db2.sql:1"),
+        ({"db2/a.sql": ON, "db3/a.sql": f"{CHANGE};"}, "db3/a.sql:1"),
+        ({"replicas.sql": ON, "db3/a.sql": OFF}, "db3/a.sql:1"),
+        ({"replicas.sql": OFF, "db2/a.sql": ON, "db3/a.sql": ON}, ""),
+        ({"a.sql": ON + OFF}, "a.sql:2"),
+        ({"a.sql": OFF + ON}, ""),
+        ({"a.sql": f"{ON}{CHANGE};"}, ""),
+        ({"db3/01.sql": OFF, "db3/02.sql": ON}, ""),
+        (commands(("db2", OFF), ("db3", ON)), "setup.sh:2"),
+        (commands(("db2", OFF), ("db3", ON), ("db2", ON)), ""),
+        (MARIADB | {"a.sql": NO_GTID}, "a.sql:1"),
+        (MARIADB | {"a.sql": f"{NO_GTID}CHANGE MASTER TO MASTER_USE_GTID=current_pos;"}, ""),
+        (MARIADB | playbook("primary_use_gtid: disabled"), "site.yml:3"),
+    ],
+)
+def test_each_replica_has_its_last_value(tmp_path: Path, files: dict[str, str], place: str) -> None:
+    """If this fails, one statement hides another replica's, or a later one."""
+    findings = sengu.check(write(tmp_path, FILES | files))
+    places = [finding.place for finding in findings if finding.rule.name == RULE]
+    assert places == ([str(tmp_path / place)] if place else [])

@@ -197,7 +197,7 @@ def _run_sql(call: ModuleCall) -> None:
             value = switch if is_placeholder(switch) else int(is_true(switch))
             statement += f", MASTER_AUTO_POSITION={value}"
         if position := call.text("primary_use_gtid", "master_use_gtid"):
-            statement += f", MASTER_USE_GTID={position}"
+            statement += f", MASTER_USE_GTID={'no' if position == 'disabled' else position}"
     elif call.module == "mysql_variables" and call.text("value"):
         statement = f"SET GLOBAL {call.text('variable')} = '{call.text('value')}'"
     elif call.module == "proxysql_global_variables" and call.text("value"):
