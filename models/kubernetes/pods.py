@@ -23,6 +23,12 @@ Spread = tuple[tuple[str, Strictness], ...]
 
 PREFERS_NODES: Final[Spread] = ((NODE, "preferred"),)
 
+NO_VOLUME: Final = "the missing data volume (a deleted pod restarts without its data)"
+REDIS_OPERATOR: Final = "the operator (it can choose a master itself, which may lose writes)"
+"""Sources: ``reconcileRedis`` of OpsTree's operator (5dd04e17), ``CheckAndHeal`` of Spotahome's
+(632aa3da).
+"""
+
 _COMMON_KEYS: Final = (
     r"\w*(?:[iI]mage|[lL]abels|[aA]nnotations|[sS]ecurityContext|[sS]ecret|[pP]ort)\w*"
     r"|\w*[aA]ffinity\w*|topologySpreadConstraints|nodeSelector|tolerations|\w*[pP]riorityClass\w*"
@@ -61,6 +67,7 @@ class PodSet:
         parallel_start: the setting that starts the pods in parallel, without their previous roles.
         guesses: assumptions made while reading the manifests.
         uncertain: assumptions about the kind of data store that the pods form.
+        sentinel_version: the version of Sentinel's image, if a chart or a resource states it.
     """
 
     store: str
@@ -81,6 +88,7 @@ class PodSet:
     parallel_start: Directive | None = None
     guesses: tuple[str, ...] = ()
     uncertain: tuple[str, ...] = ()
+    sentinel_version: str = ""
 
     @property
     def spreads_over_zones(self) -> bool:

@@ -17,7 +17,7 @@ from sengu.models.base.files.edits import (
 )
 from sengu.models.base.files.errors import Mark
 from sengu.models.base.files.groups import Group
-from sengu.models.base.files.hosts import host_aliases, host_of, is_address
+from sengu.models.base.files.hosts import host_aliases, host_of, is_address, is_local
 from sengu.models.base.files.known_options import KnownOptions
 from sengu.models.base.files.options import Options
 from sengu.models.base.files.placeholders import is_placeholder
@@ -34,6 +34,9 @@ if TYPE_CHECKING:
     from sengu.models.assembly.configs.deployment import Deployment
     from sengu.models.assembly.configs.draft import Draft
     from sengu.models.assembly.configs.from_design import DesignFileBuilder
+
+_ON_SERVER: Final = "runs-on-server"
+"""The line by which a design says that a monitor shares a host with one of its servers."""
 
 MONITOR: Final = Options(
     "mysqlfailover.MysqlFailoverSpec",
@@ -77,11 +80,30 @@ def _unresolved_login_paths(deployment: Deployment, call: Directive) -> list[str
     ]
 
 
+def find_shared_server(deployment: Deployment, monitor: Config) -> tuple[str, Mark] | None:
+    """Return the MySQL server on whose host a monitor runs, and the position that shows it."""
+    if deployment.is_design:
+        line = monitor.root.last(_ON_SERVER)
+        return (line.value, line.mark) if line else None
+    inventory = deployment.inventory
+    hosts = deployment.places.get("mysqlfailover") or [inventory.find_host_for_file(monitor)]
+    for group in inventory.groups_of("mysql"):
+        for server in group.hosts:
+            if hosts[0] in inventory.aliases(server):
+                return server, monitor.root.section("master").mark
+    for line in (*monitor.root.each("master"), *monitor.root.each("slaves")):
+        for word in line.words[1:]:
+            if is_local(word) and not is_placeholder(word):
+                return host_of(word), line.mark
+    return None
+
+
 def _add(draft: Draft) -> None:
     """Add the monitor of a source and its replicas."""
     monitors = draft.deployment.of(MYSQLFAILOVER_FILES)
     if not monitors or "mysql" not in draft.blocks:
         return
+    draft.placeable.add("mysqlfailover")  # also if it is left out below
     if failures := draft.start_failures.of_rule("monitor-needs-gtids"):
         draft.start_failures.leave_out_manager("mysqlfailover", failures)
     if failures or len(draft.servers_of(STORE)) < 2:
@@ -236,6 +258,9 @@ def _to_configs(writer: DesignFileBuilder, store: str) -> Iterator[Config]:
         if monitor.of == store:
             path = ("mysqlfailover", name)
             lines = [writer.line(path, "master", f"{writer.design.mysql[store].master}:3306")]
+            servers = writer.design.mysql[store]
+            if monitor.host in (servers.master, *servers.slaves):
+                lines.append(writer.line([*path, "host"], _ON_SERVER, monitor.host))
             if any(MAKE_WRITABLE in actions for actions in monitor.hooks.values()):
                 lines.append(writer.line(path, "exec-after", MAKE_WRITABLE))
             yield writer.config(MYSQLFAILOVER_FILES, path, lines)

@@ -9,7 +9,7 @@ from sengu.models.base.files.directives import Directive
 from sengu.models.base.files.findings import Breach, rule
 from sengu.models.mysql.config import GTID_OPTIONS, is_mariadb, is_on, mysql_servers
 from sengu.models.mysql.instructions import READ_ONLY_WARNING, format_gtid_warning
-from sengu.models.mysqlfailover.config import MYSQLFAILOVER_FILES
+from sengu.models.mysqlfailover.config import MYSQLFAILOVER_FILES, find_shared_server
 
 if TYPE_CHECKING:
     from sengu.models.assembly.configs.deployment import Deployment
@@ -101,3 +101,18 @@ def promoted_slave_stays_read_only(deployment: Deployment) -> Iterator[Breach]:
             if line and is_on(line):
                 instead = "a script for --exec-after that sets read_only = OFF"
                 yield Breach(line.mark, f"{name.replace('-', '_')} = ON", instead)
+
+
+@rule(
+    "notice",
+    "mysqlfailover runs on a server that it watches",
+    happens="If that host fails while it is the master, the monitor is lost with it, so no replica "
+    "is promoted. A replica's host is safe only until that replica is promoted.",
+    source=f"{_TOOL}/command/failover_daemon.py",
+)
+def monitor_on_watched_server(deployment: Deployment) -> Iterator[Breach]:
+    """Find a monitor on the host of its master or of a replica."""
+    for monitor in deployment.of(MYSQLFAILOVER_FILES):
+        if shared := find_shared_server(deployment, monitor):
+            host, mark = shared
+            yield Breach(mark, f"mysqlfailover and MySQL on {host}", "a host without these servers")

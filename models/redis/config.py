@@ -97,14 +97,13 @@ def collect_servers(
     servers_with_files, masters = [], []
     placed = [*server_configs(inventory, configs)]
     for config in configs:
-        port = next(filter(None, map(config.root.last, _PORT)), None)
         replicaof = master_line(config.root)
         is_replica = replicaof is not None and len(replicaof.words) > 2
         address_lines = [line for key in ADDRESSES if (line := config.root.last(*key))]
         server = Server(
             next(own_aliases(config)),
             address_lines[:1] or ([config.root] if config.hosts else []),
-            port=port.value if port else "6379",
+            port=announced_port(config.root),
             first=False if is_replica else None,
             settings=config.root,
         )
@@ -168,6 +167,12 @@ def min_replicas_line(root: Directive, option: str = "to-write") -> Directive | 
     """Return ``min-replicas-to-write`` or ``-max-lag``, under its new or its old name."""
     lines = (root.last(f"min-{word}-{option}") for word in ("replicas", "slaves"))
     return next(_strip_comments(filter(None, lines)), None)
+
+
+def announced_port(root: Directive) -> str:
+    """Return the port by which Sentinel knows a server."""
+    line = next(filter(None, map(root.last, _PORT)), None)
+    return line.value if line else "6379"
 
 
 def master_line(root: Directive) -> Directive | None:

@@ -20,11 +20,16 @@ from sengu.models.sentinel.blockers import (
     shared_ids,
 )
 from sengu.models.sentinel.config import SENTINEL_FILES
+from sengu.models.sentinel.monitored_address import is_vanishing
 
 if TYPE_CHECKING:
     from sengu.models.assembly.configs.deployment import Deployment
 
 _DOCS: Final = "https://github.com/redis/redis-doc/blob/master/docs/management"
+_VANISHING_NAME_WARNING: Final = (
+    "a stopped container loses its name, and failing lookups can prevent the failover; fixed IP "
+    "addresses avoid that"
+)
 
 
 def _passwords_differ(first: Directive, second: Directive) -> bool:
@@ -159,7 +164,10 @@ def hostname_not_resolved(deployment: Deployment) -> Iterator[Breach]:
         # The entrypoint of a container often replaces the host name before Sentinel starts.
         may_start = blocker.config.instance is not None
         instead = "sentinel resolve-hostnames yes"
-        yield Breach(blocker.line.mark, blocker.values, instead, may_start=may_start)
+        breach = Breach(blocker.line.mark, blocker.values, instead, may_start=may_start)
+        if is_vanishing(deployment.inventory, blocker.config, blocker.line.words[3]):
+            breach = breach._replace(warnings=(_VANISHING_NAME_WARNING,))
+        yield breach
 
 
 @rule(

@@ -43,6 +43,7 @@ from sengu.models.sentinel.blockers import (
 from sengu.models.sentinel.config_peers import SentinelRoster
 from sengu.models.sentinel.container_settings import read_cli_settings, read_container_settings
 from sengu.models.sentinel.instructions import TUNED, iter_edits
+from sengu.models.sentinel.monitored_address import find_monitored_replica, find_vanishing_name
 
 if TYPE_CHECKING:
     from sengu.models.assembly.configs.config import Config
@@ -264,6 +265,7 @@ def _add_sentinels(draft: Draft, monitored: MonitoredMaster) -> bool:
         draft.guesses.append(f"that there are no other Sentinels ({reason})")
     if _is_blocked(draft, monitored):
         return False
+    _report_monitored_address(draft, monitored)
     blocks = draft.blocks.setdefault("sentinel", {})
     # The model has a separate process, with a unique name, for each master of a Sentinel.
     existing = sum(len(block["processes"].value) for block in blocks.values())
@@ -276,6 +278,21 @@ def _add_sentinels(draft: Draft, monitored: MonitoredMaster) -> bool:
         **draft.restart_option("redis-sentinel"),
     }
     return True
+
+
+def _report_monitored_address(draft: Draft, monitored: MonitoredMaster) -> None:
+    """Report what the model assumes of the monitored address: it resolves, and is a master's."""
+    if line := find_monitored_replica(draft.deployment, monitored.monitor):
+        host = monitored.monitor.words[3]
+        draft.decisive.append(f"that {host} is the master, despite {draft.place(line)}")
+    names = [name for file in monitored.files if (name := find_vanishing_name(draft, file))]
+    if fatal := next((name for name in names if name.failing_release), None):
+        draft.decisive.append(
+            f"that the name {fatal.name} outlives its server (otherwise Sentinel "
+            f"{fatal.failing_release} cannot fail over, {draft.place(fatal.line)})"
+        )
+    elif names:
+        draft.omitted.append(f"{draft.place(names[0].line)}: Sentinel's lookups of host names")
 
 
 def _list_settings(draft: Draft, monitored: MonitoredMaster) -> Iterator[ServerSettings]:

@@ -16,6 +16,7 @@ _VARIABLES: Final = {
     "port": ("MASTER_PORT(?:_NUMBER)?", "6379"),
     "quorum": ("QUORUM", "2"),
     "resolve-hostnames": ("RESOLVE_HOSTNAMES", "yes"),
+    "announce-hostnames": ("ANNOUNCE_HOSTNAMES", "no"),
     "down-after-milliseconds": ("DOWN_AFTER(?:_MILLISECONDS|_MS)?", "60000"),
     "failover-timeout": ("FAILOVER(?:_TIMEOUT)?", "180000"),
 }
@@ -48,7 +49,7 @@ def read_container_settings(container: Container) -> Iterator[Directive]:
         words = (name.value, host.value, port.value, quorum.value if quorum else "${QUORUM}")
         lines.append(Directive(("sentinel", "monitor", *words), (quorum or host).mark))
         for key, line in settings.items():
-            master = () if key == "resolve-hostnames" else (name.value,)
+            master = () if key.endswith("-hostnames") else (name.value,)
             lines.append(Directive(("sentinel", key, *master, line.value), line.mark))
     yield Directive((), container.mark, tuple(lines))
 

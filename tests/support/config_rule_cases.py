@@ -208,6 +208,21 @@ CASES = {
             **{host: f"bind {host}\n{SENTINEL_MONITOR}\nsentinel myid {host}" for host in (A, B)}
         ),
     ),
+    "hostname-may-vanish": Case(
+        {"values.yaml": "sentinel: {enabled: true}"},
+        "redis-node-0, with resolve-hostnames yes",
+        files(sentinel=f"sentinel resolve-hostnames yes\n{SENTINEL_MONITOR}\nsentinel myid a"),
+    ),
+    "hostname-blocks-failover": Case(
+        {"values.yaml": "sentinel: {enabled: true, image: {tag: 6.2.6}}"},
+        "redis-node-0, with announce-hostnames yes in 6.2.6",
+        {"values.yaml": "sentinel: {enabled: true, image: {tag: 6.2.7}}"},
+    ),
+    "sentinel-monitors-replica": Case(
+        files(sentinel=SENTINEL_MONITOR, redis=f"bind {A}\nreplicaof {B} 6379"),
+        f"shop: {A} has replicaof {B} 6379 (redis:2)",
+        files(sentinel=SENTINEL_MONITOR, redis=f"bind {B}\nreplicaof {A} 6379"),
+    ),
     "hostname-not-resolved": Case(
         files(sentinel="sentinel monitor shop db1 6379 2\nsentinel resolve-hostnames no"),
         "monitor db1, and no resolve-hostnames yes",
@@ -316,6 +331,11 @@ CASES = {
         files(monitor=f"{MONITOR.strip()} --exec-fail-check=check --master-fail-retry=9"),
         "--exec-fail-check and --master-fail-retry=9",
         files(monitor=f"{MONITOR.strip()} --exec-fail-check=check"),
+    ),
+    "monitor-on-watched-server": Case(
+        files(monitor=MONITOR.replace("db1", "localhost")),
+        "mysqlfailover and MySQL on localhost",
+        files(monitor=MONITOR),
     ),
     "promoted-slave-stays-read-only": Case(
         files(server="[mysqld]\nread_only", monitor=MONITOR),

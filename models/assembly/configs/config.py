@@ -41,6 +41,7 @@ class Instance:
         inputs: its Dockerfile and env files.
         uncertain, guesses: the assumptions made while reading its files; see `Inventory`.
         inventory: the first file of its Ansible inventory (an inventory may span several files).
+        extra_hosts: the names that Compose adds to the container's hosts file.
     """
 
     mark: Mark
@@ -52,6 +53,7 @@ class Instance:
     uncertain: tuple[str, ...] = ()
     guesses: tuple[str, ...] = ()
     inventory: str = ""
+    extra_hosts: tuple[str, ...] = ()
 
 
 @dataclass(frozen=True)

@@ -10,6 +10,8 @@ from collections.abc import Iterable, Sequence
 from dataclasses import replace
 from typing import TYPE_CHECKING, Any
 
+from sengu.models.application.config import APPLICATION_FILES
+from sengu.models.application.destinations import STORE_BLOCKS
 from sengu.models.assembly.configs.comparison import choose, merge_options, server_settings
 from sengu.models.assembly.configs.host_assignment import require_known_programs
 from sengu.models.assembly.configs.inventory import Inventory
@@ -84,6 +86,7 @@ class Draft(Inventory):
             self.run([require_known_programs])
             self._complete_paths()
             self._drop_unused_groups()
+            self._report_guessed_paths()
 
     def origin(self, *directives: Directive) -> str:
         """Return the files and lines of these directives, or "assumed" if they depend on a gap."""
@@ -126,6 +129,29 @@ class Draft(Inventory):
         for uses in (self.stores, self.service_resolvers):
             for target, use in uses.items():
                 uses[target] = choose_path(context, target, _strip_origins(use)) | use
+
+    def _report_guessed_paths(self) -> None:
+        """Report the path to each replicated store whose clients have no file.
+
+        Without any client file, the whole application is reported as a guess. Its path is then
+        named only if the servers' files offer none either.
+        """
+        has_client = bool(self.deployment.of(APPLICATION_FILES))
+        for kind, blocks in STORE_BLOCKS.items():
+            if any(writer.hosts for writer in self.writers(kind)):
+                continue
+            for store in self.groups_of(*blocks):
+                use = self.stores.get(store.name)
+                if use is None or len(store.hosts) < 2:
+                    continue
+                resolver = _strip_origins(use["resolver"])
+                if resolver == "hosts" and "haproxy" not in use:
+                    guess = f"that clients try each server of {store.name} until one is writable"
+                    self.guesses.append(guess)
+                    use["resolver"] = Sourced(resolver, f"{ASSUMED}, as no file routes the clients")
+                elif has_client and resolver not in ("consul", "system"):  # a lookup has its guess
+                    path = "HAProxy" if "haproxy" in use else f"the resolver {resolver}"
+                    self.guesses.append(f"that clients reach {store.name} through {path}")
 
     def _drop_unused_groups(self) -> None:
         """Remove programs that have no design block, and the hosts that run only such programs.

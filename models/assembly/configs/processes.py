@@ -217,6 +217,7 @@ class ContainerPrograms:
 
     def configs(self, instance: Instance) -> list[Config]:
         """Return the configuration of each program in the container."""
+        instance = replace(instance, extra_hosts=self.container.extra_hosts)
         configs = [self._merge_settings(program, instance) for program in self.programs]
         for config in configs:
             self._report_start_gaps(config)

@@ -47,6 +47,12 @@ class Container:
         """The position of the service."""
         return self.service.mark
 
+    @property
+    def extra_hosts(self) -> tuple[str, ...]:
+        """The names in Compose's ``extra_hosts``, which is a list or a mapping."""
+        listed = (re.split("[:=]", entry)[0] for entry in self.service.values("extra_hosts"))
+        return (*listed, *(line.words[0] for line in self.service.inside_of("extra_hosts")))
+
     @cached_property
     def commands(self) -> list[Command]:
         """The commands that the container runs, including those in its scripts."""

@@ -1,10 +1,11 @@
-"""Each fix that a rule suggests has been tried, and removes the finding."""
+"""Each fix that a rule suggests removes the finding, and was tried or is listed as untried."""
 
 from __future__ import annotations
 
 import ast
 import csv
 import inspect
+import re
 import sys
 
 import pytest
@@ -20,6 +21,7 @@ from sengu.models.kubernetes import rules as kubernetes
 from sengu.models.sentinel import pod_rules
 from sengu.models.vip_manager import rules as vip_manager
 from tests.support.paths import TESTS
+from tests.validation.advice.trial import NO_PROGRAM
 from tests.validation.advice.trials import TRIALS
 from tests.validation.advice.tuned import TUNED, Tuned
 
@@ -28,6 +30,15 @@ ELSEWHERE = {applications.__name__, connections.__name__, cloudnative_pg.__name_
 ELSEWHERE |= {kubernetes.__name__, vip_manager.__name__, path_rules.__name__, pod_rules.__name__}
 """What these write goes to clients of a database, or to an operator, whose own examples have it."""
 ELSEWHERE.add(lint.__name__)  # it recommends a value that another server already has
+UNTRIED = {name for name, trial in TRIALS.items() if trial.tried == NO_PROGRAM}
+TRIED_ON_CLIENTS = {
+    "no-socket-timeout",
+    "no-answer-timeout",
+    "no-connect-timeout",
+    "keeps-connections",
+    "takes-any-host",
+}
+"""The rules whose fixes are in ``fidelity/data/clients-advised``."""
 
 
 @pytest.mark.parametrize("name", TRIALS)
@@ -83,4 +94,15 @@ def test_the_current_fixes_were_tried_with_real_programs() -> None:
         tried = {row["trial"]: row["remedy"] for row in csv.DictReader(file)}
     advice = {name: trial.breaches(trial.files) for name, trial in TRIALS.items()}
     current = {name: recorded[name.partition(",")[0]].instead for name, recorded in advice.items()}
+    current |= dict.fromkeys(UNTRIED)  # these must have no row
     assert {name: tried.get(name) for name in current} == current, "run `sengu validate advice`"
+
+
+def test_the_reference_lists_each_untried_fix() -> None:
+    """If this fails, the manual claims a trial on a real program that never took place."""
+    with_trial = {name.partition(",")[0] for name in TRIALS} | TRIED_ON_CLIENTS
+    untried = {rule.name for rule in lint.RULES} - with_trial
+    untried |= {name.partition(",")[0] for name in UNTRIED}
+    page = (TESTS.parent / "docs/reference/rules.md").read_text(encoding="utf-8")
+    section = page.partition("## Untried fixes")[2].partition("\n## ")[0]
+    assert {*re.findall(r"`([a-z-]+)`", section)} == untried

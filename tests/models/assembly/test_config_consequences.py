@@ -229,6 +229,7 @@ ELSEWHERE = {
     # test_draft_agreement.py
     *("role-check-only-warns", "replica-deregistered"),
     "promoted-slave-stays-read-only",  # test_design_findings.py
+    "monitor-on-watched-server",  # test_monitor_placement.py
     "relay-log-discarded",  # test_orchestrator.py
     "down-after-too-short",  # test_sentinel_second_failover.py
 }
@@ -245,6 +246,9 @@ NOT_SIMULATED = {
     "a way that never works, or only to some servers": {
         *("check-misses-patroni", "servers-not-checked", "database-behind-http"),
         *("leader-out-of-reach", "timeout-as-text", "forwarder-misses-consul"),
+    },
+    "Sentinels know the master, and need no names": {
+        *("hostname-may-vanish", "hostname-blocks-failover", "sentinel-monitors-replica")
     },
     "clients of Galera never change the same row": {"several-nodes-written"},
     "replication by position is left out": {"failover-needs-gtids"},

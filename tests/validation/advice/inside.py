@@ -12,6 +12,7 @@ from typing import Final
 from tests.validation.advice.programs import submit_files
 from tests.validation.advice.proofs import PROOFS
 from tests.validation.advice.running import RefusedError, require_own_network
+from tests.validation.advice.trial import NO_PROGRAM
 from tests.validation.advice.trials import TRIALS
 from tests.validation.advice.tuned import REFUSED, TUNED
 
@@ -25,6 +26,8 @@ MISSING: Final = "not tried: the program is missing"
 def run_trials(root: Path) -> Iterator[dict[str, str]]:
     """Yield the result of each trial."""
     for name, trial in TRIALS.items():
+        if trial.tried == NO_PROGRAM:
+            continue
         remedy = trial.breaches(trial.files)[name.partition(",")[0]].instead
         files = trial.files, trial.followed
         yield {"trial": name, "remedy": remedy} | _submit(root / name, *files, trial.tried)

@@ -6,13 +6,12 @@ import re
 from collections.abc import Mapping
 from typing import Final
 
-from tests.validation.advice.trial import Change, Trial
+from tests.validation.advice.trial import NO_PROGRAM, Change, Trial
 
 MYSQLFAILOVER_DATA: Final = "mysqlfailover-real"
 
 GROUP_DATA: Final = "mysql-group"
 
-NO_PROGRAM: Final = "only in sengu"
 
 GROUP: Final = (
     "[mysqld]\nserver_id = 1\nsuper_read_only = ON\nplugin_load_add = group_replication.so\n"
@@ -90,7 +89,7 @@ TRIALS: Final[Mapping[str, Trial]] = {
             "SOURCE_AUTO_POSITION=0;",
         },
         (Change("replica.sql", "SOURCE_AUTO_POSITION=0", "SOURCE_AUTO_POSITION=1"),),
-        tried=ORCHESTRATOR_DATA,
+        tried=NO_PROGRAM,
     ),
     "replica-cannot-be-a-source": Trial(
         {
@@ -188,7 +187,12 @@ TRIALS: Final[Mapping[str, Trial]] = {
     "monitor-needs-gtids, MariaDB": Trial(
         {"my.cnf": "[mariadb]\nserver_id = 1\nsync_binlog = 1\n", "monitor.sh": MONITOR},
         (Change("monitor.sh", MONITOR, "", in_words=True),),
-        tried=MYSQLFAILOVER_DATA,
+        tried=NO_PROGRAM,
+    ),
+    "monitor-on-watched-server": Trial(
+        {"monitor.sh": MONITOR.replace("db1", "localhost")},
+        (Change("monitor.sh", "localhost", "db1", in_words=True),),
+        tried=NO_PROGRAM,
     ),
     "fail-check-with-retry": Trial(
         {"monitor.sh": MONITOR.replace("\n", " --exec-fail-check=check --master-fail-retry=9\n")},

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Final
 
-from tests.validation.advice.trial import A, B, C, Change, Trial
+from tests.validation.advice.trial import NO_PROGRAM, A, B, C, Change, Trial
 
 
 def _make_id(digit: str) -> str:
@@ -65,6 +65,9 @@ ROLE_CHECK: Final = CONSUL_SERVICE.replace('"7"', '"7s"').replace(
     'tcp = "localhost:6379"', 'args = ["sh", "-c", "redis-cli role | grep -q master || exit 2"]'
 )
 DEREGISTERS: Final = 'deregister_critical_service_after = "5m"\n    '
+
+_POD: Final = "redis-0.redis.shop.svc"
+_BY_POD_NAME: Final = f"sentinel resolve-hostnames yes\n{sentinel_file(host=_POD)}"
 
 TRIALS: Final[Mapping[str, Trial]] = {
     "role-check-only-warns": Trial(
@@ -164,6 +167,22 @@ TRIALS: Final[Mapping[str, Trial]] = {
             for name, host in (("one", A), ("two", B))
         },
         (Change("two.conf", f"sentinel myid {_make_id('a')}\n", "", in_words=True),),
+    ),
+    "hostname-may-vanish": Trial(
+        {"sentinel.conf": _BY_POD_NAME},
+        (Change("sentinel.conf", _POD, A, in_words=True),),
+        tried=NO_PROGRAM,
+    ),
+    "hostname-blocks-failover": Trial(
+        {"sentinel.conf": f"{_BY_POD_NAME}sentinel announce-hostnames yes\n"},
+        (Change("sentinel.conf", _POD, A, in_words=True),),
+        {"redis": "6.2.6"},
+        tried=NO_PROGRAM,
+    ),
+    "sentinel-monitors-replica": Trial(
+        {"sentinel.conf": sentinel_file(host=B), "redis.conf": f"{REPLICA}bind {B}\n"},
+        (Change("sentinel.conf", B, A, in_words=True),),
+        tried=NO_PROGRAM,
     ),
     "hostname-not-resolved": Trial(
         {"sentinel.conf": sentinel_file(host="localhost")},

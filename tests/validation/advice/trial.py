@@ -17,6 +17,9 @@ from sengu.models.base.files.findings import Breach
 A, B, C, D = HOSTS = ("192.0.2.11", "192.0.2.12", "192.0.2.13", "192.0.2.14")
 _SITES: Final = {A: "east", B: "east", C: "west", D: "north"}
 
+NO_PROGRAM: Final = "only in sengu"
+"""The ``tried`` of a fix that no real program has run. The reference lists it as untried."""
+
 
 class Change(NamedTuple):
     """A replacement of ``old`` with ``new`` in a file."""

@@ -21,13 +21,12 @@ from tests.validation.advice.mysql_trials import (
     GROUP_DATA,
     MONITOR,
     MYSQLFAILOVER_DATA,
-    NO_PROGRAM,
     ORCHESTRATOR_DATA,
     ORCHESTRATOR_FILES,
 )
 from tests.validation.advice.patroni_trials import SECOND, patroni_file
 from tests.validation.advice.redis_trials import CLUSTERED, NODES, SENTINEL_CONF, sentinel_file
-from tests.validation.advice.trial import A, B, parse_files
+from tests.validation.advice.trial import NO_PROGRAM, A, B, parse_files
 
 
 class Tuned(NamedTuple):

@@ -52,7 +52,7 @@ CHART_KEYS: Final = re.compile(
 
 _BITNAMI_KEYS: Final = (
     r"architecture|master|primary|replica|sentinel|count|replicaCount|\w*[cC]onfiguration|quorum"
-    r"|downAfterMilliseconds|failoverTimeout|(?:master|primary)Set"
+    r"|downAfterMilliseconds|failoverTimeout|(?:master|primary)Set|useHostnames"
 )
 _REDIS_HA_KEYS: Final = r"replicas|redis|sentinel|\w*[pP]assword|authKey"
 """The keys that are read here or are harmless; any other key is reported.
@@ -94,15 +94,20 @@ def _bitnami_pods(name: str, section: Directive, key: str, default: int) -> PodS
     anti_affinity = (
         () if section.inside_of("affinity") else presets.get(preset.value if preset else "soft", ())
     )
-    persistence = section.at("persistence", "enabled")
     return replace(
         pods,
         name_pattern=rf"(?:.+-)?{pods.name_pattern}",
         spread=(*pods.spread, *anti_affinity),
         remedy="podAntiAffinityPreset: hard, without a custom affinity",
         budget=section.last("pdb"),
-        unsimulated=(_VOLATILE,) if persistence is not None and not is_enabled(persistence) else (),
+        unsimulated=_describe_persistence(section),
     )
+
+
+def _describe_persistence(*sections: Directive) -> tuple[str, ...]:
+    """Return a note if any of these sections disables the data volume."""
+    switches = filter(None, (section.at("persistence", "enabled") for section in sections))
+    return () if all(map(is_enabled, switches)) else (_VOLATILE,)
 
 
 def _bitnami_redis_files(values: Directive, release: str) -> Iterator[PodFile]:
@@ -117,6 +122,7 @@ def _bitnami_redis_files(values: Directive, release: str) -> Iterator[PodFile]:
     is_standalone = values.values("architecture") == ("standalone",)
     if is_standalone or not is_enabled(sentinel.last("enabled")):
         master = _bitnami_pods(f"{name}-{first}", values.section(first), "count", 1)
+        servers = [values.section(first)] if is_standalone else [values.section(first), replica]
         others = 0 if is_standalone else min(read_int(replica.last("replicaCount"), 3), 99)
         pods = replace(
             master,
@@ -124,7 +130,7 @@ def _bitnami_redis_files(values: Directive, release: str) -> Iterator[PodFile]:
             name_pattern=rf"(?:.+-)?{re.escape(name)}-(?:{first}|replicas)-\d+",
             scale_up_setting="architecture: replication, with sentinel.enabled: true",
             budget=None,
-            unsimulated=(*master.unsimulated, *unknown),
+            unsimulated=(*_describe_persistence(*servers), *unknown),
         )
         yield from pod_files.redis_files(
             pods, [*common, *parse_redis_lines(values.at(first, "configuration"))]
@@ -132,6 +138,9 @@ def _bitnami_redis_files(values: Directive, release: str) -> Iterator[PodFile]:
         return
     pods = _bitnami_pods(f"{name}-node", replica, "replicaCount", 3)
     pods = replace(pods, hands_over="safely", unsimulated=(*pods.unsimulated, *unknown))
+    pods = replace(
+        pods, sentinel_version=pod_files.parse_tag_version(sentinel.text("image", "tag"))
+    )
     policy = replica.last("podManagementPolicy")
     if (
         policy
@@ -148,7 +157,19 @@ def _bitnami_redis_files(values: Directive, release: str) -> Iterator[PodFile]:
         "failover-timeout": sentinel.last("failoverTimeout") or 180000,
     }
     master_name = sentinel.text(f"{first}Set") or f"my{first}"
-    yield from pod_files.sentinel_files(pods, pods.pods[0], master_name, options)
+    hostnames = _bitnami_hostname_lines(values)
+    yield from pod_files.sentinel_files(pods, pods.pods[0], master_name, options, hostnames)
+
+
+def _bitnami_hostname_lines(values: Directive) -> Iterator[Directive]:
+    """Yield the options with which Sentinel uses the pods' names (``scripts-configmap.yaml``)."""
+    switch = values.last("useHostnames")
+    if switch is not None and not is_enabled(switch):
+        return
+    mark = (switch or values.section("sentinel")).mark
+    for option in ("resolve-hostnames", "announce-hostnames"):
+        if f"sentinel {option} no" not in values.text("sentinel", "configuration"):
+            yield directive(mark, "sentinel", option, "yes")
 
 
 def _bitnami_redis_cluster_files(values: Directive, release: str) -> Iterator[PodFile]:
@@ -158,6 +179,7 @@ def _bitnami_redis_cluster_files(values: Directive, release: str) -> Iterator[Po
         max(read_int(cluster.last("replicas"), 1), 0),
     )
     pods = replace(_bitnami_pods(name, values.section("redis"), "", count), mark=cluster.mark)
+    pods = replace(pods, unsimulated=_describe_persistence(values))
     server = values.last("valkey") or values.section("redis")
     switch = server.last("useAOFPersistence") or directive(cluster.mark, "useAOFPersistence", "yes")
     appendonly = directive(switch.mark, "appendonly", "yes" if is_enabled(switch) else "no")
@@ -263,6 +285,7 @@ def _bitnami_mysql_files(values: Directive, release: str) -> Iterator[PodFile]:
         store="mysql",
         pods=(*first.pods, *replicas.pods),
         scale_up_setting="",
+        unsimulated=first.unsimulated or replicas.unsimulated,
         budget=None,
     )
     yield next(pod_files.mysql_files(pods, primary.last("configuration")))

@@ -27,8 +27,10 @@ from sengu.models.base.files.values import is_enabled, read_int
 from sengu.models.cloudnative_pg.config import CLOUDNATIVE_PG_FILES, UNSIMULATED
 from sengu.models.kubernetes.config import MANIFESTS
 from sengu.models.kubernetes.pods import (
+    NO_VOLUME,
     NODE,
     PREFERS_NODES,
+    REDIS_OPERATOR,
     ZONE,
     PodSet,
     Spread,
@@ -180,7 +182,10 @@ def _spotahome_files(resource: Directive, spec: Directive, name: str) -> Iterato
         return replace(pods, group=name, spread=(*pods.spread, *custom))
 
     redis, sentinel = (spec.section(key) for key in ("redis", "sentinel"))
-    servers = replace(make_pod_set(redis, "rfr"), hands_over="plain")
+    notes = [REDIS_OPERATOR]
+    if redis.at("storage", "persistentVolumeClaim") is None:  # see getRedisDataVolume
+        notes.append(NO_VOLUME)
+    servers = replace(make_pod_set(redis, "rfr"), hands_over="plain", unsimulated=tuple(notes))
     saves = [directive(servers.mark, "save", *rule) for rule in ((900, 1), (300, 10))]
     yield from pod_files.redis_files(
         servers, [*saves, *parse_redis_lines(*redis.each("customConfig"))]

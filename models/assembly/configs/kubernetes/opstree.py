@@ -24,7 +24,14 @@ from sengu.models.assembly.configs.kubernetes.pod_files import (
 from sengu.models.base.files.directives import Directive
 from sengu.models.base.files.sourced import as_name
 from sengu.models.base.files.values import is_enabled
-from sengu.models.kubernetes.pods import PodSet, enabled_paths, pod_names, read_spread
+from sengu.models.kubernetes.pods import (
+    NO_VOLUME,
+    REDIS_OPERATOR,
+    PodSet,
+    enabled_paths,
+    pod_names,
+    read_spread,
+)
 
 INCLUDE: Final = "redisConfig.additionalRedisConfig"
 """The directive that stands for a ConfigMap. It is reported if that ConfigMap is not provided."""
@@ -49,10 +56,13 @@ def redis_files(resource: Directive, spec: Directive, name: str) -> Iterator[Pod
     )
     claim = spec.section("storage", "volumeClaimTemplate", "spec")
     persistence = claim if claim.inside else None
+    pods = _note_omissions(pods, has_volume=persistence is not None)
     yield from pod_files.redis_files(pods, _list_settings(spec, spec, persistence))
     if sentinel is not None:
         sentinel_pods = numbered_pod_set("redis", f"{name}-s", sentinel, "size", 3)
-        yield from _configure_sentinels(sentinel_pods, name, "mymaster", sentinel)
+        yield from _configure_sentinels(
+            sentinel_pods, name, "mymaster", sentinel, sentinel.text("image")
+        )
 
 
 def cluster_files(resource: Directive, spec: Directive, name: str) -> Iterator[PodFile]:
@@ -70,8 +80,17 @@ def cluster_files(resource: Directive, spec: Directive, name: str) -> Iterator[P
     pods = PodSet(
         "redis", name, (*settings,), spec.mark, pattern, read_spread(spec), hands_over="safely"
     )
+    pods = _note_omissions(pods, has_volume=persistence is not None)
     leaders = pod_count(spec.at("redisLeader", "replicas"), size)
     return pod_files.redis_cluster_files(pods, leaders, settings)
+
+
+def _note_omissions(pods: PodSet, *, has_volume: bool) -> PodSet:
+    """Note the operator, and a missing volume: ``statefulset.go`` adds one only for persistence."""
+    notes = [REDIS_OPERATOR] if len(pods.pods) > 1 else []
+    if not has_volume:
+        notes.append(NO_VOLUME)
+    return replace(pods, unsimulated=tuple(notes))
 
 
 def _list_settings(
@@ -95,13 +114,14 @@ def sentinel_files(resource: Directive, spec: Directive, name: str) -> Iterator[
     config = spec.section("redisSentinelConfig")
     pods = numbered_pod_set("redis", f"{name}-sentinel", spec, "clusterSize", 3)
     replication = as_name(config.text("redisReplicationName") or name)
+    image = spec.text("kubernetesConfig", "image")
     return _configure_sentinels(
-        pods, replication, config.text("masterGroupName") or "myMaster", config
+        pods, replication, config.text("masterGroupName") or "myMaster", config, image
     )
 
 
 def _configure_sentinels(
-    pods: PodSet, replication: str, name: str, config: Directive
+    pods: PodSet, replication: str, name: str, config: Directive, image: str
 ) -> Iterator[PodFile]:
     options = {
         "quorum": config.last("quorum") or 2,
@@ -110,4 +130,10 @@ def _configure_sentinels(
     }
     unsimulated = enabled_paths(config, "additionalSentinelConfig")
     pods = replace(pods, group=replication, scale_up_setting="", unsimulated=unsimulated)
-    return pod_files.sentinel_files(pods, f"{replication}-0", name, options)
+    pods = replace(pods, sentinel_version=pod_files.parse_tag_version(image))
+    hostnames = (
+        directive(line.mark, "sentinel", f"{verb}-hostnames", line.value)
+        for verb in ("resolve", "announce")
+        for line in config.each(f"{verb}Hostnames")
+    )
+    return pod_files.sentinel_files(pods, f"{replication}-0", name, options, hostnames)

@@ -43,7 +43,7 @@ from sengu.models.base.files.errors import SpecError
 from sengu.models.base.files.gaps import Gap, report_gap
 from sengu.models.base.files.placeholders import is_placeholder
 from sengu.models.kubernetes.config import MANIFESTS
-from sengu.models.kubernetes.pods import NODE, PodSet
+from sengu.models.kubernetes.pods import NO_VOLUME, NODE, PodSet
 from sengu.models.patroni.config import PATRONI_FILES
 from sengu.models.redis.config import REDIS_FILES, master_line
 from sengu.models.redis_cluster.config import CLUSTER_NODES
@@ -205,7 +205,10 @@ def _cluster_files(
     if sentinels and not sentinels[0].root.last("sentinel", "monitor"):
         guesses += ("that the Sentinel quorum is a majority (no sentinel monitor found)",)
     servers = [member for member in cluster if not is_sentinel_only(member)]
-    pods = sentinel_pods = _merge_pod_sets(servers, guesses)
+    pods = _merge_pod_sets(servers, guesses)
+    if not all(server.has_lasting_volume for server in servers):
+        pods = replace(pods, unsimulated=(NO_VOLUME,))
+    sentinel_pods = pods
     if sentinel_workloads := [*filter(is_sentinel_only, cluster)]:
         sentinel_pods = replace(
             _merge_pod_sets(sentinel_workloads, ()), group=pods.group, scale_up_setting=""

@@ -55,6 +55,9 @@ _IMPLIED: Final = (
 )
 """Settings implied by the bus port of Redis Cluster, and by Galera's port or name."""
 
+_POD_VOLUMES: Final = ("emptyDir", "ephemeral", "configMap", "secret", "projected", "downwardAPI")
+"""The kinds of volume that keep no data beyond the life of their pod."""
+
 _WEB_PORTS: Final = {"80", "443", "3000", "5000", "8000", "8080"}
 
 
@@ -110,6 +113,13 @@ class Workload:
     def pods(self) -> tuple[str, ...]:
         """The names of the workload's pods."""
         return self.pod_set.pods
+
+    @property
+    def has_lasting_volume(self) -> bool:
+        """Whether any volume may keep data when a pod is deleted."""
+        kinds = {line.words[0] for volume in self.spec.each("volumes") for line in volume.inside}
+        claims = self.root.section("spec", "volumeClaimTemplates")
+        return bool(claims.inside or claims.value or kinds - {"name", *_POD_VOLUMES})
 
     @cached_property
     def first_pod_containers(self) -> list[ContainerPrograms]:

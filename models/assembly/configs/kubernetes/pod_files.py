@@ -75,6 +75,12 @@ def numbered_pod_set(
     )
 
 
+def parse_tag_version(image: str) -> str:
+    """Return the version at the start of an image's tag, or of a bare tag; empty if it has none."""
+    match = re.search(r"(?:^|:)v?(\d+(?:\.\d+)+)[^:/]*$", image.partition("@")[0])
+    return match[1] if match else ""
+
+
 def parse_redis_lines(*texts: Directive | None) -> list[Directive]:
     """Parse these values as ``redis.conf``; each line gets the position of its value."""
     return [
