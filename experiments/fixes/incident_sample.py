@@ -41,6 +41,9 @@ _DURATIONS_S: Final = 10.0, 60.0, 1500.0
 _UNRECOVERED_S: Final = 86_400.0
 """Heuristic: the downtime that counts for an incident from which a design does not recover."""
 
+_MIN_USES: Final = 3
+"""Saving a world costs about as much as building another, so it pays from the third incident."""
+
 _QUANTILES: Final = [1 - 2 ** (-step / 16) for step in range(1, 480)]
 _COLUMNS: Final = [MEASURED.index(harm) for harm in WEIGHTS_S]
 _WEIGHTS: Final = np.array([*WEIGHTS_S.values()])
@@ -101,17 +104,21 @@ class IncidentSample:
     """The sample of one annual estimate; ``cases`` is empty if that is from whole years.
 
     A harm is a vector with the entries of `WEIGHTS_S`, each weighted as seconds of downtime.
+    ``settings`` are the overrides of the design that the estimate describes.
     """
 
-    def __init__(self, evaluator: FixEvaluator, year: YearlyTotal) -> None:
+    def __init__(self, evaluator: FixEvaluator, year: YearlyTotal, settings: Settings = ()) -> None:
+        self.settings = settings
+        self._design = evaluator.require(Scenario(settings))
         self._evaluator = evaluator
         self._harms: dict[tuple[Settings, int], Floats] = {}
         self._sources: dict[Settings, dict[str, IncidentSource]] = {}
         self._originals = {fault.name: fault.source for fault in year.faults}
         self._per_year = np.zeros(0)
+        self._uses = Counter[Setup]()
         self.cases: list[Case] = []
         if isinstance(year.distribution, DrawnYears) and any(map(year.mean_of, WEIGHTS_S)):
-            singles = _list_rows(year.distribution, evaluator.design.spec)
+            singles = _list_rows(year.distribution, self._design)
             self._draw(year, [*singles, *_list_pairs(year.distribution)])
 
     def _draw(self, year: YearlyTotal, rows: Sequence[_Row]) -> None:
@@ -124,13 +131,13 @@ class IncidentSample:
             per_year = row.per_year * count / (SIZE * probabilities[index])
             alike[row.kind].append(row._replace(per_year=per_year))
         drawn = [*map(_merge, alike.values())]
-        self.cases = [_make_case(row, year, self._evaluator.design.spec) for row in drawn]
+        self.cases = [_make_case(row, year, self._design) for row in drawn]
         self._per_year = np.array([row.per_year for row in drawn])
 
         # In another state, an incident can do far more harm. It must not outweigh the others.
         expected_s = self._per_year * [row.harms_s.sum() for row in drawn]
         limits_s = np.maximum(expected_s, expected_s.mean())
-        replayed_s = self.measure(()).sum(axis=1)
+        replayed_s = self.measure(self.settings, self.settings).sum(axis=1)
         excessive = replayed_s > limits_s
         self._per_year[excessive] *= limits_s[excessive] / replayed_s[excessive]
 
@@ -157,8 +164,13 @@ class IncidentSample:
             for number in self._select_affected(settings, base, missing):
                 if incident := self._make_incident(settings, self.cases[number]):
                     incidents[settings, number] = incident
-        harms = self._evaluator.map_over(_simulate, [*incidents.values()])
+        self._uses.update(incident.setup for incident in incidents.values())
+        harms = self._evaluator.map_over(_simulate, [*map(self._share_world, incidents.values())])
         self._harms.update(zip(incidents, harms, strict=True))
+
+    def _share_world(self, incident: Incident) -> Incident:
+        is_shared = self._uses[incident.setup] >= _MIN_USES
+        return incident._replace(history=History(0, is_shared=is_shared))
 
     def _select_affected(self, settings: Settings, base: Settings, numbers: list[int]) -> list[int]:
         """Drop the cases that touch only data stores in which two designs do not differ."""
@@ -188,7 +200,7 @@ class IncidentSample:
             return None
         setup = Setup(design, evaluator.profile, evaluator.seeds.start)
         first = self._spare_new_hosts(case.first, sources[case.first.source])
-        return Incident(setup, frozenset(), History(0, is_shared=False), first, case.second)
+        return Incident(setup, frozenset(), History(0), first, case.second)
 
     def _spare_new_hosts(self, injection: Injection, source: IncidentSource) -> Injection:
         """Draw whether a partial fault of a site affects the hosts that a change has put there."""

@@ -18,7 +18,7 @@ from sengu.experiments.fixes.remedies import add_fixes, evaluate
 from sengu.experiments.fixes.residual import Residual, find_residual
 from sengu.experiments.fixes.screening import replay_worst
 from sengu.experiments.fixes.search import MAX_STEPS, Steps, StepSearch
-from sengu.experiments.fixes.steps import check_step
+from sengu.experiments.fixes.steps import PlanStep, check_step
 from sengu.experiments.fmea.annual_effect import AnnualEffect, weigh_year
 from sengu.experiments.fmea.changes import is_reduced, measure_trials
 from sengu.experiments.fmea.evaluator import FixEvaluator, Scenario, Settings
@@ -55,6 +55,12 @@ class Plan:
         """The overrides of all steps."""
         return self.steps[-1].settings if self.steps else ()
 
+    @property
+    def purchases(self) -> tuple[int, int]:
+        """The sites and the hosts that the steps add."""
+        sites = sum(step.remedy.added_sites for step in self.steps)
+        return sites, sum(step.remedy.added_hosts for step in self.steps)
+
     def merge(self, count: int) -> ProposedChange:
         """Return the first steps as one change."""
         return reduce(combine, (step.remedy.change for step in self.steps[:count]))
@@ -76,6 +82,8 @@ def plan_changes(
     plan = Plan()
     if year and any(finding.is_flaw for finding in findings):
         plan = _rank_steps(evaluator, findings, year, on_plan)
+        on_plan(plan)
+        plan = _repair(evaluator, plan, findings)
         on_plan(plan)
     plan = _match_findings(evaluator, plan, findings[:SHOWN])
     if with_others or not plan.steps:
@@ -151,15 +159,42 @@ def _rank_steps(
     with show_phase("alternative changes") as set_share:
         steps = search.follow(fork)
     other = _confirm(evaluator, steps, least=len(fork.steps) + 1)
-    return other if other.effect and weigh_year(other.effect.after) < limit_s else plan
+    return _choose_branch(plan, other, limit_s)
+
+
+def _choose_branch(first: Plan, other: Plan, limit_s: float) -> Plan:
+    """Prefer the other plan if its harm is below a limit, or if it is both cheaper and better."""
+    if first.effect and other.purchases < first.purchases:
+        limit_s = weigh_year(first.effect.after)
+    return other if other.effect and weigh_year(other.effect.after) < limit_s else first
+
+
+def _repair(evaluator: FixEvaluator, plan: Plan, findings: Sequence[Finding]) -> Plan:
+    """Add a step against a harm that the others raise. Only their own year has its incidents."""
+    if plan.effect is None or not plan.effect.losses:
+        return plan
+    with show_phase("one more change"):
+        sample = IncidentSample(evaluator, plan.effect.after, plan.settings)
+        step = StepSearch(evaluator, sample, findings).find_repair(plan.steps)
+    if step is None:
+        return plan
+    effect = estimate_effect(evaluator, step.settings)
+    own = AnnualEffect(plan.effect.after, effect.after)
+    if {*own.gains}.isdisjoint(plan.effect.losses) or not _is_worth_making([step], own):
+        return plan
+    return Plan((*plan.steps, step._replace(annual_cost=own.cost)), effect)
+
+
+def _is_worth_making(steps: Sequence[PlanStep], effect: AnnualEffect) -> bool:
+    hosts = sum(step.remedy.added_hosts for step in steps)
+    return effect.net_gain_s > 0 and not effect.find_objection(hosts)
 
 
 def _confirm(evaluator: FixEvaluator, steps: Steps, least: int = 1) -> Plan:
     """Estimate a year with some steps, and drop the last until they are worth making together."""
     while len(steps) >= least:
         effect = estimate_effect(evaluator, steps[-1].settings)
-        hosts = sum(step.remedy.added_hosts for step in steps)
-        if effect.net_gain_s > 0 and not effect.find_objection(hosts):
+        if _is_worth_making(steps, effect):
             return Plan(steps, effect)
         steps = steps[:-1]
     return Plan()

@@ -16,6 +16,7 @@ from sengu.experiments.fixes.candidates import proposed_changes, undoes
 from sengu.experiments.fixes.changed_design import ChangedEvaluator
 from sengu.experiments.fixes.incident_sample import IncidentSample, draw_systematically
 from sengu.experiments.fixes.redundancy import find_new_fatal_losses, list_redundant_variants
+from sengu.experiments.fixes.tiebreakers import lacks_vote
 from sengu.experiments.fmea.annual_effect import price_hosts_s
 from sengu.experiments.fmea.evaluator import Scenario, Settings
 from sengu.experiments.study.analysis.materiality import ANNUAL_SHARE
@@ -83,6 +84,7 @@ class Race:
         self._evaluator = evaluator
         self._ineffective = ineffective
         self._proposed = {change.settings for change in proposed_changes(evaluator.design.spec)}
+        self._original_s = sample.measure(sample.settings).sum(axis=0)
         self._harms_s = sample.measure(evaluator.settings)
         self._left_s = self._harms_s.sum(axis=1)
         self.left_s = float(self._left_s.sum())
@@ -160,6 +162,8 @@ class Race:
         """Yield the forms of a change that add no single point of failure."""
         evaluator = self._evaluator
         for variant in list_redundant_variants(evaluator, finalist.change, self._is_allowed):
+            if variant != finalist.change and lacks_vote(evaluator, variant):
+                continue
             fatal = find_new_fatal_losses(evaluator, variant, evaluator.design.spec.sites)
             yield Finalist(variant, finalist.gain_s, is_fragile=bool(fatal), stage="completed")
 
@@ -170,12 +174,13 @@ class Race:
     def _measure_gain_s(self, change: ProposedChange) -> float:
         """Return the net gain of a change on all incidents; 0 if that is not worth a step."""
         gains_s = (self._harms_s - self._measure(change)).sum(axis=0)
-        original_s = float(self._sample.measure(()).sum())
+        original_s = float(self._original_s.sum())
         hosts = len(change.new_hosts) + change.adds_site  # Heuristic: a site counts as a host.
         least_s = max(_MIN_SHARE_LEFT * self.left_s, price_hosts_s(hosts, original_s))
         net_s = float(gains_s.sum())
         return net_s if net_s >= least_s and self._is_material(gains_s) else 0.0
 
     def _is_material(self, gains_s: Floats) -> bool:
-        original_s = self._sample.measure(()).sum(axis=0)
-        return bool((gains_s > np.maximum(_MIN_SHARE * original_s, NEGLIGIBLE["down_s"])).any())
+        return bool(
+            (gains_s > np.maximum(_MIN_SHARE * self._original_s, NEGLIGIBLE["down_s"])).any()
+        )

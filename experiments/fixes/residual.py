@@ -78,6 +78,7 @@ class Residual(NamedTuple):
         costs: the most serious first. Annual figures omit those without a rate.
         unlisted: the new parts that never fail in the annual figures.
         has_sites: the design has several sites.
+        trade_off: the `PlanStep.annual_cost` of the last step, as a sentence; or empty.
     """
 
     errors: tuple[str, ...]
@@ -85,6 +86,7 @@ class Residual(NamedTuple):
     costs: tuple[RemainingCost, ...]
     unlisted: UnlistedTargets
     has_sites: bool
+    trade_off: str = ""
 
     @property
     def survival(self) -> str:
@@ -103,6 +105,8 @@ class Residual(NamedTuple):
         """Yield the sentences that follow the annual figures; by default only the main costs."""
         if self.unlisted.targets:
             yield self.unlisted.text
+        if self.trade_off:
+            yield self.trade_off
         yield self.survival
         for error in self.errors:
             yield f"Remaining error: {error}"
@@ -136,6 +140,7 @@ class Residual(NamedTuple):
                 }
                 for cost in self.costs
             ],
+            "trade_off": self.trade_off,
             "unlisted_targets": [*self.unlisted.targets],
         }
 
@@ -145,12 +150,14 @@ def find_residual(evaluator: FixEvaluator, steps: Sequence[PlanStep]) -> Residua
     settings = steps[-1].settings
     design = evaluator.require(Scenario(settings))
     costs = _find_costs(evaluator, steps)
+    annual_cost = steps[-1].annual_cost
     return Residual(
         errors=_list_errors(design),
         fatal=_find_fatal_losses(evaluator, settings, costs),
         costs=costs,
         unlisted=find_unlisted(evaluator.design.spec, design, evaluator.profile),
         has_sites=len(design.sites) > 1,
+        trade_off=annual_cost and f"Cost of step {len(steps)}: per year, {annual_cost}.",
     )
 
 

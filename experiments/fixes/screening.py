@@ -129,11 +129,7 @@ def propose_tiebreakers(finding: Finding, evaluator: FixEvaluator) -> ProposedCh
     """Return a third site for all that decides a failover, if that affects the loss of a site."""
     if finding.harm != "outage" or finding.fault.sort != "site":
         return None
-    change = plan_third_site(
-        evaluator.design.spec,
-        finding.fault.target,
-        lambda settings: evaluator.build(Scenario(settings)),
-    )
+    change = plan_third_site(evaluator, finding.fault.target)
     return change if change and _has_effect(finding, evaluator, change) else None
 
 

@@ -13,7 +13,7 @@ from sengu.experiments.fixes.incident_sample import IncidentSample
 from sengu.experiments.fixes.ranking import Ineffective, Race
 from sengu.experiments.fixes.remedies import RemedySearch, list_new_losses
 from sengu.experiments.fixes.steps import PlanStep, check_step
-from sengu.experiments.fixes.tiebreakers import plan_third_site
+from sengu.experiments.fixes.tiebreakers import give_votes
 from sengu.experiments.fmea.annual_effect import HOST_GAIN_S
 from sengu.experiments.fmea.changes import is_reduced
 from sengu.experiments.fmea.evaluator import FixEvaluator, Scenario
@@ -51,7 +51,7 @@ class StepSearch:
         evaluator: FixEvaluator,
         sample: IncidentSample,
         findings: Sequence[Finding],
-        on_step: Callable[[Steps], object],
+        on_step: Callable[[Steps], object] = lambda steps: None,
     ) -> None:
         self._evaluator = evaluator
         self._sample = sample
@@ -73,6 +73,15 @@ class StepSearch:
         """Return the steps on the other branch of the fork."""
         step = fork.check_other()
         return self.extend((*fork.steps, step)) if step else ()
+
+    def find_repair(self, steps: Steps) -> PlanStep | None:
+        """Return one more step on the existing sites, even beyond `MAX_STEPS`."""
+        evaluator = self._apply(steps)
+        race = Race(self._sample, evaluator, self._ineffective)
+        if not race.can_gain:
+            return None
+        race.enter(change for change in self._list_candidates(evaluator) if not change.adds_site)
+        return self._check_winners(race, evaluator)
 
     def _apply(self, steps: Steps) -> ChangedEvaluator:
         return ChangedEvaluator(self._evaluator, steps[-1].settings if steps else ())
@@ -130,10 +139,7 @@ class StepSearch:
         ]
         if self.fork:
             return [change for change in changes if not change.adds_site]
-        for site in design.sites:
-            if moves := plan_third_site(design, site, lambda new: evaluator.build(Scenario(new))):
-                changes.append(moves)
-        return changes
+        return give_votes(evaluator, changes)
 
     def _find_compounds(self, race: Race, evaluator: ChangedEvaluator) -> list[ProposedChange]:
         """Search once for the fix of each finding that costs far more than the winner gains.

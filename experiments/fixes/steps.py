@@ -52,12 +52,14 @@ class PlanStep(NamedTuple):
         settings: the overrides of the original design, including the earlier steps.
         example: None if neither a finding nor a single fault shows the gain.
         completed_by: the number of a later step that removes its most serious cost; or 0.
+        annual_cost: for a step against a harm that the others raise, what rises in turn; a clause.
     """
 
     remedy: Remedy
     settings: Settings
     example: Example | None
     completed_by: int = 0
+    annual_cost: str = ""
 
 
 def check_step(

@@ -5,12 +5,19 @@ Users need all their data stores and the naming service, so moving only one may 
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator, Sequence
 from typing import TYPE_CHECKING, Final, NamedTuple
 
 from sengu.experiments.fixes.candidates import join_compatible, proposed_changes
+from sengu.experiments.fmea.evaluator import FixEvaluator, Scenario
 from sengu.experiments.fmea.violations import count_violations
-from sengu.models.base.changes import describe_location, is_voter, new_host, unused_site_name
+from sengu.models.base.changes import (
+    combine,
+    describe_location,
+    is_voter,
+    new_host,
+    unused_site_name,
+)
 from sengu.models.base.system import ProposedChange
 
 if TYPE_CHECKING:
@@ -28,21 +35,42 @@ class _Monitor(NamedTuple):
     setting: str
 
 
-def plan_third_site(
-    design: DesignSpec, site: str, build: Callable[[tuple[str, ...]], DesignSpec | None]
-) -> ProposedChange | None:
+def give_votes(evaluator: FixEvaluator, changes: Sequence[ProposedChange]) -> list[ProposedChange]:
+    """Return the candidates for a step, in which a new site gets a vote if one can move there.
+
+    A site without a vote can gain more as a first step, but the design ends worse.
+    """
+    joint = [
+        *filter(None, (plan_third_site(evaluator, site) for site in evaluator.design.spec.sites))
+    ]
+    moves = [move for move in joint or changes if _gains_vote(evaluator, move)]
+    if not moves:
+        return [*changes, *joint]
+    local = [change for change in changes if not change.adds_site]
+    return [*local, *(_add_replica(evaluator, move) for move in moves)]
+
+
+def lacks_vote(evaluator: FixEvaluator, change: ProposedChange) -> bool:
+    """Return whether a valid change buys a third site, and yet leaves a majority at one site."""
+    if not change.adds_site:
+        return False
+    changed = evaluator.require(Scenario(change.settings))
+    return len(changed.sites) > 2 and _count_majorities(changed) > 0
+
+
+def plan_third_site(evaluator: FixEvaluator, site: str) -> ProposedChange | None:
     """Return one change for all majorities at one site, and for the monitors at the lost ``site``.
 
-    The result is None for a single majority, which has its system's own proposal. ``build`` returns
-    the design with some overrides, or None if they are invalid.
+    The result is None for a single majority, which has its system's own proposal.
     """
+    design = evaluator.design.spec
     is_needed = _list_monitors(design, site) or _count_obstacles(design, site) > 1
     if len(design.sites) < 2 or not is_needed:
         return None
     moves: list[ProposedChange] = []
     current = design
     for move in _list_moves(design, site):
-        changed = build(join_compatible([*moves, move]).settings)
+        changed = evaluator.build(Scenario(join_compatible([*moves, move]).settings))
         if changed and _count_obstacles(changed, site) < _count_obstacles(current, site):
             moves.append(move)
             current = changed
@@ -51,8 +79,36 @@ def plan_third_site(
     return join_compatible(moves)._replace(labels=("tiebreakers at a third site",))
 
 
+def _gains_vote(evaluator: FixEvaluator, change: ProposedChange) -> bool:
+    """Return whether a change ends a majority at one site by means of a new site."""
+    changed = evaluator.build(Scenario(change.settings)) if change.adds_site else None
+    if changed is None:
+        return False
+    return _count_majorities(changed) < _count_majorities(evaluator.design.spec)
+
+
+def _add_replica(evaluator: FixEvaluator, move: ProposedChange) -> ProposedChange:
+    """Extend the move of a voter to a new site by a replica there, if that needs no other host."""
+    sites = evaluator.design.spec.sites
+    for replica in proposed_changes(evaluator.require(Scenario(move.settings))):
+        if replica.adds_replica and not replica.new_hosts:
+            both = combine(move, replica)
+            spread = evaluator.build(Scenario(both.settings))
+            if spread and _list_data_sites(spread).difference(sites):
+                return both
+    return move
+
+
+def _list_data_sites(design: DesignSpec) -> set[str]:
+    return {design.hosts[each.host].site for each in design.programs() if each.system.stores_data}
+
+
+def _count_majorities(design: DesignSpec) -> int:
+    return count_violations(design)[_MAJORITY_RULE]
+
+
 def _count_obstacles(design: DesignSpec, site: str) -> int:
-    return count_violations(design)[_MAJORITY_RULE] + len(_list_monitors(design, site))
+    return _count_majorities(design) + len(_list_monitors(design, site))
 
 
 def _list_monitors(design: DesignSpec, site: str) -> list[_Monitor]:
