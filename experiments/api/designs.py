@@ -24,6 +24,7 @@ from sengu.experiments.api.provenance import report_provenance
 from sengu.experiments.spec.catalogue import Document, find, is_path
 from sengu.experiments.spec.completion import Assumption, assumption_comments, format_assumptions
 from sengu.experiments.spec.load import read_spec
+from sengu.experiments.spec.overrides import is_replaced, read_override
 from sengu.experiments.spec.phrases import pluralise
 from sengu.experiments.spec.positions import Place, locate, root_place
 from sengu.experiments.spec.profile import ProfileSpec
@@ -285,6 +286,18 @@ class Design(Loaded[DesignSpec]):
         return drawing_html(heading, self.spec) + note
 
 
+def apply_change(design: Design, settings: Sequence[str]) -> Design:
+    """Return a design with a proposed change, which may replace overrides of the user's.
+
+    The design's warnings are not repeated. Raises SpecError.
+    """
+    if not settings:
+        return design
+    kept = [text for text in design._overrides if not is_replaced(text, settings, DesignSpec)]
+    with warnings.catch_warnings(action="ignore"):
+        return Design(design._document, [*kept, *settings], design.name)
+
+
 def draft_document(deployment: Deployment, name: str, label: str) -> Document:
     """Draft a design from configuration files, which the document keeps for the text of fixes."""
     from sengu.experiments.spec.configs.drafts.build import draft_yaml
@@ -321,7 +334,7 @@ def _append_changes(title: str, overrides: Sequence[str]) -> str:
 
     changes: dict[str, str] = {}
     for override in overrides:
-        path = override.partition("=")[0].strip()
+        path = read_override(override, DesignSpec).path
         if path == "title":
             changes.clear()
         else:

@@ -124,12 +124,18 @@ def refuse_repeated_options(command: Any, parent: Any, argv: Sequence[str]) -> N
 
 def refuse_repeated_paths(option: str, texts: Sequence[str]) -> None:
     """Raise UsageError if two ``path=value`` arguments of ``option`` have the same path."""
+    if len(texts) < 2:
+        return
+    from sengu.experiments.spec.catalogue import read_path
+    from sengu.models.base.override import parse_override
+
     values: dict[str, str] = {}
     for text in texts:
-        path, _, value = text.partition("=")
-        if path.strip() in values:
+        typed = parse_override(text)
+        path = read_path(text)
+        if path in values:
             raise UsageError(
-                f"{option} {path.strip()[:200]} is given twice ({values[path.strip()][:60]} and "
-                f"{value[:60]}); remove one"
+                f"{option} {typed.path[:200]} is given twice ({values[path][:60]} and "
+                f"{typed.value[:60]}); remove one"
             )
-        values[path.strip()] = value
+        values[path] = typed.value

@@ -13,6 +13,9 @@ from sengu.experiments.fixes.candidates import (
 )
 from sengu.experiments.fixes.options import describe_option
 from sengu.experiments.fmea.findings import BlamedOption
+from sengu.models.base.override import (
+    parse_override,
+)
 
 if TYPE_CHECKING:
     from sengu.models.assembly.design.design import DesignSpec
@@ -26,11 +29,6 @@ Counterfactual = Callable[[tuple[str, ...]], float | None]
 """Returns the harm of one trial with some overrides; None if they are invalid."""
 
 
-def option_key(setting: str) -> str:
-    """Return the key of the option that an override changes."""
-    return setting.partition("=")[0].rpartition(".")[2]
-
-
 def verify_options(
     cause: Cause, design: DesignSpec, harm: float, harm_with: Counterfactual
 ) -> Cause:
@@ -40,7 +38,7 @@ def verify_options(
         harms = (
             harm_with(change.settings)
             for change in (*candidate_fixes(design, ()), *guessed_fixes(design))
-            if option in change.settings[0].partition("=")[0].split(".")
+            if option in change.overrides[0].keys
         )
         return any(new is not None and abs(new - harm) > MIN_EFFECT * harm for new in harms)
 
@@ -86,7 +84,9 @@ def find_responsible_options(
             needed = needed or named[: len(named) == len(change.settings)]
             if needed and harm_with(tuple(needed)) is not None:
                 options = (
-                    BlamedOption(option_key(each), describe(each), list_stores_of(design, each))
+                    BlamedOption(
+                        parse_override(each).key, describe(each), list_stores_of(design, each)
+                    )
                     for each in needed
                 )
                 least, responsible = remaining, tuple(dict.fromkeys(options))

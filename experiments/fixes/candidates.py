@@ -11,11 +11,13 @@ from collections.abc import Collection, Iterable, Iterator, Sequence
 from functools import reduce
 from typing import TYPE_CHECKING
 
-from ruamel.yaml import YAML
-
 from sengu.experiments.fixes.options import list_option_blocks
+from sengu.experiments.spec.overrides import read_value
 from sengu.models.assembly.systems import SYSTEMS
 from sengu.models.base.changes import combine
+from sengu.models.base.override import (
+    parse_override,
+)
 
 if TYPE_CHECKING:
     from sengu.experiments.fmea.fault import Fault
@@ -116,8 +118,8 @@ def add_joint_changes(changes: Sequence[ProposedChange]) -> Iterator[ProposedCha
     for change in changes:
         if change.changes_topology:
             continue
-        path = change.settings[0].partition("=")[0]
-        alike[path.partition(".")[0], path.rpartition(".")[2]].setdefault(path, change)
+        first = change.overrides[0]
+        alike[first.keys[0], first.key].setdefault(first.path, change)
     groups = ([*group.values()] for group in alike.values())
     joint = {group[0]: join_compatible(group) for group in groups}
     for change in changes:
@@ -137,40 +139,40 @@ def join_compatible(changes: Sequence[ProposedChange]) -> ProposedChange:
 
 def are_disjoint(first: ProposedChange, second: ProposedChange) -> bool:
     """Return whether two changes set different keys, apart from a new host that both use."""
-    keys = {setting.partition("=")[0] for setting in first.settings}
-    shared = keys.intersection(setting.partition("=")[0] for setting in second.settings)
-    return all(key.startswith("hosts.new-") for key in shared)
+    shared = {each.path for each in first.overrides} & {each.path for each in second.overrides}
+    return all(path.startswith("hosts.new-") for path in shared)
 
 
 def undoes(change: ProposedChange, earlier: Iterable[str]) -> bool:
     """Return whether a change replaces a value of some overrides. It may extend a list."""
     values = _read_values(change.settings)
-    replaced = tuple(f"{setting.partition('=')[0]}." for setting in change.settings)
-    for path, old in _read_values(earlier).items():
-        new = values.get(path)
-        if isinstance(old, list) and isinstance(new, list):
-            if any(item not in new for item in old):
-                return True
-        elif f"{path}.".startswith(replaced) and new != old:
+    for keys, old in _read_values(earlier).items():
+        is_replaced = any(override.replaces(keys) for override in change.overrides)
+        if is_replaced and not _includes(values.get(keys), old):
             return True
     return False
 
 
-def _read_values(settings: Iterable[str]) -> dict[str, object]:
+def _includes(new: object, old: object) -> bool:
+    if isinstance(old, list) and isinstance(new, list):
+        return all(item in new for item in old)
+    return new == old
+
+
+def _read_values(settings: Iterable[str]) -> dict[tuple[str, ...], object]:
     """Return the scalars and lists that some overrides set, by their paths."""
-    values: dict[str, object] = {}
+    values: dict[tuple[str, ...], object] = {}
     for setting in settings:
-        path, _, text = setting.partition("=")
-        values.update(_flatten(path, YAML(typ="base").load(text)))
+        values.update(_flatten(parse_override(setting).keys, read_value(setting)))
     return values
 
 
-def _flatten(path: str, value: object) -> Iterator[tuple[str, object]]:
+def _flatten(keys: tuple[str, ...], value: object) -> Iterator[tuple[tuple[str, ...], object]]:
     if isinstance(value, dict):
         for key, item in value.items():
-            yield from _flatten(f"{path}.{key}", item)
+            yield from _flatten((*keys, *key.split(".")), item)
     else:
-        yield path, value
+        yield keys, value
 
 
 def may_mitigate(change: ProposedChange, fault: Fault) -> bool:
@@ -202,6 +204,6 @@ def _filter_supported(
     }
     distinct: dict[tuple[str, ...], ProposedChange] = {}
     for change in changes:
-        if not any(setting.partition("=")[0] in missing for setting in change.settings):
+        if missing.isdisjoint(override.path for override in change.overrides):
             distinct.setdefault(change.settings, change)
     return [*distinct.values()]

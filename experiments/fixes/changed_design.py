@@ -2,10 +2,9 @@
 
 from __future__ import annotations
 
-import warnings
 from collections.abc import Iterable
 
-from sengu.experiments.api.designs import Design
+from sengu.experiments.api.designs import apply_change
 from sengu.experiments.fmea.evaluator import FixEvaluator, Scenario, Settings
 from sengu.experiments.fmea.failure_modes import FailureMode
 from sengu.experiments.fmea.fault import Fault
@@ -18,8 +17,7 @@ class ChangedEvaluator(FixEvaluator):
     """Simulates changes on top of ``settings``. It shares the trials of the original evaluator."""
 
     def __init__(self, original: FixEvaluator, settings: Settings) -> None:
-        with warnings.catch_warnings(action="ignore"):  # They have been reported once already.
-            design = Design.of(original.design, settings)
+        design = apply_change(original.design, settings)
         super().__init__(
             design, original.map_over, lasts_ns=original.lasts_ns, profile=original.profile
         )

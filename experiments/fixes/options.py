@@ -11,6 +11,9 @@ from typing import TYPE_CHECKING, Final, Literal, NamedTuple, get_args, get_orig
 
 from sengu.experiments.spec.phrases import join_words
 from sengu.models.assembly.instructions import PACKAGES, find_renderer
+from sengu.models.base.override import (
+    parse_override,
+)
 from sengu.models.base.spec.blocks import iter_blocks
 from sengu.models.base.spec.cache import cache_per_design
 from sengu.models.base.spec.quantities import file_key
@@ -159,7 +162,9 @@ def list_option_blocks(design: DesignSpec) -> list[OptionBlock]:
 
 def describe_option(design: DesignSpec, setting: str, *, overridden: bool) -> str:
     """Return the present value of the option that a setting changes; see `OptionBlock.describe`."""
-    path, _, key = setting.partition("=")[0].rpartition(".")
+    override = parse_override(setting)
+    path = override.parent
+    key = override.key
     parent, _, option = path.rpartition(".")
     for block in list_option_blocks(design):
         if block.path == path:

@@ -11,6 +11,7 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 
 from sengu.experiments.fmea.evaluator import Settings, list_costs
 from sengu.experiments.spec.draft_location import DRAFT_NAME
+from sengu.experiments.spec.overrides import is_replaced
 from sengu.experiments.spec.phrases import join_words, pluralise
 
 if TYPE_CHECKING:
@@ -175,10 +176,9 @@ def format_command(plan: Plan, design: Design, arguments: Sequence[str]) -> str:
         draft = _choose_file(DRAFT_NAME)
         drafting = f"sengu design {shlex.join(design.draft_arguments)} > {draft} && "
         source = draft
-    replaced = {setting.partition("=")[0] for setting in plan.settings}
     words = ["sengu", "show", source, "--short"]
     for flag, value in zip(options[::2], options[1::2], strict=True):
-        if flag == "--set" and value.partition("=")[0] not in replaced:
+        if flag == "--set" and not is_replaced(value, plan.settings, design.model):
             words += [flag, value]
     for setting in plan.settings:
         words += ["--set", setting]

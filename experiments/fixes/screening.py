@@ -6,7 +6,7 @@ from collections.abc import Iterable, Iterator, Sequence
 from functools import partial
 from typing import TYPE_CHECKING, Final
 
-from sengu.experiments.fixes.attribution import MIN_EFFECT, option_key
+from sengu.experiments.fixes.attribution import MIN_EFFECT
 from sengu.experiments.fixes.candidates import (
     add_joint_changes,
     are_disjoint,
@@ -28,6 +28,9 @@ from sengu.experiments.fmea.placements import INITIAL
 from sengu.experiments.fmea.wording import fault_row
 from sengu.experiments.simulation.maps import count_local_workers
 from sengu.models.base.changes import combine
+from sengu.models.base.override import (
+    parse_override,
+)
 
 if TYPE_CHECKING:
     from sengu.experiments.fmea.survey import FaultOutcome
@@ -83,7 +86,8 @@ def _has_effect(finding: Finding, evaluator: FixEvaluator, change: ProposedChang
 
 def addresses_cause(finding: Finding, settings: Iterable[str]) -> bool:
     """Return whether some overrides change an option that is shown to cause a finding."""
-    return not {*map(option_key, settings)}.isdisjoint(option.key for option in finding.blamed)
+    keys = {parse_override(setting).key for setting in settings}
+    return not keys.isdisjoint(option.key for option in finding.blamed)
 
 
 def list_candidates(

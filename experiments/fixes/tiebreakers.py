@@ -15,6 +15,7 @@ from sengu.models.base.changes import (
     combine,
     describe_location,
     is_voter,
+    move_host,
     new_host,
     unused_site_name,
 )
@@ -152,7 +153,7 @@ def _move_monitor(design: DesignSpec, monitor: _Monitor) -> ProposedChange:
     ):
         return ProposedChange(
             f"Put {monitor.host} {location}",
-            (f"hosts.{monitor.host}.site={site}",),
+            (move_host(monitor.host, site),),
             changes_topology=True,
             adds_site=site not in design.sites,
         )

@@ -9,7 +9,6 @@ depends on the phases of timers. A change with erratic effects is screened with 
 
 from __future__ import annotations
 
-import warnings
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from contextlib import contextmanager, suppress
 from dataclasses import replace
@@ -17,7 +16,7 @@ from functools import cached_property, partial
 from typing import TYPE_CHECKING, Final, NamedTuple
 
 from sengu.experiments.api.design_input import choose_profile
-from sengu.experiments.api.designs import Design
+from sengu.experiments.api.designs import Design, apply_change
 from sengu.experiments.fmea.annual_effect import AnnualEffect
 from sengu.experiments.fmea.changes import is_serious, worsened_harm
 from sengu.experiments.fmea.clauses import describe_effect, describe_fault
@@ -296,9 +295,7 @@ class FixEvaluator:
                 return None
             settings += move
         try:
-            # The design's warnings have been reported once already.
-            with warnings.catch_warnings(action="ignore"):
-                return Design.of(self.design, settings).spec
+            return apply_change(self.design, settings).spec
         except SpecError:
             return None
 

@@ -10,6 +10,10 @@ from collections.abc import Collection, Iterable, Iterator, Mapping
 from typing import TYPE_CHECKING, Final, NamedTuple
 
 from sengu.experiments.spec.phrases import join_words
+from sengu.models.base.override import (
+    format_names,
+    quote_name,
+)
 
 if TYPE_CHECKING:
     from sengu.experiments.fmea.survey import FaultOutcome
@@ -110,11 +114,11 @@ def _move_master(design: DesignSpec, store: str, host: str) -> list[str]:
         master, replicas = getattr(block, master_key), getattr(block, replicas_key)
         if host not in replicas:
             return []
-        others = f"[{', '.join(master if each == host else each for each in replicas)}]"
-        settings = [f"{path}.{master_key}={host}", f"{path}.{replicas_key}={others}"]
+        others = format_names(master if each == host else each for each in replicas)
+        settings = [f"{path}.{master_key}={quote_name(host)}", f"{path}.{replicas_key}={others}"]
         for key, monitor in design.mysqlfailover.items():
             if monitor.of == store:
-                settings.append(f"mysqlfailover.{key}.master={host}")
+                settings.append(f"mysqlfailover.{key}.master={quote_name(host)}")
                 if monitor.slaves:
                     settings.append(f"mysqlfailover.{key}.slaves={others}")
         return [*settings, *_move_addresses(design, store, master, host)]
@@ -129,4 +133,4 @@ def _move_addresses(design: DesignSpec, store: str, old: str, new: str) -> Itera
     for name, address in design.address.items():
         if name in names and address.hosts[0] == old and new in address.hosts:
             hosts = sorted(address.hosts, key=lambda host: host != new)
-            yield f"address.{name}.hosts=[{', '.join(hosts)}]"
+            yield f"address.{name}.hosts={format_names(hosts)}"

@@ -17,6 +17,7 @@ from sengu.experiments.spec.draft_location import find_moved_draft
 from sengu.experiments.spec.inheritance import merge_profiles
 from sengu.experiments.spec.load import read_spec
 from sengu.experiments.spec.nodes import Entry, MappingNode, ScalarNode, to_node, to_plain
+from sengu.experiments.spec.overrides import read_override
 from sengu.experiments.spec.profile import ProfileSpec
 from sengu.experiments.spec.shipped import Kind, shipped, shipped_directory
 from sengu.experiments.spec.yaml_document import decode, parse_document, read_text
@@ -158,6 +159,15 @@ def split_overrides(overrides: Sequence[str]) -> tuple[list[str], list[str]]:
     for_design = [text for text in overrides if not text.startswith(PROFILE_PREFIX)]
     for_profile = [text for text in overrides if text.startswith(PROFILE_PREFIX)]
     return for_design, [text.removeprefix(PROFILE_PREFIX) for text in for_profile]
+
+
+def read_path(override: str) -> str:
+    """Return the canonical path of an override of a design, or of a profile with its prefix."""
+    if override.startswith(PROFILE_PREFIX):
+        return (
+            PROFILE_PREFIX + read_override(override.removeprefix(PROFILE_PREFIX), ProfileSpec).path
+        )
+    return read_override(override, DesignSpec).path
 
 
 def _load(kind: Kind, reference: str, model: type[M], overrides: Sequence[str]) -> tuple[str, M]:

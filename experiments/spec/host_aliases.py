@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 
 from sengu.experiments.spec.nodes import ListNode, MappingNode, Node, ScalarNode, to_plain
@@ -19,15 +19,21 @@ def resolve_aliases(document: MappingNode, path: list[str], value: Node) -> tupl
     return resolved, _resolve_value(value, aliases) if may_name_hosts else value
 
 
+def resolve_path(document: MappingNode, path: Sequence[str]) -> str:
+    """Return the path of an override with an alias replaced by its host."""
+    return ".".join((path[0], *_resolve_path([*path[1:]], _collect_aliases(document))))
+
+
 def _collect_aliases(document: MappingNode) -> dict[str, str]:
     """Map aliases to hosts, except for aliases that also occur as keys in the document."""
     hosts = to_plain(document.entries["hosts"].node) if "hosts" in document.entries else None
     aliases: dict[str, str] = {}
     for name, host in hosts.items() if isinstance(hosts, dict) else ():
         also = host.get("also") if isinstance(host, dict) else None
-        aliases |= {
-            str(alias): name for alias in (also if isinstance(also, list) else [also or name])
-        }
+        if also:
+            aliases |= {str(alias): name for alias in (also if isinstance(also, list) else [also])}
+    if not aliases:
+        return {}
     taken = {*_list_keys(document)}
     return {alias: name for alias, name in aliases.items() if alias not in taken}
 

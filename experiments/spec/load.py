@@ -9,6 +9,7 @@ from __future__ import annotations
 import json
 from collections.abc import Sequence
 from contextlib import suppress
+from functools import lru_cache
 from pathlib import Path
 from typing import Any, TypeVar, cast
 
@@ -22,6 +23,7 @@ from sengu.experiments.spec.error_wording import (
     describe_unknown_key,
     respell_keys,
 )
+from sengu.experiments.spec.host_aliases import resolve_path
 from sengu.experiments.spec.inheritance import drop_outdated_sources
 from sengu.experiments.spec.nodes import (
     ListNode,
@@ -31,7 +33,7 @@ from sengu.experiments.spec.nodes import (
     collect_sources,
     to_node,
 )
-from sengu.experiments.spec.overrides import apply_override, override_mark, set_value
+from sengu.experiments.spec.overrides import apply_override, override_mark, read_override, set_value
 from sengu.experiments.spec.phrases import join_words
 from sengu.experiments.spec.positions import Place, key_mark, locate, root_place
 from sengu.experiments.spec.profile import ProfileSpec
@@ -40,6 +42,9 @@ from sengu.experiments.spec.ranges import expand_ranges
 from sengu.experiments.spec.short_forms import expand_short_forms
 from sengu.experiments.spec.yaml_document import parse_document
 from sengu.models.base.files.errors import Mark, SpecError
+from sengu.models.base.override import (
+    parse_override,
+)
 from sengu.models.base.spec.base import FieldError, StrictModel
 from sengu.models.base.spec.quantities import format_value, nearest
 from sengu.models.base.spec.shapes import (
@@ -81,11 +86,11 @@ def read_spec(
     folder: Path | None = None,
 ) -> tuple[M, Completed]:
     """Validate a document; return the spec and the completed document with its assumptions."""
-    short = complete_document(document, model).short if overrides else None
+    short = _is_short(_Identity(document), model) if overrides else None
     versions = [document]
     for override in overrides:
-        versions.append(override_value(versions[-1], model, override, short))
-    _reject_conflicts(overrides, versions)
+        versions.append(_override_once(_Identity(versions[-1]), model, override, short))
+    _reject_conflicts(overrides, versions, model)
     result = complete_document(versions[-1], model, short=short)
     try:
         spec = _validate(result.document, model, folder)
@@ -101,15 +106,48 @@ def read_spec(
     return spec, result
 
 
-def _reject_conflicts(overrides: Sequence[str], versions: Sequence[MappingNode]) -> None:
-    """Raise SpecError if an override removes a value that an earlier override has set."""
-    sources = [collect_sources(version) for version in versions] if len(overrides) > 1 else []
-    for number, override in enumerate(overrides[: len(sources)]):
+class _Identity:
+    """A cache key that compares immutable documents by identity, and keeps its own alive."""
+
+    def __init__(self, document: MappingNode) -> None:
+        self.document = document
+
+    def __eq__(self, other: object) -> bool:
+        return isinstance(other, _Identity) and other.document is self.document
+
+    def __hash__(self) -> int:
+        return id(self.document)
+
+
+@lru_cache(maxsize=4)
+def _is_short(key: _Identity, model: type[StrictModel]) -> bool:
+    return complete_document(key.document, model).short
+
+
+@lru_cache(maxsize=32)
+def _override_once(
+    key: _Identity, model: type[StrictModel], override: str, short: bool | None
+) -> MappingNode:
+    """Cache `override_value`: the candidates for a step share the overrides of earlier steps."""
+    return override_value(key.document, model, override, short)
+
+
+def _reject_conflicts(
+    overrides: Sequence[str], versions: Sequence[MappingNode], model: type[StrictModel]
+) -> None:
+    """Raise SpecError if an override removes the value of an earlier one with another path."""
+    if len(overrides) < 2:
+        return
+    sources = [collect_sources(version) for version in versions]
+    paths = [resolve_path(versions[-1], read_override(text, model).keys) for text in overrides]
+    for number, override in enumerate(overrides):
         mark = override_mark(override)
-        for later, remaining in zip(overrides[number + 1 :], sources[number + 2 :], strict=True):
-            if mark.source not in remaining:
-                conflict = f"conflicts with {override_mark(later).source}; remove one of them"
-                raise mark.error(conflict)
+        for later in range(number + 1, len(overrides)):
+            if paths[later] == paths[number]:
+                break
+            if mark.source not in sources[later + 1]:
+                other = override_mark(overrides[later]).source
+                raise mark.error(f"conflicts with {other}; remove one of them")
 
 
 def override_value(
@@ -121,7 +159,7 @@ def override_value(
     changes a resolver, whatever published the client's name stays in the design.
     """
     expanded = expand_short_forms(expand_ranges(document, model), model)
-    is_resolver = override.partition("=")[0].endswith(".resolver")
+    is_resolver = parse_override(override).path.endswith(".resolver")
     if not is_resolver and _has_parents(expanded, override):
         return apply_override(expanded, model, override)  # No assumed block is affected.
     for path, value, reason in complete_document(document, model, short=short).assumptions:
@@ -134,7 +172,7 @@ def override_value(
 def _has_parents(document: MappingNode, override: str) -> bool:
     """Return whether a document has every block on the path of an override."""
     block = document
-    for key in override.partition("=")[0].split(".")[:-1]:
+    for key in parse_override(override).keys[:-1]:
         entry = block.entries.get(key)
         if entry is None or not isinstance(entry.node, MappingNode):
             return False

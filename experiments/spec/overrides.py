@@ -7,7 +7,7 @@ are removed: for example, a new mean replaces the event count from which the old
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from functools import lru_cache
 from typing import Final
@@ -28,6 +28,10 @@ from sengu.experiments.spec.positions import Place, path_text, root_place
 from sengu.experiments.spec.short_forms import exponential, is_mean
 from sengu.experiments.spec.yaml_document import parse_value
 from sengu.models.base.files.errors import Mark, SpecError
+from sengu.models.base.override import (
+    Override,
+    parse_override,
+)
 from sengu.models.base.spec.assumed import TIMEOUTS
 from sengu.models.base.spec.base import StrictModel
 from sengu.models.base.spec.host_ranges import expand_range
@@ -53,18 +57,40 @@ def apply_override(document: MappingNode, model: type[StrictModel], text: str) -
     default); its parents must exist, or be option groups of `model`. Raises `SpecError` for an
     invalid path, with that path in place of a file name.
     """
-    path, equals, value = text.partition("=")
+    override = parse_override(text)
     mark = override_mark(text)
-    parts = path.strip().split(".")
-    if not equals or not all(parts):
+    parts = override.keys
+    if "=" not in text or not all(parts):
         raise mark.error("expected path=value, such as sentinel.foo.quorum=2")
     top = root_place(document, model)
     if known_key(parts[0], top.shape) not in {*document.entries, *known_keys(top.shape)}:
         _reject_misplaced_path(top, parts, mark)
-    node = _parse_override_value(value, mark)
-    for expanded in _expand_path(path.strip(), mark):
+    node = _parse_override_value(override.value, mark)
+    for expanded in _expand_path(override.path, mark):
         document = set_value(document, model, *resolve_aliases(document, expanded.split("."), node))
     return document
+
+
+def read_override(text: str, model: type[StrictModel]) -> Override:
+    """Parse an override, and give each key of its path the canonical spelling."""
+    override = parse_override(text)
+    shape: Shape = (model,)
+    keys = []
+    for written in override.keys:
+        keys.append(known_key(written, shape))
+        shape = child_shape(shape, keys[-1]) or shape  # An unknown key continues a dotted name.
+    return override._replace(keys=tuple(keys))
+
+
+def read_value(text: str) -> object:
+    """Return the value of an override as dicts, lists and scalars. Raises `SpecError`."""
+    return to_plain(_parse_override_value(parse_override(text).value, override_mark(text)))
+
+
+def is_replaced(text: str, later: Iterable[str], model: type[StrictModel]) -> bool:
+    """Return whether one of some later overrides replaces the whole value of an override."""
+    keys = read_override(text, model).keys
+    return any(read_override(other, model).replaces(keys) for other in later)
 
 
 def _expand_path(path: str, mark: Mark) -> list[str]:
@@ -86,7 +112,7 @@ def set_value(
 
 def override_mark(text: str) -> Mark:
     """Return the position for errors in an override: `--set path`."""
-    path = text.partition("=")[0].strip()
+    path = parse_override(text).path
     return Mark(f"{_SET}{format_value(path, limit=200)[1:-1]}", 0, 0)
 
 
@@ -121,6 +147,8 @@ def _replace_in_mapping(
     place: Place, node: MappingNode, parts: list[str], value: Node, mark: Mark
 ) -> MappingNode:
     written, rest = _match_key(node.entries, parts)
+    if rest and written not in node.entries and _is_name(place, ".".join(parts)):
+        written, rest = ".".join(parts), []
     key = known_key(written, place.shape)
     if Distribution in place.shape:
         node = MappingNode(rename_distribution_key(node.entries), node.mark)
@@ -147,6 +175,15 @@ def _replace_in_mapping(
     if key == "client" and key not in node.entries and _is_in_draft(place):
         entries = {name: entry for name, entry in entries.items() if not _is_assumed(name, entry)}
     return MappingNode(entries if rest else _drop_superseded(place.shape, entries, key), node.mark)
+
+
+def _is_name(place: Place, key: str) -> bool:
+    """Return whether a table's new key is a name with dots that the document has elsewhere."""
+    if not is_table(place.shape):
+        return False
+    while place.parent:
+        place = place.parent
+    return any(block.key == key for block in _walk_blocks(place))
 
 
 def _is_in_draft(place: Place) -> bool:

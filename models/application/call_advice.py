@@ -10,6 +10,9 @@ from typing import TYPE_CHECKING, Final
 
 from sengu.models.application.instructions import JVM_PROPERTIES, format_call_timeout
 from sengu.models.base.changes import remove_static_name, require_consul
+from sengu.models.base.override import (
+    quote_name,
+)
 from sengu.models.base.system import ProposedChange, System
 from sengu.sim.clock import NS_PER_S
 
@@ -79,8 +82,8 @@ def propose_generated_names(design: DesignSpec, system: System) -> Iterator[Prop
         if (removal := remove_static_name(design, callee))
     }
     for callee, removal in static.items():
-        check = f"{{name: {callee}, interval: 5s, timeout: 2s, latency: 10ms}}"
-        service = f"consul.services.{callee}={{of: {callee}, http-check: {check}}}"
+        check = f"{{name: {quote_name(callee)}, interval: 5s, timeout: 2s, latency: 10ms}}"
+        service = f"consul.services.{callee}={{of: {quote_name(callee)}, http-check: {check}}}"
         text = (
             f"Generate the lines for {callee} in the hosts file with consul-template, "
             "from an HTTP check every 5 s with a timeout of 2 s"

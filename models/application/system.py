@@ -25,6 +25,9 @@ from sengu.models.base.changes import (
 )
 from sengu.models.base.evidence import Evidence, Level
 from sengu.models.base.fault_coverage import FaultCoverage
+from sengu.models.base.override import (
+    format_name_table,
+)
 from sengu.models.base.system import ProposedChange, System
 from sengu.sim.clock import NS_PER_S
 
@@ -183,14 +186,14 @@ def propose_instance(design: DesignSpec, system: System) -> Iterator[ProposedCha
         site = min(design.sites, key=sites.count)
         added, setting = new_host(site)
         instances = {**application.instances, f"{name}-new": added}
-        listed = ", ".join(f"{instance}: {host}" for instance, host in instances.items())
+        listed = format_name_table(instances)
         rates = (
             f"applications.{name}.{path}={rate * len(hosts) / len(instances):g}/s"
             for path, rate in _list_rates(application)
         )
         yield ProposedChange(
             f"Add an instance of {name} on a new host {describe_location(design, site)}",
-            (setting, *rates, f"applications.{name}.instances={{{listed}}}"),
+            (setting, *rates, f"applications.{name}.instances={listed}"),
             struck=(*hosts, *sites),
             labels=(f"a new instance of {name}",),
             changes_topology=True,

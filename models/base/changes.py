@@ -12,6 +12,11 @@ from collections.abc import Collection, Iterable, Iterator, Sequence
 from itertools import count, cycle
 from typing import TYPE_CHECKING, Any, Final
 
+from sengu.models.base.override import (
+    format_names,
+    parse_override,
+    quote_name,
+)
 from sengu.models.base.system import PlacedProgram, ProposedChange, System
 
 if TYPE_CHECKING:
@@ -27,7 +32,7 @@ _SLOW_RESTART_S: Final = 60.0
 
 def merge_settings(*settings: str) -> tuple[str, ...]:
     """Keep the last value of each path, since ``--set`` refuses a path that is given twice."""
-    return tuple({setting.partition("=")[0]: setting for setting in settings}.values())
+    return tuple({parse_override(setting).keys: setting for setting in settings}.values())
 
 
 def combine(first: ProposedChange, second: ProposedChange) -> ProposedChange:
@@ -67,8 +72,22 @@ def new_host(site: str) -> tuple[str, str]:
 
     Two changes that need a new host at the same site get the same host.
     """
-    name = f"new-{site}"
-    return name, f"hosts.{name}={{site: {site}}}"
+    name = make_name("new", site)
+    return name, _format_new_host(name, site)
+
+
+def make_name(*words: str) -> str:
+    """Join words into a new name. It has no dot, which would split the path of its override."""
+    return "-".join(words).replace(".", "-")
+
+
+def _format_new_host(name: str, site: str) -> str:
+    return f"hosts.{name}={{site: {quote_name(site)}}}"
+
+
+def move_host(host: str, site: str) -> str:
+    """Return the setting that puts a host at a site."""
+    return f"hosts.{host}.site={quote_name(site)}"
 
 
 def list_new_hosts(design: DesignSpec, hosts: Iterable[str]) -> tuple[str, ...]:
@@ -95,7 +114,7 @@ def choose_voters(
     while len(hosts) < 3:
         sites.append(min(design.sites, key=sites.count))
         hosts.append(f"new-host{len(settings) + 1}")
-        settings.append(f"hosts.{hosts[-1]}={{site: {sites[-1]}}}")
+        settings.append(_format_new_host(hosts[-1], sites[-1]))
     return hosts, settings
 
 
@@ -110,7 +129,11 @@ def require_consul(design: DesignSpec, change: ProposedChange) -> Iterator[Propo
         hosts = ", ".join(servers)
         yield change._replace(
             text=f"{change.text} (new Consul servers: {hosts})",
-            settings=(*added, f"consul={{servers: [{hosts}], restart: 100ms}}", *change.settings),
+            settings=(
+                *added,
+                f"consul={{servers: {format_names(servers)}, restart: 100ms}}",
+                *change.settings,
+            ),
             price="Consul is one more system to operate",
             changes_topology=True,
             new_hosts=(*change.new_hosts, *list_new_hosts(design, servers)),
@@ -122,7 +145,9 @@ def remove_static_name(design: DesignSpec, name: str) -> tuple[str, ...]:
     entries = dict(design.hosts_file.entries) if design.hosts_file else {}
     if entries.pop(name, None) is None:
         return ()
-    others = ", ".join(f"{other}: [{', '.join(hosts)}]" for other, hosts in entries.items())
+    others = ", ".join(
+        f"{quote_name(other)}: {format_names(hosts)}" for other, hosts in entries.items()
+    )
     return (f"hosts-file.entries={{{others}}}" if others else "hosts-file=null",)
 
 
@@ -203,7 +228,7 @@ def propose_voter_move(design: DesignSpec, system: System) -> Iterator[ProposedC
                 text = f"Put {program.host} {describe_location(design, other)}"
                 yield ProposedChange(
                     text,
-                    (f"hosts.{program.host}.site={other}",),
+                    (move_host(program.host, other),),
                     "down_s",
                     (site,),
                     labels=(f"a moved {system.singular}",),
@@ -265,7 +290,7 @@ def propose_more_voters(design: DesignSpec, system: System) -> Iterator[Proposed
                 name = f"{'member' if missing == 1 else 'members'} of {group}"
             if isinstance(members, dict):
                 free = (f"s{number}" for number in count(1) if f"s{number}" not in members)
-                joined = [f"{path}.{key}.{next(free)}={member}" for member in added]
+                joined = [f"{path}.{key}.{next(free)}={quote_name(member)}" for member in added]
             else:
                 joined = [_format_list_setting(f"{path}.{key}", (*hosts, *added))]
             article = "" if missing > 1 else "an " if name[0] in "aeiou" else "a "
@@ -362,9 +387,9 @@ def _propose_pod_changes(
         if len(count_by_site) > 1
         else first.site
     )
-    new = f"{name}-new"
+    new = make_name(name, "new")
     hands_over = f", hands-over: {first.hands_over}" if first.hands_over else ""
-    host_setting = f"hosts.{new}={{site: {site}, pod: yes{hands_over}}}"
+    host_setting = f"hosts.{new}={{site: {quote_name(site)}, pod: yes{hands_over}}}"
     key = "instances" if name in design.cloudnative_pg else "the number of pods"
     text = f"Set {key} of {name} to {len(pods) + 1}"
     yield ProposedChange(
@@ -395,9 +420,7 @@ def _propose_pod_changes(
         }
         yield ProposedChange(
             f"Spread the pods of {name} over three zones (topologyKey: {_ZONE_LABEL})",
-            tuple(
-                f"hosts.{host}.site={zone}" for host, zone in moved.items() if zone != first.site
-            ),
+            tuple(move_host(host, zone) for host, zone in moved.items() if zone != first.site),
             struck=(first.site,),
             note="the control plane and the applications must be spread too. Volumes cannot "
             "change zones, so each replica must be recreated",
@@ -429,7 +452,7 @@ def propose_host_move(design: DesignSpec, system: System) -> Iterator[ProposedCh
                 text = f"Put {host} {describe_location(design, site)}"
                 yield ProposedChange(
                     text,
-                    (f"hosts.{host}.site={site}",),
+                    (move_host(host, site),),
                     "down_s",
                     (current, site),
                     labels=(f"{host} at {site}",),
@@ -518,4 +541,4 @@ def propose_local_proxies(design: DesignSpec, system: System) -> Iterator[Propos
 
 
 def _format_list_setting(path: str, hosts: Iterable[str]) -> str:
-    return f"{path}=[{', '.join(hosts)}]"
+    return f"{path}={format_names(hosts)}"

@@ -14,6 +14,10 @@ from typing import TYPE_CHECKING, Final, Literal, NamedTuple
 from sengu.models.base.evidence import Evidence
 from sengu.models.base.fault_coverage import FaultCoverage
 from sengu.models.base.log_lines import ProgramLog
+from sengu.models.base.override import (
+    Override,
+    parse_override,
+)
 
 if TYPE_CHECKING:
     from sengu.models.assembly.design.design import DesignSpec
@@ -130,9 +134,14 @@ class ProposedChange(NamedTuple):
     adds_replica: bool = False
 
     @property
+    def overrides(self) -> list[Override]:
+        """The parsed ``settings``."""
+        return [*map(parse_override, self.settings)]
+
+    @property
     def edits(self) -> tuple[str, ...]:
         """The ``labels``, or their default."""
-        return self.labels or (self.settings[0].partition("=")[0].rpartition(".")[2],)
+        return self.labels or (self.overrides[0].key,)
 
 
 Changes = Callable[["DesignSpec", "System"], Iterable[ProposedChange]]

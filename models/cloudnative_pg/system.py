@@ -8,6 +8,9 @@ from typing import TYPE_CHECKING, Final
 from sengu.models.base.changes import round_trip_ns
 from sengu.models.base.evidence import Evidence, Level
 from sengu.models.base.fault_coverage import FaultCoverage
+from sengu.models.base.override import (
+    format_names,
+)
 from sengu.models.base.system import HALTED, ProposedChange, System, label_by_name
 from sengu.models.cloudnative_pg.log_lines import CLOUDNATIVE_PG_LOG
 
@@ -80,7 +83,7 @@ def propose_second_operator(design: DesignSpec, system: System) -> Iterator[Prop
                 text = "Set replicas: 2 in the operator's Deployment, with anti-affinity"
                 yield ProposedChange(
                     text,
-                    (f"cloudnative-pg.{name}.operator=[{own}, {host}]",),
+                    (f"cloudnative-pg.{name}.operator={format_names((own, host))}",),
                     changes_topology=True,
                 )
 

@@ -18,6 +18,9 @@ from sengu.models.base.changes import (
 )
 from sengu.models.base.evidence import Evidence, Level
 from sengu.models.base.fault_coverage import FaultCoverage
+from sengu.models.base.override import (
+    format_names,
+)
 from sengu.models.base.system import HALTED, ProposedChange, System, label_by_name
 from sengu.models.galera.log_lines import GALERA_LOG
 
@@ -34,7 +37,7 @@ def propose_arbitrator(design: DesignSpec, system: System) -> Iterator[ProposedC
             sites = {design.hosts[host].site for host in voters}
             for spare in list_spare_hosts(design, voters)[:1]:
                 if design.hosts[spare].site not in sites or len(design.sites) == 1:
-                    setting = f"galera.{name}.garbd=[{', '.join((*cluster.garbd, spare))}]"
+                    setting = f"galera.{name}.garbd={format_names((*cluster.garbd, spare))}"
                     yield ProposedChange(
                         f"Add garbd, an arbitrator, on {spare}",
                         (setting,),
@@ -43,11 +46,11 @@ def propose_arbitrator(design: DesignSpec, system: System) -> Iterator[ProposedC
                     )
             site = unused_site_name(design) if len(design.sites) > 1 else design.sites[0]
             host, host_setting = new_host(site)
-            votes = ", ".join((*cluster.garbd, host))
+            votes = format_names((*cluster.garbd, host))
             where = f"on a new host {describe_location(design, site)}"
             yield ProposedChange(
                 f"Add garbd, an arbitrator, {where}",
-                (host_setting, f"galera.{name}.garbd=[{votes}]"),
+                (host_setting, f"galera.{name}.garbd={votes}"),
                 labels=("an arbitrator",),
                 changes_topology=True,
                 new_hosts=(host,),

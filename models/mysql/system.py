@@ -57,11 +57,11 @@ def propose_orchestrator(design: DesignSpec, system: System) -> Iterator[Propose
 def propose_monitored_replica(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
     """Propose one more replica, and add it to each mysqlfailover's list."""
     for change in propose_replica(design, system):
-        path, _, hosts = change.settings[-1].partition("=")
+        replicas = change.overrides[-1]
         monitor_settings = tuple(
-            f"mysqlfailover.{monitor}.slaves={hosts}"
+            f"mysqlfailover.{monitor}.slaves={replicas.value}"
             for monitor, spec in design.mysqlfailover.items()
-            if path == f"mysql.{spec.of}.slaves" and spec.slaves
+            if replicas.parent == f"mysql.{spec.of}" and spec.slaves
         )
         yield change._replace(settings=change.settings + monitor_settings)
 

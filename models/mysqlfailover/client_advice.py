@@ -5,11 +5,15 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import TYPE_CHECKING, Final
 
-from sengu.models.base.changes import require_consul, reroute_clients
+from sengu.models.base.changes import make_name, require_consul, reroute_clients
 from sengu.models.base.fencing.changes import HookSetting
 from sengu.models.base.fencing.names import (
     MOVE_ADDRESS,
     list_actions,
+)
+from sengu.models.base.override import (
+    format_names,
+    quote_name,
 )
 from sengu.models.base.system import ProposedChange
 
@@ -23,9 +27,10 @@ def propose_master_name(
     design: DesignSpec, store: str, hook: HookSetting
 ) -> Iterator[ProposedChange]:
     """Propose an address that follows a MySQL master: a virtual IP, or a name across sites."""
-    group, name = design.mysql[store], f"{store}-master"
+    group = design.mysql[store]
+    name = make_name(store, "master")
     if len({design.hosts[host].site for host in group.hosts}) == 1:
-        address = f"address.{name}={{hosts: [{', '.join(group.hosts)}]}}"
+        address = f"address.{name}={{hosts: {format_names(group.hosts)}}}"
         yield ProposedChange(
             f"Connect the clients of {store} to a virtual IP that {hook.key} moves",
             (address, *reroute_clients(design, store, "address", name), hook.prepend(MOVE_ADDRESS)),
@@ -35,7 +40,7 @@ def propose_master_name(
     datacenter = design.consul.datacenter if design.consul else "dc1"
     is_registered = _REGISTER in list_actions(hook.value)
     settings = (
-        f"consul.external-nodes.{name}={group.master}",
+        f"consul.external-nodes.{name}={quote_name(group.master)}",
         f"mysql.{store}.published={{master-name: {name}, slave-name: {store}-slave}}",
         *reroute_clients(design, store, "consul", f"{name}.node.{datacenter}.consul"),
         *([] if is_registered else [hook.prepend(_REGISTER)]),

@@ -19,6 +19,9 @@ from sengu.models.base.fencing.changes import (
     propose_power_off,
 )
 from sengu.models.base.fencing.names import ACTIONS, MAKE_WRITABLE, MOVE_ADDRESS
+from sengu.models.base.override import (
+    quote_name,
+)
 from sengu.models.base.system import Fields, ProposedChange, System, label_by_name
 from sengu.models.mysqlfailover.client_advice import has_static_clients, propose_master_name
 from sengu.models.mysqlfailover.log_lines import MYSQLFAILOVER_LOG
@@ -66,7 +69,7 @@ def propose_fail_check(design: DesignSpec, system: System) -> Iterator[ProposedC
 def propose_forced_restart(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
     """Propose a supervisor with ``--force``, without which the tool restarts in mode fail."""
     for change in propose_supervisor(design, system):
-        force = f"{change.settings[0].rpartition('.')[0]}.force=yes"
+        force = f"{change.overrides[0].parent}.force=yes"
         yield change._replace(
             text=f"{change.text}, with --force", settings=(*change.settings, force)
         )
@@ -89,7 +92,9 @@ def _propose_own_host(design: DesignSpec, name: str) -> Iterator[ProposedChange]
         for host in list_spare_hosts(design, group.hosts)[:1]:
             text = f"Run mysqlfailover on {host} instead of {monitor.host}"
             yield ProposedChange(
-                text, (f"mysqlfailover.{name}.host={host}",), labels=(f"mysqlfailover on {host}",)
+                text,
+                (f"mysqlfailover.{name}.host={quote_name(host)}",),
+                labels=(f"mysqlfailover on {host}",),
             )
 
 

@@ -19,6 +19,9 @@ from sengu.models.base.evidence import Evidence, Level
 from sengu.models.base.fault_coverage import FaultCoverage
 from sengu.models.base.fencing.changes import HookSetting, propose_address_move, propose_power_off
 from sengu.models.base.fencing.names import ACTIONS, POWER_OFF, list_actions
+from sengu.models.base.override import (
+    format_names,
+)
 from sengu.models.base.system import HALTED, ProposedChange, System, label_by_name
 from sengu.models.mysql.system import FAST_DETECTION
 from sengu.models.orchestrator.log_lines import ORCHESTRATOR_LOG
@@ -96,7 +99,7 @@ def _propose_move(design: DesignSpec, name: str) -> Iterator[ProposedChange]:
         text = f"Move Orchestrator off the database hosts (to {listed})"
         yield ProposedChange(
             text,
-            (*new, f"orchestrator.{name}.hosts=[{listed}]"),
+            (*new, f"orchestrator.{name}.hosts={format_names(hosts[:count])}"),
             labels=("separate hosts for Orchestrator",),
             changes_topology=True,
             new_hosts=list_new_hosts(design, hosts[:count]),

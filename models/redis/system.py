@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING, Final
 from sengu.models.base.changes import (
     choose_voters,
     list_new_hosts,
+    move_host,
     new_host,
     propose_fewer_replicas,
     propose_replica,
@@ -19,6 +20,10 @@ from sengu.models.base.changes import (
 )
 from sengu.models.base.evidence import Evidence, Level
 from sengu.models.base.fault_coverage import FaultCoverage
+from sengu.models.base.override import (
+    format_name_table,
+    format_names,
+)
 from sengu.models.base.system import HALTED, ProposedChange, System, label_lost_writes
 from sengu.models.redis.instructions import RENDERER
 from sengu.models.redis.log_lines import REDIS_LOG
@@ -66,10 +71,8 @@ def propose_sentinels(design: DesignSpec, system: System) -> Iterator[ProposedCh
     The quorum and the timeout are those of the tutorial in Sentinel's manual.
     """
     hosts, added = choose_voters(design)
-    processes = ", ".join(f"s{number}: {host}" for number, host in enumerate(hosts, 1))
-    block = (
-        f"{{processes: {{{processes}}}, quorum: 2, down-after-milliseconds: 5s, restart: 100ms}}"
-    )
+    processes = format_name_table({f"s{number}": host for number, host in enumerate(hosts, 1)})
+    block = f"{{processes: {processes}, quorum: 2, down-after-milliseconds: 5s, restart: 100ms}}"
     for name, group in design.redis.items():
         if group.replicas and name not in {*design.sentinel, *design.endpoint}:
             clients = tuple(reroute_clients(design, name, "sentinel"))
@@ -101,7 +104,7 @@ def propose_shard_spread(design: DesignSpec, system: System) -> Iterator[Propose
         for shard in cluster.shards:
             if len({*shard}) > 1 and len(own := {sites[host] for host in shard}) == 1:
                 for other in [site for site in design.sites if site not in own][:1]:
-                    setting = f"hosts.{shard[-1]}.site={other}"
+                    setting = move_host(shard[-1], other)
                     yield ProposedChange(
                         f"Put {shard[-1]} at {other}",
                         (setting,),
@@ -117,7 +120,7 @@ def propose_shard_spread(design: DesignSpec, system: System) -> Iterator[Propose
             layouts[setting,] = sites | {host: site}
         for added, hosts in layouts.items():
             if (shards := _spread_shards(cluster.shards, hosts)) != cluster.shards:
-                listed = ", ".join(f"[{', '.join(shard)}]" for shard in shards)
+                listed = ", ".join(map(format_names, shards))
                 yield ProposedChange(
                     f"Spread the masters and replicas of {name} (master first): {listed}",
                     (*added, f"redis-cluster.{name}.shards=[{listed}]"),

@@ -14,6 +14,9 @@ from sengu.models.base.changes import (
 )
 from sengu.models.base.evidence import Evidence, Level
 from sengu.models.base.fault_coverage import FaultCoverage
+from sengu.models.base.override import (
+    quote_name,
+)
 from sengu.models.base.system import Fields, ProposedChange, System, label_by_name
 from sengu.models.sentinel.log_lines import SENTINEL_LOG
 
@@ -41,7 +44,7 @@ def propose_separate_hosts(design: DesignSpec, system: System) -> Iterator[Propo
         for key in sharing[-1:]:
             host, setting = new_host(design.hosts[group.processes[key]].site)
             spare = next(iter(list_spare_hosts(design, hosts)), None)
-            move = f"sentinel.{name}.processes.{key}={spare or host}"
+            move = f"sentinel.{name}.processes.{key}={quote_name(spare or host)}"
             text = f"Move one Sentinel of {name} from {group.processes[key]}"
             yield ProposedChange(
                 f"{text} to {spare or 'a new host'}",
@@ -55,7 +58,7 @@ def propose_separate_hosts(design: DesignSpec, system: System) -> Iterator[Propo
 def propose_third_sentinel(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
     """Propose three Sentinels with a quorum of two, so that one alone cannot start a failover."""
     for change in propose_more_voters(design, system):
-        path = ".".join(change.settings[-1].split(".")[:2])
+        path = change.overrides[-1].parent.removesuffix(".processes")
         if design.sentinel[path.partition(".")[2]].quorum == 1:
             settings = (*change.settings, f"{path}.quorum=2")
             yield change._replace(text=f"{change.text}, and set quorum to 2", settings=settings)

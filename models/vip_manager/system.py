@@ -8,6 +8,9 @@ from typing import TYPE_CHECKING, Final
 from sengu.models.base.changes import propose_supervisor
 from sengu.models.base.evidence import Evidence, Level
 from sengu.models.base.fault_coverage import FaultCoverage
+from sengu.models.base.override import (
+    format_names,
+)
 from sengu.models.base.system import HALTED, Fields, ProposedChange, System
 from sengu.models.vip_manager.log_lines import VIP_MANAGER_LOG
 
@@ -20,7 +23,7 @@ def propose_all_endpoints(design: DesignSpec, system: System) -> Iterator[Propos
     members = design.etcd.members if design.etcd else ()
     for name, spec in design.vip_manager.items():
         if spec.dcs_type == "etcd" and (len(spec.dcs_endpoints) or 1) < len(members):
-            setting = f"vip-manager.{name}.dcs-endpoints=[{', '.join(members)}]"
+            setting = f"vip-manager.{name}.dcs-endpoints={format_names(members)}"
             yield ProposedChange("List all etcd members in vip-manager's dcs-endpoints", (setting,))
 
 

@@ -15,7 +15,7 @@ from ruamel.yaml import YAML
 
 from sengu.experiments.api.answer import Rows
 from sengu.experiments.api.arguments import read_integer, read_workers
-from sengu.experiments.api.designs import Design, Profile
+from sengu.experiments.api.designs import Design, Profile, apply_change
 from sengu.experiments.api.display import format_paragraph
 from sengu.experiments.api.outputs import require_replaceable
 from sengu.experiments.api.prices import Prices, list_paid_hosts
@@ -183,12 +183,12 @@ def build_changed_design(design: Design, settings: Sequence[str]) -> Design | No
     try:
         with warnings.catch_warnings():
             warnings.simplefilter("ignore")  # already reported for the unchanged design
-            result = Design.of(design, settings)
+            result = apply_change(design, settings)
             idle = list_paid_hosts(design.spec) - list_paid_hosts(result.spec)
             if idle:
                 hosts = YAML(typ="safe").load(result.yaml)["hosts"]
                 remaining = {name: host for name, host in hosts.items() if name not in idle}
-                result = Design.of(result, [f"hosts={json.dumps(remaining)}"])
+                result = apply_change(result, [f"hosts={json.dumps(remaining)}"])
     except SpecError:
         return None
     return result

@@ -9,7 +9,7 @@ from itertools import product
 from pathlib import Path
 from typing import TYPE_CHECKING, NamedTuple, TypeVar
 
-from sengu.experiments.api.designs import Design, get_display_title
+from sengu.experiments.api.designs import Design, apply_change, get_display_title
 from sengu.experiments.api.progress import print_status, show_phase
 from sengu.experiments.api.studies import simulate_study
 from sengu.experiments.commands.faults.answer import TRIALS, single_faults
@@ -254,7 +254,7 @@ def _estimate_fixes(
     plan: PagePlan, evaluator: FixEvaluator, changes: Plan
 ) -> dict[tuple[str, ...], ChangedDesign]:
     fixes = [each.settings for each in describe_steps(changes) + describe_separate_fixes(changes)]
-    specs = {settings: Design.of(evaluator.design, settings).spec for settings in fixes}
+    specs = {settings: apply_change(evaluator.design, settings).spec for settings in fixes}
     first, *others = _collect_profiles(plan)
     annual = _estimate_years(specs, others, plan, evaluator.map_over)
     for settings in specs:
@@ -300,7 +300,7 @@ def _choose_subject(
 
 def _record_key_scenes(finding: Finding, subject: Design) -> tuple[Scene, Scene, Scene]:
     """Run the worst trial of a finding again, and pick its scenes."""
-    outcome, design = finding.outcome, Design.of(subject, finding.settings).spec
+    outcome, design = finding.outcome, apply_change(subject, finding.settings).spec
     until_ns = parse_duration(outcome.until)
     people = load_operators(outcome.mode.operators)
     config = TrialConfig(design, outcome.mode.script, until_ns, finding.seed, people=people)

@@ -32,7 +32,7 @@ from sengu.experiments.commands.sweep.tables import (
 )
 from sengu.experiments.results.metrics import DOWNTIME, SPLIT_BRAIN_RISK, Metric
 from sengu.experiments.results.summary_table import replace_infinities, to_json
-from sengu.experiments.spec.catalogue import split_overrides
+from sengu.experiments.spec.catalogue import read_path, split_overrides
 from sengu.experiments.spec.phrases import pluralise
 from sengu.experiments.study.analysis.assumed_rates import describe_mistakes
 from sengu.experiments.study.analysis.loads import (
@@ -60,6 +60,9 @@ from sengu.experiments.study.plan import Study
 from sengu.experiments.study.result import StudyResult
 from sengu.experiments.study.stored_years import StoredYears
 from sengu.models.base.files.errors import SpecError
+from sengu.models.base.override import (
+    parse_override,
+)
 from sengu.sim.clock import YEAR_NS
 
 if TYPE_CHECKING:
@@ -119,8 +122,8 @@ def run_sweep(
 def _refuse_conflicts(settings: Sequence[str], paths: Sequence[str]) -> None:
     """Raise ArgumentError if a path is both set and varied."""
     for setting in settings:
-        path = setting.partition("=")[0].strip()
-        if path in paths:
+        if read_path(setting) in map(read_path, paths):
+            path = parse_override(setting).path
             raise ArgumentError(
                 "settings", f"{path[:200]} is also given with --vary; remove one of the two"
             )
