@@ -3,7 +3,8 @@
 1. Draw a small sample of the incidents of the design's annual estimate.
 2. Rank the candidate changes on it, and take the cheapest of the best.
 3. Check that *step* against all single faults, for its costs. Repeat from 2 on the changed design.
-4. Confirm all steps with one annual estimate. Only its figures are printed.
+4. Confirm all steps with one annual estimate. Only its figures are printed. If a harm rises, try
+   one more step, on a sample of that year.
 5. Search separately for the fix of each finding that no step reduces.
 6. Examine the final design for what can still go wrong.
 
@@ -13,6 +14,7 @@ ranking.py           successive halving
 steps.py             one step, with its costs and its example
 changed_design.py    simulates a change on top of earlier ones
 costs.py             replays the costs of a step after later steps
+credit.py            the step that reduces a finding
 residual.py          what remains after all steps; unlisted.py: new hosts that never fail
 
 candidates.py        the changes to try; options.py: those of single options
@@ -20,6 +22,7 @@ tiebreakers.py       a third site for all majorities and single failover manager
 redundancy.py        extends a change that would add a single point of failure
 
 remedies.py          the fix of one finding; screening.py: the changes that help against its fault
+result_clause.py     what its fault does after that fix, in words
 causes.py            the findings with the settings that cause them; attribution.py verifies those
 
 proposals.py         the changes in words; report.py: for a terminal; export.py: as JSON

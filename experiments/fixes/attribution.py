@@ -69,25 +69,35 @@ def find_responsible_options(
     """
     describe = partial(describe_option, design, overridden=overridden)
     margin = MIN_EFFECT * harm
-
-    def contributes(setting: str, settings: tuple[str, ...], remaining: float) -> bool:
-        without = harm_with(tuple(other for other in settings if other != setting))
-        return without is None or without > remaining + margin
-
-    least, responsible = harm, tuple[BlamedOption, ...]()
+    least = harm
+    responsible: list[str] = []
     for change in changes:
         named = list_blamable(design, change, overridden=overridden)
         remaining = harm_with(change.settings) if named else None
-        if remaining is not None and remaining < least - margin:
-            needed = [each for each in named if contributes(each, change.settings, remaining)]
-            # If any one of several settings is enough, none of them is needed.
-            needed = needed or named[: len(named) == len(change.settings)]
-            if needed and harm_with(tuple(needed)) is not None:
-                options = (
-                    BlamedOption(
-                        parse_override(each).key, describe(each), list_stores_of(design, each)
-                    )
-                    for each in needed
-                )
-                least, responsible = remaining, tuple(dict.fromkeys(options))
-    return responsible
+        if remaining is None or remaining >= least - margin:
+            continue
+        needed = _select_needed(change, named, remaining + margin, harm_with)
+        if needed and harm_with(tuple(needed)) is not None:
+            least = remaining
+            responsible = needed
+    options = (
+        BlamedOption(
+            parse_override(setting).key, describe(setting), list_stores_of(design, setting)
+        )
+        for setting in responsible
+    )
+    return tuple(dict.fromkeys(options))
+
+
+def _select_needed(
+    change: ProposedChange, named: list[str], limit: float, harm_with: Counterfactual
+) -> list[str]:
+    """Return the ``named`` settings without which a change leaves more harm than a limit."""
+    needed = []
+    for setting in named:
+        without = harm_with(tuple(other for other in change.settings if other != setting))
+        if without is None or without > limit:
+            needed.append(setting)
+    if not needed and len(named) == len(change.settings):
+        return named[:1]  # Any one of them is enough.
+    return needed

@@ -49,18 +49,23 @@ def candidate_fixes(design: DesignSpec, harms: Sequence[Harm]) -> list[ProposedC
     proposed = [change for change in proposed_changes(design) if change.against != "hosts"]
     proposed.sort(key=lambda change: (measure_change(change), adds_second_site(design, change)))
     changes = [change for harm in harms for change in proposed if change.against == harm]
-    blocks = list_option_blocks(design)
-    options = [
-        *(change for block in blocks for change in block.propose(block.list_defaults())),
-        *(change for block in blocks for change in block.propose(block.spec.safeguards)),
-        *(change for block in blocks for change in block.propose(block.list_timers())),
-    ]
-    changes += (change for change in options if not change.price)
+    changes += _list_option_changes(design)
     changes.sort(key=lambda change: change.changes_topology)
     # A proposal describes its change better than the same option does.
     by_settings = {change.settings: change for change in proposed}
     changes = [by_settings.get(change.settings, change) for change in changes]
     return _filter_supported(design, (*changes, *proposed))
+
+
+def _list_option_changes(design: DesignSpec) -> list[ProposedChange]:
+    """Return the defaults, the safeguards and the timers, except those with a price."""
+    blocks = list_option_blocks(design)
+    changes = [
+        *(change for block in blocks for change in block.propose(block.list_defaults())),
+        *(change for block in blocks for change in block.propose(block.spec.safeguards)),
+        *(change for block in blocks for change in block.propose(block.list_timers())),
+    ]
+    return [change for change in changes if not change.price]
 
 
 def guessed_fixes(design: DesignSpec) -> list[ProposedChange]:

@@ -90,22 +90,28 @@ class OptionBlock(NamedTuple):
         A switch at its default, or without one, is never a cause. With ``overridden``, no default
         is.
         """
-        if key == "lookup":  # a name, which changes together with the resolver
+        fields = type(self.spec).model_fields
+        name = {file_key(name): name for name in fields}.get(key)
+        if name is None or key == "lookup":  # A lookup changes together with the resolver.
             return ""
-        for name in (name for name in type(self.spec).model_fields if file_key(name) == key):
-            value = getattr(self.spec, name)
-            field = type(self.spec).model_fields[name]
-            is_default = value == field.default or (field.is_required() and isinstance(value, str))
-            if is_default and (overridden or isinstance(value, bool | str)):
-                return ""
-            if value is None:
-                # A block is absent; the default of any other option depends on the version.
-                is_block = any(hasattr(kind, "model_fields") for kind in get_args(field.annotation))
-                return f"no {key}" if is_block else key
-            if isinstance(value, int | str):
-                parent = f"{self.path.rpartition('.')[2]}." if key in ("min", "max") else ""
-                return f"{parent}{key}: {self._format(name)}"
-        return ""
+        value = getattr(self.spec, name)
+        field = fields[name]
+        is_default = value == field.default or (field.is_required() and isinstance(value, str))
+        if is_default and (overridden or isinstance(value, bool | str)):
+            return ""
+        return self._describe_value(name)
+
+    def _describe_value(self, name: str) -> str:
+        key = file_key(name)
+        value = getattr(self.spec, name)
+        if value is None:
+            # A block is absent; the default of any other option depends on the version.
+            kinds = get_args(type(self.spec).model_fields[name].annotation)
+            return f"no {key}" if any(hasattr(kind, "model_fields") for kind in kinds) else key
+        if not isinstance(value, int | str):
+            return ""
+        parent = f"{self.path.rpartition('.')[2]}." if key in ("min", "max") else ""
+        return f"{parent}{key}: {self._format(name)}"
 
     def _describe_change(self, options: Options) -> str:
         """Return the sentence for some options, in the real program's names and units."""

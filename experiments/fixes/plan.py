@@ -8,22 +8,20 @@ from functools import partial, reduce
 
 from sengu.experiments.annual.estimate import YearlyTotal
 from sengu.experiments.api.progress import show_phase
-from sengu.experiments.fixes.attribution import MIN_EFFECT
 from sengu.experiments.fixes.candidates import undoes
 from sengu.experiments.fixes.changed_design import ChangedEvaluator
 from sengu.experiments.fixes.costs import mark_dependencies
+from sengu.experiments.fixes.credit import find_reducing_step
 from sengu.experiments.fixes.incident_sample import IncidentSample
 from sengu.experiments.fixes.ranking import NEARLY
 from sengu.experiments.fixes.remedies import add_fixes, evaluate
 from sengu.experiments.fixes.residual import Residual, find_residual
-from sengu.experiments.fixes.screening import replay_worst
+from sengu.experiments.fixes.screening import reduces
 from sengu.experiments.fixes.search import MAX_STEPS, Steps, StepSearch
 from sengu.experiments.fixes.steps import PlanStep, check_step
 from sengu.experiments.fmea.annual_effect import AnnualEffect, weigh_year
-from sengu.experiments.fmea.changes import is_reduced, measure_trials
 from sengu.experiments.fmea.evaluator import FixEvaluator, Scenario, Settings
 from sengu.experiments.fmea.findings import SHOWN, Finding
-from sengu.experiments.fmea.harm_groups import ANNUAL_HARMS, MAJOR_SHARE
 from sengu.experiments.fmea.weaknesses import measure_severity
 from sengu.experiments.study.analysis.materiality import ANNUAL_SHARE
 from sengu.models.base.changes import combine
@@ -93,9 +91,7 @@ def plan_changes(
         on_plan(plan)
         plan = _confirm(evaluator, _join_fixes(evaluator, fixed))
     plan = _match_findings(evaluator, plan, fixed)  # A finding's own fix may be among the steps.
-    fixed = [_drop_contradiction(finding, plan) for finding in plan.findings]
-    if year:
-        fixed = [_confirm_fix(evaluator, finding) for finding in fixed]
+    fixed = [_confirm_fix(evaluator, _drop_contradiction(each, plan)) for each in plan.findings]
     return _add_residual(evaluator, replace(plan, findings=fixed))
 
 
@@ -105,7 +101,7 @@ def fix_worst_flaw(evaluator: FixEvaluator, plan: Plan, findings: Sequence[Findi
     flaws = [finding for finding in findings if finding.is_flaw and finding.reason]
     changes = [each.remedy.change.settings for each in plan.findings if each.remedy]
     for flaw in sorted(flaws, key=measure_severity, reverse=True):
-        helps = partial(_helps, evaluator, flaw)
+        helps = partial(reduces, flaw, evaluator)
         if flaw.root_cause in examined or any(map(helps, (plan.settings, *changes))):
             continue
         with show_phase("fix of the worst flaw"):
@@ -212,50 +208,14 @@ def _match_findings(evaluator: FixEvaluator, plan: Plan, findings: Sequence[Find
     """Add some findings to a plan. Those that a step reduces need no fix of their own."""
     matched = [*findings]
     reduced_by = {}
+    stages = [step.settings for step in plan.steps]
     for index, finding in enumerate(findings):
-        if plan.steps and finding.reason and (number := _find_step(evaluator, plan, finding)):
+        if not (stages and finding.reason):
+            continue
+        if number := find_reducing_step(finding, evaluator, stages, plan.effect):
             reduced_by[index + 1] = number
             matched[index] = finding._replace(remedy=None, rejected=None)
     return replace(plan, findings=matched, reduced_by=reduced_by)
-
-
-def _find_step(evaluator: FixEvaluator, plan: Plan, finding: Finding) -> int:
-    """Return the number of the step that reduces a finding most; 0 if the plan does not."""
-    helps = partial(_helps, evaluator, finding)
-    for number, step in enumerate(plan.steps, 1):
-        if (
-            finding.remedy
-            and {*finding.remedy.change.settings} <= {*step.settings}
-            and helps(step.settings)
-        ):
-            return number
-    if _persists(finding, plan.effect) or not helps(plan.settings):
-        return 0
-    amounts = []
-    for settings in ((), *(step.settings for step in plan.steps)):
-        trial = replay_worst(finding, evaluator, settings)
-        amounts += measure_trials(finding.harm, trial) if trial else [0.0]
-    numbers = sorted(range(1, len(amounts)), key=lambda n: amounts[n] - amounts[n - 1])
-    return next(number for number in numbers if helps(plan.steps[number - 1].settings))
-
-
-def _helps(evaluator: FixEvaluator, finding: Finding, settings: Settings) -> bool:
-    after = evaluator.replay_one(Scenario(settings, finding.placement), finding.outcome.mode)
-    return after is not None and is_reduced(finding.outcome, after, finding.harm)
-
-
-def _persists(finding: Finding, effect: AnnualEffect | None) -> bool:
-    """Return whether a major finding's fault costs as much a year, whatever its trial shows."""
-    annual = finding.annual
-    if annual is None or effect is None or annual.share_of(annual.group.harm) < MAJOR_SHARE:
-        return False
-    harm = annual.group.harm
-
-    def measure(year: YearlyTotal) -> float:
-        faults = (fault for fault in year.faults if fault.source.cause in annual.group.causes)
-        return year.restrict_to(faults).mean_of(ANNUAL_HARMS[harm])
-
-    return measure(effect.before) - measure(effect.after) < MIN_EFFECT * annual.amounts[harm]
 
 
 def _fix_others(evaluator: FixEvaluator, plan: Plan) -> Plan:

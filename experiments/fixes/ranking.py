@@ -6,6 +6,7 @@ heats count only gains, since another replica may yet remove the losses of a saf
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Iterable, Iterator, Sequence
 from typing import Final, Literal, NamedTuple
 
@@ -136,14 +137,22 @@ class Race:
 
         hopes_s: dict[ProposedChange, float] = {}
         for change, numbers in trials.items():
-            after_s = self._measure(change, numbers).sum(axis=1)
-            for number, share in zip(numbers, 1 - after_s / self._left_s[numbers], strict=True):
-                if share >= ANNUAL_SHARE:
-                    gain_s = share * counts[number] / size * self.left_s
-                    hopes_s[change] = hopes_s.get(change, 0.0) + gain_s
-            if change not in hopes_s:
+            if gain_s := self._measure_gross_gain_s(change, numbers, counts):
+                hopes_s[change] = gain_s
+            else:
                 self._ineffective.update(self._identify(change, number) for number in numbers)
         return hopes_s
+
+    def _measure_gross_gain_s(
+        self, change: ProposedChange, numbers: Sequence[int], counts: Counter[int]
+    ) -> float:
+        """Return the annual gain on those of a heat's incidents whose harm a change reduces."""
+        shares = 1 - self._measure(change, numbers).sum(axis=1) / self._left_s[numbers]
+        gain_s = 0.0
+        for number, share in zip(numbers, shares, strict=True):
+            if share >= ANNUAL_SHARE:
+                gain_s += share * counts[number] / counts.total() * self.left_s
+        return gain_s
 
     def _identify(self, change: ProposedChange, number: int) -> tuple[Settings, object]:
         """Return a key of `Ineffective`. A system's own proposal is retried if the harms differ."""

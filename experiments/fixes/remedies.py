@@ -17,6 +17,7 @@ from sengu.experiments.fixes.attribution import (
     verify_options,
 )
 from sengu.experiments.fixes.candidates import measure_change
+from sengu.experiments.fixes.result_clause import describe_result
 from sengu.experiments.fixes.screening import (
     TARGETED_HARMS,
     addresses_cause,
@@ -32,15 +33,13 @@ from sengu.experiments.fixes.screening import (
     select_helpful,
 )
 from sengu.experiments.fmea.annual_effect import describe_gain, is_negligible
-from sengu.experiments.fmea.changes import is_reduced, is_serious, measure_trials, worsened_harm
-from sengu.experiments.fmea.clauses import describe_effect, describe_fault, describe_outage
-from sengu.experiments.fmea.consequences import LONG_S
+from sengu.experiments.fmea.changes import is_reduced, is_serious, measure_trials
+from sengu.experiments.fmea.clauses import describe_fault
 from sengu.experiments.fmea.evaluator import FixEvaluator, Regression, Scenario
-from sengu.experiments.fmea.findings import Finding, describe_harm, weaknesses_of
+from sengu.experiments.fmea.findings import AnnualShare, Finding, describe_harm, weaknesses_of
 from sengu.experiments.fmea.remedy import Remedy
 from sengu.experiments.fmea.wording import fault_row
 from sengu.experiments.simulation.trials.quiet_minute import splits_without_faults
-from sengu.experiments.spec.phrases import join_words
 from sengu.experiments.study.analysis.materiality import MANY_WRITES, WEIGHTS_S
 
 if TYPE_CHECKING:
@@ -147,7 +146,9 @@ class RemedySearch:
     def __init__(
         self, finding: Finding, evaluator: FixEvaluator, preferred: Sequence[ProposedChange] = ()
     ) -> None:
-        self._finding, self._evaluator, self._preferred = finding, evaluator, preferred
+        self._finding = finding
+        self._evaluator = evaluator
+        self._preferred = preferred
 
     def __iter__(self) -> Iterator[Remedy]:
         finding, evaluator = self._finding, self._evaluator
@@ -223,13 +224,13 @@ class RemedySearch:
 
     def _find_drawbacks(self, remedy: Remedy) -> _Drawbacks | None:
         """Return None if a remedy has a serious cost, and the harm is minor or still lasts."""
-        finding, after = self._finding, _replay(self._finding, remedy.change, self._evaluator)
+        finding = self._finding
+        after = _replay(finding, remedy.change, self._evaluator)
         costs = [regression for regression in remedy.regressions if regression.is_serious]
         is_worse = is_serious(finding.outcome, after)
         outage_lasts = finding.harm == "outage" and not fault_row(after).worst.is_brief
-        is_long = finding.is_lasting or (finding.harm == "outage" and finding.amount >= MAJOR_S)
-        is_minor = not is_long and finding.outcome.writes_lost < MANY_WRITES
-        if (costs or is_worse) and (is_minor or outage_lasts) and not remedy.objection:
+        gains_little = outage_lasts or _is_minor(finding)
+        if (costs or is_worse) and gains_little and not remedy.objection:
             return None
         return _Drawbacks(
             is_moved=bool(remedy.objection),
@@ -240,30 +241,46 @@ class RemedySearch:
 
     def _add_annual_effect(self, remedy: Remedy) -> Remedy:
         """Without a rate, the gain is unknown. It justifies a new host only if the harm lasts."""
-        finding, evaluator, design = self._finding, self._evaluator, self._evaluator.design.spec
-        changed = evaluator.build(Scenario(remedy.change.settings))
-        assert changed is not None
-        if splits_without_faults(design):
+        finding = self._finding
+        evaluator = self._evaluator
+        if splits_without_faults(evaluator.design.spec):
             return remedy  # It has no annual figures.
-        if splits_without_faults(changed):
+        if splits_without_faults(evaluator.require(Scenario(remedy.change.settings))):
             return remedy._replace(objection="harmful")
-        hosts = remedy.added_hosts
-        annual, harm = evaluator.annual_effect(remedy.change), TARGETED_HARMS[finding.harm][0]
         if finding.annual:
-            outcomes = finding.outcome, _replay(finding, remedy.change, evaluator)
-            old, new = (fmean(measure_trials(finding.harm, outcome)) for outcome in outcomes)
-            share = max(0.0, 1 - new / old)
-            gain_s = share * finding.annual.weighted_s
-            gain_s = 0.0 if is_negligible(harm, gain_s) and finding.inherent else gain_s
-            annual = annual._replace(expected=harm)
-            if hosts > 0 and (amount := finding.annual.amounts.get(finding.harm)):
-                remedy = remedy._replace(gain=describe_gain(harm, share * amount))
-        elif any(evaluator.rates.covers(each.mode.fault) for each in finding.outcomes):
+            return self._add_rated_effect(remedy, finding.annual)
+        if any(evaluator.rates.covers(each.mode.fault) for each in finding.outcomes):
+            harm = TARGETED_HARMS[finding.harm][0]
             gain_s = WEIGHTS_S[harm] * NEGLIGIBLE[harm]  # too rare for the sample, but real
         else:
-            gain_s = inf if finding.is_lasting or hosts <= 0 else 0.0
+            gain_s = inf if finding.is_lasting or remedy.added_hosts <= 0 else 0.0
             remedy = remedy._replace(is_unrated=True)
-        return remedy._replace(annual=annual, objection=annual.find_objection(hosts, gain_s))
+        annual = evaluator.annual_effect(remedy.change)
+        return remedy._replace(
+            annual=annual, objection=annual.find_objection(remedy.added_hosts, gain_s)
+        )
+
+    def _add_rated_effect(self, remedy: Remedy, cost: AnnualShare) -> Remedy:
+        """The gain is the share of the annual cost that the change saves in the trials."""
+        finding = self._finding
+        harm = TARGETED_HARMS[finding.harm][0]
+        old = fmean(measure_trials(finding.harm, finding.outcome))
+        new = fmean(measure_trials(finding.harm, _replay(finding, remedy.change, self._evaluator)))
+        share = max(0.0, 1 - new / old)
+        gain_s = share * cost.weighted_s
+        if finding.inherent and is_negligible(harm, gain_s):
+            gain_s = 0.0
+        if remedy.added_hosts > 0 and (amount := cost.amounts.get(finding.harm)):
+            remedy = remedy._replace(gain=describe_gain(harm, share * amount))
+        annual = self._evaluator.annual_effect(remedy.change)._replace(expected=harm)
+        return remedy._replace(
+            annual=annual, objection=annual.find_objection(remedy.added_hosts, gain_s)
+        )
+
+
+def _is_minor(finding: Finding) -> bool:
+    is_long = finding.is_lasting or (finding.harm == "outage" and finding.amount >= MAJOR_S)
+    return not is_long and finding.outcome.writes_lost < MANY_WRITES
 
 
 def list_new_losses(remedy: Remedy) -> list[Regression]:
@@ -284,8 +301,7 @@ def _replay(finding: Finding, change: ProposedChange, evaluator: FixEvaluator) -
 def evaluate(finding: Finding, change: ProposedChange, evaluator: FixEvaluator) -> Remedy:
     """Simulate a change against all faults."""
     scenario = Scenario(change.settings, finding.placement)
-    changed = evaluator.build(scenario)
-    assert changed is not None
+    changed = evaluator.require(scenario)
     modes = [outcome.mode for outcome in finding.others]
     others = evaluator.replay(Scenario((), finding.placement), modes)
     remaining = (
@@ -298,7 +314,7 @@ def evaluate(finding: Finding, change: ProposedChange, evaluator: FixEvaluator) 
     costs = list_regressions(finding, evaluator, change)
     return Remedy(
         change,
-        _describe_result(finding, own),
+        describe_result(finding, own),
         remains,
         tuple(cost for cost in costs if not is_example(cost, finding)),
         steps=evaluator.list_steps(change),
@@ -306,30 +322,3 @@ def evaluate(finding: Finding, change: ProposedChange, evaluator: FixEvaluator) 
         added_hosts=len(list_paid_hosts(changed)) - len(list_paid_hosts(evaluator.design.spec)),
         added_sites=len(changed.sites) - len(evaluator.design.spec.sites),
     )
-
-
-def _describe_result(finding: Finding, after: FaultOutcome) -> str:
-    """Describe the effect of a finding's fault after a change, as a clause."""
-    row = fault_row(after)
-    outage = describe_outage(after)
-    if finding.harm == "lost redundancy":
-        return "redundancy usually returns" if after.unprotected else "redundancy returns by itself"
-    if finding.harm == "outage":
-        if row.down.is_brief and not row.worst.is_brief:
-            outage = f"the wait is usually {row.down.text or 'negligible'}, but {outage}"
-        is_lossier = worsened_harm(finding.outcome, after) == "lost writes"
-        return f"{outage}, but {describe_effect(after, 'lost writes')}" if is_lossier else outage
-    fixed = [name for name in finding.outcome.two_masters_of if name not in after.two_masters_of]
-    if finding.harm == "split brain" and fixed and not row.two_masters.is_brief:
-        return f"{join_words(fixed)} has one master; the other stores need their own fix"
-    if finding.harm == "split brain" and row.two_masters.ends:
-        data = describe_effect(after, "split brain")
-    elif finding.harm == "split brain" and row.writes_lost:
-        data = f"there is only one master, but {describe_effect(after, 'lost writes')}"
-    elif finding.harm == "split brain" and min(t.masterless_s for t in after.trials) >= LONG_S:
-        data = "there is no second master"
-    else:
-        data = describe_effect(after, finding.harm)
-    if not row.worst.is_brief and worsened_harm(finding.outcome, after) != "outage":
-        return f"{data}; as before, {outage}"
-    return f"{data}, {'and' if row.worst.is_brief or ', but ' in data else 'but'} {outage}"

@@ -168,11 +168,11 @@ def _list_errors(design: DesignSpec) -> tuple[str, ...]:
 
 
 def _find_costs(evaluator: FixEvaluator, steps: Sequence[PlanStep]) -> tuple[RemainingCost, ...]:
-    """Return the costs that the later steps leave, each under the first step that has it."""
+    """Return the costs that the later steps leave, each under the last step that has it."""
     settings = steps[-1].settings
     rates = FaultRates(evaluator.require(Scenario(settings)), evaluator.profile)
     costs: dict[FailureMode, RemainingCost] = {}
-    for number, step in enumerate(steps, 1):
+    for number, step in reversed([*enumerate(steps, 1)]):
         for cost in _replay_costs(evaluator, step, settings, rates):
             costs.setdefault(cost.mode, RemainingCost(number, cost, rates.covers(cost.mode.fault)))
     return tuple(sorted(costs.values(), key=lambda cost: cost.regression.priority))

@@ -69,6 +69,12 @@ def prefetch_worst(
         yield from group
 
 
+def reduces(finding: Finding, evaluator: FixEvaluator, settings: tuple[str, ...]) -> bool:
+    """Return whether some overrides reduce the harm of a finding over all its trials."""
+    after = evaluator.replay_one(Scenario(settings, finding.placement), finding.outcome.mode)
+    return after is not None and is_reduced(finding.outcome, after, finding.harm)
+
+
 def _helps_worst(finding: Finding, evaluator: FixEvaluator, change: ProposedChange) -> bool:
     """Return whether a change reduces the harm of a finding's worst trial."""
     before, after = (replay_worst(finding, evaluator, each) for each in ((), change.settings))
@@ -104,15 +110,20 @@ def list_candidates(
     involved = select_involved(spec, changes, finding.stores)
     changes = [change for change in involved if may_mitigate(change, finding.fault)]
     changes = [*add_joint_changes(changes)][: evaluator.budget.screened]
-    options = (
-        change
-        for change in changes
-        if not (design or change.needs_power_control or change.changes_topology)
-    )
-    if cures := [*filter(evaluator.cures_violation, options)]:
-        blamed = [change for change in changes if addresses_cause(finding, change.settings[:1])]
-        changes[:0] = *blamed, *cures, _join_needed(finding, evaluator, cures)
-    return [*dict.fromkeys(changes)]
+    advised = [] if design else _list_advised(finding, evaluator, changes)
+    return [*dict.fromkeys((*advised, *changes))]
+
+
+def _list_advised(
+    finding: Finding, evaluator: FixEvaluator, changes: Sequence[ProposedChange]
+) -> list[ProposedChange]:
+    """Return the settings that `sengu check` advises, if any, after those that a cause names."""
+    options = (each for each in changes if not (each.needs_power_control or each.changes_topology))
+    cures = [*filter(evaluator.cures_violation, options)]
+    if not cures:
+        return []
+    blamed = [change for change in changes if addresses_cause(finding, change.settings[:1])]
+    return [*blamed, *cures, _join_needed(finding, evaluator, cures)]
 
 
 def _join_needed(
@@ -158,10 +169,10 @@ def list_moves(
     finding: Finding, evaluator: FixEvaluator, change: ProposedChange
 ) -> tuple[Regression, ...]:
     """Return the faults of a finding's kind to which a change only moves its harm."""
-    scenario, before = Scenario(change.settings, finding.placement), finding.outcome
-    own = evaluator.replay_one(scenario, before.mode)
-    if own is None or not is_reduced(before, own, finding.harm):
+    if not reduces(finding, evaluator, change.settings):
         return ()
+    scenario = Scenario(change.settings, finding.placement)
+    before = finding.outcome
     costs = {
         cost.mode: cost
         for cost in list_regressions(finding, evaluator, change)
@@ -192,16 +203,10 @@ def select_helpful(
     helps_worst = partial(_helps_worst, finding, evaluator)
     has_effect = partial(_has_effect, finding, evaluator)
     keep_redundancy = partial(preserve_redundancy, evaluator, helps=helps_worst)
+    complete = partial(_complete, finding, evaluator, preferred)
 
-    def complete(change: ProposedChange) -> ProposedChange | None:
-        if gap := _find_gap(finding, evaluator, change):
-            extended = filter(helps_worst, extend(change, gap, evaluator, preferred))
-            change = next(filter(None, map(keep_redundancy, extended)), change)
-        scenario = Scenario(change.settings, finding.placement)
-        after = evaluator.replay_one(scenario, finding.outcome.mode)
-        return change if after and is_reduced(finding.outcome, after, finding.harm) else None
-
-    uncovering, is_helped = [], False
+    uncovering = []
+    is_helped = False
     for change in filter(has_effect, changes):
         if not (safe := helps_worst(change) and keep_redundancy(change)):
             uncovering.append(change)
@@ -215,6 +220,21 @@ def select_helpful(
             both := complete(safe)
         ):
             yield both
+
+
+def _complete(
+    finding: Finding,
+    evaluator: FixEvaluator,
+    preferred: Sequence[ProposedChange],
+    change: ProposedChange,
+) -> ProposedChange | None:
+    """Extend a change by the fix of its gap; return None unless it then helps in all trials."""
+    helps_worst = partial(_helps_worst, finding, evaluator)
+    if gap := _find_gap(finding, evaluator, change):
+        extended = filter(helps_worst, extend(change, gap, evaluator, preferred))
+        safe = (preserve_redundancy(evaluator, both, helps_worst) for both in extended)
+        change = next(filter(None, safe), change)
+    return change if reduces(finding, evaluator, change.settings) else None
 
 
 def _find_gap(finding: Finding, evaluator: FixEvaluator, change: ProposedChange) -> Finding | None:

@@ -73,6 +73,10 @@ def check_claims(case: Case) -> Figures:
                 settings = _place(path, step.settings, cost.placement)
                 claims.append((cost.when, cost.effect, [settings], cost.outcome.seeds))
             earlier = step.settings
+        if residual := faults._plan.residual:
+            for _, cost, _ in residual.costs[:2]:
+                settings = _place(path, earlier, cost.placement)
+                claims.append((cost.when, cost.effect, [settings], cost.outcome.seeds))
         for when, effect, variants, seeds in claims:
             if not (orders := _read_fault(when)):
                 counts["skipped"] += 1

@@ -1,0 +1,55 @@
+"""Describe what a finding's fault does after its fix."""
+
+from __future__ import annotations
+
+from sengu.experiments.fmea.changes import worsened_harm
+from sengu.experiments.fmea.clauses import describe_effect, describe_outage
+from sengu.experiments.fmea.consequences import LONG_S
+from sengu.experiments.fmea.findings import Finding
+from sengu.experiments.fmea.survey import FaultOutcome
+from sengu.experiments.fmea.wording import fault_row
+from sengu.experiments.spec.phrases import join_words
+
+
+def describe_result(finding: Finding, after: FaultOutcome) -> str:
+    """Describe the effect of a finding's fault after a change, as a clause."""
+    before = finding.outcome
+    if finding.harm == "lost redundancy":
+        return "redundancy usually returns" if after.unprotected else "redundancy returns by itself"
+    if finding.harm == "outage":
+        return _describe_wait(before, after)
+    if finding.harm == "lost writes":
+        return _append_outage(describe_effect(after, "lost writes"), before, after)
+    fixed = [name for name in before.two_masters_of if name not in after.two_masters_of]
+    if fixed and not fault_row(after).two_masters.is_brief:
+        return f"{join_words(fixed)} has one master; the other stores need their own fix"
+    return _append_outage(_describe_masters(after), before, after)
+
+
+def _describe_wait(before: FaultOutcome, after: FaultOutcome) -> str:
+    row = fault_row(after)
+    outage = describe_outage(after)
+    if row.down.is_brief and not row.worst.is_brief:
+        outage = f"the wait is usually {row.down.text or 'negligible'}, but {outage}"
+    if worsened_harm(before, after) == "lost writes":
+        return f"{outage}, but {describe_effect(after, 'lost writes')}"
+    return outage
+
+
+def _describe_masters(after: FaultOutcome) -> str:
+    row = fault_row(after)
+    if not row.two_masters.ends:
+        if row.writes_lost:
+            return f"there is only one master, but {describe_effect(after, 'lost writes')}"
+        if min(trial.masterless_s for trial in after.trials) >= LONG_S:
+            return "there is no second master"
+    return describe_effect(after, "split brain")
+
+
+def _append_outage(clause: str, before: FaultOutcome, after: FaultOutcome) -> str:
+    outage = describe_outage(after)
+    if fault_row(after).worst.is_brief:
+        return f"{clause}, and {outage}"
+    if worsened_harm(before, after) != "outage":
+        return f"{clause}; as before, {outage}"
+    return f"{clause}, {'and' if ', but ' in clause else 'but'} {outage}"
