@@ -41,9 +41,8 @@ def give_votes(evaluator: FixEvaluator, changes: Sequence[ProposedChange]) -> li
 
     A site without a vote can gain more as a first step, but the design ends worse.
     """
-    joint = [
-        *filter(None, (plan_third_site(evaluator, site) for site in evaluator.design.spec.sites))
-    ]
+    plans = (plan_third_site(evaluator, site) for site in evaluator.design.spec.sites)
+    joint = [*dict.fromkeys(filter(None, plans))]
     moves = [move for move in joint or changes if _gains_vote(evaluator, move)]
     if not moves:
         return [*changes, *joint]
@@ -93,7 +92,10 @@ def _add_replica(evaluator: FixEvaluator, move: ProposedChange) -> ProposedChang
     sites = evaluator.design.spec.sites
     for replica in proposed_changes(evaluator.require(Scenario(move.settings))):
         if replica.adds_replica and not replica.new_hosts:
-            both = combine(move, replica)
+            text = replica.text
+            for host in move.new_hosts:  # The move has not named it.
+                text = text.replace(f"on {host}", "on that host")
+            both = combine(move, replica._replace(text=text))
             spread = evaluator.build(Scenario(both.settings))
             if spread and _list_data_sites(spread).difference(sites):
                 return both

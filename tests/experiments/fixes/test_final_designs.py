@@ -1,0 +1,138 @@
+"""The advice is judged by the design that it ends with."""
+
+from pathlib import Path
+
+import pytest
+
+import sengu
+from sengu.experiments.api.designs import Design, parse_design
+from sengu.experiments.commands.faults.answer import analyse_design
+from sengu.experiments.fixes.candidates import proposed_changes
+from sengu.experiments.fixes.plan import Plan, _choose_branch, plan_changes
+from sengu.experiments.fixes.steps import PlanStep
+from sengu.experiments.fixes.tiebreakers import give_votes
+from sengu.experiments.fmea.annual_effect import AnnualEffect, weigh_year
+from sengu.experiments.fmea.evaluator import FixEvaluator, Scenario
+from sengu.experiments.fmea.remedy import Remedy
+from sengu.experiments.fmea.violations import count_violations
+from sengu.experiments.study.annual_study import estimate_year
+from sengu.models.base.system import ProposedChange
+from tests.support.paths import ROOT
+from tests.support.single_faults import year_with
+
+DESIGNS = Path(__file__).parent / "designs"
+FENCING = (
+    "mysqlfailover.monitor.exec-before=[power-off-old-master, deregister-master-db.sh]",
+    "mysqlfailover.monitor.fencing.power-control=out-of-band",
+)
+SYSCTLS = "mysqlfailover.monitor.tcp-retries2=5", "mysqlfailover.monitor.tcp-syn-retries=2"
+READINESS = "applications.web.readiness-check={fail-open: yes}"
+KNOWN_GOOD = {
+    "mysql": (*FENCING, *SYSCTLS, READINESS),
+    "baseline": (
+        *FENCING,
+        READINESS,
+        "redis.cache.min-replicas-to-write=1",
+        "redis.cache.min-replicas-max-lag=2s",
+        "redis.cache.replicas=[web02, consul02]",
+        "consul.services.cache.check.interval=5s",
+    ),
+    "parcels": (
+        *FENCING,
+        *SYSCTLS,
+        "mysql.parcels.read-only=yes",
+        "mysqlfailover.monitor.exec-after=[make-new-master-writable, register-master-db.sh]",
+        "mysqlfailover.monitor.host=ops",
+        "sentinel.scans.quorum=2",
+        "redis.scans.min-replicas-to-write=1",
+        "redis.scans.replicas=[kv2, ops]",
+        "applications.tracker.readiness-check={fail-open: yes}",
+    ),
+}
+"""The advice of 0.11.0."""
+
+
+def advise(path, profile, seed=0):
+    faults = analyse_design(Design.of(path), seed=seed, workers=1, profile=profile)
+    findings = faults._analysis.findings
+    return plan_changes(faults._evaluator, findings, faults._year, with_others=False)
+
+
+@pytest.mark.parametrize(
+    "programs",
+    [
+        "redis: {db: [a, b]}\nsentinel: {db: [a, b, c]}",
+        "postgresql: {db: [a, b]}\npatroni: [db]\netcd: [a, b, c]",
+        "postgresql: {db: [a, b]}\npatroni: [db]\nconsul: [a, b, c]",
+        "redis: {db: [a, b]}\nsentinel: {db: [a, b, c]}\nconsul: [a, b, c]",
+    ],
+    ids=["sentinel", "etcd", "consul", "two majorities"],
+)
+def test_a_new_site_gets_a_vote_on_an_existing_host(programs):
+    """A user would buy a host and a site, and still fail `check`."""
+    design = parse_design(
+        "hosts: {a: east, b: west, c: west}\napplications: {web: [a, b]}\n" + programs
+    )
+    evaluator = FixEvaluator(design, map)
+    changes = give_votes(evaluator, proposed_changes(design.spec))
+    (change,) = {change for change in changes if change.adds_site}
+    assert change.adds_replica and not change.new_hosts
+    assert "majority-at-one-site" not in count_violations(
+        evaluator.build(Scenario(change.settings))
+    )
+
+
+def test_a_dearer_and_worse_branch_is_not_kept():
+    """A user would buy a site for more harm than without it."""
+
+    def plan_with(sites, down_s):
+        step = PlanStep(Remedy(ProposedChange("", ()), "", added_sites=sites), (), None)
+        return Plan((step,), AnnualEffect(year_with(down_s=9000), year_with(down_s=down_s)))
+
+    free = plan_with(0, 720)
+    assert _choose_branch(plan_with(1, 2500), free, limit_s=300) is free
+    assert _choose_branch(free, plan_with(1, 600), limit_s=300) is free
+    assert _choose_branch(plan_with(1, 600), free, limit_s=300) is not free
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("seed", range(3))
+def test_the_design_of_the_readme_ends_sound(seed):
+    """The textbook design would be both cheaper and better than the advice."""
+    path = DESIGNS / "my-design.yaml"
+    profile = sengu.profile("two-regions").spec
+    plan = advise(path, profile, seed)
+    final = analyse_design(Design.of(path, plan.settings), workers=1, profile=profile)
+    assert final._analysis.verdict.is_sound
+    assert final.design.spec.hosts.keys() == {"a", "b", "c"}
+    assert not plan.residual.errors and not plan.residual.fatal
+
+
+@pytest.mark.slow
+def test_a_rising_risk_gets_one_more_step():
+    """The advice would end with a greater split-brain risk than it began with."""
+    path = DESIGNS / "clinic.yaml"
+    profile = sengu.profile(DESIGNS / "clinic-rates.yaml").spec
+    plan = advise(path, profile)
+    assert estimate_year(Design.of(path, plan.settings).spec, profile).risk().estimate < 0.05
+    assert "downtime rises" in plan.residual.trade_off
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("path", "rates"),
+    [
+        (DESIGNS / "mysql.yaml", "two-regions"),
+        (ROOT / "notebooks/baseline.yaml", "two-regions"),
+        (DESIGNS / "parcels.yaml", DESIGNS / "parcels-rates.yaml"),
+    ],
+    ids=KNOWN_GOOD,
+)
+def test_the_advice_is_no_worse_than_a_known_design(path, rates):
+    """A change of the search would help a small design, and harm a larger one."""
+    profile = sengu.profile(rates).spec
+    choices = advise(path, profile).settings, KNOWN_GOOD[path.stem]
+    advised, known = (Design.of(path, settings).spec for settings in choices)
+    assert advised == known or weigh_year(estimate_year(advised, profile)) < 1.15 * weigh_year(
+        estimate_year(known, profile)
+    )
