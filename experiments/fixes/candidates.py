@@ -12,16 +12,14 @@ from functools import reduce
 from typing import TYPE_CHECKING
 
 from sengu.experiments.fixes.options import list_option_blocks
-from sengu.experiments.spec.overrides import read_value
+from sengu.experiments.spec.catalogue import read_path
+from sengu.experiments.spec.overrides import read_override, read_value
+from sengu.models.assembly.design.design import DesignSpec
 from sengu.models.assembly.systems import SYSTEMS
 from sengu.models.base.changes import combine
-from sengu.models.base.override import (
-    parse_override,
-)
 
 if TYPE_CHECKING:
     from sengu.experiments.fmea.fault import Fault
-    from sengu.models.assembly.design.design import DesignSpec
     from sengu.models.base.system import Harm, ProposedChange
 
 
@@ -144,15 +142,16 @@ def join_compatible(changes: Sequence[ProposedChange]) -> ProposedChange:
 
 def are_disjoint(first: ProposedChange, second: ProposedChange) -> bool:
     """Return whether two changes set different keys, apart from a new host that both use."""
-    shared = {each.path for each in first.overrides} & {each.path for each in second.overrides}
+    shared = {*map(read_path, first.settings)} & {*map(read_path, second.settings)}
     return all(path.startswith("hosts.new-") for path in shared)
 
 
 def undoes(change: ProposedChange, earlier: Iterable[str]) -> bool:
     """Return whether a change replaces a value of some overrides. It may extend a list."""
     values = _read_values(change.settings)
+    overrides = [read_override(setting, DesignSpec) for setting in change.settings]
     for keys, old in _read_values(earlier).items():
-        is_replaced = any(override.replaces(keys) for override in change.overrides)
+        is_replaced = any(override.replaces(keys) for override in overrides)
         if is_replaced and not _includes(values.get(keys), old):
             return True
     return False
@@ -168,7 +167,7 @@ def _read_values(settings: Iterable[str]) -> dict[tuple[str, ...], object]:
     """Return the scalars and lists that some overrides set, by their paths."""
     values: dict[tuple[str, ...], object] = {}
     for setting in settings:
-        values.update(_flatten(parse_override(setting).keys, read_value(setting)))
+        values.update(_flatten(read_override(setting, DesignSpec).keys, read_value(setting)))
     return values
 
 

@@ -9,6 +9,7 @@ from sengu.experiments.fmea.evaluator import FixEvaluator, Scenario, Settings
 from sengu.experiments.fmea.failure_modes import FailureMode
 from sengu.experiments.fmea.fault import Fault
 from sengu.experiments.fmea.survey import FaultOutcome
+from sengu.experiments.spec.catalogue import read_path
 from sengu.models.assembly.design.design import DesignSpec
 from sengu.models.base.changes import merge_settings
 
@@ -28,7 +29,7 @@ class ChangedEvaluator(FixEvaluator):
 
     def add(self, settings: Settings) -> Settings:
         """Return the overrides of the original design that include further ones."""
-        return merge_settings(*self.settings, *settings)
+        return merge_settings(*self.settings, *settings, identify=read_path)
 
     def _translate(self, scenario: Scenario) -> Scenario:
         return scenario._replace(settings=self.add(scenario.settings))

@@ -71,6 +71,7 @@ def apply_override(document: MappingNode, model: type[StrictModel], text: str) -
     return document
 
 
+@lru_cache(maxsize=4096)
 def read_override(text: str, model: type[StrictModel]) -> Override:
     """Parse an override, and give each key of its path the canonical spelling."""
     override = parse_override(text)

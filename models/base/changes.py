@@ -8,7 +8,7 @@ A candidate is only a guess. Commands simulate it before they recommend it.
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Collection, Iterable, Iterator, Sequence
+from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
 from itertools import count, cycle
 from typing import TYPE_CHECKING, Any, Final
 
@@ -30,9 +30,14 @@ _SLOW_RESTART_S: Final = 60.0
 """Heuristic: a faster restart is proposed from this delay on."""
 
 
-def merge_settings(*settings: str) -> tuple[str, ...]:
-    """Keep the last value of each path, since ``--set`` refuses a path that is given twice."""
-    return tuple({parse_override(setting).keys: setting for setting in settings}.values())
+def merge_settings(
+    *settings: str, identify: Callable[[str], str] = lambda text: parse_override(text).path
+) -> tuple[str, ...]:
+    """Keep the last value of each path, since ``--set`` refuses a path that is given twice.
+
+    ``identify`` returns the path of a setting; by default as it is spelled.
+    """
+    return tuple({identify(setting): setting for setting in settings}.values())
 
 
 def combine(first: ProposedChange, second: ProposedChange) -> ProposedChange:

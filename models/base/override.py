@@ -14,7 +14,7 @@ _NOT_TEXT: Final = re.compile(r"null|true|false|\d+(\.\d*)?(e-?\d+)?|0[ox][\da-f
 class Override(NamedTuple):
     """A path, split at its dots, and a value as YAML text.
 
-    Compare only canonical paths. Proposed changes have them; a user's need ``read_override``.
+    A key can have several spellings; ``spec.overrides.read_override`` returns the canonical one.
     """
 
     keys: tuple[str, ...]

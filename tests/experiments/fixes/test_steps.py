@@ -219,6 +219,7 @@ def test_the_cheapest_of_nearly_equal_changes_wins():
     ("earlier", "later", "expected"),
     [
         ("s.s3=a", "s.s3=b", True),
+        ("mysql.a.rpl-semi-sync-source-timeout=1s", "mysql.a.rpl_semi_sync_master_timeout=2", True),
         ("s.s3=a", "s.s30=b", False),
         ("r.replicas=[b, c]", "r.replicas=[b, c, d]", False),
         ("r.replicas=[b, c]", "r.replicas=[b, d]", True),
