@@ -13,9 +13,7 @@ from sengu.experiments.fixes.candidates import (
 )
 from sengu.experiments.fixes.options import describe_option
 from sengu.experiments.fmea.findings import BlamedOption
-from sengu.models.base.override import (
-    parse_override,
-)
+from sengu.models.base.override import parse_override
 
 if TYPE_CHECKING:
     from sengu.models.assembly.design.design import DesignSpec

@@ -11,9 +11,7 @@ from typing import TYPE_CHECKING, Final, Literal, NamedTuple, get_args, get_orig
 
 from sengu.experiments.spec.phrases import join_words
 from sengu.models.assembly.instructions import PACKAGES, find_renderer
-from sengu.models.base.override import (
-    parse_override,
-)
+from sengu.models.base.override import parse_override
 from sengu.models.base.spec.blocks import iter_blocks
 from sengu.models.base.spec.cache import cache_per_design
 from sengu.models.base.spec.quantities import file_key

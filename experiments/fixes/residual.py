@@ -46,8 +46,9 @@ class RemainingLoss(NamedTuple):
 
     @property
     def text(self) -> str:
-        """Its target, such as ``west while b is master``."""
-        return f"{self.fault.target}{self.placement.condition}"
+        """Its target, such as ``west (while b is master)``."""
+        condition = self.placement.condition.strip()
+        return f"{self.fault.target} ({condition})" if condition else self.fault.target
 
 
 class RemainingCost(NamedTuple):

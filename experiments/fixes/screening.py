@@ -28,9 +28,7 @@ from sengu.experiments.fmea.placements import INITIAL
 from sengu.experiments.fmea.wording import fault_row
 from sengu.experiments.simulation.maps import count_local_workers
 from sengu.models.base.changes import combine
-from sengu.models.base.override import (
-    parse_override,
-)
+from sengu.models.base.override import parse_override
 
 if TYPE_CHECKING:
     from sengu.experiments.fmea.survey import FaultOutcome

@@ -10,10 +10,7 @@ from collections.abc import Collection, Iterable, Iterator, Mapping
 from typing import TYPE_CHECKING, Final, NamedTuple
 
 from sengu.experiments.spec.phrases import join_words
-from sengu.models.base.override import (
-    format_names,
-    quote_name,
-)
+from sengu.models.base.override import format_names, quote_name
 
 if TYPE_CHECKING:
     from sengu.experiments.fmea.survey import FaultOutcome

@@ -42,9 +42,7 @@ from sengu.experiments.spec.ranges import expand_ranges
 from sengu.experiments.spec.short_forms import expand_short_forms
 from sengu.experiments.spec.yaml_document import parse_document
 from sengu.models.base.files.errors import Mark, SpecError
-from sengu.models.base.override import (
-    parse_override,
-)
+from sengu.models.base.override import parse_override
 from sengu.models.base.spec.base import FieldError, StrictModel
 from sengu.models.base.spec.quantities import format_value, nearest
 from sengu.models.base.spec.shapes import (

@@ -28,10 +28,7 @@ from sengu.experiments.spec.positions import Place, path_text, root_place
 from sengu.experiments.spec.short_forms import exponential, is_mean
 from sengu.experiments.spec.yaml_document import parse_value
 from sengu.models.base.files.errors import Mark, SpecError
-from sengu.models.base.override import (
-    Override,
-    parse_override,
-)
+from sengu.models.base.override import Override, parse_override
 from sengu.models.base.spec.assumed import TIMEOUTS
 from sengu.models.base.spec.base import StrictModel
 from sengu.models.base.spec.host_ranges import expand_range

@@ -10,9 +10,7 @@ from typing import TYPE_CHECKING, Final
 
 from sengu.models.application.instructions import JVM_PROPERTIES, format_call_timeout
 from sengu.models.base.changes import remove_static_name, require_consul
-from sengu.models.base.override import (
-    quote_name,
-)
+from sengu.models.base.override import quote_name
 from sengu.models.base.system import ProposedChange, System
 from sengu.sim.clock import NS_PER_S
 

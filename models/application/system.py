@@ -25,9 +25,7 @@ from sengu.models.base.changes import (
 )
 from sengu.models.base.evidence import Evidence, Level
 from sengu.models.base.fault_coverage import FaultCoverage
-from sengu.models.base.override import (
-    format_name_table,
-)
+from sengu.models.base.override import format_name_table
 from sengu.models.base.system import ProposedChange, System
 from sengu.sim.clock import NS_PER_S
 

@@ -12,11 +12,7 @@ from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
 from itertools import count, cycle
 from typing import TYPE_CHECKING, Any, Final
 
-from sengu.models.base.override import (
-    format_names,
-    parse_override,
-    quote_name,
-)
+from sengu.models.base.override import format_names, parse_override, quote_name
 from sengu.models.base.system import PlacedProgram, ProposedChange, System
 
 if TYPE_CHECKING:

@@ -14,10 +14,7 @@ from typing import TYPE_CHECKING, Final, Literal, NamedTuple
 from sengu.models.base.evidence import Evidence
 from sengu.models.base.fault_coverage import FaultCoverage
 from sengu.models.base.log_lines import ProgramLog
-from sengu.models.base.override import (
-    Override,
-    parse_override,
-)
+from sengu.models.base.override import Override, parse_override
 
 if TYPE_CHECKING:
     from sengu.models.assembly.design.design import DesignSpec

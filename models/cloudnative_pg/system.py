@@ -8,9 +8,7 @@ from typing import TYPE_CHECKING, Final
 from sengu.models.base.changes import round_trip_ns
 from sengu.models.base.evidence import Evidence, Level
 from sengu.models.base.fault_coverage import FaultCoverage
-from sengu.models.base.override import (
-    format_names,
-)
+from sengu.models.base.override import format_names
 from sengu.models.base.system import HALTED, ProposedChange, System, label_by_name
 from sengu.models.cloudnative_pg.log_lines import CLOUDNATIVE_PG_LOG
 

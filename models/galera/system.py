@@ -18,9 +18,7 @@ from sengu.models.base.changes import (
 )
 from sengu.models.base.evidence import Evidence, Level
 from sengu.models.base.fault_coverage import FaultCoverage
-from sengu.models.base.override import (
-    format_names,
-)
+from sengu.models.base.override import format_names
 from sengu.models.base.system import HALTED, ProposedChange, System, label_by_name
 from sengu.models.galera.log_lines import GALERA_LOG
 

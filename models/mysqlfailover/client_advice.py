@@ -11,10 +11,7 @@ from sengu.models.base.fencing.names import (
     MOVE_ADDRESS,
     list_actions,
 )
-from sengu.models.base.override import (
-    format_names,
-    quote_name,
-)
+from sengu.models.base.override import format_names, quote_name
 from sengu.models.base.system import ProposedChange
 
 if TYPE_CHECKING:

@@ -19,9 +19,7 @@ from sengu.models.base.evidence import Evidence, Level
 from sengu.models.base.fault_coverage import FaultCoverage
 from sengu.models.base.fencing.changes import HookSetting, propose_address_move, propose_power_off
 from sengu.models.base.fencing.names import ACTIONS, POWER_OFF, list_actions
-from sengu.models.base.override import (
-    format_names,
-)
+from sengu.models.base.override import format_names
 from sengu.models.base.system import HALTED, ProposedChange, System, label_by_name
 from sengu.models.mysql.system import FAST_DETECTION
 from sengu.models.orchestrator.log_lines import ORCHESTRATOR_LOG

@@ -14,9 +14,7 @@ from sengu.models.base.changes import (
 )
 from sengu.models.base.evidence import Evidence, Level
 from sengu.models.base.fault_coverage import FaultCoverage
-from sengu.models.base.override import (
-    quote_name,
-)
+from sengu.models.base.override import quote_name
 from sengu.models.base.system import Fields, ProposedChange, System, label_by_name
 from sengu.models.sentinel.log_lines import SENTINEL_LOG
 

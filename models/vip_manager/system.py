@@ -8,9 +8,7 @@ from typing import TYPE_CHECKING, Final
 from sengu.models.base.changes import propose_supervisor
 from sengu.models.base.evidence import Evidence, Level
 from sengu.models.base.fault_coverage import FaultCoverage
-from sengu.models.base.override import (
-    format_names,
-)
+from sengu.models.base.override import format_names
 from sengu.models.base.system import HALTED, Fields, ProposedChange, System
 from sengu.models.vip_manager.log_lines import VIP_MANAGER_LOG
 

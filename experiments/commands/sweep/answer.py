@@ -60,9 +60,7 @@ from sengu.experiments.study.plan import Study
 from sengu.experiments.study.result import StudyResult
 from sengu.experiments.study.stored_years import StoredYears
 from sengu.models.base.files.errors import SpecError
-from sengu.models.base.override import (
-    parse_override,
-)
+from sengu.models.base.override import parse_override
 from sengu.sim.clock import YEAR_NS
 
 if TYPE_CHECKING:
