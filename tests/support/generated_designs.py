@@ -1,8 +1,9 @@
 """A seeded generator of valid, plausible designs over all modelled systems.
 
 ``generate_design(seed)`` returns the YAML text that a user might write: short forms, common option
-values, and usual or degenerate placements. It imports nothing from sengu, so a seed gives the same
-design for every release. For extreme values and invalid designs, see ``random_designs.py``.
+values, and usual or degenerate placements. Hosts have unusual names, in no order. It imports
+nothing from sengu, so a seed gives the same design for every release. For extreme values and
+invalid designs, see ``random_designs.py``.
 """
 
 from __future__ import annotations
@@ -429,7 +430,39 @@ def generate_document(
     builder.add_applications(uses)
     if entangled and "hosts-file" in builder.design and "names" not in builder.design:
         builder.add_subnets()
-    return builder.design
+    return scramble_hosts(builder.design, seed)
+
+
+_HOST_NAMES: Final = (
+    *("{host}", "{host}", "n{number}", "{letter}-{host}", "{letter}_{number}"),
+    *("{letter}{number}.example.com", "{number}-{host}", "N{number}", "ip-10-0-0-{number}"),
+)
+
+
+def scramble_hosts(design: Block, seed: int) -> Block:
+    """Return the same design with other host names, and with its hosts and instances shuffled.
+
+    ``hosts`` must have a key for each host, and nothing else may have the name of one.
+    """
+    random = Random(f"hosts {seed}")
+    hosts = random.sample([*design["hosts"]], len(design["hosts"]))
+    numbers = random.sample(range(2, 10 + 2 * len(hosts)), len(hosts))
+    names = {}
+    for host, number in zip(hosts, numbers, strict=True):
+        pattern = random.choice(_HOST_NAMES)
+        names[host] = pattern.format(host=host, number=number, letter=random.choice("agqz"))
+
+    def rename(node: Any) -> Any:
+        if isinstance(node, dict):
+            return {rename(key): rename(value) for key, value in node.items()}
+        if isinstance(node, list):
+            return [rename(item) for item in node]
+        return names.get(node, node)
+
+    scrambled = rename(design | {"hosts": {host: design["hosts"][host] for host in hosts}})
+    for application in scrambled["applications"].values():
+        random.shuffle(application["instances"])
+    return scrambled
 
 
 def generate_design(
