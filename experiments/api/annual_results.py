@@ -36,12 +36,12 @@ if TYPE_CHECKING:
     from sengu.experiments.results.estimates import StoreHarm
     from sengu.experiments.results.summary import DesignSummary
 
-_BOUNDED_COLUMNS: Final = {
+_HEADLINE_COLUMNS: Final = {
     "downtime_min_per_year": DOWNTIME.number,
     "split_brain_risk": SPLIT_BRAIN_RISK.number,
     "writes_lost_per_year": WRITES_LOST.number,
 }
-"""The columns that have a confidence interval, with their keys in `DesignSummary.numbers`."""
+"""The first columns, with their keys in `DesignSummary.numbers`."""
 
 _OTHER_COLUMNS: Final = {
     "availability": "uptime",
@@ -139,7 +139,7 @@ class AnnualResults(Answer):
         """A row for each data store of each design and profile.
 
         Columns: design, profile, swept settings and store; then, as in `sengu.Results.frame`,
-        split_brain_risk and writes_lost_per_year with their intervals, and split_brain_s_per_year.
+        split_brain_risk, writes_lost_per_year and split_brain_s_per_year, with their intervals.
         Lost writes add up to the design's total; split brains can overlap, so they need not. Whole
         years have no columns for the risk, and studies from before sengu 0.4.0 have no rows.
         """
@@ -185,28 +185,38 @@ class AnnualResults(Answer):
 def _build_row(
     numbers: Mapping[str, Interval], metrics: Sequence[Metric] = ()
 ) -> dict[str, float | None]:
-    """Return the standard columns, followed by those of the metrics that they lack."""
+    """Return the standard columns, those of the metrics that they lack, and the other bounds."""
 
     def read(name: str, attribute: str = "estimate") -> float | None:
         return getattr(numbers.get(name), attribute, None)
 
+    def read_bounds(column: str, name: str) -> dict[str, float | None]:
+        return {f"{column}_{end}": read(name, end) for end in ("low", "high")}
+
+    def read_rate_range(column: str, name: str) -> dict[str, float | None]:
+        ranged = f"{name}_with_unknown_rates"
+        return read_bounds(f"{column}_rates", ranged) if ranged in numbers else {}
+
+    measured = {metric.number: metric.number for metric in _OPTIONAL if metric.number in numbers}
+    others = _OTHER_COLUMNS | measured
+    requested = {_name_column(each): each.number for each in metrics if each.number in numbers}
+
     row: dict[str, float | None] = {}
-    for column, name in _BOUNDED_COLUMNS.items():
-        row |= {
-            column: read(name),
-            **{f"{column}_{end}": read(name, end) for end in ("low", "high")},
-        }
-    row |= {column: read(name) for column, name in _OTHER_COLUMNS.items()}
-    row |= {metric.number: read(metric.number) for metric in _OPTIONAL if metric.number in numbers}
-    for column, name in _BOUNDED_COLUMNS.items():
-        if (ranged := f"{name}_with_unknown_rates") in numbers:
-            row |= {f"{column}_rates_{end}": read(ranged, end) for end in ("low", "high")}
-    columns = {name: column for column, name in (_BOUNDED_COLUMNS | _OTHER_COLUMNS).items()}
-    for metric in metrics:
-        if metric.number in numbers:
-            column = columns.get(metric.total.number, metric.total.number)
-            row[f"{column}:{metric.store}" if metric.store else column] = read(metric.number)
+    for column, name in _HEADLINE_COLUMNS.items():
+        row |= {column: read(name)} | read_bounds(column, name)
+    row |= {column: read(name) for column, name in others.items()}
+    for column, name in _HEADLINE_COLUMNS.items():
+        row |= read_rate_range(column, name)
+    row |= {column: read(name) for column, name in requested.items()}
+    for column, name in (others | requested).items():
+        row |= read_bounds(column, name) | read_rate_range(column, name)
     return row
+
+
+def _name_column(metric: Metric) -> str:
+    columns = {name: column for column, name in (_HEADLINE_COLUMNS | _OTHER_COLUMNS).items()}
+    column = columns.get(metric.total.number, metric.total.number)
+    return f"{column}:{metric.store}" if metric.store else column
 
 
 def _build_store_row(numbers: Mapping[str, Interval]) -> dict[str, float | None]:

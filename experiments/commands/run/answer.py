@@ -185,10 +185,10 @@ class Results(AnnualResults):
     def frame(self) -> pd.DataFrame:
         """A row for each design and profile, with the figures that the results print.
 
-        Columns: design and profile; downtime_min_per_year, split_brain_risk and
-        writes_lost_per_year, each with ``_low`` and ``_high`` (its 95 % CI); availability;
-        split_brain_s_per_year; downtime_min_p50 and downtime_min_p95 (a typical and a bad year);
-        failovers_needless_per_year; and pages_per_year. If the profile has uncertain rates,
+        Columns: design and profile; downtime_min_per_year; split_brain_risk; writes_lost_per_year;
+        availability; split_brain_s_per_year; downtime_min_p50 and downtime_min_p95 (a typical and a
+        bad year); failovers_needless_per_year; and pages_per_year. Every estimate has its 95 % CI
+        in columns that end in ``_low`` and ``_high``. If the profile has uncertain rates,
         ``_rates_low`` and ``_rates_high`` also allow for them. A sweep has a column for each
         setting; a duration is text such as ``30s``, and in seconds in a column that ends in ``_s``.
         Its other tables have that column too, so join on it. Where measured: failover_outage_s (a
