@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from abc import ABC, abstractmethod
-from collections import Counter
+from collections import Counter, defaultdict
 from collections.abc import Callable, Mapping, Sequence
 from copy import copy
 from functools import cached_property, partial
@@ -14,7 +14,14 @@ from typing import Final, NamedTuple
 import numpy as np
 
 from sengu.experiments.annual.bounds import Estimate
-from sengu.experiments.annual.harm import DOWN, Floats, Ints, count_long_split_brains, index_of
+from sengu.experiments.annual.harm import (
+    DOWN,
+    EPISODE,
+    Floats,
+    Ints,
+    count_long_split_brains,
+    index_of,
+)
 from sengu.experiments.annual.lives import Lives, draw_lives
 from sengu.experiments.annual.model import AnnualModel, random_signs
 from sengu.experiments.results.metrics import LONG_SPLIT_BRAIN_S
@@ -153,6 +160,19 @@ class DrawnYears(HarmDistribution):
         # A missed split brain adds to the risk only in a year that has no other.
         missed = (1 - risk.value) * hypot(*tails_per_year)
         return risk._replace(hidden=hypot(risk.hidden, missed))
+
+    def find_least_certain_cause(self, longer_than_s: float) -> str:
+        """Return the cause with the largest allowance for long split brains that were missed."""
+        model = self.model
+        counts = count_long_split_brains(model.hidden_harms, longer_than_s)
+        missed = [*zip(model.hidden_origins, model.hidden_frequencies * counts, strict=True)]
+        for cell in model.table.cells:
+            tail = model.frequency_of(cell) * cell.tail_error(EPISODE, longer_than_s)
+            missed.append((cell.source, tail))
+        variances = defaultdict[str, float](float)
+        for number, per_year in missed:
+            variances[model.sources[number].cause] += per_year**2
+        return max(variances, key=variances.__getitem__)
 
     def exceedance(
         self, amount: float, per_year: int = 1, measure: Measure = downtime_of

@@ -86,6 +86,14 @@ class IncidentSource(NamedTuple):
         return self.per_year * self.p_effective
 
     @property
+    def p_active(self) -> float:
+        """The share of the time in which the fault affects a host; 0 for planned work."""
+        if self.every is None:
+            return min(1.0, self.stands_s / YEAR_S)
+        p_idle = self.per_year * self.every.mean_s / YEAR_S
+        return max(0.0, 1.0 - p_idle) * self.p_effective
+
+    @property
     def follows_shares(self) -> tuple[float, ...]:
         """The share of an at-boot fault's occurrences that follow each source of ``follows``."""
         boots = _count_boots(self.follows)

@@ -23,5 +23,6 @@ evidence.py        the models that a result depends on, and their levels of evid
 
 planning.py        builds a study from arguments
 studies.py         runs, resumes or extends a study
+latent_faults.py   names the latent faults that nobody notices before a failover
 missing_operators.py     warns about a profile in which no operator is on call
 """

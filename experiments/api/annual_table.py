@@ -20,6 +20,7 @@ from sengu.experiments.study.analysis.first_year import (
     describe_escalation,
     describe_first_year,
 )
+from sengu.experiments.study.analysis.model_limits import describe_three_faults, describe_wide_risk
 
 if TYPE_CHECKING:
     from rich.table import Table
@@ -106,7 +107,7 @@ def describe_spread(year: YearlyTotal) -> str:
 def remark_on_year(year: YearlyTotal, *, brief: bool = False) -> Iterator[str]:
     """Yield a paragraph on the spread, the method and the caveats; if ``brief``, only caveats."""
     details = () if brief else (describe_spread, describe_method, describe_first_year)
-    caveats = describe_escalation, describe_data_loss
+    caveats = describe_escalation, describe_data_loss, describe_three_faults, describe_wide_risk
     if remarks := [*filter(None, (describe(year) for describe in (*details, *caveats)))]:
         yield " ".join(remarks)
 

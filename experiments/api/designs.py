@@ -305,6 +305,16 @@ def draft_document(deployment: Deployment, name: str, label: str) -> Document:
     return Document(name, label, draft_yaml(deployment), None, deployment=deployment)
 
 
+def list_arguments(design: Design, profile: Profile) -> tuple[str, ...]:
+    """Return the command-line arguments that select both; none if one is a dict or a string."""
+    if design.word == design.kind or profile.word == profile.kind:
+        return ()
+    words = [design.word, "--profile", profile.word]
+    for setting in (*design._changes, *(f"profile.{each}" for each in profile._overrides)):
+        words += ["--set", setting]
+    return tuple(words)
+
+
 def describe_assumptions(design: Design) -> str:
     """Return the assumed times, rates and safeguards of a design on one line."""
     names = (safeguard.name for safeguard in assumed_safeguards(design.spec, design.assumptions))

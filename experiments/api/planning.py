@@ -27,7 +27,7 @@ from sengu.experiments.api.arguments import (
     read_integer,
     read_long_split_brain,
 )
-from sengu.experiments.api.designs import Design, Profile, format_yaml_value
+from sengu.experiments.api.designs import Design, Profile, format_yaml_value, list_arguments
 from sengu.experiments.api.profile_targets import fit_profile
 from sengu.experiments.results.statistics.stopping import FIRST_CHECK_SIZE
 from sengu.experiments.simulation.recording.driven_world import SERVICE_LIFE_YEARS
@@ -265,7 +265,8 @@ def _build_point(
 ) -> StudyPoint:
     """Build a study point, and build its world once so that errors surface early."""
     fitted = fit_profile(profile.spec, design.spec, all_designs)
-    point = StudyPoint(design.name, design.spec, profile.name, fitted, design.written)
+    arguments = list_arguments(design, profile)
+    point = StudyPoint(design.name, design.spec, profile.name, fitted, design.written, arguments)
     try:
         world = build_world(design.spec, fitted, Kernel(), traced=False)
     except ValueError as error:

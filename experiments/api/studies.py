@@ -98,7 +98,19 @@ def simulate_study(
 
     An unsaved study that uses the annual model simulates its whole years only on demand.
     """
-    context = context or StudyContext()
+    result = _simulate_study(study, execution, out, context or StudyContext(), force=force)
+    arguments = {(point.design_name, point.profile_name): point.arguments for point in study.points}
+    return replace(result, arguments=arguments)
+
+
+def _simulate_study(
+    study: Study,
+    execution: Execution,
+    out: Path | str | None,
+    context: StudyContext,
+    *,
+    force: bool,
+) -> StudyResult:
     if out is None and study.estimator == "annual":
         options = {name: value for name, value in vars(execution).items() if not callable(value)}
         context = complete_context(context, study, execution)

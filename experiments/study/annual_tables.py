@@ -302,8 +302,12 @@ def _read_sources(stored: list[dict[str, Any]], point: StudyPoint) -> Iterator[I
         source = IncidentSource(**fields | {"exposed_hosts": tuple(fields["exposed_hosts"])})
         if planned := point.profile.planned.get(source.cause):
             yield source._replace(planned=planned)
+        elif (fault := point.profile.faults[source.cause]).every is not None:
+            yield source._replace(every=fault.every)
         else:
-            yield source._replace(every=point.profile.faults[source.cause].every)
+            people = point.profile.people
+            repair = fault.fix or (people.fix if people else None)
+            yield source._replace(duration=fault.lasts or repair)
 
 
 def _read_tables(document: dict[str, Any]) -> list[IncidentTable]:

@@ -39,8 +39,8 @@ chunk (1 ms, or 15 ms with Dask).
 class StudyPoint:
     """A design under a profile, with the names that identify them in the tables.
 
-    ``written`` is the design as the user wrote it. It is used for warnings and does not affect
-    results.
+    ``written`` is the design as the user wrote it. ``arguments`` select both on the command line,
+    if they are known. These two are used for notes, and do not affect results.
     """
 
     design_name: str
@@ -48,6 +48,7 @@ class StudyPoint:
     profile_name: str
     profile: ProfileSpec
     written: Completed | None = field(default=None, compare=False, repr=False)
+    arguments: tuple[str, ...] = field(default=(), compare=False, repr=False)
 
 
 @dataclass(frozen=True)

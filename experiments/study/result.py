@@ -6,8 +6,8 @@ has none until `StudyResult.simulate_years` is called.
 
 from __future__ import annotations
 
-from collections.abc import Callable
-from dataclasses import dataclass
+from collections.abc import Callable, Mapping
+from dataclasses import dataclass, field, replace
 from typing import TYPE_CHECKING
 
 from sengu.experiments.study.analysis.loads import describe_narrow_intervals
@@ -55,6 +55,7 @@ class StudyResult:
         context: the threshold of the split-brain risk, and what a sweep's conclusion needs.
         short_runs: a small study of the same points, which measures the load without whole years.
         effects: the table of a new sensitivity analysis; a saved one has it in its directory.
+        arguments: `StudyPoint.arguments` of a new study by design and profile; they are not saved.
     """
 
     years: StoredYears | PlannedYears
@@ -62,6 +63,7 @@ class StudyResult:
     context: StudyContext
     short_runs: WholeYears | None = None
     effects: pd.DataFrame | None = None
+    arguments: Mapping[tuple[str, str], tuple[str, ...]] = field(default_factory=dict)
 
     @classmethod
     def from_years(
@@ -87,7 +89,14 @@ class StudyResult:
     @property
     def points(self) -> tuple[StudyPoint, ...]:
         """The points of the study; none if this version cannot read them."""
-        return () if self.study is None else self.study.points
+        if self.study is None:
+            return ()
+        return tuple(
+            replace(
+                point, arguments=self.arguments.get((point.design_name, point.profile_name), ())
+            )
+            for point in self.study.points
+        )
 
     @property
     def long_split_brain_s(self) -> float:

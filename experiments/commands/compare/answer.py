@@ -10,6 +10,7 @@ from typing import TYPE_CHECKING, Final
 from sengu.experiments.api.annual_results import AnnualResults
 from sengu.experiments.api.arguments import expose_to_python, read_choice
 from sengu.experiments.api.display import format_notes, format_paragraph
+from sengu.experiments.api.latent_faults import describe_study_latent_faults
 from sengu.experiments.api.studies import derive_exit_status
 from sengu.experiments.commands.compare.headline import format_comparison
 from sengu.experiments.commands.compare.single_faults import FaultContrast
@@ -331,6 +332,7 @@ class Comparison(AnnualResults):
             yield from format_study_sources(self._shown_summaries, merge_faults(self._points))
         else:
             yield from self.rates
+        yield from describe_study_latent_faults(self._points)
         yield from describe_mistakes(point.profile for point in self._points)
 
     @property

@@ -15,8 +15,9 @@ from sengu.experiments.api.answer import ExitStatus, Rows
 from sengu.experiments.api.argument_types import DesignLike, ProfileLike
 from sengu.experiments.api.arguments import read_duration, read_integer, read_workers
 from sengu.experiments.api.design_input import choose_profile
-from sengu.experiments.api.designs import Design, Profile
+from sengu.experiments.api.designs import Design, Profile, list_arguments
 from sengu.experiments.api.display import Verbatim, format_paragraph
+from sengu.experiments.api.latent_faults import describe_latent_faults
 from sengu.experiments.api.planning import StudyRequest, build_study
 from sengu.experiments.api.progress import (
     emit,
@@ -313,7 +314,12 @@ class YearlyFaults(Rows, AnnualResults):
     def frame(self) -> pd.DataFrame:
         """The rows; downtime_min_per_year is each fault's part of the printed downtime."""
         minutes = [fault.mean_of("down_s") / 60 for fault in self.outcomes]
-        return super().frame.assign(downtime_min_per_year=minutes)
+        frame = super().frame.assign(downtime_min_per_year=minutes)
+        rows = self.rows
+        for end in ("low", "high"):
+            bounds = [row[f"unserved_s_per_year_{end}"] / 60 for row in rows]
+            frame[f"downtime_min_per_year_{end}"] = bounds
+        return frame
 
     def _list_points(self) -> list[PointNumbers]:
         downtime = self.year.interval_of("down_s").scaled(1 / 60)
@@ -331,6 +337,8 @@ class YearlyFaults(Rows, AnnualResults):
         yield yearly_table(self.year, f"Annual cost of each fault of {self.design.name}")
         yield year_table(self.profile.name, {self.design.name: read_year(self.year)})
         yield from remark_on_year(self.year)
+        arguments = list_arguments(self.design, self.profile)
+        yield from describe_latent_faults(self.design.spec, self.profile.spec, arguments)
         yield from describe_mistakes([self.profile.spec])
 
     def everything(self) -> Iterable[Table | str]:

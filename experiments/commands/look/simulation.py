@@ -11,6 +11,7 @@ from sengu.experiments.api.arguments import read_workers
 from sengu.experiments.api.design_input import choose_profile
 from sengu.experiments.api.display import Verbatim, format_notes
 from sengu.experiments.api.evidence import describe_unmeasured
+from sengu.experiments.api.latent_faults import describe_latent_faults
 from sengu.experiments.api.progress import emit, print_status, show_annual_progress
 from sengu.experiments.api.year_table import read_year, year_table
 from sengu.experiments.commands.faults.answer import Faults, analyse_design
@@ -191,6 +192,8 @@ class FirstLook:
         yield from format_notes(notes)
         if (share := year.assumed_share(self._design.spec)) >= ANNUAL_SHARE:
             yield f"{format_percent(share)} of the downtime comes from assumed parts."
+        arguments = [*self._called, "--profile", profile.word]
+        yield from describe_latent_faults(self._design.spec, profile.spec, arguments)
 
     def _suggest_commands(self, faults: Faults, search: str) -> Iterator[str]:
         from sengu.experiments.commands.tune.timeouts import list_timeouts

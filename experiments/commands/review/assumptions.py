@@ -34,6 +34,7 @@ from sengu.experiments.study.analysis.first_year import (
     describe_first_year,
 )
 from sengu.experiments.study.analysis.materiality import MANY_WRITES
+from sengu.experiments.study.analysis.model_limits import describe_three_faults, describe_wide_risk
 from sengu.sim.clock import YEAR_S
 
 if TYPE_CHECKING:
@@ -99,6 +100,8 @@ def list_caveats(review: Review) -> Iterator[tuple[str, str]]:
                 describe_first_year(year),
                 describe_escalation(year),
                 describe_data_loss(year),
+                describe_three_faults(year),
+                describe_wide_risk(year),
             )
             yield from (("Service life", note) for note in notes if note)
     designs = ((design, list_targets(design)) for design in review.specs.values())

@@ -6,6 +6,7 @@ from collections.abc import Iterator, Sequence
 from typing import TYPE_CHECKING
 
 from sengu.experiments.api.display import format_paragraph
+from sengu.experiments.api.latent_faults import describe_study_latent_faults
 from sengu.experiments.api.year_table import describe_intervals, read_summary, year_table
 from sengu.experiments.fmea.source_table import format_study_sources
 from sengu.experiments.results.statistics.interval import INCIDENT
@@ -42,6 +43,7 @@ def headline(
             [point for point in points if point.profile_name == profile],
         )
     yield from _suggest_own_rate(summaries, points)
+    yield from describe_study_latent_faults(points)
     yield from describe_mistakes(point.profile for point in points)
 
 

@@ -11,6 +11,7 @@ from sengu.experiments.api.argument_types import DesignLike, ProfileLike, Varied
 from sengu.experiments.api.arguments import ArgumentError, attribute_errors_to
 from sengu.experiments.api.designs import Design, Profile, caption_changed_design
 from sengu.experiments.api.display import format_notes
+from sengu.experiments.api.latent_faults import describe_study_latent_faults
 from sengu.experiments.api.missing_operators import describe_missing_operators
 from sengu.experiments.api.planning import StudyRequest, build_varied_study, read_variations
 from sengu.experiments.api.progress import Notes
@@ -216,6 +217,7 @@ class Sweep(Results):
         if complete:
             yield from describe_mistakes(point.profile for point in stored.points)
         yield from stored.describe_methods()
+        yield from describe_study_latent_faults(stored.points)
 
     def _render_main_table(self) -> Iterable[Table | str]:
         title = f"An average year of {self.base} under {self._sweep.summaries[0].profile}"

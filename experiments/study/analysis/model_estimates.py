@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import asdict, replace
-from functools import cached_property
+from functools import cached_property, partial
 from typing import TYPE_CHECKING, Final
 
 import numpy as np
@@ -24,6 +24,11 @@ from sengu.experiments.study.analysis.first_year import (
     describe_data_loss,
     describe_escalation,
     describe_first_year,
+)
+from sengu.experiments.study.analysis.model_limits import (
+    compute_three_faults_s,
+    describe_three_faults,
+    describe_wide_risk,
 )
 from sengu.experiments.study.analysis.paired_comparison import Ranking, Standing
 from sengu.experiments.study.analysis.promise import Promise
@@ -130,11 +135,28 @@ class ModelEstimates(AnnualEstimates):
         }
 
     def describe_years(self) -> Iterator[str]:
-        has_profiles = len({profile for _, profile in self.totals}) > 1
-        for (design, profile), year in self.totals.items():
-            name = f"{design} under {profile}" if has_profiles else design
+        for point, year in self.totals.items():
             if text := f"{describe_first_year(year)} {describe_escalation(year)}".strip():
-                yield f"{name}: {text[0].lower()}{text[1:]}" if len(self.totals) > 1 else text
+                yield self._add_name(point, text)
+
+    def _add_name(self, point: Point, text: str) -> str:
+        """Begin a sentence with the name of its point, if there are several."""
+        if len(self.totals) == 1:
+            return text
+        design, profile = point
+        has_profiles = any(other != profile for _, other in self.totals)
+        name = f"{design} under {profile}" if has_profiles else design
+        return f"{name}: {text[0].lower()}{text[1:]}"
+
+    def _describe_worst(
+        self, describe: Callable[[YearlyTotal], str], measure: Callable[[YearlyTotal], float]
+    ) -> Iterator[str]:
+        """Yield one note: that of all points if they agree, or else that of the largest measure."""
+        notes = {point: describe(year) for point, year in self.totals.items()}
+        if noted := [point for point in notes if notes[point]]:
+            worst = max(noted, key=lambda point: measure(self.totals[point]))
+            is_general = len(set(notes.values())) == 1
+            yield notes[worst] if is_general else self._add_name(worst, notes[worst])
 
     def describe_method(self, stored: StoredYears | None) -> Iterator[str]:
         designs: dict[str, list[str]] = {}
@@ -144,6 +166,11 @@ class ModelEstimates(AnnualEstimates):
         for note, names in designs.items():
             is_general = len(names) == len(self.totals)
             yield note if is_general else f"{note[:-1]} in {'; '.join(dict.fromkeys(names))}."
+        yield from self._describe_worst(describe_three_faults, compute_three_faults_s)
+        yield from self._describe_worst(
+            partial(describe_wide_risk, longer_than_s=self._long_s),
+            lambda year: year.risk(self._long_s).high or 0.0,
+        )
         if stored is not None:
             for summary in stored.summaries(self._long_s):
                 yield from self._describe_contradictions(summary)
@@ -177,6 +204,7 @@ class ModelEstimates(AnnualEstimates):
                 "profile": summary.profile,
                 "incidents": summary.runs,
                 "long_split_brain_s": summary.long_split_brain_s,
+                "three_faults_s_per_year": compute_three_faults_s(self.totals[summary.point]),
                 "numbers": convert(summary.numbers),
                 "stores": {name: convert(harm.numbers) for name, harm in summary.stores.items()},
                 **{f"unserved_minutes_by_{k}": convert(v) for k, v in self._split(summary).items()},

@@ -7,6 +7,7 @@ import numpy as np
 import pytest
 
 import sengu
+from sengu.experiments.annual.cache_keys import make_incident_key
 from sengu.experiments.annual.harm import (
     assume_single_episodes,
     count_long_split_brains,
@@ -14,6 +15,10 @@ from sengu.experiments.annual.harm import (
     subtract_harms,
     to_vector,
 )
+from sengu.experiments.annual.incidents import History, Incident, simulate
+from sengu.experiments.annual.sampling import Injection
+from sengu.experiments.annual.setup import Setup
+from sengu.experiments.cache.settings import disable_cache
 from sengu.experiments.simulation.trials.trial import TrialConfig, parse_script, run_trial
 from sengu.sim.clock import NS_PER_S
 from tests.experiments.annual.small_cases import ALONE, estimate, fault, profile
@@ -95,6 +100,33 @@ def test_an_outage_at_boot_is_counted_once():
     # Either outage begins during the other, and they share 10 of their 20 days on average.
     overlaps_per_year = 2 * 0.5 * 20 / (365.25 + 20)
     assert from_pairs_s == pytest.approx(-overlaps_per_year * 10 * 86400, rel=0.4)
+
+
+@pytest.mark.parametrize(("cause", "matters"), [("crash", True), ("pause", False)])
+def test_an_at_boot_pair_depends_only_on_the_rates_in_its_cache_key(cause, matters):
+    """If this fails, a changed rate would get the cached pairs of the rate before it."""
+    rates = profile(
+        crash=fault("down", ["db"], "1y", "1h"),
+        reboot=fault("reboot", ["db"], "1y"),
+        pause=fault("hang", ["web"], "1y", "1min"),
+        stuck={"fault": "down", "on": "redis", "at-boot": "50%", "lasts": "2h"},
+    )
+
+    def simulate_pairs(loaded):
+        setup = Setup(sengu.design(ALONE).spec, loaded.spec, 0)
+        pairs = []
+        for nonce in range(8):
+            both = [Injection(name, None, (), nonce) for name in ("stuck redis@db", "pause web")]
+            for first, second in (both, both[::-1]):
+                pairs.append(Incident(setup, None, History(0), first, (NS_PER_S, second)))
+        with disable_cache():
+            return [*map(make_incident_key, pairs)], [
+                simulate(pair).harm.tolist() for pair in pairs
+            ]
+
+    keys, harms = simulate_pairs(sengu.profile(rates))
+    new_keys, new_harms = simulate_pairs(sengu.profile(rates).set(f"faults.{cause}.mtbf", "1000y"))
+    assert (new_keys != keys) == (new_harms != harms) == matters
 
 
 def test_a_stored_study_names_the_long_fault(tmp_path):

@@ -1,0 +1,53 @@
+"""Notes on the limits of the annual model: three faults at once, and a wide bound of the risk."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+import numpy as np
+
+from sengu.experiments.annual.bounds import NEVER_SEEN, WIDE_RISK_BOUND
+from sengu.experiments.annual.distribution import DrawnYears
+from sengu.experiments.annual.harm import NEGLIGIBLE
+from sengu.experiments.results.formatting import format_percent, format_seconds
+from sengu.experiments.results.metrics import LONG_SPLIT_BRAIN_S
+from sengu.experiments.study.analysis.materiality import ANNUAL_SHARE
+from sengu.sim.clock import YEAR_S
+
+if TYPE_CHECKING:
+    from sengu.experiments.annual.estimate import YearlyTotal
+
+
+def compute_three_faults_s(year: YearlyTotal) -> float:
+    """Return the seconds a year with three or more active faults, if they are independent."""
+    p_counts = np.array([1.0, 0.0, 0.0, 0.0])
+    for fault in year.faults:
+        p_one_more = p_counts[:-1] * fault.source.p_active
+        p_counts[:-1] -= p_one_more
+        p_counts[1:] += p_one_more
+    return float(p_counts[-1]) * YEAR_S
+
+
+def describe_three_faults(year: YearlyTotal) -> str:
+    """Say that three faults at once are left out, if they could matter; otherwise return ""."""
+    three_s = compute_three_faults_s(year)
+    least_s = max(NEGLIGIBLE["down_s"], ANNUAL_SHARE * year.mean_of("down_s"))
+    if year.fallback or three_s < least_s:
+        return ""
+    return (
+        f"Three faults at once ({format_seconds(three_s)} a year) are left out; "
+        "--years includes them."
+    )
+
+
+def describe_wide_risk(year: YearlyTotal, longer_than_s: float = LONG_SPLIT_BRAIN_S) -> str:
+    """Name the fault whose sample leaves a small risk with a wide bound; otherwise return ""."""
+    years = year.distribution
+    if not isinstance(years, DrawnYears):
+        return ""
+    risk = years.estimate_risk(longer_than_s)
+    if NEVER_SEEN * risk.hidden <= max(WIDE_RISK_BOUND, risk.value):
+        return ""
+    bound = format_percent(round(years.risk(longer_than_s).high or 1.0, 2))
+    cause = years.find_least_certain_cause(longer_than_s)
+    return f"Too few samples of {cause} to rule out a split-brain risk of {bound}; try --years."
