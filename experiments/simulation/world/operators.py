@@ -156,9 +156,12 @@ def _attend_clients(world: World, on_call: OnCall, runbook: Runbook) -> None:
         (master,) = store.writable_masters
         if runbook.manager.is_superseded(master):
             return
+        reachable = {instance.process for instance in world.instances if instance.is_reachable}
         for pool in pools:
+            if not pool.is_failing or pool.process not in reachable:
+                continue
             name = world.directory.find_local_name(store.name, pool.spec, pool.process.host)
-            if name and pool.is_failing and pool.end.route(master.process).open:
+            if name and pool.end.route(master.process).open:
                 corrections.correct(operator, name, master.process.host.name)
 
     static_address = world.directory.static_addresses[store.name]

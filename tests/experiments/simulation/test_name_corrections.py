@@ -73,3 +73,11 @@ def test_a_name_is_pinned_if_consul_cannot_publish_it() -> None:
     world.run_until(3600.0)
     assert len(world.log("corrects-name")) == 2
     assert RESPONSE_S < world.close().class_seconds("down") < 2 * RESPONSE_S
+
+
+def test_no_name_is_pinned_on_a_host_that_users_cannot_reach() -> None:
+    """If this fails, operators send writes to an isolated master, and close the alert."""
+    world = OperatorWorld("deck-redis", faults=("isolate a02 at 60s", "down a01 at 30min"))
+    world.run_until(3600.0)
+    assert world.log("corrects-settings")
+    assert not world.log("corrects-name")
