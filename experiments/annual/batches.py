@@ -98,6 +98,7 @@ class BatchRunner:
         _Estimates.current = self._estimate
         self.cost = 0
         self._worlds: dict[tuple[Setup, History], int] = {}
+        self._turns = count(1)
         self.on_progress: Callable[[], object] = lambda: None
         self.unweighted: frozenset[str] = frozenset()
 
@@ -116,8 +117,8 @@ class BatchRunner:
     def _simulate(self, batch: list[Incident]) -> list[Outcome]:
         known: dict[Incident, Outcome] = {}
         missing = []
+        self._order_worlds(batch)
         for incident in dict.fromkeys(batch):
-            self._worlds.setdefault(_identify_world(incident), len(self._worlds))
             if incident in _outcomes:
                 known[incident] = _outcomes.pop(incident)
                 self.cost += known[incident].cost
@@ -136,6 +137,15 @@ class BatchRunner:
         if errors:
             raise errors[0]
         return [known[incident] for incident in batch]
+
+    def _order_worlds(self, batch: list[Incident]) -> None:
+        """Number the worlds of a batch, the most recently used first.
+
+        If not all fit into memory, a fixed order would evict each of them before its next turn.
+        """
+        worlds = dict.fromkeys(map(_identify_world, batch))
+        for world in sorted(worlds, key=lambda world: -self._worlds.get(world, 0)):
+            self._worlds[world] = next(self._turns)
 
     def _divide(self, incidents: list[Incident]) -> list[Task]:
         """Divide incidents into tasks, world by world. For local workers, a task has one world."""
