@@ -47,6 +47,10 @@ class StateMeter(Generic[Label]):
         """End the current interval and start a new one."""
         self._on_change(self.value)
 
+    def retire(self) -> None:
+        """Stop measuring; the totals have no meaning from now on."""
+        self._watch.retire()
+
     def _on_change(self, value: Label) -> None:
         now = self.kernel.now
         if now > self.since_ns:

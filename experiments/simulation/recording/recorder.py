@@ -22,8 +22,9 @@ from sengu.models.base.stores.store import Store
 from sengu.sim.clock import to_seconds
 from sengu.sim.engine import Kernel
 from sengu.sim.faults import Fault
+from sengu.sim.gather import gather
 from sengu.sim.metering import Integral, StateMeter
-from sengu.sim.state import Derived, Entity, hidden, state
+from sengu.sim.state import Entity, hidden, state
 from sengu.sim.watch import Watch
 
 
@@ -146,14 +147,8 @@ def _meter_acked_writes(world: World) -> Integral:
         pools = (pool for pool in instance.pools if pool.write_target is not None)
         return tuple(pool.spec.write_rate * pool.load_factor() for pool in pools)
 
-    # One term per instance, so that a reconnecting pool does not cause all others to be read.
-    terms = [
-        Derived(world.kernel, f"meter/{instance.path}/acked", partial(acked_per_s, instance))
-        for instance in world.instances
-    ]
-    return Integral(
-        world.kernel, "meter/acked", lambda: sum(chain(*(term.value for term in terms)))
-    )
+    read_rates = gather(world.kernel, "meter/acked", world.instances, acked_per_s)
+    return Integral(world.kernel, "meter/acked", lambda: sum(chain(*read_rates())))
 
 
 class Recorder:
@@ -223,6 +218,14 @@ class Recorder:
         self.earlier_runs = 0
         self._baseline: dict[str, float] = {}
         self._earlier_controls: dict[str, float] = {}
+
+    def keep_only_harms(self) -> None:
+        """Stop the meters that the annual model does not read."""
+        for meter in (self.names, self.debt, self.success.meter, self.acked.meter):
+            meter.retire()
+        for load in self.loads:
+            for meter in (load.requests.meter, load.overloaded_s.meter, load.takeover):
+                meter.retire()
 
     def start_next_run(self) -> None:
         """Start recording the next run in the same world; the recorder must be closed.

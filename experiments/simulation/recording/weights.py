@@ -91,7 +91,10 @@ class Weights(Entity):
         down_s = float(any(map(self._is_downtime_undecided, self._twins)))
         if not self._twins or self._world.service.availability_class != "split-brain":
             return Undecided(down_s)
-        return Undecided(down_s, sum(map(_count_undecided_writes, chain(*self._twins))))
+        stores = self._world.stores.values()
+        split = {store.name for store in stores if len(store.writable_masters) > 1}
+        writes = sum(_count_undecided_writes(twins, split) for twins in chain(*self._twins))
+        return Undecided(down_s, writes)
 
     def _is_downtime_undecided(self, groups: tuple[Twins, ...]) -> bool:
         limit = self._world.service.design.applications[groups[0][0].name].down_below
@@ -103,7 +106,7 @@ class Weights(Entity):
         return _success_share(groups, worst) < limit <= _success_share(groups, best)
 
 
-def _count_undecided_writes(twins: Twins) -> float:
+def _count_undecided_writes(twins: Twins, split_stores: set[str]) -> float:
     """Return the writes a second that the hosts of a block may send to another master.
 
     Many hosts that draw one of two masters divide about evenly. Whatever the stand-ins have drawn,
@@ -115,7 +118,7 @@ def _count_undecided_writes(twins: Twins) -> float:
     return sum(
         pool.spec.write_rate * pool.load_factor() / 2
         for pools in by_pool
-        if _may_use_two_masters(pools)
+        if pools[0].store in split_stores and _may_use_two_masters(pools)
         for pool in pools
     )
 

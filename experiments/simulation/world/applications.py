@@ -2,8 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
-from functools import partial
+from collections.abc import Callable, Mapping, Sequence
 
 from sengu.experiments.simulation.world.lookups import Directory
 from sengu.models.application.application import Application
@@ -16,6 +15,7 @@ from sengu.models.application.spec import StoreUseSpec
 from sengu.models.base.hosts.infrastructure import PUBLIC, Infrastructure
 from sengu.models.base.network.server import Server
 from sengu.models.base.stores.store import Store
+from sengu.sim.gather import gather
 
 Applications = Mapping[str, tuple[Application, ...]]
 
@@ -67,11 +67,22 @@ def connect(
             for pool in instance.pools
             if pool.store in siblings[store.name]
         ]
-        store.meter_writes(partial(_offered_per_s, pools))
+        store.meter_writes(_sum_offers(pools))
 
 
-def _offered_per_s(pools: list[Pool], server: Server) -> float:
-    return sum(pool.offered_per_s(server) for pool in pools)
+def _sum_offers(pools: list[Pool]) -> Callable[[Server], float]:
+    """Return a function that sums the writes a second that the pools send to a server."""
+    offers: dict[Server, Callable[[], tuple[float, ...]]] = {}
+
+    def offered_per_s(server: Server) -> float:
+        if server not in offers:
+            path = f"{server.path}/offers"
+            offers[server] = gather(
+                server.kernel, path, pools, lambda pool: pool.offered_per_s(server)
+            )
+        return sum(offers[server]())
+
+    return offered_per_s
 
 
 def _connect_stores(

@@ -9,7 +9,7 @@ If there are several causes at once, the one furthest from recovery counts.
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Callable, Iterator, Mapping
 from functools import partial
 from itertools import pairwise
 from typing import Final, NamedTuple
@@ -24,6 +24,7 @@ from sengu.models.base.stores.runbook import Runbook
 from sengu.models.base.stores.stages import Stage
 from sengu.models.base.stores.store import Store
 from sengu.sim.engine import Kernel
+from sengu.sim.gather import gather
 from sengu.sim.state import Derived, Entity, state
 from sengu.sim.watch import Watch
 
@@ -78,6 +79,7 @@ class OutageStage(Entity):
     service: Final[ServiceState]
     runbooks: Final[Mapping[str, Runbook]]
     _pool_blockers: Final[Mapping[Application, Derived[tuple[Blocker, ...]]]]
+    _instance_stages: Final[Mapping[str, Callable[[], tuple[Stage | None, ...]]]]
     false_alarms: tuple[FalseAlarm, ...] = state(())
 
     def __init__(
@@ -90,6 +92,10 @@ class OutageStage(Entity):
             instance: Derived(kernel, f"stage/{instance.path}", partial(self._scan_pools, instance))
             for instance in service.instances
         }
+        self._instance_stages = {
+            name: gather(kernel, f"stage/{name}", group, self._find_instance_stage)
+            for name, group in service.applications.items()
+        }
         none: tuple[FalseAlarm, ...] = ()
         Watch(
             kernel, "stage/false-alarms", self._resolved_alarms, self._remove_alarms, initial=none
@@ -99,7 +105,20 @@ class OutageStage(Entity):
         """Return the current stage, or None if the service is not down."""
         if self.service.availability_class != "down":
             return None
-        return self.ranked_blockers()[0].stage
+        stages: set[Stage] = set()
+        for name in self.service.failing_applications:
+            own_stages = {stage for stage in set(self._instance_stages[name]()) if stage}
+            if not own_stages:  # No instance is in rotation.
+                return self.ranked_blockers()[0].stage
+            stages |= own_stages
+        return min(stages, key=STAGE_PRECEDENCE.index)
+
+    def _find_instance_stage(self, instance: Application) -> Stage | None:
+        """Return the stage of an instance whose requests fail, and None for any other."""
+        if not instance.is_in_rotation or instance.success_share >= 1.0:
+            return None
+        stages = [blocker.stage for blocker in self._instance_blockers(instance, set())]
+        return min(stages, key=STAGE_PRECEDENCE.index, default=None)
 
     def ranked_blockers(self) -> list[Blocker]:
         """Return all causes, starting with the one furthest from recovery.

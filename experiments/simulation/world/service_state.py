@@ -6,8 +6,9 @@ unprotected > good. The definitions are in ``docs/reference/metrics.md``.
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping
 from functools import partial
+from operator import itemgetter
 from types import MappingProxyType
 from typing import Final, Literal
 
@@ -19,6 +20,7 @@ from sengu.models.base.network.server import Server
 from sengu.models.base.stores.failover import Manager
 from sengu.models.base.stores.store import Store
 from sengu.sim.engine import Kernel
+from sengu.sim.gather import gather
 from sengu.sim.network import Network
 from sengu.sim.state import Derived, Entity, computed
 
@@ -37,6 +39,7 @@ class ServiceState(Entity):
     pools: Final[Mapping[str, tuple[Pool, ...]]]
     """The pools of all instances, by store."""
     published: Final[tuple[PublishedName, ...]]
+    _requests: Final[Mapping[str, Callable[[], tuple[tuple[float, float], ...]]]]
     _split_writes: Final[tuple[Derived[bool], ...]]
 
     def __init__(
@@ -60,6 +63,10 @@ class ServiceState(Entity):
             name: tuple(pool for pool in pools if pool.store == name) for name in managers
         }
         self.published = published
+        self._requests = {
+            name: gather(kernel, f"service/{name}/requests", group, _weigh_requests)
+            for name, group in applications.items()
+        }
         self._split_writes = tuple(
             Derived(kernel, f"service/{name}", partial(_has_split_writes, store, self.pools[name]))
             for name, store in self.stores.items()
@@ -84,7 +91,7 @@ class ServiceState(Entity):
 
         Instances are weighted by their :attr:`Application.request_weight`.
         """
-        shares = {name: _success_share(group) for name, group in self.applications.items()}
+        shares = {name: _success_share(read()) for name, read in self._requests.items()}
         return MappingProxyType(shares)
 
     @computed
@@ -134,14 +141,22 @@ class ServiceState(Entity):
         return frozenset(name.state for name in self.published)
 
 
-def _success_share(group: tuple[Application, ...]) -> float:
-    in_rotation = [instance for instance in group if instance.is_in_rotation]
-    served = sum(instance.request_weight * instance.success_share for instance in in_rotation)
-    return served / sum(instance.request_weight for instance in in_rotation) if served else 0.0
+def _weigh_requests(instance: Application) -> tuple[float, float]:
+    """Return the weight of an instance's successful requests, and that of all its requests."""
+    weight = instance.request_weight
+    return (weight * instance.success_share, weight) if weight > 0.0 else (0.0, 0.0)
+
+
+def _success_share(requests: tuple[tuple[float, float], ...]) -> float:
+    served: float = sum(map(itemgetter(0), requests))
+    total: float = sum(map(itemgetter(1), requests))
+    return served / total if served else 0.0
 
 
 def _has_split_writes(store: Store, pools: tuple[Pool, ...]) -> bool:
     """Return whether two masters of a store acknowledge writes from these pools."""
+    if len(store.writable_masters) < 2:
+        return False
     reached = dict.fromkeys(server for pool in pools for server, _ in pool.write_shares)
     return (
         len(reached) > 1

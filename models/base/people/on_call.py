@@ -14,6 +14,7 @@ from sengu.models.base.stores.runbook import Runbook
 from sengu.sim.clock import to_seconds
 from sengu.sim.distributions import Fixed
 from sengu.sim.faults import FaultBoard
+from sengu.sim.gather import gather
 from sengu.sim.repair import Crew
 from sengu.sim.state import hidden, state
 from sengu.sim.trace import Trace
@@ -265,12 +266,13 @@ def add_stuck_client_alert(
     """
     store = runbook.store
     is_manual = store.name in on_call.spec.promote_by_hand
+    failing = gather(store.kernel, f"failing/{store.name}", pools, lambda pool: pool.is_failing)
 
     def is_failing() -> bool:
         awaits_promotion = is_manual and _has_lost_master(runbook, pools)
         if runbook.planned or awaits_promotion or runbook.stalled_server():
             return False  # Planned work is in progress, or another alert applies.
-        return any(pool.is_failing for pool in pools)
+        return any(failing())
 
     def reconnect(operator: Alert) -> bool:
         if not is_failing():
