@@ -127,7 +127,8 @@ class Kernel(simpy.Environment):
     Code that counts in seconds needs an :class:`~sengu.sim.environment.Environment`.
 
     ``rank_served`` is the highest rank that has run at the current instant. A ticker that wakes now
-    can still tick at this instant only if its own rank is higher.
+    can still tick at this instant only if its own rank is higher. ``saved_events`` estimates
+    the events that optional shortcuts have avoided.
     """
 
     # A plain attribute replaces SimPy's property, because nothing is read more often.
@@ -146,6 +147,7 @@ class Kernel(simpy.Environment):
         self.stream = self.streams.stream
         self.controls = Controls()
         self.events = 0
+        self.saved_events = 0
         self.instant = -1
         self.rank_served = 0
         self.unsettled: dict[Sleeper, None] = {}

@@ -46,6 +46,28 @@ class Path(Entity):
         return self.base_delay_ns + self.added_delay_ns
 
 
+class _UnusedPaths(Path):
+    """A stand-in for the paths of several routes that carry no traffic.
+
+    A route has two paths, and needs one event when it heals. These events are counted as saved.
+    """
+
+    routes: Final[int]
+    cut_routes: int = hidden(0)
+
+    def __init__(self, kernel: Kernel, host: str, routes: int) -> None:
+        super().__init__(kernel, f"path/{host}/unused", 0)
+        self.routes = routes
+        Watch(kernel, self.path, self._count_cut_routes, self._on_change, initial=0)
+
+    def _count_cut_routes(self) -> int:
+        return min((self.dropping + self.refusing) // 2, self.routes)
+
+    def _on_change(self, cut_routes: int) -> None:
+        self.kernel.saved_events += max(0, self.cut_routes - cut_routes)
+        self.cut_routes = cut_routes
+
+
 class Route(Entity):
     """The two-way route between two hosts, and the state of the TCP connections over it.
 
@@ -157,6 +179,7 @@ class Network:
         self.routes = {}
         hosts = tuple(self.site_of)
         self._peers = dict.fromkeys(hosts, hosts)
+        self._unused: dict[str, _UnusedPaths] = {}
 
     def path(self, source: str, target: str) -> Path:
         """Return the path from the host ``source`` to the host ``target``."""
@@ -201,6 +224,14 @@ class Network:
             peers = tuple(sorted({*group, *shared_hosts})) if is_connected else ()
             self._peers.update(dict.fromkeys(group, peers))
 
+    def omit_routes_between(self, clients: Iterable[str]) -> None:
+        """Let partitions create no routes between these hosts, which never contact each other.
+
+        Each host gets one stand-in for its routes to the hosts with smaller names.
+        """
+        for routes, host in enumerate(sorted(clients)):
+            self._unused[host] = _UnusedPaths(self.kernel, host, routes)
+
     def find_peers(self, host: str) -> tuple[str, ...]:
         """Return the hosts that ``host`` may communicate with; all hosts before pruning."""
         return self._peers[host]
@@ -228,6 +259,8 @@ class Network:
 
         This also creates their route, which must record when the partition began.
         """
+        if source in self._unused and target in self._unused:
+            return self._unused[max(source, target)]
         self.route(source, target)
         return self.path(source, target)
 

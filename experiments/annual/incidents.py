@@ -26,6 +26,7 @@ from sengu.experiments.simulation.recording.driven_world import (
     build_run,
 )
 from sengu.experiments.simulation.recording.garbage import collect_after_run, collect_after_trial
+from sengu.experiments.simulation.recording.incident_shortcuts import enable_shortcuts
 from sengu.experiments.simulation.recording.redundancy import (
     Redundancy,
     read_redundancy,
@@ -119,7 +120,7 @@ class Outcome(NamedTuple):
         state: the state that it leaves.
         duration_s: from the first fault until the world is at rest.
         active_s: from the first fault until the last one has ended.
-        cost: the work of simulating it, in kernel events.
+        cost: the work of simulating it, in kernel events, including those that shortcuts saved.
         side_effects: the hosts, processes and data stores that it changed.
         boot_faults: the number of at-boot faults on the hosts that its fault booted.
         missed: the result of `pursue`. If the world missed its goals, nothing was simulated.
@@ -189,7 +190,7 @@ def simulate(incident: Incident) -> Outcome:
     collect_after_trial()
     stage = _find_stage(incident.setup, incident.history, is_weighted=placement is not None)
     run, weights = stage.run.reset()
-    world_cost = 0 if incident.history.is_shared else _BUILD_COST + run.kernel.events
+    world_cost = 0 if incident.history.is_shared else _BUILD_COST + _count_events(run)
     if stage.missed:
         return _NOT_SIMULATED._replace(cost=world_cost, missed=stage.missed)
     injections = incident.injections
@@ -200,7 +201,7 @@ def simulate(incident: Incident) -> Outcome:
     baseline = read_baseline(run.world)
     _wait(run, incident.first)
     start_ns = run.kernel.now
-    events_before = run.kernel.events
+    events_before = _count_events(run)
     meter = IncidentMeter(run)
 
     armed: Armed = {}
@@ -222,7 +223,7 @@ def simulate(incident: Incident) -> Outcome:
         state=read_rest_state(run.world, incident.subjects),
         duration_s=to_seconds(run.kernel.now - start_ns),
         active_s=to_seconds(max(end_ns, meter.boot_faults_end_ns) - start_ns),
-        cost=world_cost + _RESET_COST + run.kernel.events - events_before,
+        cost=world_cost + _RESET_COST + _count_events(run) - events_before,
         side_effects=baseline.find_side_effects(run.world),
         boot_faults=count_boot_faults(armed),
         undecided=_read_undecided(weights),
@@ -235,6 +236,11 @@ def release_worlds() -> None:
     """Free the worlds of this process."""
     _stages.clear()
     collect_after_run()
+
+
+def _count_events(run: DrivenWorld) -> int:
+    """Count the events that shortcuts have saved too, or the budget would spend them again."""
+    return run.kernel.events + run.kernel.saved_events
 
 
 def _read_undecided(weights: Weights | None) -> Undecided:
@@ -290,6 +296,7 @@ def _build_stage(setup: Setup, history: History, *, is_weighted: bool) -> _Stage
             replication=history.replication,
         )
         run = build_run(config, driven=True)
+        enable_shortcuts(run)
         weights = Weights(run.world, weighting.fleet.blocks) if weighting else None
         sources.update((source.name, source) for source in read_sources(run.world, setup.profile))
         for store in run.world.stores.values():

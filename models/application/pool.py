@@ -13,6 +13,7 @@ from collections.abc import Callable, Iterable
 from typing import Final
 
 from sengu.models.application.buffer import Buffer, Demand
+from sengu.models.application.retry_sleep import RetrySleep
 from sengu.models.application.silence import Silence, WaitingRequests
 from sengu.models.application.spec import StoreUseSpec
 from sengu.models.base.hosts.process import Process
@@ -51,6 +52,7 @@ class Pool(Entity):
         has_free_slots: Whether new connections no longer wait, since their proxy refuses them.
         awaits_slots: Whether requests are blocked until a cluster client has its slot map.
         blocked_timeouts: The consecutive timeouts on a server that blocks writes.
+        may_sleep: Whether identical retries are skipped by a `RetrySleep`, which is ``sleep``.
         held_ns: Returns how long the store blocks a request that arrives just before a planned
             swap.
         co_writers: Returns the servers that replicate the same writes as a given server.
@@ -76,6 +78,8 @@ class Pool(Entity):
     has_free_slots: bool = state(False)
     awaits_slots: bool = state(False)
     blocked_timeouts: int = state(0)
+    may_sleep: bool = hidden(False)
+    sleep: RetrySleep | None = hidden(None)
     attempts: int = hidden(0)
     trying_since_ns: int = hidden(0)
     expiry_ticker: Ticker | None = hidden(None)
@@ -283,6 +287,17 @@ class Pool(Entity):
             and self.resolution.servers == (self.reached_server,)
             and self._predict_best_attempt(self.resolution).succeeds
         )
+
+    @property
+    def repeats_retries(self) -> bool:
+        """Whether each timeout leads, without any wait, to an equal connection that is blocked."""
+        server = self.reached_server
+        resolution = self.resolution
+        if server is None or resolution.servers != (server,) or not server.blocks_writes:
+            return False
+        relay = resolution.relays[0] if resolution.relays else None
+        is_equal = self.connection == Connection.open(server, relay, resolution.address)
+        return is_equal and self._predict_attempt(resolution, 0) == Attempt(True, 0)
 
     @property
     def is_broken(self) -> bool:
@@ -509,11 +524,16 @@ class Pool(Entity):
 
     def _connect(self, server: Server, relay: Relay | None, address: Address | None) -> None:
         self.connection = Connection.open(server, relay, address)
-        if self.expiry_ticker is not None and self.spec.max_lifetime is not None and self.attempts:
-            first_ns = self.kernel.now + self.spec.max_lifetime
-            self.expiry_ticker.reschedule_ticks(Regular(first_ns, self.spec.max_lifetime))
+        if self.attempts:
+            self.start_lifetime(self.kernel.now)
         through = {} if relay is None else {"through": relay.process.path}
         self._record("connected", server=server.address, **through)
+
+    def start_lifetime(self, connected_ns: int) -> None:
+        """Schedule the expiry of a connection that was opened at ``connected_ns``."""
+        if self.expiry_ticker is not None and self.spec.max_lifetime is not None:
+            first_ns = connected_ns + self.spec.max_lifetime
+            self.expiry_ticker.reschedule_ticks(Regular(first_ns, self.spec.max_lifetime))
 
     def _reschedule(self, prediction: NextAttempt) -> None:
         """Reschedule the retries. An attempt that gets no reply lasts until its timeout."""
@@ -581,6 +601,9 @@ class Pool(Entity):
     # Disconnecting -----------------------------------------------------------------------------
 
     def _on_broken(self, broken: bool) -> None:
+        if broken and self.sleep is not None:
+            self.sleep.wake()
+            broken = self.is_broken  # The pool may be between two connections.
         if broken:
             reason = "read-only" if self._is_rejected else "closed"
             if self.stalled.due and self.connection and self._is_blocked_by(self.connection):
@@ -600,14 +623,28 @@ class Pool(Entity):
             )
 
     def _on_silence(self, reply_timeout_ns: int) -> None:
-        if reply_timeout_ns:
-            self.has_free_slots = False
-            silence = Silence.of(self.spec, reply_timeout_ns, self._predict_proxy_wait_ns())
-            self.stalled.arm(self.kernel.now + silence.ends_ns)
-            if self.waiters is not None:
-                self.waiters.start(silence)
-        else:
+        if not reply_timeout_ns:
             self.stalled.disarm()
+            return
+        self.has_free_slots = False
+        silence = Silence.of(self.spec, reply_timeout_ns, self._predict_proxy_wait_ns())
+        if self._can_sleep():
+            self.stalled.disarm()
+            self.sleep = RetrySleep(self, silence, MAX_FUTILE_TIMEOUTS - self.blocked_timeouts)
+        else:
+            self.start_timeout(silence, self.kernel.now)
+
+    def _can_sleep(self) -> bool:
+        """Return whether retries can be skipped. A buffer would be flushed before `wake`."""
+        is_allowed = self.may_sleep and self.sleep is None and self.buffer is None
+        is_retrying = 0 < self.blocked_timeouts < MAX_FUTILE_TIMEOUTS and self.abandoned is None
+        return is_allowed and is_retrying and self.repeats_retries
+
+    def start_timeout(self, silence: Silence, since_ns: int) -> None:
+        """Start the timeout of the requests that have had no reply since ``since_ns``."""
+        self.stalled.arm(since_ns + silence.ends_ns)
+        if self.waiters is not None:
+            self.waiters.start(silence, since_ns)
 
     def _predict_proxy_wait_ns(self) -> int:
         """Return when the proxy closes a new connection to the silent server; 0 if it does not."""

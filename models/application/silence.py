@@ -100,15 +100,13 @@ class WaitingRequests:
         has_other_outcome: Callable[[], bool],
         try_new_connection: Callable[[], object],
     ) -> None:
-        self.kernel = kernel
         self.timed_out = Alarm(kernel, f"{owner}/gone")
         never = Regular(0, NS_PER_S)
         self.opening = Ticker(
             kernel, f"{owner}/another", never, has_other_outcome, try_new_connection
         )
 
-    def start(self, silence: Silence) -> None:
+    def start(self, silence: Silence, since_ns: int) -> None:
         """Start the timeout of the blocked requests, and schedule the new connections."""
-        now = self.kernel.now
-        self.timed_out.arm(now + silence.ends_ns)
-        self.opening.reschedule_ticks(silence.connection_times(now))
+        self.timed_out.arm(since_ns + silence.ends_ns)
+        self.opening.reschedule_ticks(silence.connection_times(since_ns))

@@ -19,6 +19,7 @@ from tests.validation.campaign.rows import ROWS, describe_failure, run_check
 
 QUICK = [("restored", 2), ("symmetry", 9), ("rewritten", 1), ("paired", 1)]
 QUICK += [("parts", 2), ("parts", 127), ("parts", 900509), ("commands", 8), ("weighted", 950165)]
+QUICK += [("clients", 12), ("clients", 26)]
 SLOW = [*((row, seed) for row in ROWS for seed in (4, 6)), ("weighted", 950015)]
 SLOW += [("claims", 980013), ("findings", 980028)]
 

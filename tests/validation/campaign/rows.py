@@ -17,6 +17,7 @@ from tests.support.shrinking import cpu_limit, shrink_document
 from tests.validation.campaign.annual import check_annual
 from tests.validation.campaign.cases import Case, Disagreement, Figures, forget_incidents
 from tests.validation.campaign.claims import check_claims
+from tests.validation.campaign.clients import check_clients
 from tests.validation.campaign.commands import check_commands
 from tests.validation.campaign.findings import check_agreement, check_findings
 from tests.validation.campaign.invariance import check_rewritten, check_workers
@@ -63,6 +64,7 @@ ROWS: Final[Mapping[str, Row]] = {
     "symmetry": Row(check_symmetry),
     "parts": Row(check_parts, stores=3, entangles=True),
     "weighted": Row(check_weighted),
+    "clients": Row(check_clients),
     "annual": Row(check_annual, designs=40, entangles=True),
     "seeds": Row(check_seeds, designs=6, stores=1, generator=generate_uneven_document),
     "paired": Row(check_paired, small_samples=True),
