@@ -105,28 +105,29 @@ class Loaded(Exclusive, Generic[M]):
         """Raise SpecError for an error that appears only when the simulation is built."""
 
     @expose_to_python
-    def set(self, path: str, value: object, *, name: str | None = None) -> Self:
-        """Return a copy with one value changed.
+    def set(
+        self, path: str | Mapping[str, object], value: object = ..., *, name: str | None = None
+    ) -> Self:
+        """Return a copy with one value changed, or with several.
 
         Args:
-            path: a path as for ``--set``, such as ``sentinel.foo.quorum``.
+            path: a path as for ``--set``, such as ``sentinel.foo.quorum``; or a mapping from paths
+                to values, which are validated together.
             value: a string in file syntax (``"5s"``), a ``timedelta``, a number, a bool, None, or a
                 list or dict of these.
-            name: the copy's name in tables; by default, the old name followed by the change.
+            name: the copy's name in tables; by default, the old name followed by the changes.
 
-        Raises SpecError if the path does not exist or the value is invalid.
+        Raises SpecError if a path does not exist or a value is invalid.
         """
         from sengu.experiments.study.analysis.sweep import label
 
-        if not isinstance(path, str):
-            raise TypeError(f"path must be a string such as sentinel.foo.quorum, not {path!r}")
-        if "=" in path:
-            raise ValueError(
-                f"'{printable(path[:60])}': a path cannot contain '='; pass the value separately"
-            )
-        override = f"{path}={format_yaml_value(value)}"
-        name = f"{self.name}, {label([override])}" if name is None else name
-        return type(self)(self._document, [*self._overrides, override], name)
+        if isinstance(path, Mapping) != (value is ...):
+            raise TypeError("set() takes a path and a value, or one mapping from paths to values")
+        changes = path.items() if isinstance(path, Mapping) else [(path, value)]
+        overrides = [_format_override(*change) for change in changes]
+        if name is None:
+            name = f"{self.name}, {label(overrides)}" if overrides else self.name
+        return type(self)(self._document, [*self._overrides, *overrides], name)
 
     def named(self, name: str) -> Self:
         """Return a copy with another name; names must be unique within a study."""
@@ -181,7 +182,7 @@ class Loaded(Exclusive, Generic[M]):
 class Design(Loaded[DesignSpec]):
     """A design: hosts, the programs on them, and their settings.
 
-    `set` returns a copy with one setting changed, and `named` one with another name. `short_yaml`
+    `set` returns a copy with settings changed, and `named` one with another name. `short_yaml`
     is the changed file, `yaml` shows every setting, and `assumptions` those that the file omits.
     """
 
@@ -500,6 +501,16 @@ def _reject_configuration_file(source: object) -> None:
         message = f"is a configuration file of {program}, not a design; to convert it, run: "
         command = f"sengu design {shlex.quote(str(source))} > my-design.yaml"
         raise SpecError(str(source), 0, 0, message + command) from None
+
+
+def _format_override(path: object, value: object) -> str:
+    if not isinstance(path, str):
+        raise TypeError(f"path must be a string such as sentinel.foo.quorum, not {path!r}")
+    if "=" in path:
+        raise ValueError(
+            f"'{printable(path[:60])}': a path cannot contain '='; pass the value separately"
+        )
+    return f"{path}={format_yaml_value(value)}"
 
 
 def format_yaml_value(value: object) -> str:

@@ -253,3 +253,13 @@ def test_every_figure_takes_a_subtitle_and_a_footnote(sweep: Any, kind: str) -> 
 
     assert read_captions(subtitle="Above", footnote="Below") == ["Above", "Below"]
     assert read_captions(subtitle="", footnote="") == []
+
+
+def test_set_takes_a_mapping() -> None:
+    """If this fails, changes that are valid only together need a loop in the right order."""
+    design = sengu.design("sentinel-3-hosts")
+    changed = design.set({"redis.foo.replicas": ["b", "d"], "hosts.d": {"site": "north"}})
+    assert changed.spec.redis["foo"].replicas == ("b", "d")
+    assert design.set({"sentinel.foo.quorum": 3}) == design.set("sentinel.foo.quorum", 3)
+    with pytest.raises(TypeError, match="a path and a value"):
+        design.set("sentinel.foo.quorum")
