@@ -6,7 +6,8 @@ The info string of a fenced block says what it is:
 - ``sh``: commands, of which those that begin with ``sengu`` are run, but not in ``sh skip``;
 - ``text output``: the output of the commands above it. ``text output PATTERN`` keeps the lines
   that match a regular expression, ``head=N`` the first N lines, and ``from=PATTERN`` the paragraph
-  that matches and the next one, such as a caption and its table.
+  that matches and the next one, such as a caption and its table. ``match=PATTERN`` keeps
+  each match, which may span lines.
 
 A PNG file that a command writes is copied to ``docs/images`` if the page shows one of that name.
 """
@@ -116,6 +117,9 @@ def _select_excerpt(printed: str, selector: str) -> str:
     lines = [line.rstrip() for line in printed.splitlines()]
     if selector.startswith("head="):
         lines = lines[: int(selector.removeprefix("head="))]
+    elif selector.startswith("match="):
+        matches = re.finditer(selector.removeprefix("match="), printed, re.MULTILINE)
+        lines = "".join(match[0] for match in matches).splitlines()
     elif selector.startswith("from="):
         paragraphs = "\n".join(lines).split("\n\n")
         pattern = re.compile(selector.removeprefix("from="))

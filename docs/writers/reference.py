@@ -371,16 +371,13 @@ def _render_evidence() -> dict[str, str]:
     """Render a table of each model's evidence, and a list of the models at each level."""
     evidences = [system.evidence for system in SYSTEMS if system.evidence is not None]
     evidences.sort(key=lambda evidence: ([*Level].index(evidence.level), evidence.program.lower()))
-    meanings = {
-        Level.PREDICTED: "**Predicted** measurements of real servers",
-        Level.FITTED: "**Fitted**, or checked against measurements known beforehand",
-        Level.SOURCE_ONLY: "**Source only**, never compared with the whole program",
-    }
+    counts = Counter(row.level for row in evidences)
     levels = (
-        f"- {meaning}: {', '.join(row.program for row in evidences if row.level is level)}."
-        for level, meaning in meanings.items()
+        f"{counts[Level.PREDICTED]} models **predicted** measurements of real servers, "
+        f"{counts[Level.FITTED]} were **fitted** to them, "
+        f"and {counts[Level.SOURCE_ONLY]} follow **only the source**."
     )
-    return {"evidence": table(("model", "level", "basis"), evidences), "levels": "\n".join(levels)}
+    return {"evidence": table(("model", "level", "basis"), evidences), "levels": levels}
 
 
 def _model_cards() -> dict[Path, str]:
