@@ -12,7 +12,6 @@ from sengu.experiments.fixes.candidates import join_compatible, proposed_changes
 from sengu.experiments.fmea.evaluator import FixEvaluator, Scenario
 from sengu.experiments.fmea.violations import count_violations
 from sengu.models.base.changes import (
-    combine,
     describe_location,
     is_voter,
     move_host,
@@ -39,7 +38,8 @@ class _Monitor(NamedTuple):
 def give_votes(evaluator: FixEvaluator, changes: Sequence[ProposedChange]) -> list[ProposedChange]:
     """Return the candidates for a step, in which a new site gets a vote if one can move there.
 
-    A site without a vote can gain more as a first step, but the design ends worse.
+    A site without a vote can gain more as a first step, but the design ends worse. A replica
+    follows the voter only if a later safeguard needs it; see ``redundancy.py``.
     """
     plans = (plan_third_site(evaluator, site) for site in evaluator.design.spec.sites)
     joint = [*dict.fromkeys(filter(None, plans))]
@@ -47,7 +47,7 @@ def give_votes(evaluator: FixEvaluator, changes: Sequence[ProposedChange]) -> li
     if not moves:
         return [*changes, *joint]
     local = [change for change in changes if not change.adds_site]
-    return [*local, *(_add_replica(evaluator, move) for move in moves)]
+    return [*local, *moves]
 
 
 def lacks_vote(evaluator: FixEvaluator, change: ProposedChange) -> bool:
@@ -85,25 +85,6 @@ def _gains_vote(evaluator: FixEvaluator, change: ProposedChange) -> bool:
     if changed is None:
         return False
     return _count_majorities(changed) < _count_majorities(evaluator.design.spec)
-
-
-def _add_replica(evaluator: FixEvaluator, move: ProposedChange) -> ProposedChange:
-    """Extend the move of a voter to a new site by a replica there, if that needs no other host."""
-    sites = evaluator.design.spec.sites
-    for replica in proposed_changes(evaluator.require(Scenario(move.settings))):
-        if replica.adds_replica and not replica.new_hosts:
-            text = replica.text
-            for host in move.new_hosts:  # The move has not named it.
-                text = text.replace(f"on {host}", "on that host")
-            both = combine(move, replica._replace(text=text))
-            spread = evaluator.build(Scenario(both.settings))
-            if spread and _list_data_sites(spread).difference(sites):
-                return both
-    return move
-
-
-def _list_data_sites(design: DesignSpec) -> set[str]:
-    return {design.hosts[each.host].site for each in design.programs() if each.system.stores_data}
 
 
 def _count_majorities(design: DesignSpec) -> int:

@@ -51,7 +51,6 @@ def combine(first: ProposedChange, second: ProposedChange) -> ProposedChange:
         changes_topology=first.changes_topology or second.changes_topology,
         new_hosts=tuple(dict.fromkeys((*first.new_hosts, *second.new_hosts))),
         adds_site=first.adds_site or second.adds_site,
-        adds_replica=first.adds_replica or second.adds_replica,
         needs_power_control=first.needs_power_control or second.needs_power_control,
     )
 
@@ -304,7 +303,6 @@ def propose_more_voters(design: DesignSpec, system: System) -> Iterator[Proposed
                 changes_topology=True,
                 new_hosts=list_new_hosts(design, added),
                 adds_site=bool(host_settings) and len(used) == 2,
-                adds_replica=system.stores_data,
             )
 
 
@@ -354,7 +352,6 @@ def propose_replica(design: DesignSpec, system: System) -> Iterator[ProposedChan
                 changes_topology=True,
                 new_hosts=list_new_hosts(design, [host]),
                 adds_site=site not in design.sites,
-                adds_replica=True,
             )
         if not replicas:
             site = design.hosts[master].site
@@ -368,7 +365,6 @@ def propose_replica(design: DesignSpec, system: System) -> Iterator[ProposedChan
                 labels=(f"a new {kind}",),
                 changes_topology=True,
                 new_hosts=(host,),
-                adds_replica=True,
             )
 
 
@@ -401,7 +397,6 @@ def _propose_pod_changes(
         labels=("a new pod",),
         changes_topology=True,
         new_hosts=(new,),
-        adds_replica=True,
     )
     if replicas and len(count_by_site) == 1:
         zones = (

@@ -111,7 +111,6 @@ class ProposedChange(NamedTuple):
         changes_topology: it adds or removes a program or a host, or moves a host or a quorum.
         new_hosts: the hosts that it adds.
         adds_site: it needs a site that the design does not have.
-        adds_replica: it gives a data store one more server.
         needs_power_control: it needs a way to power hosts off during a partition.
     """
 
@@ -128,7 +127,6 @@ class ProposedChange(NamedTuple):
     new_hosts: tuple[str, ...] = ()
     adds_site: bool = False
     needs_power_control: bool = False
-    adds_replica: bool = False
 
     @property
     def overrides(self) -> list[Override]:

@@ -76,7 +76,7 @@ def test_a_new_site_gets_a_vote_on_an_existing_host(programs):
     evaluator = FixEvaluator(design, map)
     changes = give_votes(evaluator, proposed_changes(design.spec))
     (change,) = {change for change in changes if change.adds_site}
-    assert change.adds_replica and not change.new_hosts
+    assert change.settings == ("hosts.c.site=third-site",)
     assert "majority-at-one-site" not in count_violations(
         evaluator.build(Scenario(change.settings))
     )
