@@ -39,13 +39,17 @@ def test_a_long_fault_that_meets_a_crash_is_a_finding(kind, on, days, harm, caus
     profile = sengu.profile({"title": "Pairs", "faults": faults, "people": PEOPLE}).spec
     evaluator = FixEvaluator(MONITORED, map, profile=profile)
     year = estimate_baseline(evaluator)
-    shown = analyse(evaluator, [], [], year).findings[:SHOWN]
+    findings = analyse(evaluator, [], [], year).findings
+    shown = findings[:SHOWN]
     (pair,) = (each for each in shown if each.sources == ("long", "crash") and each.harm == harm)
     assert cause in pair.cause and pair.annual.share_of(harm) > 0.5
     # The master crashes once a year, and meets the long fault for that share of the time.
     assert pair.per_year == pytest.approx(days / 365, rel=0.3)
     assert {"long", "crash"} <= {row[0] for row in list_share_rows(year, shown)}
-    (split,) = (each for each in shown if each.sources == ("crash",) and each.harm == "split brain")
+    # With a cut, the crash and the pair each cause half of the split brain, so either may be shown.
+    splits = [each for each in findings if each.harm == "split brain"]
+    assert splits[0] in shown
+    (split,) = (each for each in splits if each.sources == ("crash",))
     # Its cause is the same on both servers only if the address moves with the master.
     assert split.annual.targets == ["mysql@db1", "mysql@db2"]
     assert split.annual.amounts["split brain"] <= 1.001 * year.mean_of("split_brain_s")
