@@ -67,7 +67,7 @@ def write_inputs(more_faults: str = "", **changes: object) -> Setup:
     return Setup(design.spec, sengu.profile("profile.yaml").spec, inputs["seed"])
 
 
-def simulate_sample(setup: Setup, size: int = 12) -> object:
+def simulate_sample(setup: Setup, size: int = 36) -> object:
     """Return the outcomes of some random incidents and trials, with all their fields."""
     random = Random(0)
     sources = list_sources(setup.design, setup.profile)
@@ -76,7 +76,7 @@ def simulate_sample(setup: Setup, size: int = 12) -> object:
         injection = Injection(source.name, random.random(), (), random.getrandbits(32))
         outcomes.append(simulate(Incident(setup, None, History(0), injection)))
     seeds = range(setup.seed, setup.seed + 1)
-    for fault in random.sample(possible_faults(setup.design, REPAIRED_NS), size // 3):
+    for fault in random.sample(possible_faults(setup.design, REPAIRED_NS), size // 9):
         outcomes.append(run_batch(TrialBatch(setup.design, seeds, fault)))
     hosts = find_master_hosts(setup.design)
     outcomes.append(measure_waits_s(setup.design, trial.no_faults(), setup.seed, 0, hosts))
