@@ -6,6 +6,7 @@ from collections.abc import Iterator
 from typing import TYPE_CHECKING, Final, NamedTuple
 
 from sengu.experiments.api.annual_table import describe_method, format_rate_range
+from sengu.experiments.api.latent_faults import describe_latent_faults
 from sengu.experiments.commands.review.contrast_table import list_avoided_findings
 from sengu.experiments.fmea.changes import FEW_WRITES
 from sengu.experiments.fmea.clauses import describe_effect, describe_fault
@@ -91,6 +92,8 @@ def list_caveats(review: Review) -> Iterator[tuple[str, str]]:
             sites += f" Their uncertainty puts the downtime of “{review.subject}” at {downtime}."
         mistakes = "".join(describe_mistakes([profile]))
         yield "Failure rates", f"Profile {name}. {sites} {mistakes}"
+        if latent := " ".join(describe_latent_faults(review.specs[review.subject], profile)):
+            yield "Latent faults", latent
         # Under the first profile, the table of sources has the share and the rate.
         if number and (cause := main_cause(year, profile)):
             yield "Main cause", capitalise_first(subject + cause)
