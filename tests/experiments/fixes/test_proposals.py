@@ -102,7 +102,7 @@ def test_the_command_saves_a_draft_first(tmp_path, monkeypatch):
     (tmp_path / "etc").mkdir()
     (tmp_path / "etc/sentinel.conf").write_text("sentinel monitor shop 192.0.2.11 6379 2\n")
     assert format_command(plan_with("a=1"), Design.of("./etc"), ["./etc"]) == (
-        "sengu design ./etc > my-design.yaml  && sengu show && sengu show "
+        "sengu design ./etc > my-design.yaml && "
         "sengu show my-design.yaml --short --set a=1 > improved.yaml"
     )
 
