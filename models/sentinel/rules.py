@@ -26,7 +26,7 @@ _DOCS: Final = "https://github.com/redis/redis-doc/blob/master/docs/management"
 
 @rule(
     "error",
-    "Sentinel: no failover once one host is lost",
+    "No failover once one host is lost",
     happens="The remaining Sentinels are too few for the quorum or for a majority. If the master "
     "fails together with that host or later, no replica is promoted, and writes fail until an "
     "operator intervenes.",

@@ -18,7 +18,7 @@ sentinel auth-pass shop {SECRET}
 sentinel myid 0a
 sentinel known-sentinel shop 192.0.2.12 26379 0b
 """
-FOUND = "sentinel.conf:2: error: Sentinel: no failover once one host is lost"
+FOUND = "sentinel.conf:2: error: No failover once one host is lost"
 
 
 @pytest.fixture(autouse=True)
@@ -74,7 +74,7 @@ def test_designs_and_configs_are_checked_together(capsys: pytest.CaptureFixture[
 
 def test_design_findings_do_not_fail_a_build(capsys: pytest.CaptureFixture[str]) -> None:
     """If this fails, a deliberately weak design would fail the build, or be reported as correct."""
-    title = "error: Sentinel: no failover once one host is lost"
+    title = "error: No failover once one host is lost"
     code, out, err = run_check(capsys, "sentinel-2-hosts")
     assert (code, out.startswith("design sentinel-2-hosts"), title in out) == (0, True, True)
     assert err == (
@@ -102,9 +102,7 @@ def test_findings_are_printed_as_json_and_annotations(capsys: pytest.CaptureFixt
     assert (code, row["file"], row["line"], row["level"]) == (1, "sentinel.conf", 2, "error")
     code, out, _ = run_check(capsys, "sentinel.conf", "--github")
     assert code == 1
-    assert out.startswith(
-        "::error file=sentinel.conf,line=2,title=Sentinel: no failover once one host is"
-    )
+    assert out.startswith("::error file=sentinel.conf,line=2,title=No failover once one host is")
 
 
 def test_a_rule_can_be_ignored(capsys: pytest.CaptureFixture[str]) -> None:

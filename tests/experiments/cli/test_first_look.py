@@ -71,9 +71,7 @@ def test_files_are_checked_drafted_and_simulated(capsys: pytest.CaptureFixture[s
     read_as, findings = findings.split("\n\n", 1)
     assert read_as.startswith("Read as: Redis on 192.0.2.11, 192.0.2.12 (sentinel.conf)")
     assert "Read as" not in err
-    assert findings.startswith(
-        "sentinel.conf:2: error: Sentinel: no failover once one host is lost"
-    )
+    assert findings.startswith("sentinel.conf:2: error: No failover once one host is lost")
     verdict, assumed = "One fault of 30 min", "not mentioned in any file: app1 and app2"
     places = [
         rest.index(text)
@@ -112,7 +110,7 @@ def test_a_design_is_simulated_as_it_is(
     assert main(["sentinel-2-hosts"]) == 0
     out = capsys.readouterr().out
     assert out.startswith("sentinel-2-hosts: ")
-    assert "error: Sentinel: no failover once one host is lost" in out
+    assert "error: No failover once one host is lost" in out
     parts = "The design ", "An average year", "What breaks", "\n1. ", "\n3. ", "Changes, "
     assert sorted(parts, key=out.index) == [*parts]
     assert out.count("Cause: ") == 3
