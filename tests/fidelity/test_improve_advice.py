@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import csv
+from itertools import permutations
 
 import pytest
 
@@ -43,7 +44,9 @@ def test_the_setting_recommended_for_each_client_was_tested(store: str, client: 
         *propose_master_discovery(design, APPLICATION),
     ):
         option = change.text.removeprefix("Set ").removesuffix(" in the clients of app")
-        assert option.rpartition("all hosts, with ")[2] in tested_options, change.text
+        # Two options must have been tested together, in either order.
+        orders = permutations(option.rpartition("all hosts, with ")[2].split(" and "))
+        assert tested_options.intersection(map("&".join, orders)), change.text
 
 
 def test_advice_works_only_if_applied_in_full() -> None:
