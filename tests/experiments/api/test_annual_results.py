@@ -76,7 +76,8 @@ def test_a_sweep_has_a_column_for_the_detection_time() -> None:
 def test_every_result_gives_the_same_estimates(sweep: Any) -> None:
     """If this fails, `run`, `compare`, `sweep` and `faults` would disagree about one design."""
     comparison = sweep.compare()
-    assert comparison.by_design.equals(sweep.frame.drop(columns="failover_outage_s"))
+    outage = ["failover_outage_s", "failover_outage_s_low", "failover_outage_s_high"]
+    assert comparison.by_design.equals(sweep.frame.drop(columns=outage))
     assert comparison.frame["difference"].equals(comparison.frame["more_than_best"])
     assert comparison.conclusion in " ".join(str(comparison).split())
     design = sengu.design(DESIGN).set(TIMEOUT, "5s")
