@@ -9,7 +9,9 @@ from pathlib import Path
 from string import ascii_uppercase
 from typing import TYPE_CHECKING, Final, NamedTuple
 
+from sengu.experiments.api.annual_table import HEADLINE
 from sengu.experiments.fmea.evaluator import Settings, list_costs
+from sengu.experiments.fmea.harm_groups import ANNUAL_HARMS
 from sengu.experiments.spec.draft_location import DRAFT_NAME
 from sengu.experiments.spec.overrides import is_replaced
 from sengu.experiments.spec.phrases import join_words, pluralise
@@ -33,6 +35,7 @@ class Proposal(NamedTuple):
         results: sentences on what it does in a trial.
         findings: the numbers of the findings that it reduces.
         completed_by: see `PlanStep`.
+        harm: the name of the harm that falls most in the example of a step.
     """
 
     label: str
@@ -41,6 +44,7 @@ class Proposal(NamedTuple):
     results: tuple[str, ...] = ()
     findings: tuple[int, ...] = ()
     completed_by: int = 0
+    harm: str = ""
 
     @property
     def name(self) -> str:
@@ -55,6 +59,13 @@ class Proposal(NamedTuple):
             return f"{text}."
         noun = "finding" if len(self.findings) == 1 else "findings"
         return f"{text} ({noun} {join_words([*map(str, self.findings)])})."
+
+    @property
+    def brief_title(self) -> str:
+        """The `title` for a screen without examples. If it names no finding, it names a harm."""
+        if self.findings or not self.harm:
+            return self.title
+        return f"{self.remedy.change.text} (against {self.harm})."
 
     def list_remarks(self, *, everything: bool = False) -> Iterator[str]:
         """Yield its results, what it needs, its main costs, perhaps its note, and its warnings."""
@@ -75,8 +86,6 @@ class Proposal(NamedTuple):
     def list_essentials(self) -> Iterator[str]:
         """Yield the remarks of a step, for a reader who also sees the costs of the final design."""
         remedy = self.remedy
-        if not self.findings:
-            yield from self.results
         if needs := [*self._list_needs()]:
             yield f"Needs: {'; '.join(needs)}."
         if costs := list_costs(remedy.change, ()):
@@ -108,6 +117,7 @@ def describe_steps(plan: Plan) -> list[Proposal]:
             results=tuple(_describe_step(step, plan.steps[: number - 1])),
             findings=tuple(finding for finding, by in plan.reduced_by.items() if by == number),
             completed_by=step.completed_by,
+            harm=HEADLINE[ANNUAL_HARMS[step.example.before.harm]] if step.example else "",
         )
         for number, step in enumerate(plan.steps, 1)
     ]

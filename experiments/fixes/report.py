@@ -59,7 +59,8 @@ def _format_proposals(
     proposals: Iterable[Proposal], *, everything: bool, brief: bool = False
 ) -> Iterator[str]:
     for proposal in proposals:
-        yield wrap_item(f"{proposal.label}  {proposal.title}")
+        title = proposal.brief_title if brief else proposal.title
+        yield wrap_item(f"{proposal.label}  {title}")
         remarks = (
             proposal.list_essentials() if brief else proposal.list_remarks(everything=everything)
         )

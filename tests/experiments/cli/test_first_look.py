@@ -119,6 +119,7 @@ def test_a_design_is_simulated_as_it_is(
     answer, _, changes = out.partition("\nChanges, ")
     assert len(answer.splitlines()) <= 30
     assert len(changes.splitlines()) <= 30
+    assert " -> " not in changes
     assert [path.name for path in Path().iterdir()] == ["sentinel.conf"]
 
 
