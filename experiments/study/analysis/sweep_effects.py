@@ -10,9 +10,10 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from typing import TYPE_CHECKING, NamedTuple
 
-from sengu.experiments.results.metrics import HARM, WORST_YEAR, Metric
+from sengu.experiments.results.metrics import DOWNTIME, HARM, WORST_YEAR, Metric
 from sengu.experiments.study.analysis.best_value import BestValues, find_best, weigh
 from sengu.experiments.study.analysis.sweep import parse_numeric_values, swept_values
+from sengu.experiments.study.analysis.sweep_metrics import FAILOVER_OUTAGE
 
 if TYPE_CHECKING:
     from sengu.experiments.results.summary import DesignSummary
@@ -57,6 +58,9 @@ class Step(NamedTuple):
 
     def select_main(self, asked: Sequence[Metric]) -> list[Change]:
         """Return the largest gain and the largest cost, and any requested effects."""
+        if not self.restrict_to([DOWNTIME]).effects:
+            # Failovers can be too rare for the annual downtime to show what a timer does.
+            asked = [*asked, FAILOVER_OUTAGE]
         main: list[Change] = []
         for metrics in (self.falling, self.rising):
             effects = [effect for effect in self.effects if effect.metric in metrics]

@@ -39,7 +39,8 @@ def test_the_board_and_fixes_count_the_bad_year():
 
 
 @pytest.mark.parametrize(
-    ("boot", "title"), [("10min", "Downtime rises by"), ("3min", "Only a small")]
+    ("boot", "title"),
+    [("10min", "is best: from 2min to 10min, downtime rises by"), ("3min", "Only a small")],
 )
 def test_a_sweep_does_not_deny_a_significant_effect(boot, title):
     """A plot would be titled "No significant effect" where `compare` finds one."""
@@ -48,5 +49,5 @@ def test_a_sweep_does_not_deny_a_significant_effect(boot, title):
     profile = {"title": "Power cuts", "faults": {"power": power}}
     sweep = sengu.sweep(design, profile, {"hosts.a.boot": ["2min", boot]}, years=40, workers=1)
     axes = sweep.figure(metric="downtime").figure.axes[0]
-    assert axes.get_title(loc="left").startswith(title)
+    assert title in " ".join(axes.get_title(loc="left").split())
     assert "no significant" not in str(sweep)
