@@ -123,6 +123,7 @@ class Recommendation:
             "design": self.design or None,
             "outcome": self.outcome,
             "text": self.text,
+            "conclusion": self.brief,
             "significantly_better": pairs_to_json(self.better),
             "decisively_better": pairs_to_json(self.decisive),
             "possibly_better": pairs_to_json(self.possible),

@@ -280,7 +280,9 @@ def test_json_has_the_verdicts_that_are_printed(released) -> None:
         assert verdict["text"] == results.slo_results[0].text
     base = sengu.Design.of(SHOP)
     comparison = sengu.run([base, base.set(QUORUM, 3)], CRASHES, workers=1).compare()
-    assert comparison.json()["recommendations"]["profile"]["text"] == comparison.conclusion
+    advice = comparison.json()["recommendations"]["profile"]
+    assert advice["conclusion"] == comparison.conclusion
+    assert advice["text"] in " ".join(render_text(comparison.details()).split())
 
 
 @pytest.mark.usefixtures("no_whole_years")
