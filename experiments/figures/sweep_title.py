@@ -88,7 +88,8 @@ def _list_wordings(sweep: SweptPoints, effect: Effect, words: Mapping[str, str])
     if effect.best and not effect.best.are_all:
         subject = name_with_value(name, list_best_values(sweep, effect.name, effect.best))
         verdict = f"{subject} {describe_rank(effect.best)}{condition}"
-        if all(map(sweep.stays_down, effect.best.points)):
+        any_recovers = not all(map(sweep.stays_down, sweep.summaries))
+        if any_recovers and all(map(sweep.stays_down, effect.best.points)):
             verdict += ", but does not fail over in time"
         clauses = [_describe_step(sweep, step) for step in effect.steps]
         return [f"{verdict}: {'; '.join(clauses)}", f"{verdict}: {clauses[0]}", verdict]
