@@ -96,14 +96,21 @@ class Residual(NamedTuple):
             return (
                 f"Then it survives the loss of any {'host or site' if self.has_sites else 'host'}."
             )
-        names = [loss.text for loss in self.fatal]
-        targets = join_words(names, "or") if len(names) <= _SHOWN_LOSSES else join_first(names)
+        # A condition at the end of the list would seem to apply to all of it.
+        losses = sorted(self.fatal, key=lambda loss: loss.placement == INITIAL)
+        names = [loss.text for loss in losses]
+        targets = join_words(names, "or")
+        if len(names) > _SHOWN_LOSSES:
+            targets = join_first([loss.text for loss in self.fatal])
         if all(loss.fault.sort == "site" for loss in self.fatal):
             return f"Then it survives the loss of any host, but not of {targets}."
         return f"Then it does not survive the loss of {targets}."
 
-    def describe(self, *, everything: bool = False) -> Iterator[str]:
-        """Yield the sentences that follow the annual figures; by default only the main costs."""
+    def describe(self, *, everything: bool = False, details: str = "--all") -> Iterator[str]:
+        """Yield the sentences that follow the annual figures.
+
+        By default they have only the main costs, and refer to ``details`` for the others.
+        """
         if self.unlisted.targets:
             yield self.unlisted.text
         if self.trade_off:
@@ -115,7 +122,7 @@ class Residual(NamedTuple):
         for cost in shown:
             yield f"Remaining cost of step {cost.step}: {cost.text}."
         if hidden := len(self.costs) - len(shown):
-            yield f"The steps make {pluralise(hidden, 'more fault')} worse."
+            yield f"The steps make {pluralise(hidden, 'more fault')} worse; see {details}."
 
     def _select_main_costs(self) -> Sequence[RemainingCost]:
         """Return the worst cost, and the next if it is serious and has another step or harm."""
