@@ -194,11 +194,19 @@ def _check_renamed(case: Case, profile: sengu.Profile, analysis: Analysis) -> No
 
     consul-template sorts a hosts file by name, and its callers use the first line.
     """
-    text, spec = to_yaml(case.document), case.load().spec
+    spec = case.load().spec
     hosts = sorted(spec.hosts, reverse=spec.names is None)
-    for number, host in enumerate(hosts):
-        text = re.sub(rf"(?<![\w-]){re.escape(host)}(?![\w-])", f"node{number:02}", text)
-    renamed, _ = analyse_under(sengu.parse_design(text), profile.spec)
+    names = {host: f"node{number:02}" for number, host in enumerate(hosts)}
+
+    def rename(text: str) -> str:
+        return re.sub(r"[\w.-]+", lambda word: names.get(word[0], word[0]), text)
+
+    faults = dict(profile.spec.faults)
+    for cause, fault in faults.items():
+        if not isinstance(fault.on, str):
+            faults[cause] = fault.model_copy(update={"on": tuple(map(rename, fault.on))})
+    design = sengu.parse_design(rename(to_yaml(case.document)))
+    renamed, _ = analyse_under(design, profile.spec.model_copy(update={"faults": faults}))
     for own, other in ((analysis, renamed), (renamed, analysis)):
         causes = {finding.root_cause for finding in other.findings}
         for finding in _list_major(own):
