@@ -31,7 +31,7 @@ def hash_spec(spec: BaseModel, *, omit: Collection[str]) -> str:
 
 
 def name_function(function: Callable[..., object]) -> str:
-    """Return the full name of a function, if it is one of sengu's own and is no closure."""
+    """Return the full name of a function, if it is one of sengu's own and not a closure."""
     name = f"{function.__module__}.{getattr(function, '__qualname__', '<unnamed>')}"
     if not name.startswith("sengu.") or "<" in name:
         raise Uncacheable(name)

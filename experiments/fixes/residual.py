@@ -71,7 +71,7 @@ class RemainingCost(NamedTuple):
 
 
 class Residual(NamedTuple):
-    """What remains after all steps.
+    """The residual risk after all steps.
 
     Attributes:
         errors: the errors of `sengu check`, each with the name of its rule.

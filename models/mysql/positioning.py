@@ -22,7 +22,7 @@ if TYPE_CHECKING:
 
 
 class Positioning(NamedTuple):
-    """What a statement, or Orchestrator's topology, says about auto-positioning.
+    """The auto-positioning option in a statement, or in Orchestrator's topology.
 
     Attributes:
         value: ``on``, ``off``, ``unknown``, ``default`` if it is not set, or ``seen`` if it is on

@@ -188,7 +188,7 @@ class Deployment:
 
     @cached_property
     def lookups(self) -> Lookups:
-        """How each client resolves its names, for both the rules and the draft."""
+        """The name resolution of each client, for both the rules and the draft."""
         return Lookups(self.inventory)
 
     def older(self, program: str, than: str) -> bool | None:

@@ -47,7 +47,7 @@ def run(before: str = "", after: str = "") -> str:
 
 
 def test_an_edit_or_an_upgrade_is_a_miss(number: Path) -> None:
-    """A corrected model would go on giving its old results."""
+    """A corrected model would keep giving its old results."""
     assert [run(), run()] == ["miss 1", "1"]
     status = number.stat()
     number.write_text("2")

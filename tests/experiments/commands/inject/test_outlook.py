@@ -1,4 +1,4 @@
-"""What ends an outage that outlasts its trial."""
+"""The end of an outage that outlasts its trial."""
 
 from __future__ import annotations
 
