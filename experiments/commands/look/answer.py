@@ -79,7 +79,8 @@ def report_on(
     profiles = {word: each for word, each in documents.items() if isinstance(each, Profile)}
     unprinted = {word: _check_design(each, everything=everything) for word, each in designs.items()}
     for word, given in profiles.items():
-        if everything or given.assumptions or not (designs or configs):
+        has_caveat = given.assumptions or given.spec.people is None
+        if everything or has_caveat or not (designs or configs):
             emit(_wrap(describe_profile(given)))
         if not designs and not configs:
             print_status(f"to simulate it: sengu run DESIGN --profile {quote(word)}")

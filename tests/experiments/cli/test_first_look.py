@@ -266,3 +266,11 @@ def test_ctrl_c_keeps_the_findings(
     assert "Changes, " not in out
     assert "the answer above is complete; Ctrl-C stops" in err
     assert "Traceback" not in err
+
+
+def test_a_profile_without_operators_says_so(capsys: pytest.CaptureFixture[str]) -> None:
+    """If this fails, months of split brain are printed without their reason."""
+    Path("shop.yaml").write_text(SHOP)
+    Path("rates.yaml").write_text("faults: {crash: {fault: down, on: [c], mtbf: 3y, mttr: 1h}}")
+    assert main(["shop.yaml", "rates.yaml", "--no-fixes", "--workers", "1"]) == 0
+    assert "no repair crew" in capsys.readouterr().out
