@@ -59,6 +59,7 @@ def samples(releases: Path) -> dict[str, Any]:
         **_breakdowns(releases / "0.8.0", annual_model["annual"]),
         **_drift_and_boots(releases / "0.9.0", releases / "0.7.0/designs/lone.yaml"),
         **_reopened_sweep(releases / "0.10.0"),
+        **_overlapping_faults(releases / "0.11.0"),
     }
 
 
@@ -273,4 +274,16 @@ def _reopened_sweep(release: Path) -> dict[str, Any]:
         "of_reopened_sweep": stored.frame,
         "reopened_conclusion": stored.conclusion,
         "changed_fault": sengu.profile(release / "designs/partial.yaml").spec.faults["crash"],
+    }
+
+
+def _overlapping_faults(release: Path) -> dict[str, Any]:
+    stored = sengu.open_study(release / "studies/overlaps/results")
+    faults = sengu.profile(release / "designs/options.yaml").spec.faults
+    return {
+        "stopped_applier": faults["stuck"].applier,
+        "episodes": stored.tables.incidents,
+        "joinable_frame": stored.frame,
+        "joinable_causes": stored.breakdown("cause"),
+        "joinable_stores": stored.by_store,
     }
