@@ -146,8 +146,7 @@ class Loaded(Exclusive, Generic[M]):
     @property
     def word(self) -> str:
         """The argument that selects this spec on the command line: a path or a shipped name."""
-        label = self._document.label
-        return self._document.name if label == f"{self.kind}s/{self._document.name}.yaml" else label
+        return self._document.reference
 
     @property
     def file(self) -> Path | None:

@@ -59,6 +59,7 @@ class Document:
         deployment: the configuration files from which the text was just drafted, if any.
         draft_arguments: the arguments with which ``sengu design`` repeats that draft, if they are
             more than ``label``.
+        is_shipped: whether it came with sengu; a user's file can have the same ``label``.
     """
 
     name: str
@@ -69,6 +70,12 @@ class Document:
     kind: Kind = "design"
     deployment: Deployment | None = field(default=None, compare=False, repr=False)
     draft_arguments: tuple[str, ...] = field(default=(), compare=False, repr=False)
+    is_shipped: bool = False
+
+    @property
+    def reference(self) -> str:
+        """The argument that selects the document: a path or a shipped name."""
+        return self.name if self.is_shipped else self.label
 
     def __getstate__(self) -> dict[str, object]:
         """Leave out the configuration files: they cannot be pickled, and may contain passwords."""
@@ -86,7 +93,7 @@ class Document:
         extends = node.entries.get(EXTENDS) if self.kind == "profile" else None
         if extends is None or (reference := to_plain(extends.node)) is None:
             return node
-        if self.label in extended_by:
+        if self.reference in extended_by:
             raise extends.node.mark.error("this profile extends itself")
         if not isinstance(reference, str):
             raise extends.node.mark.error(
@@ -98,7 +105,7 @@ class Document:
             base = find("profile", reference)
         except SpecError as error:
             raise extends.node.mark.error(error.message) from None
-        return _merge(base.root((*extended_by, self.label)), node)
+        return _merge(base.root((*extended_by, self.reference)), node)
 
 
 def _merge(base: MappingNode, derived: MappingNode) -> MappingNode:
@@ -139,9 +146,8 @@ def find(kind: Kind, reference: str) -> Document:
         )
     resource = shipped_directory(kind) / f"{reference}.yaml"
     label = f"{kind}s/{reference}.yaml"
-    return Document(
-        reference, label, decode(resource.read_bytes(), label), resource.parent, kind=kind
-    )
+    text = decode(resource.read_bytes(), label)
+    return Document(reference, label, text, resource.parent, kind=kind, is_shipped=True)
 
 
 def load_design(reference: str, overrides: Sequence[str] = ()) -> tuple[str, DesignSpec]:
