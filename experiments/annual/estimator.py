@@ -102,12 +102,19 @@ def _list_rates(sources: Sequence[IncidentSource]) -> tuple[float, ...]:
     return tuple(source.per_year for source in sources)
 
 
+def explain_whole_years(design: DesignSpec) -> str:
+    """Return why a design needs whole years under any profile; empty if it does not."""
+    if design.swapped_stores:
+        return "planned switchovers follow a calendar"
+    if design.scripts:
+        return "a script may act at any time"
+    return ""
+
+
 def require_integrable(design: DesignSpec, sources: Sequence[IncidentSource]) -> None:
     """Raise NotIntegrable if the input alone shows that single incidents will not do."""
-    if design.swapped_stores:
-        raise NotIntegrable("planned switchovers follow a calendar")
-    if design.scripts:
-        raise NotIntegrable("a script may act at any time")
+    if reason := explain_whole_years(design):
+        raise NotIntegrable(reason)
     if not sources:
         raise NotIntegrable("no random fault affects the design")
     for source in sources:

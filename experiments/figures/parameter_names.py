@@ -16,6 +16,7 @@ _OF_FAULT: Final = re.compile(r"([^.]+)\.(every|mtbf|lasts|mttr)(?:\.(\w+))?")
 _PHRASES: Final = {
     "leaves-on-read-only": "clients reconnect after a read-only error",
     "consul-template.order": "order of the /etc/hosts lines",
+    "swaps.every": "time between switchovers",
     "people.crew": "number of operators",
 }
 """Whole names for the paths with these endings, whose keys mean little on their own."""

@@ -110,7 +110,9 @@ def list_swept_keys(points: Sequence[tuple[str, str]]) -> tuple[str, ...]:
 def find_swept_paths(document: Mapping[str, Any], keys: Iterable[str]) -> dict[str, str]:
     """Return each parameter's path in the designs of ``spec.json``, or else the key itself."""
     first, *others = (dict(_flatten(spec)) for spec in document["designs"].values())
-    varied = [path for path in first if any(other.get(path) != first[path] for other in others)]
+    varied = {
+        path for other in others for path in first | other if other.get(path) != first.get(path)
+    }
     paths = {}
     for key in keys:
         matches = [path for path in varied if f".{path}".endswith(f".{key}")]

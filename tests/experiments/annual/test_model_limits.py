@@ -142,3 +142,11 @@ def test_every_estimate_of_a_frame_has_its_interval(options):
         for name in estimates:
             low, high = row[[f"{name}_low", f"{name}_high"]]
             assert not row[name] or low <= row[name] <= high
+
+
+@pytest.mark.parametrize(("every", "advice"), [("never", "Without --years"), ("90d", "more years")])
+def test_the_annual_model_is_suggested_only_for_a_design_that_has_one(every, advice):
+    """If this fails, following the advice would simulate fewer whole years."""
+    swaps = {"every": every, "stores": ["foo-db"], "takes": "30s"}
+    design = sengu.design("deck-mysql").set("operator.swaps", swaps)
+    assert advice in sengu.run(design, "clean-lab", years=1, workers=1)._stored.estimates.advice

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from sengu.experiments.figures.parameter_names import name_distinctly
+from sengu.experiments.figures.parameter_names import name_distinctly, name_swept
 
 
 def test_paths_become_distinct_names() -> None:
@@ -15,3 +15,12 @@ def test_paths_become_distinct_names() -> None:
         "sentinel.bar.quorum": "sentinel bar quorum",
     }
     assert name_distinctly(names) == [*names.values()]
+
+
+def test_a_setting_is_named_if_the_first_design_lacks_its_block() -> None:
+    """If this fails, the axis of a sweep that begins with `never` would be labelled "every"."""
+    designs = {
+        "every=never": {"operator": {"swaps": None}},
+        "every=30d": {"operator": {"swaps": {"every": "30d"}}},
+    }
+    assert name_swept({"designs": designs}, ["every"]) == {"every": "time between switchovers"}
