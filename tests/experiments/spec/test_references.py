@@ -10,7 +10,11 @@ import sengu
 @pytest.mark.parametrize(
     ("load", "path", "text"),
     [
-        (sengu.design, "designs/deck-mysql.yaml", "hosts: [a]\napplications: {web: [a]}"),
+        (
+            sengu.design,
+            "designs/deck-mysql.yaml",
+            "hosts: [a]\nredis: [a]\napplications: {web: [a]}",
+        ),
         (sengu.profile, "profiles/two-regions.yaml", "extends: two-regions"),
     ],
 )
