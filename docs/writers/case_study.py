@@ -19,6 +19,7 @@ _FIGURES: Final = {
     "orders.png": "05-hosts-order",
     "cloud.png": "09-clean-lab-against-cloud",
     "10-repair.png": "10-repair",
+    "switching.png": "11-routine-switching",
 }
 _DIAGRAM: Final = re.compile(r'data:image/svg\+xml;base64,([^"]+)')
 

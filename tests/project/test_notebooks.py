@@ -25,6 +25,7 @@ NAMES = [
     "08-your-own-script",
     "09-clean-lab-against-cloud",
     "10-repair",
+    "11-routine-switching",
 ]
 MAX_BYTES = 200_000
 
