@@ -85,7 +85,7 @@ validate: .venv/.dev ## models against measurements, and the coverage of confide
 campaign: .venv/.dev $(if $(CAMPAIGN),,exact repetitions) ## each shortcut against its slow path, on generated designs (hours); a part: CAMPAIGN="restored --designs 20"
 	$(BIN)/python -m tests.validation.campaign $(CAMPAIGN)
 
-exact: .venv/.test ## a part of the campaign: overlapping faults against their closed forms (30 min)
+exact: .venv/.test ## a part of the campaign: overlapping faults against their closed forms (over an hour)
 	$(BIN)/python -m tests.validation.campaign.exact
 
 repetitions: .venv/.test ## a part of the campaign: slow tests with their remaining seeds
