@@ -1,6 +1,7 @@
 """``sengu demo``: a first result without any input, and the next commands to try.
 
-The design is that of the README. Its finding and its fix are those of ``sengu FILE``.
+The design is that of the README. To be quick, it fixes only the worst finding; ``sengu FILE``
+searches for several steps.
 """
 
 from __future__ import annotations

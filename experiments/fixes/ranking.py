@@ -119,7 +119,7 @@ class Race:
             self.withdraw(leader)
             if leader.stage == "entered":
                 self._finalists += self._complete(leader)
-            elif gain_s := self._measure_gain_s(leader.change):
+            elif gain_s := self.measure_gain_s(leader.change):
                 self._finalists.append(leader._replace(gain_s=gain_s, stage="measured"))
         return None
 
@@ -180,7 +180,7 @@ class Race:
         evaluator = self._evaluator
         return self._sample.measure(evaluator.add(change.settings), evaluator.settings, numbers)
 
-    def _measure_gain_s(self, change: ProposedChange) -> float:
+    def measure_gain_s(self, change: ProposedChange) -> float:
         """Return the net gain of a change on all incidents; 0 if that is not worth a step."""
         gains_s = (self._harms_s - self._measure(change)).sum(axis=0)
         original_s = float(self._original_s.sum())

@@ -10,10 +10,10 @@ from typing import Final, NamedTuple
 from sengu.experiments.fixes.candidates import add_joint_changes, candidate_fixes
 from sengu.experiments.fixes.changed_design import ChangedEvaluator
 from sengu.experiments.fixes.incident_sample import IncidentSample
-from sengu.experiments.fixes.ranking import Ineffective, Race
+from sengu.experiments.fixes.ranking import NEARLY, Finalist, Ineffective, Race
 from sengu.experiments.fixes.remedies import RemedySearch, list_new_losses
 from sengu.experiments.fixes.steps import PlanStep, check_step
-from sengu.experiments.fixes.tiebreakers import give_votes
+from sengu.experiments.fixes.tiebreakers import give_votes, omit_monitors
 from sengu.experiments.fmea.annual_effect import HOST_GAIN_S
 from sengu.experiments.fmea.changes import is_reduced
 from sengu.experiments.fmea.evaluator import FixEvaluator, Scenario
@@ -99,7 +99,7 @@ class StepSearch:
             return without_site()
 
         # A new site is the first choice only if it avoids a fatal loss.
-        with_site = partial(check_step, evaluator, best.change, self._findings)
+        with_site = partial(self._check_site, race, evaluator, best)
         winner = race.find_winner(with_sites=False)
         is_safer = winner and winner.is_fragile and not best.is_fragile
         if is_safer and self._is_acceptable(step := with_site(), best.gain_s):
@@ -107,6 +107,20 @@ class StepSearch:
             return step
         self.fork = Fork(steps, race.left_s, with_site)
         return without_site()
+
+    def _check_site(self, race: Race, evaluator: ChangedEvaluator, best: Finalist) -> PlanStep:
+        """Return the step to a new site. Monitors stay if moving them adds losses for little gain.
+
+        The race cannot see those losses, since its incidents have no fault of the new site.
+        """
+        step = check_step(evaluator, best.change, self._findings)
+        losses = list_new_losses(step.remedy)
+        votes = omit_monitors(evaluator, best.change) if losses else None
+        if votes is None or race.measure_gain_s(votes) < NEARLY * best.gain_s:
+            return step
+        smaller = check_step(evaluator, votes, self._findings)
+        is_safer = len(list_new_losses(smaller.remedy)) < len(losses)
+        return smaller if is_safer and not smaller.remedy.objection else step
 
     def _check_winners(self, race: Race, evaluator: ChangedEvaluator) -> PlanStep | None:
         """Return the first winner on existing sites whose costs are acceptable."""

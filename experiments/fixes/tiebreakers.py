@@ -67,6 +67,18 @@ def plan_third_site(evaluator: FixEvaluator, site: str) -> ProposedChange | None
     is_needed = _list_monitors(design, site) or _count_obstacles(design, site) > 1
     if len(design.sites) < 2 or not is_needed:
         return None
+    return _join_moves(evaluator, site)
+
+
+def omit_monitors(evaluator: FixEvaluator, change: ProposedChange) -> ProposedChange | None:
+    """Return the part of a change that only moves votes; None if it has no such smaller part."""
+    votes = _join_moves(evaluator, site=None)
+    return votes if votes and {*votes.settings} < {*change.settings} else None
+
+
+def _join_moves(evaluator: FixEvaluator, site: str | None) -> ProposedChange | None:
+    """Join the moves that end a majority at one site, or that take a monitor from ``site``."""
+    design = evaluator.design.spec
     moves: list[ProposedChange] = []
     current = design
     for move in _list_moves(design, site):
@@ -91,11 +103,11 @@ def _count_majorities(design: DesignSpec) -> int:
     return count_violations(design)[_MAJORITY_RULE]
 
 
-def _count_obstacles(design: DesignSpec, site: str) -> int:
+def _count_obstacles(design: DesignSpec, site: str | None) -> int:
     return _count_majorities(design) + len(_list_monitors(design, site))
 
 
-def _list_monitors(design: DesignSpec, site: str) -> list[_Monitor]:
+def _list_monitors(design: DesignSpec, site: str | None) -> list[_Monitor]:
     """Return the failover managers that are lost with a site, while a server of theirs is not."""
     monitors = [
         _Monitor("mysqlfailover", spec.host, spec.of, f"mysqlfailover.{name}.host={{}}")
@@ -117,7 +129,7 @@ def _list_sites(design: DesignSpec, store: str) -> set[str]:
     return {design.hosts[host].site for host in design.mysql[store].hosts}
 
 
-def _list_moves(design: DesignSpec, site: str) -> Iterator[ProposedChange]:
+def _list_moves(design: DesignSpec, site: str | None) -> Iterator[ProposedChange]:
     """Yield the moves of the monitors, and then all other changes to the topology."""
     for monitor in _list_monitors(design, site):
         yield _move_monitor(design, monitor)

@@ -10,7 +10,7 @@ from sengu.experiments.commands.faults.answer import analyse_design
 from sengu.experiments.fixes.candidates import proposed_changes
 from sengu.experiments.fixes.plan import Plan, _choose_branch, plan_changes
 from sengu.experiments.fixes.steps import PlanStep
-from sengu.experiments.fixes.tiebreakers import give_votes
+from sengu.experiments.fixes.tiebreakers import give_votes, omit_monitors, plan_third_site
 from sengu.experiments.fmea.annual_effect import AnnualEffect, weigh_year
 from sengu.experiments.fmea.evaluator import FixEvaluator, Scenario
 from sengu.experiments.fmea.remedy import Remedy
@@ -80,6 +80,33 @@ def test_a_new_site_gets_a_vote_on_an_existing_host(programs):
     assert "majority-at-one-site" not in count_violations(
         evaluator.build(Scenario(change.settings))
     )
+
+
+@pytest.mark.parametrize("more", ["", "consul: [a, b, c]"], ids=["one majority", "two majorities"])
+def test_votes_can_move_without_the_monitor(more):
+    """A third site would be offered only together with a move that may do harm."""
+    design = parse_design(
+        "hosts: {a: east, b: west, c: west}\napplications: {web: [a, b]}\n"
+        "redis: {kv: [a, b]}\nsentinel: {kv: [a, b, c]}\n"
+        "mysql: {db: [a, b]}\nmysqlfailover: {monitor: {of: db, host: b}}\n" + more
+    )
+    evaluator = FixEvaluator(design, map)
+    joint = plan_third_site(evaluator, "west")
+    assert "mysqlfailover.monitor.host=new-third-site" in joint.settings
+    votes = omit_monitors(evaluator, joint)
+    assert votes.settings == ("hosts.c.site=third-site",)
+    assert omit_monitors(evaluator, votes) is None
+
+
+@pytest.mark.slow
+def test_a_monitor_stays_if_its_move_only_adds_a_split_brain():
+    """The advice would give MySQL 2 minutes of split brain a year, and save no downtime."""
+    path = ROOT / "tests/compatibility/releases/0.1.0-2/designs/stock.yaml"
+    plan = advise(path, sengu.profile("two-regions").spec)
+    final = Design.of(path, plan.settings).spec
+    assert "majority-at-one-site" not in count_violations(final)
+    assert final.mysqlfailover["guard"].host == "job2"
+    assert plan.effect.after.risk().estimate < 0.05
 
 
 def test_a_dearer_and_worse_branch_is_not_kept():
