@@ -102,7 +102,13 @@ def _list_rates(sources: Sequence[IncidentSource]) -> tuple[float, ...]:
     return tuple(source.per_year for source in sources)
 
 
-def explain_whole_years(design: DesignSpec) -> str:
+def may_need_whole_years(design: DesignSpec, profile: ProfileSpec) -> bool:
+    """Return whether the input has a calendar, a script or a trace, without building a world."""
+    has_trace = any(isinstance(fault.every, Replay) for fault in profile.faults.values())
+    return has_trace or bool(_explain_whole_years(design))
+
+
+def _explain_whole_years(design: DesignSpec) -> str:
     """Return why a design needs whole years under any profile; empty if it does not."""
     if design.swapped_stores:
         return "planned switchovers follow a calendar"
@@ -113,7 +119,7 @@ def explain_whole_years(design: DesignSpec) -> str:
 
 def require_integrable(design: DesignSpec, sources: Sequence[IncidentSource]) -> None:
     """Raise NotIntegrable if the input alone shows that single incidents will not do."""
-    if reason := explain_whole_years(design):
+    if reason := _explain_whole_years(design):
         raise NotIntegrable(reason)
     if not sources:
         raise NotIntegrable("no random fault affects the design")

@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING
 
 import numpy as np
 
-from sengu.experiments.annual.estimator import explain_whole_years
+from sengu.experiments.annual.estimator import may_need_whole_years
 from sengu.experiments.annual.harm import Floats
 from sengu.experiments.results.downtime_breakdown import downtime_by_cause, downtime_by_stage
 from sengu.experiments.results.estimates import FEW_YEARS
@@ -71,8 +71,8 @@ class WholeYears(AnnualEstimates):
 
     @property
     def advice(self) -> str:
-        designs = (point.design for point in self.stored.points)
-        if self.fallback or any(map(explain_whole_years, designs)):
+        points = self.stored.points
+        if self.fallback or any(may_need_whole_years(p.design, p.profile) for p in points):
             return "To simulate more years, use --years."
         return "Without --years, sengu estimates the mean without waiting for rare faults."
 

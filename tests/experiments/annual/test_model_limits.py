@@ -150,3 +150,14 @@ def test_the_annual_model_is_suggested_only_for_a_design_that_has_one(every, adv
     swaps = {"every": every, "stores": ["foo-db"], "takes": "30s"}
     design = sengu.design("deck-mysql").set("operator.swaps", swaps)
     assert advice in sengu.run(design, "clean-lab", years=1, workers=1)._stored.estimates.advice
+
+
+def test_the_annual_model_is_not_suggested_for_a_trace(tmp_path):
+    """If this fails, following the advice would simulate whole years again."""
+    (tmp_path / "uptimes.csv").write_text("9000000\n40000000\n")
+    (tmp_path / "rates.yaml").write_text(
+        "title: Recorded\nfaults:\n"
+        "  crash: {fault: down, on: [db], every: {law: trace, file: uptimes.csv}, lasts: 1h}\n"
+    )
+    results = sengu.run(ALONE, tmp_path / "rates.yaml", years=1, workers=1)
+    assert "more years" in results._stored.estimates.advice
