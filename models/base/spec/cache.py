@@ -21,7 +21,9 @@ def cache_per_design(function: Callable[[T], R]) -> Callable[[T], R]:
     @wraps(function)
     def wrapper(design: T) -> R:
         key = id(design)
-        if key not in cache:
+        # Ctrl-C can interrupt the callback that removes an entry. A new model may then get the
+        # address of the dead one, so the address alone does not identify it.
+        if key not in cache or cache[key][0]() is not design:
             cache[key] = ref(design, lambda dead_ref: cache.pop(key, None)), function(design)
         return cache[key][1]
 
