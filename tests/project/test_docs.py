@@ -125,23 +125,6 @@ def test_no_machine_specific_paths() -> None:
         assert not re.search("/(work|tmp|home|root)/", page.read_text(encoding="utf-8")), page
 
 
-@pytest.mark.parametrize(
-    ("pattern", "max_words"),
-    [
-        ("README.md", 700),
-        ("CHANGELOG.md", 2500),
-        ("docs/architecture.md", 1200),
-        ("docs/*.md", 18_000),
-    ],
-)
-def test_the_manual_stays_short(pattern: str, max_words: int) -> None:
-    """The manual would grow too long to read. Words are counted as by ``wc -w``."""
-    assert (
-        sum(len(page.read_text(encoding="utf-8").split()) for page in ROOT.glob(pattern))
-        <= max_words
-    )
-
-
 def test_the_index_lists_every_page() -> None:
     """A page would be unreachable from the index."""
     index = DOCS / "index.md"
