@@ -56,10 +56,11 @@ class FaultEffect:
     def expected_outages(self, lasts: Distribution | None, min_outage_s: float) -> float:
         """Return the expected number of outages if the fault occurs once on each target.
 
-        Only outages of at least ``min_outage_s`` count.
+        Only outages of at least ``min_outage_s`` count. Downtime during a split brain is included,
+        as it is in an operator's records.
         """
         shares = {
-            length_s: sum(trial.down_s >= min_outage_s for trial in trials) / len(trials)
+            length_s: sum(trial.unserved_s >= min_outage_s for trial in trials) / len(trials)
             for length_s, trials in self.by_duration.items()
         }
         if lasts is None:
@@ -79,8 +80,8 @@ class FaultEffect:
         """
         places = [place for place in self.by_place if _mentions(record.lower(), place)]
         groups = [self.by_place[place] for place in places] or self.by_duration.values()
-        outages = [trial for trials in groups for trial in trials if trial.down_s > 0]
-        recovered_s = [trial.down_s for trial in outages if trial.serving == "by itself"]
+        outages = [trial for trials in groups for trial in trials if trial.unserved_s > 0]
+        recovered_s = [trial.unserved_s for trial in outages if trial.serving == "by itself"]
         tolerated = 0 if places else (len(outages) - 1) // 2
         fails_over = recovered_s and len(outages) - len(recovered_s) <= tolerated
         return max(recovered_s) if fails_over else None
@@ -90,7 +91,7 @@ class FaultEffect:
         down = [
             trial
             for trial in self.by_duration[self._find_nearest_duration_s(length_s)]
-            if trial.down_s > 0
+            if trial.unserved_s > 0
         ]
         waiting = sum(trial.serving == "after repair" for trial in down)
         return waiting > len(down) / 2

@@ -384,3 +384,16 @@ def test_a_failover_is_blamed_only_where_one_is_possible(where: str, is_blamed: 
     outages = [Outage(start, start + timedelta(minutes=35), "power", where) for start in starts]
     description = estimate_profile([Records(tuple(outages))], _context(effects)).description
     assert ("the failover did not work" in description) == is_blamed
+
+
+@pytest.mark.parametrize("both_s", [0.0, 297.0, 304.0])
+def test_downtime_during_a_split_brain_is_part_of_an_outage(both_s: float) -> None:
+    """If this fails, an outage of 304 s counts as 7 s, and its cause gets too high a rate."""
+    waited = Consequences(
+        304.0, both_s, 0, "after repair", "after repair", "never gone", both_s=both_s
+    )
+    recovered = replace(waited, serving="by itself")
+
+    assert FaultEffect(1, {300.0: [waited]}).expected_outages(None, 30) == 1
+    assert FaultEffect(1, {300.0: [waited]}).lasts_until_repair(300.0)
+    assert FaultEffect(1, {300.0: [recovered]}).find_failover_time_s("") == 304.0
