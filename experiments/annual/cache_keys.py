@@ -1,11 +1,16 @@
-"""The cache key of an incident. It omits failure rates, so that a corrected rate still hits."""
+"""The cache keys of an incident, and of a table of incidents.
+
+That of an incident omits failure rates, so that a corrected rate still hits. That of a table has
+them, because they decide which incidents are simulated.
+"""
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from functools import lru_cache
 from typing import TYPE_CHECKING
 
-from sengu.experiments.annual.sources import BOOTING_KINDS
+from sengu.experiments.annual.sources import BOOTING_KINDS, IncidentSource
 from sengu.experiments.cache.keys import PROSE_FIELDS, hash_design, hash_spec, hash_value
 from sengu.experiments.spec.profile import ProfileSpec
 from sengu.models.base.spec.cache import cache_per_design
@@ -21,6 +26,12 @@ def make_incident_key(incident: Incident) -> object:
     """Return everything that the outcome of an incident depends on."""
     setup, subjects, history, *faults = incident
     return _make_setup_key(setup), subjects, _hash_history(history), faults
+
+
+def make_table_key(setup: Setup, rates: Sequence[list[IncidentSource]], effort: object) -> object:
+    """Return everything that steers the sampling of a table; ``effort`` says when it stops."""
+    profile = hash_spec(setup.profile, omit=PROSE_FIELDS)
+    return hash_design(setup.design), profile, setup.seed, list(rates), effort
 
 
 def _make_setup_key(setup: Setup) -> object:

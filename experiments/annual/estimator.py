@@ -7,14 +7,17 @@ from typing import Final
 
 import numpy as np
 
+from sengu.experiments.annual.cache_keys import make_table_key
 from sengu.experiments.annual.distribution import DrawnYears
 from sengu.experiments.annual.estimate import YearlyFault, YearlyTotal, rank_by_harm
 from sengu.experiments.annual.harm import DOWN
 from sengu.experiments.annual.incidents import NotIntegrable, release_worlds
 from sengu.experiments.annual.integration import Effort, Integration
 from sengu.experiments.annual.model import AnnualModel
+from sengu.experiments.annual.setup import Setup
 from sengu.experiments.annual.sources import IncidentSource
 from sengu.experiments.annual.table import IncidentTable
+from sengu.experiments.cache.memoize import cached
 from sengu.experiments.simulation.maps import MapInOrder
 from sengu.experiments.simulation.recording.driven_world import SERVICE_LIFE_YEARS
 from sengu.experiments.spec.profile import ProfileSpec
@@ -51,6 +54,22 @@ def count_fallback_years(sources: Sequence[IncidentSource], *, rough: bool) -> i
     return max(2, round(years / excess))
 
 
+def _make_key(
+    design: DesignSpec,
+    profile: ProfileSpec,
+    seed: int,
+    rates: Sequence[list[IncidentSource]],
+    *,
+    rough: bool = False,
+    min_levels: tuple[float, ...] = (),
+    map_over: object = None,
+    on_progress: object = None,
+) -> object:
+    effort = ROUGH if rough else FULL
+    return make_table_key(Setup(design, profile, seed), rates, (effort, FULL, min_levels))
+
+
+@cached(_make_key)
 def build_tables(
     design: DesignSpec,
     profile: ProfileSpec,

@@ -16,13 +16,15 @@ from pydantic import BaseModel
 
 _SCALARS: Final = frozenset((type(None), bool, int, float, str))
 
+_ARRAY_TYPES: Final = ("float64", "int64")
+
 _CONTAINERS: Final[dict[str, Callable[[list[Any]], object]]] = {
     "tuple": tuple,
     "list": list,
     "dict": dict,
     "frozenset": frozenset,
     # `sengu check` imports this module, and must not wait for NumPy.
-    "ndarray": lambda items: import_module("numpy").array(items),
+    "ndarray": lambda items: _build_array(*items),
     "float64": lambda items: import_module("numpy").float64(*items),
 }
 
@@ -50,11 +52,21 @@ def _list_items(value: Any) -> Iterable[object]:
     if (names := list_fields(kind)) is not None:
         return [getattr(value, name) for name in names]
     is_numpy = kind.__module__ == "numpy" and kind.__name__ in _CONTAINERS
-    if is_numpy and value.dtype == "float64" and value.ndim <= 1:
-        return map(float, value.flat)
+    if is_numpy and isinstance(value, float):
+        return [float(value)]
+    # An array of another layout would be summed in another order after decoding.
+    if is_numpy and value.dtype.name in _ARRAY_TYPES and value.flags.c_contiguous:
+        return value.dtype.name, value.shape, value.tobytes().hex()
     if kind is IPv4Interface:
         return [str(value)]
     raise Uncacheable(kind.__name__)
+
+
+def _build_array(dtype: str, shape: tuple[int, ...], digits: str) -> object:
+    if dtype not in _ARRAY_TYPES:
+        raise ValueError(f"an array of {dtype}")
+    flat = import_module("numpy").frombuffer(bytes.fromhex(digits), dtype)
+    return flat.reshape(shape).copy()
 
 
 @cache

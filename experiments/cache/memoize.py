@@ -16,6 +16,26 @@ P = ParamSpec("P")
 R = TypeVar("R")
 
 
+class _Calls:
+    """The calls of cached functions in this process, by where their results came from."""
+
+    hits = 0
+    misses = 0
+
+
+class CallCounter:
+    """An observer of the calls of cached functions, from its creation on."""
+
+    def __init__(self) -> None:
+        self._hits = _Calls.hits
+        self._misses = _Calls.misses
+
+    @property
+    def has_only_hits(self) -> bool:
+        """Whether there were calls, and the cache had all their results."""
+        return _Calls.hits > self._hits and _Calls.misses == self._misses
+
+
 def cached(
     make_key: Callable[..., object], *, is_cheap: bool = False
 ) -> Callable[[Callable[P, R]], Callable[P, R]]:
@@ -38,19 +58,33 @@ def cached(
         @wraps(function)
         def wrapper(*args: P.args, **kwargs: P.kwargs) -> R:
             session = find_open_session() if is_cheap else find_session()
-            if session is None or (key := hash_call(*args, **kwargs)) is None:
-                return function(*args, **kwargs)
-            if stored := session.get(key):
+            key = hash_call(*args, **kwargs) if session else None
+            if session and key and (stored := session.get(key)):
                 with suppress(LookupError, TypeError, ValueError):
-                    return cast("R", _build_decoder(function).decode(json.loads(stored)))
+                    decoded = _build_decoder(function).decode(json.loads(stored))
+                    _Calls.hits += 1
+                    return cast("R", decoded)
+
+            _Calls.misses += 1
             result = function(*args, **kwargs)
-            with suppress(Uncacheable):
-                session.put(key, json.dumps(encode(result)).encode())
+            if session and key:
+                with suppress(Uncacheable):
+                    session.put(key, json.dumps(encode(result)).encode())
             return result
 
+        vars(wrapper)["hash_call"] = hash_call
         return wrapper
 
     return decorate
+
+
+def is_cached(function: Callable[P, object], *args: P.args, **kwargs: P.kwargs) -> bool:
+    """Return whether the cache has the result of this call of a `cached` function."""
+    session = find_session()
+    if session is None:
+        return False
+    key = vars(function)["hash_call"](*args, **kwargs)
+    return key is not None and session.get(key) is not None
 
 
 @cache

@@ -14,6 +14,7 @@ from dataclasses import dataclass, field
 from multiprocessing.connection import wait
 from typing import Any, Final, TypeVar
 
+from sengu.experiments.cache.memoize import CallCounter
 from sengu.experiments.study.errors import StudyError
 from sengu.experiments.study.interruption import defer_interruptions
 from sengu.experiments.study.worker_process import Reply, WorkerProcess
@@ -64,7 +65,8 @@ class _Worker:
 class ProcessMap:
     """A map that works in this process at first, and on up to ``workers`` others once that pays.
 
-    The work of all calls counts towards that decision. Whoever creates it must call `stop`.
+    The work of all calls counts towards that decision, except for reading the cache. Whoever
+    creates it must call `stop`.
     """
 
     def __init__(self, workers: int) -> None:
@@ -77,9 +79,11 @@ class ProcessMap:
         remaining = deque(items)
         while remaining and not self._needs_pool(len(remaining)):
             began_s = time.monotonic()
+            calls = CallCounter()
             result = work(remaining.popleft())
-            self._spent_s += time.monotonic() - began_s
-            self._done += 1
+            if not calls.has_only_hits:
+                self._spent_s += time.monotonic() - began_s
+                self._done += 1
             yield result
         yield from self.map_in_pool(work, remaining)
 
