@@ -42,6 +42,9 @@ _REFRESH_S: Final = 0.25
 _RUNS: Final = "runs"
 """The label of progress that is counted in runs. Any other phase is shown in percent."""
 
+ANNUAL_ESTIMATE: Final = "annual estimate"
+"""The label of the annual model's progress."""
+
 
 class Progress:
     """A progress tracker for a running study, which calls ``update`` to display each change."""
@@ -232,7 +235,7 @@ def show_progress(total: int, *, silent: bool = False, label: str = _RUNS) -> It
 @contextmanager
 def show_annual_progress(estimates: int = 1) -> Iterator[TaskProgress]:
     """Like `show_progress`, for some estimates of the annual model."""
-    with show_phase("annual estimate") as set_share:
+    with show_phase(ANNUAL_ESTIMATE) as set_share:
         yield TaskProgress(estimates, set_share)
 
 

@@ -18,12 +18,13 @@ from sengu.experiments.api.arguments import expose_to_python, read_duration, rea
 from sengu.experiments.api.missing_operators import describe_missing_operators
 from sengu.experiments.api.planning import ADVANCED_OPTIONS, StudyRequest, build_study
 from sengu.experiments.api.progress import (
+    ANNUAL_ESTIMATE,
     Notes,
     is_command_line,
     print_status_once,
-    show_annual_progress,
     show_progress,
 )
+from sengu.experiments.cache.session import find_session
 from sengu.experiments.study.claiming import claim_directory, contains_unfinished
 from sengu.experiments.study.context import StudyContext, save_context
 from sengu.experiments.study.decision import Decision
@@ -38,6 +39,7 @@ from sengu.experiments.study.execution import (
 from sengu.experiments.study.failover_outages import measure_failover_outages
 from sengu.experiments.study.frequent_faults import refuse_frequent_faults
 from sengu.experiments.study.growth import can_grow
+from sengu.experiments.study.pace import TaskProgress
 from sengu.experiments.study.plan import Study
 from sengu.experiments.study.result import PlannedYears, StudyResult
 from sengu.experiments.study.spec_json import study_from_document
@@ -51,6 +53,12 @@ from sengu.sim.clock import to_seconds
 
 _INTERRUPTED: Final[list[Scratch]] = []
 """The temporary directory of the last interrupted study that was run without ``out``."""
+
+_MIN_SIDE_BY_SIDE: Final = 4
+"""Heuristic: so many tables get a worker each, even if other workers then stay idle.
+
+Eight workers that share the incidents of one table are only about three times as fast as one.
+"""
 
 
 def build_execution(
@@ -98,9 +106,27 @@ def simulate_study(
 
     An unsaved study that uses the annual model simulates its whole years only on demand.
     """
-    result = _simulate_study(study, execution, out, context or StudyContext(), force=force)
+    try:
+        result = _simulate_study(study, execution, out, context or StudyContext(), force=force)
+    except KeyboardInterrupt as interruption:
+        if study.estimator == "annual" and "place" not in vars(interruption):
+            _note_kept_work(interruption, out)
+        raise
+
     arguments = {(point.design_name, point.profile_name): point.arguments for point in study.points}
     return replace(result, arguments=arguments)
+
+
+def _note_kept_work(interruption: KeyboardInterrupt, out: Path | str | None) -> None:
+    """Record what an interruption of the annual model keeps, for Python and the command line."""
+    if find_session():
+        kept = "the simulations so far are cached, and a repeat continues from them"
+    elif out is None:
+        kept = "nothing is kept, because the cache is off"
+    else:
+        kept = f"the finished estimates are saved in {out}"
+    vars(interruption)["kept"] = kept
+    interruption.add_note(kept)
 
 
 def _simulate_study(
@@ -140,22 +166,27 @@ def load_estimates(
     years: StoredYears | PlannedYears, context: StudyContext, execution: Execution
 ) -> StudyResult:
     """Call `estimate_study` with workers, and show its progress."""
+    from sengu.experiments.api.interim_means import InterimMeans
     from sengu.experiments.study.annual_tables import Workers, estimate_study, group_points
 
     @contextmanager
-    def start_workers() -> Iterator[Workers]:
+    def start_workers(missing: int) -> Iterator[Workers]:
         assert years.study is not None  # Otherwise no worker is needed.
-        tables = len(group_points(years.study.points))
-        by_table = tables >= max(2, execution.workers)
-        with (
-            show_annual_progress(tables) as progress,
-            worker_map(
-                execution.workers, execution.dask, long=by_table, on_progress=progress
-            ) as map_over,
-        ):
-            yield Workers(progress, map_over) if by_table else Workers(progress, map, map_over)
+        points = years.study.points
+        is_side_by_side = missing >= max(2, min(_MIN_SIDE_BY_SIDE, execution.workers))
 
-    return estimate_study(years, context, start_workers())
+        with show_progress(100, label=ANNUAL_ESTIMATE) as display:
+            progress = TaskProgress(len(group_points(points)), display.make_gauge())
+            means = InterimMeans(points, display)
+            with worker_map(
+                execution.workers, execution.dask, long=is_side_by_side, on_progress=progress
+            ) as map_over:
+                if is_side_by_side:
+                    yield Workers(progress, map_tables=map_over, on_estimate=means.add)
+                else:
+                    yield Workers(progress, map_incidents=map_over, on_estimate=means.add)
+
+    return estimate_study(years, context, start_workers)
 
 
 @expose_to_python

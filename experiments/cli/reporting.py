@@ -64,6 +64,9 @@ def _suggest_resume(stop: BaseException) -> str:
     from sengu.experiments.study.storage import is_unfinished
     from sengu.models.script.code import available_files, format_script_args
 
+    if kept := getattr(stop, "kept", ""):
+        return f"; {kept}"
+
     directory: Path | None = getattr(stop, "place", None)
     if directory is None or not is_unfinished(directory):
         return ""

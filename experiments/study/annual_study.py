@@ -48,10 +48,15 @@ def estimate_year(
     years = count_fallback_years(sources, rough=rough)
     study = Study((point,), years, seed, life_runs=SERVICE_LIFE_YEARS, estimator="annual")
     planned = PlannedYears(study, partial(_simulate_years, on_progress=on_progress))
-    workers = nullcontext(Workers(TaskProgress(1, on_progress), map_incidents=map_over))
+    workers = Workers(TaskProgress(1, on_progress), map_incidents=map_over)
     levels = tuple(map(relative_to.mean_of, MEASURED[: LONG + 1])) if relative_to else ()
     result = estimate_study(
-        planned, StudyContext(), workers, rough=rough, min_levels=levels, sources=[sources]
+        planned,
+        StudyContext(),
+        lambda tables: nullcontext(workers),
+        rough=rough,
+        min_levels=levels,
+        sources=[sources],
     )
     if result.estimates.totals:
         return result.estimates.totals[point.design_name, point.profile_name]

@@ -9,7 +9,7 @@ from __future__ import annotations
 import gzip
 import json
 import zlib
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import AbstractContextManager, nullcontext
 from dataclasses import asdict, replace
 from functools import partial
@@ -30,6 +30,7 @@ from sengu.experiments.annual.harm import Floats, assume_single_episodes, harm_n
 from sengu.experiments.annual.incidents import NotIntegrable
 from sengu.experiments.annual.sources import IncidentSource, list_sources
 from sengu.experiments.annual.table import CellSample, IncidentTable, OverlapSample, PairDetails
+from sengu.experiments.cache.memoize import is_cached
 from sengu.experiments.results.atomic_write import atomic_write
 from sengu.experiments.results.checksums import digest
 from sengu.experiments.simulation.maps import MapInOrder
@@ -60,11 +61,19 @@ _SOURCE_FIELDS: Final = (
 
 
 class Workers(NamedTuple):
-    """The maps that simulate several tables at once, or spread the incidents of each table."""
+    """The maps that simulate several tables at once, or spread the incidents of each table.
+
+    ``on_estimate`` is called with each point's estimate as soon as that is final.
+    """
 
     progress: TaskProgress
     map_tables: MapInOrder = map
     map_incidents: MapInOrder = map
+    on_estimate: Callable[[StudyPoint, YearlyTotal], object] = lambda point, year: None
+
+
+StartWorkers = Callable[[int], AbstractContextManager[Workers]]
+"""Called with the number of tables that are neither saved nor cached."""
 
 
 class TableTask(NamedTuple):
@@ -110,7 +119,7 @@ def group_points(points: Sequence[StudyPoint]) -> list[list[int]]:
 def estimate_study(
     years: StoredYears | PlannedYears,
     context: StudyContext,
-    workers: AbstractContextManager[Workers] | None = None,
+    start_workers: StartWorkers = lambda tables: nullcontext(Workers(TaskProgress())),
     *,
     rough: bool = False,
     min_levels: tuple[float, ...] = (),
@@ -127,9 +136,14 @@ def estimate_study(
         return StudyResult.from_years(years, context)
     directory = years.directory if isinstance(years, StoredYears) else None
     try:
-        with workers or nullcontext(Workers(TaskProgress())) as started:
-            tasks = _plan_tables(study, directory, sources, min_levels, rough=rough)
-            totals = _estimate_points(study, directory, tasks, started, rough=rough)
+        tasks = _plan_tables(study, directory, sources, min_levels, rough=rough)
+        missing = {
+            group: task
+            for group, task in tasks.items()
+            if isinstance(task, TableTask) and not _is_cached(task)
+        }
+        with start_workers(len(missing)) as workers:
+            totals = _estimate_points(study, directory, tasks, missing, workers, rough=rough)
     except NotIntegrable as error:
         reason = str(error)
     else:
@@ -187,17 +201,19 @@ def _estimate_points(
     study: Study,
     directory: Path | None,
     tasks: Mapping[tuple[int, ...], Tabulation | TableTask],
+    missing: Mapping[tuple[int, ...], TableTask],
     workers: Workers,
     *,
     rough: bool,
 ) -> list[YearlyTotal]:
-    missing = [task for task in tasks.values() if isinstance(task, TableTask)]
+    """Return each point's estimate. Only the ``missing`` tables are sent to the workers."""
     work = partial(tabulate, on_progress=workers.progress, map_over=workers.map_incidents)
-    new = iter(workers.map_tables(work, missing))
+    new = iter(workers.map_tables(work, list(missing.values())))
+
     estimates: dict[int, YearlyTotal] = {}
     for group, task in workers.progress.track(tasks.items()):
         if isinstance(task, TableTask):
-            tabulation = next(new)
+            tabulation = next(new) if group in missing else work(task)
             if tabulation.fallback:
                 # A shared table is simulated at its highest rates.
                 busiest = group[np.argmax([count_faults(sources) for sources in task.sources])]
@@ -210,7 +226,20 @@ def _estimate_points(
             raise NotIntegrable(tabulation.fallback)
         for index, table, sources in zip(group, tabulation.tables, tabulation.sources, strict=True):
             estimates[index] = summarise_table(table, sources, study.seed, rough=rough)
+            workers.on_estimate(study.points[index], estimates[index])
     return [estimates[index] for index in range(len(study.points))]
+
+
+def _is_cached(task: TableTask) -> bool:
+    return is_cached(
+        build_tables,
+        task.point.design,
+        task.point.profile,
+        task.seed,
+        task.sources,
+        rough=task.rough,
+        min_levels=task.min_levels,
+    )
 
 
 def tabulate(task: TableTask, on_progress: OnProgress, map_over: MapInOrder) -> Tabulation:

@@ -1,0 +1,42 @@
+"""The means of a study's finished points, which a terminal shows below the progress bar."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from typing import TYPE_CHECKING
+
+from rich.text import Text
+
+from sengu.experiments.api.annual_table import HEADLINE, format_mean
+
+if TYPE_CHECKING:
+    from sengu.experiments.annual.estimate import YearlyTotal
+    from sengu.experiments.api.progress import Progress
+    from sengu.experiments.study.plan import StudyPoint
+
+
+class InterimMeans:
+    """A line for each finished point, if the study has several."""
+
+    def __init__(self, points: Sequence[StudyPoint], progress: Progress) -> None:
+        self._has_several_points = len(points) > 1
+        self._has_several_profiles = len({point.profile_name for point in points}) > 1
+        self._progress = progress
+        self._lines: list[str] = []
+
+    def add(self, point: StudyPoint, year: YearlyTotal) -> None:
+        """Show the final means of a point."""
+        if not self._has_several_points:
+            return
+
+        name = point.design_name
+        if self._has_several_profiles:
+            name += f" under {point.profile_name}"
+        means = [
+            f"{label} {format_mean(year, harm) if year.mean_of(harm) else 'none seen'}"
+            for harm, label in HEADLINE.items()
+        ]
+        self._lines.append(f"{name}: {', '.join(means)}")
+
+        text = Text("\n".join(self._lines))
+        self._progress.show(lambda: text)
