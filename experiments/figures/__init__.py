@@ -7,7 +7,9 @@ differences, dns_names and load. These modules are shared:
     style            the matplotlib style, and how each state is drawn
     picture          creating, saving and displaying a figure
     size, fonts      figure and font sizes; fallback fonts
-    labels           titles, notes, legends and ticks
+    panels           splitting axes into panels
+    labels           titles, panel headings, notes, legends and ticks
+    captions         the user's replacements for those texts
     bars             grouped horizontal bars
     text_table       a table with an estimate and its interval in each cell
     metrics_table    the metrics of summaries, as a data frame

@@ -1,4 +1,4 @@
-"""A user's own subtitle and footnote, which replace the generated ones of any figure.
+"""A user's own title, labels and notes, which replace the generated ones of any figure.
 
 They are attached to the axes before anything is drawn, since the layout depends on them.
 """
@@ -13,10 +13,19 @@ if TYPE_CHECKING:
 
 
 class Captions(NamedTuple):
-    """The replacements; None keeps the generated text, and "" removes it."""
+    """The replacements.
 
+    Attributes:
+        title, x_label: "" keeps the generated text.
+        headings: the heading of each panel; "" keeps the generated one.
+        subtitle, footnote: None keeps the generated text, and "" removes it.
+    """
+
+    title: str = ""
     subtitle: str | None = None
     footnote: str | None = None
+    x_label: str = ""
+    headings: tuple[str, ...] = ()
 
 
 GENERATED: Final = Captions()

@@ -96,6 +96,7 @@ def plot_exceedance(
             _draw_series(ax, downtime, name, number, left)
         _format_axes(ax, downtime, left, right)
         set_heading(ax, downtime_title(downtime), subtitle)
+        add_legend_below(ax, ax.get_legend_handles_labels()[0], columns=2)
         set_footnote(ax)
         if grow:
             ensure_height(ax)
@@ -154,7 +155,6 @@ def _format_axes(ax: Axes, downtime: DowntimeSample, left: float, right: float) 
     ax.set_ylabel(f"{downtime.period}s with more downtime")
     ax.grid(True, which="major")
     _draw_guides(ax, downtime.length_min, largest_n)
-    add_legend_below(ax, ax.get_legend_handles_labels()[0], columns=2)
 
 
 def _draw_guides(ax: Axes, length_min: float, largest_n: int) -> None:

@@ -9,13 +9,13 @@ from sengu.experiments.figures.labels import (
     add_legend_below,
     apply_layout,
     describe_summaries,
-    finish_axis_labels,
     format_tick,
     mark_clipped,
     set_footnote,
     set_heading,
 )
-from sengu.experiments.figures.picture import NotDrawable, add_panel_below
+from sengu.experiments.figures.panels import split_into_panels
+from sengu.experiments.figures.picture import NotDrawable
 from sengu.experiments.figures.point_labels import label_points
 from sengu.experiments.figures.size import em
 from sengu.experiments.figures.style import figure_style, harm_colour, series_style
@@ -106,7 +106,7 @@ def plot_curve(
     _require_drawable(lines, metrics)
     legend = _label_lines(lines, x_parameter, text, sweep.current)
     with figure_style(em(ax)):
-        panels = [ax, add_panel_below(ax)] if len(metrics) > 1 else [ax]
+        panels = split_into_panels(ax, len(metrics), stacked=True)
         texts = [*dict.fromkeys(swept_values(point.design)[x_parameter] for point in summaries)]
         ticks = _label_ticks(texts, sweep.current.get(x_parameter), text.x_ticks)
         positions, is_numeric = _set_x_axis(panels, texts, ticks)
@@ -122,13 +122,12 @@ def plot_curve(
                 handle.set_label(label)
             values += panel_values
             drawn.append((panel, curves, metric))
-        finish_axis_labels(panels[-1])
-        if legend:
-            add_legend_below(panels[-1], handles)
         set_heading(ax, text.title, text.subject)
+        if legend:
+            add_legend_below(ax, handles)
         method = f"{_footnote(values, panels)} Sample: {describe_summaries(summaries, seed)}."
         footnote = f"{' '.join(define_metrics(sweep, metrics))}\n{method}"
-        set_footnote(panels[-1], footnote if text.footnote is None else text.footnote)
+        set_footnote(ax, footnote if text.footnote is None else text.footnote)
         apply_layout(ax)
         named = _locate_points(lines, text.named_points, x_parameter, positions)
         for panel, curves, metric in drawn:

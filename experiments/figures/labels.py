@@ -1,4 +1,9 @@
-"""Titles, captions, ticks and notes of figures."""
+"""Titles, headings, ticks and notes of figures.
+
+From top to bottom, a figure has a title, a subtitle, a heading above each panel, the panels, a
+legend and a footnote. Label the axes, then call `set_heading`, `add_legend_below` and
+`set_footnote` in that order. All text is horizontal: the y label of a panel is its heading.
+"""
 
 from __future__ import annotations
 
@@ -6,10 +11,12 @@ import math
 import re
 from collections.abc import Iterable, Sequence
 from functools import lru_cache, partial
-from itertools import chain
 from typing import TYPE_CHECKING, Any
 
-from sengu.experiments.figures.captions import get_captions
+from sengu.experiments.figures.captions import Captions, get_captions
+from sengu.experiments.figures.palette import INK
+from sengu.experiments.figures.panels import list_panels
+from sengu.experiments.figures.picture import MARGIN, NotDrawable
 from sengu.experiments.figures.size import SMALL, cell_bbox, em, figure_dpi, is_narrow, is_slide
 from sengu.experiments.figures.style import FONT, figure_style
 from sengu.experiments.results.formatting import format_range, format_seconds, short_number
@@ -23,6 +30,7 @@ if TYPE_CHECKING:
     from matplotlib.artist import Artist
     from matplotlib.axes import Axes
     from matplotlib.axis import Axis
+    from matplotlib.transforms import Transform
 
     from sengu.experiments.results.statistics.interval import Interval
     from sengu.experiments.results.summary import DesignSummary
@@ -32,6 +40,13 @@ SECONDARY_TEXT = "#595959"
 
 TITLE_LINES = 3
 """The maximum number of lines of a title; a longer title is truncated."""
+
+TITLE_COLUMNS = 76
+"""The number of characters of a title that fit on one line, in a document too."""
+
+_LARGEST_TITLE = 1.5
+_SMALLEST_TITLE = 1.05
+"""The font size of a one-line title, relative to the labels."""
 
 LINE_EMS = 1.45
 """The line height, in ems."""
@@ -52,68 +67,151 @@ LARGE = 1.2
 """The scale factor of matplotlib's font size "large"."""
 
 
+def choose_title(*titles: str) -> str:
+    """Return the first title that fits on one line, or else the last; empty ones are skipped."""
+    fitting = (title for title in titles if 0 < count_columns(title) <= TITLE_COLUMNS)
+    return next(fitting, titles[-1])
+
+
 def set_heading(ax: Axes, title: str, subtitle: str = "") -> None:
-    """Set the title and the subtitle. Call this after the axes have been labelled."""
+    """Set the title and the subtitle, and turn the y label of each panel into its heading.
+
+    Call this after the axes have been labelled. The user's `Captions` replace these texts.
+
+    Raises NotDrawable if the user gave more headings than there are panels.
+    """
+    captions = get_captions(ax)
+    panels = list_panels(ax)
+    points = em(ax)
+    _replace_axis_labels(panels, captions)
+
+    top = _place_headings(panels)
+    if any(panel.get_ylabel() for panel in panels):
+        top += 0.6 * points
+    top += 0.8 * points
+
+    left_px, available_px = _text_column(ax)
+    if captions.subtitle is not None:
+        subtitle = captions.subtitle
+    if lines := _wrap_paragraphs(subtitle, available_px, ax):
+        text = ax.text(0, 1, lines, transform=_anchor(ax, left_px, top), va="bottom",
+                       color=SECONDARY_TEXT, in_layout=False, gid="sample")  # fmt: skip
+        top += _to_points(text.get_window_extent().height, ax) + 0.7 * points
+
+    wrapped, scale = _fit_title(captions.title or title, available_px, ax)
+    # The layout ignores the width of a title, and reserves the height of all that is below it.
+    text = ax.set_title(wrapped, y=1, pad=top, fontsize=scale * points, color=INK, gid="title")
+    text.set_transform(_anchor(ax, left_px, top))
+    apply_layout(ax)
+
+
+def _replace_axis_labels(panels: Sequence[Axes], captions: Captions) -> None:
+    if len(captions.headings) > len(panels):
+        raise NotDrawable(f"more y labels than panels; this figure has {len(panels)}")
+    for panel, heading in zip(panels, captions.headings, strict=False):
+        panel.yaxis.label.set_text(heading or panel.get_ylabel())
+    if captions.x_label:
+        labelled = [panel for panel in panels if panel.get_xlabel()]
+        for panel in labelled or panels[-1:]:
+            panel.xaxis.label.set_text(captions.x_label)
+
+
+def _place_headings(panels: Sequence[Axes]) -> float:
+    """Move each y label above its panel; return the height above the top panels, in points."""
     from matplotlib.transforms import offset_copy
 
-    if (own := get_captions(ax).subtitle) is not None:
-        subtitle = own
-    finish_axis_labels(ax)
-    points = em(ax)
-    left, available_px = _text_column(ax)
-    lines = [line for text in subtitle.splitlines() for line in wrap_text(text, available_px, ax)]
-    base = _height_above(ax) + 0.8 * points
-    wrapped = wrap_title(title, count_fitting_characters(title, available_px, ax, LARGE, "bold"))
-    heading = ax.set_title(wrapped, pad=base + len(lines) * points * LINE_EMS, gid="title")
-    figure = ax.get_figure(root=True)
-    heading.set_transform(offset_copy(heading.get_transform(), figure, left, units="points"))
-    if lines:
-        ax.annotate("\n".join(lines), (0, 1), xycoords="axes fraction", xytext=(left, base),
-                    textcoords="offset points", ha="left", va="bottom", color=SECONDARY_TEXT,
-                    annotation_clip=False, gid="sample")  # fmt: skip
+    # Labels that are not wrapped yet would squeeze the panels.
+    headings = [_name_scale(panel.yaxis) for panel in panels]
+    x_labels = [_name_scale(panel.xaxis) for panel in panels]
+    for panel in panels:
+        panel.yaxis.label.set_text("")
+        panel.xaxis.label.set_text("")
+    first = panels[0]
+    apply_layout(first)
+
+    points = em(first)
+    tops = []
+    for panel, heading, x_label in zip(panels, headings, x_labels, strict=True):
+        width_px = float(panel.bbox.width)
+        panel.xaxis.label.set(text=_wrap_paragraphs(x_label, width_px, first), fontsize=points)
+        top = _height_above(panel)
+        if heading:
+            top += 0.6 * points
+            above = offset_copy(panel.transAxes, panel.get_figure(root=True), 0, top, "points")
+            panel.yaxis.set_label_coords(0, 1, above)
+            panel.yaxis.label.set(text=_wrap_paragraphs(heading, width_px, first, weight="bold"),
+                                  rotation=0, ha="left", va="bottom", weight="bold",
+                                  fontsize=points, color=INK)  # fmt: skip
+            top += _to_points(panel.yaxis.label.get_window_extent().height, first)
+            _reserve_space(panel, 1, top)
+        if panel.bbox.y1 > first.bbox.y0:
+            tops.append(top)
+    return max(tops)
 
 
-def finish_axis_labels(ax: Axes) -> None:
-    """Add "(log scale)" to the label of each logarithmic axis, and wrap labels to their axis."""
-    apply_layout(ax)
-    for axis, length_px in ((ax.xaxis, ax.bbox.width), (ax.yaxis, ax.bbox.height)):
-        label = axis.label.get_text()
-        if label and axis.get_scale() in ("log", "symlog") and not _LOG_SCALE.search(label):
-            label += " (対数)" if _KANA.search(label) else " (log\N{NO-BREAK SPACE}scale)"
-        lines = (wrap_text(line, float(length_px), ax) for line in label.splitlines())
-        axis.label.set_text("\n".join(chain.from_iterable(lines)))
-    apply_layout(ax)
+def _name_scale(axis: Axis) -> str:
+    """Return the label of an axis, with "(log scale)" if that applies."""
+    label = axis.label.get_text()
+    if not label or axis.get_scale() not in ("log", "symlog") or _LOG_SCALE.search(label):
+        return label
+    return label + (" (対数)" if _KANA.search(label) else " (log\N{NO-BREAK SPACE}scale)")
 
 
-def relabel(panels: Sequence[Axes], title: str, x_label: str, y_labels: Sequence[str]) -> None:
-    """Replace the title and axis labels of a finished figure; empty strings are ignored.
+def _fit_title(title: str, available_px: float, ax: Axes) -> tuple[str, float]:
+    """Return a title and its relative font size. It is wrapped only if shrinking is not enough."""
+    width_px = max(text_width_px(line, ax, 1.0, "bold") for line in title.split("\n"))
+    scale = min(_LARGEST_TITLE, 0.98 * available_px / max(width_px, 1.0))
+    if scale >= _SMALLEST_TITLE and title.count("\n") < TITLE_LINES:
+        return title, scale
+    max_chars = count_fitting_characters(title, available_px, ax, LARGE, "bold")
+    return wrap_title(title, max_chars), LARGE
 
-    ``panels`` are the figure's axes from top to bottom. ``y_labels`` has at most one label per
-    panel.
-    """
-    from matplotlib.text import Text
 
-    top = panels[0]
-    with figure_style(em(top)):
-        for heading in top.findobj(Text) if title else ():
-            if heading.get_gid() == "title":
-                max_chars = count_fitting_characters(
-                    title, _text_column(top)[1], top, LARGE, "bold"
-                )
-                heading.set_text(wrap_title(title, max_chars))
-        if x_label:
-            panels[-1].xaxis.label.set_text(x_label)
-        for panel, y_label in zip(panels, y_labels, strict=False):
-            panel.yaxis.label.set_text(y_label or panel.get_ylabel())
-        for panel in panels:
-            finish_axis_labels(panel)
+def _wrap_paragraphs(
+    text: str, available_px: float, ax: Axes, size: float = 1.0, weight: str = "normal"
+) -> str:
+    lines = []
+    for paragraph in text.splitlines():
+        if text_width_px(paragraph, ax, size, weight) <= 0.98 * available_px:
+            lines.append(paragraph)
+        else:
+            lines += wrap_text(paragraph, available_px, ax, size, weight)
+    return "\n".join(filter(None, lines))
 
 
 def _text_column(ax: Axes) -> tuple[float, float]:
-    """Return the left edge of titles and notes (points from the axes) and their width (pixels)."""
-    cell, margin_px = cell_bbox(ax), 0.8 * em(ax) * figure_dpi(ax) / 72
-    left_px = min(0.0, float(cell.x0 + margin_px - ax.bbox.x0))
-    return left_px * 72 / figure_dpi(ax), float(cell.x1 - margin_px - ax.bbox.x0) - left_px
+    """Return the left edge of titles and notes, and their width, in pixels."""
+    cell = cell_bbox(ax)
+    margin_px = MARGIN * em(ax) * figure_dpi(ax) / 72
+    left_px = float(min(cell.x0 + margin_px, ax.bbox.x0))
+    return left_px, float(cell.x1) - margin_px - left_px
+
+
+def _anchor(ax: Axes, left_px: float, up_points: float) -> Transform:
+    """Return a transform in which x = 0 is the left edge of the texts, and y follows the axes."""
+    from matplotlib.transforms import Affine2D, blended_transform_factory, offset_copy
+
+    figure = ax.get_figure(root=True)
+    assert figure is not None
+    across = Affine2D().translate(left_px / figure.bbox.width, 0) + figure.transFigure
+    up = offset_copy(ax.transAxes, figure, 0, up_points, "points")
+    return blended_transform_factory(across, up)
+
+
+def _reserve_space(ax: Axes, edge: float, up_points: float) -> None:
+    """Make the layout leave room above the top (1) or below the bottom (0) of the axes.
+
+    An empty box does so without a width, whereas a long note would push the next panel aside.
+    """
+    from matplotlib.offsetbox import AnnotationBbox, DrawingArea
+
+    spacer = AnnotationBbox(DrawingArea(1, 1), (0, edge), (0, up_points), xycoords="axes fraction",
+                            boxcoords="offset points", frameon=False, pad=0)  # fmt: skip
+    ax.add_artist(spacer)
+
+
+def _to_points(length_px: float, ax: Axes) -> float:
+    return float(length_px) * 72 / figure_dpi(ax)
 
 
 def _height_above(ax: Axes) -> float:
@@ -121,20 +219,20 @@ def _height_above(ax: Axes) -> float:
     tops = [text.get_window_extent().y1 for text in ax.texts if text.get_text()]
     if ax.axison and (labels := ax.xaxis.get_tightbbox()) is not None:
         tops.append(labels.y1)
-    return (
-        max(0.0, *(float(top - ax.bbox.y1) for top in tops)) * 72 / figure_dpi(ax) if tops else 0.0
-    )
+    return _to_points(max([ax.bbox.y1, *tops]) - ax.bbox.y1, ax)
 
 
-def _height_below(ax: Axes) -> float:
-    """Return the height of the labels and the legend below the axes, in points."""
-    legend = ax.get_legend()
-    ends = [] if legend is None else [legend.get_window_extent().y0]
-    if ax.axison and (labels := ax.xaxis.get_tightbbox()) is not None:
-        ends.append(labels.y0)
-    return (
-        max(0.0, *(float(ax.bbox.y0 - end) for end in ends)) * 72 / figure_dpi(ax) if ends else 0.0
-    )
+def _find_bottom(ax: Axes) -> tuple[Axes, float]:
+    """Return the first of the lowest panels, and the height of the labels below it in points."""
+    panels = list_panels(ax)
+    lowest = panels[-1] if panels[-1].bbox.y1 < ax.bbox.y0 else ax
+    ends = [lowest.bbox.y0]
+    for panel in panels:
+        if legend := panel.get_legend():
+            ends.append(legend.get_window_extent().y0)
+        if panel.axison and (labels := panel.xaxis.get_tightbbox()) is not None:
+            ends.append(labels.y0)
+    return lowest, _to_points(lowest.bbox.y0 - min(ends), ax)
 
 
 def count_fitting_characters(
@@ -172,48 +270,48 @@ def wrap_title(title: str, max_chars: int) -> str:
 
 
 def set_footnote(ax: Axes, note: str = "") -> None:
-    """Add a footnote below the axis labels and the legend. Call this after `set_heading`."""
+    """Add a footnote of a line or two below the panels and legend. ``ax`` is the first panel."""
     if (own := get_captions(ax).footnote) is not None:
         note = own
     apply_layout(ax)
-    left, available_px = _text_column(ax)
-    paragraphs = (wrap_text(text, available_px, ax, SMALL) for text in note.splitlines())
-    if lines := [*chain.from_iterable(paragraphs)]:
-        ax.annotate("\n".join(lines), (0, 0), xycoords="axes fraction", ha="left",
-                    xytext=(left, -_height_below(ax) - 0.6 * em(ax)), textcoords="offset points",
-                    va="top", fontsize="small", color=SECONDARY_TEXT, annotation_clip=False,
-                    gid="notes")  # fmt: skip
+    left_px, available_px = _text_column(ax)
+    lines = _wrap_paragraphs(note, available_px, ax, SMALL)
+    if not lines:
+        return
+
+    lowest, depth = _find_bottom(ax)
+    depth += 0.9 * em(ax)
+    text = lowest.text(0, 0, lines, transform=_anchor(lowest, left_px, -depth), va="top",
+                       fontsize="small", color=SECONDARY_TEXT, in_layout=False,
+                       gid="notes")  # fmt: skip
+    _reserve_space(lowest, 0, -depth - _to_points(text.get_window_extent().height, ax))
+    apply_layout(ax)
 
 
 def add_legend_below(ax: Axes, handles: Sequence[Artist], columns: int = 5) -> None:
-    """Add a legend below the axes, with as many columns as fit."""
+    """Add a legend below the panels, with as many columns as fit. ``ax`` is the first panel."""
     from matplotlib.patches import Patch
-    from matplotlib.transforms import ScaledTranslation
 
     apply_layout(ax)
-    cell, dpi, points = cell_bbox(ax), figure_dpi(ax), em(ax)
-    left, available_px = _text_column(ax)
-    offset = ScaledTranslation(
-        left / 72,
-        -(_height_below(ax) + 0.6 * points) / 72,
-        ax.get_figure(root=True).dpi_scale_trans,  # type: ignore[union-attr]
-    )
+    left_px, available_px = _text_column(ax)
+    lowest, depth = _find_bottom(ax)
+    depth += 0.6 * em(ax)
+
     # Long dash patterns need a long handle to be distinguishable.
     handle_length = 1.3 if all(isinstance(handle, Patch) for handle in handles) else 3.5
-    available_px -= (handle_length + 1.5) * points * dpi / 72
-    names = [str(handle.get_label()) for handle in handles]
-    labels = ["\n".join(wrap_text(name, available_px, ax, SMALL)) for name in names]
+    label_px = available_px - (handle_length + 1.5) * em(ax) * figure_dpi(ax) / 72
+    labels = [_wrap_paragraphs(str(handle.get_label()), label_px, ax, SMALL) for handle in handles]
+
     for number in range(min(columns, len(handles)), 0, -1):
-        legend = ax.legend(handles=handles, labels=labels, loc="upper left", ncols=number,
-                           bbox_to_anchor=(0, 0), bbox_transform=ax.transAxes + offset,
-                           borderaxespad=0, handlelength=handle_length, handleheight=1.3,
-                           columnspacing=1.4, handletextpad=0.5)  # fmt: skip
-        # Exclude the legend from the layout until it fits, or it would displace the axes.
-        legend.set_in_layout(False)
-        apply_layout(ax)
-        if legend.get_window_extent().x1 <= cell.x1:
+        legend = lowest.legend(handles=handles, labels=labels, loc="upper left", ncols=number,
+                               bbox_to_anchor=(0, 0), borderaxespad=0, borderpad=0,
+                               bbox_transform=_anchor(lowest, left_px, -depth),
+                               handlelength=handle_length, handleheight=1.3, columnspacing=1.4,
+                               handletextpad=0.5)  # fmt: skip
+        if legend.get_window_extent().width <= available_px:
             break
-    legend.set_in_layout(True)
+    legend.set_in_layout(False)
+    _reserve_space(lowest, 0, -depth - _to_points(legend.get_window_extent().height, ax))
     apply_layout(ax)
 
 

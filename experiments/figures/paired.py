@@ -72,10 +72,10 @@ def plot_paired(
         _set_axes(ax, np.concatenate([xs, ys]), metric)
         ax.set_xlabel(f"{metric.name} in a {period}, {second}")
         ax.set_ylabel(f"{metric.name} in a {period},\n{first}")
-        add_legend_below(ax, ax.get_legend_handles_labels()[0], columns=3)
         set_heading(
             ax, verdict.text(), describe_sample([xs.size], period, list(runs["profile"]), seed)
         )
+        add_legend_below(ax, ax.get_legend_handles_labels()[0], columns=3)
         note = f"Each point is one {period}, with the same fault sequence for both designs."
         set_footnote(ax, f"{note} Dashed: no difference.")
     return ax

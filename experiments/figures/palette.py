@@ -23,9 +23,18 @@ LOST_WRITES: Final = "#6B3F1D"
 PARTITIONED: Final = "#4B5563"
 FROZEN: Final = "#B4BDC4"
 
+HARM_COLOURS: Final = {
+    "split_brain": SPLIT_BRAIN,
+    "writes_lost": LOST_WRITES,
+    **dict.fromkeys(("unserved", "downtime", "outage"), DOWN),
+}
+"""The colour of each harm in every figure, by a word in the keys of its metrics."""
+
 INK: Final = "#1B2227"
 MUTED: Final = "#8C8C8C"
 """The colour of background information, as opposed to the main result."""
+BASELINE: Final = "#A9B1BA"
+"""A bar that is there for comparison: the current design, or the sum of the small causes."""
 PALE: Final = "#EDF1F3"
 WHITE: Final = "#FFFFFF"
 

@@ -14,6 +14,7 @@ from typing import TYPE_CHECKING, Final, cast
 
 from sengu.experiments.figures.captions import GENERATED, Captions, attach_captions
 from sengu.experiments.figures.fonts import use_system_fonts
+from sengu.experiments.figures.panels import join_panels
 from sengu.experiments.figures.size import (
     SLIDE,
     SMALL,
@@ -31,13 +32,11 @@ if TYPE_CHECKING:
     from matplotlib.axes import Axes
     from matplotlib.figure import Figure
 
-MARGIN: Final = 0.8
+MARGIN: Final = 1.1
 """The margin around a figure, in ems."""
 
 NOTEBOOK_DOTS_PER_EM: Final = 16.0
 """The resolution in Jupyter: a slide is then 1,060 pixels wide, which fits a notebook."""
-
-_LOWER_PANEL: Final = "lower-panel"
 
 PNG_COLOURS: Final = 64
 """The size of the PNG palette: ten colours plus antialiasing. This cuts file size to a third."""
@@ -90,6 +89,7 @@ class PlotTarget:
         """
         if self.ax is None:
             return attach_captions(new_figure(self.size)[1], self.captions)
+        join_panels(self.ax)
         figure = self.ax.get_figure(root=True)
         if figure is not None and figure.get_layout_engine() is None:
             figure.set_layout_engine("constrained")
@@ -102,30 +102,6 @@ class PlotTarget:
             self.ax.set_axisbelow(True)
             self.ax.spines[["top", "right"]].set_visible(False)
         return attach_captions(self.ax, self.captions)
-
-
-def add_panel_below(ax: Axes) -> Axes:
-    """Split the axes vertically, and return the new lower axes, which share the x-axis."""
-    figure, slot = ax.get_figure(root=False), ax.get_subplotspec()
-    assert figure is not None
-    if slot is None:
-        left, bottom, width, height = ax.get_position().bounds
-        ax.set_position((left, bottom + 0.53 * height, width, 0.47 * height))
-        lower = figure.add_axes((left, bottom, width, 0.47 * height), sharex=ax)
-    else:
-        grid = slot.subgridspec(2, 1, hspace=0)
-        ax.set_subplotspec(grid[0])
-        lower = figure.add_subplot(grid[1], sharex=ax)
-    ax.tick_params(labelbottom=False)
-    lower.set_gid(_LOWER_PANEL)
-    _set_ticks(lower)
-    return lower
-
-
-def find_added_panels(ax: Axes) -> list[Axes]:
-    """Return the panels that `add_panel_below` has added below ``ax``."""
-    siblings = ax.get_shared_x_axes().get_siblings(ax)
-    return [panel for panel in siblings if panel is not ax and panel.get_gid() == _LOWER_PANEL]
 
 
 def save(fig: Figure, path: Path | str) -> Path:
@@ -164,9 +140,11 @@ def make_target(
     size: str | tuple[float, float],
     subtitle: str | None = None,
     footnote: str | None = None,
+    title: str = "",
 ) -> PlotTarget:
     """Return the target of a plot: the caller's axes, or a new figure of the given size."""
-    return PlotTarget(parse_size(size), ax, Captions(subtitle, footnote))
+    captions = Captions(title=title, subtitle=subtitle, footnote=footnote)
+    return PlotTarget(parse_size(size), ax, captions)
 
 
 class Picture(Exclusive):

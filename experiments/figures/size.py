@@ -32,7 +32,7 @@ SIZES: Final = {"slide": SLIDE, "document": DOCUMENT}
 
 SLIDE_POINTS: Final = 14.5
 DOCUMENT_POINTS: Final = 9.0
-"""The font size of labels. Titles are 20 % larger, and notes are 17 % smaller."""
+"""The font size of labels. Titles are up to 50 % larger, and notes are 17 % smaller."""
 
 SLIDE_DPI: Final = 120.0
 DOCUMENT_DPI: Final = 300.0
@@ -98,8 +98,10 @@ def cell_bbox(ax: Axes) -> Bbox:
     if spec is None:
         return Bbox(bounds.get_points())
     spec = spec.get_topmost_subplotspec()
-    column_px = bounds.width / spec.get_gridspec().ncols
-    left, right = spec.colspan.start * column_px, spec.colspan.stop * column_px
+    ratios = spec.get_gridspec().get_width_ratios()
+    edges_px = bounds.width * np.cumsum([0, *ratios]) / np.sum(ratios)
+    left = edges_px[spec.colspan.start]
+    right = edges_px[spec.colspan.stop]
     return Bbox([[bounds.x0 + left, bounds.y0], [bounds.x0 + right, bounds.y1]])
 
 

@@ -36,7 +36,7 @@ RC: dict[str, object] = {
     "ytick.labelsize": "small",
     "legend.fontsize": "small",
     "legend.frameon": False,
-    "grid.color": "#D0D0D0",
+    "grid.color": "#DDE1E4",
     "grid.linewidth": 0.6,
     "hatch.linewidth": 1.1,
     "svg.fonttype": "none",
@@ -105,12 +105,8 @@ def series_style(number: int) -> tuple[str, LineStyle]:
 
 def harm_colour(metric: str) -> str:
     """Return a metric's colour, which is neutral unless the metric measures user impact."""
-    harms = {
-        "split_brain": palette.SPLIT_BRAIN,
-        "writes_lost": palette.LOST_WRITES,
-        "unserved": palette.DOWN,
-    }
-    return next((colour for part, colour in harms.items() if part in metric), palette.INK)
+    colours = (colour for word, colour in palette.HARM_COLOURS.items() if word in metric)
+    return next(colours, palette.INK)
 
 
 def state_style(kind: str, state: str) -> Style:

@@ -136,8 +136,8 @@ def plot_timeline(
         ax.grid(True, axis="x")
         ax.set_yticks(range(len(lanes)), names)
         bands = _shorten_axis(ax, lanes, unit_s) if shorten else []
-        _add_legend(ax, lanes)
         set_heading(ax, title, subtitle)
+        _add_legend(ax, lanes)
         hidden_lanes = intervals["lane"].nunique() - len(lanes)
         _add_footnote(ax, hidden_lanes, has_breaks=bool(bands), has_marks=not marks.empty)
         if grow:

@@ -227,7 +227,7 @@ class Comparison(AnnualResults):
         profiles. The other arguments are as in :meth:`sengu.Results.figure`.
         """
         from sengu.experiments.figures.differences import plot_differences
-        from sengu.experiments.figures.labels import describe_summaries, relabel
+        from sengu.experiments.figures.labels import describe_summaries
         from sengu.experiments.figures.picture import make_target, to_picture
 
         harms = {harm.word: harm for harm in HARM}
@@ -245,7 +245,7 @@ class Comparison(AnnualResults):
             and ranking.standings[1].sure
             if ranking.standings[0].design != by_profile[ranking.profile].standings[0].design
         )
-        target = make_target(ax, size, subtitle, footnote)
+        target = make_target(ax, size, subtitle, footnote, title)
         drawn = plot_differences(
             [*by_profile.values()],
             target.axes(),
@@ -253,8 +253,6 @@ class Comparison(AnnualResults):
             note=" ".join(rivals),
             grow=target.is_resizable,
         )
-        if title:
-            relabel([drawn], title, "", ())
         return to_picture(drawn, f"the differences in {harm.name} between the designs")
 
     def _draw(self) -> Picture:

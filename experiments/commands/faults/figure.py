@@ -44,12 +44,7 @@ LONGEST_NAME: Final = 48
 ROW_EMS: Final = 1.6
 """The height of a row, relative to the font size."""
 
-HEADS: Final = (
-    "users are\nnot served",
-    "two masters\naccept writes",
-    "acknowledged\nwrites lost",
-    "afterwards",
-)
+HEADS: Final = ("Downtime", "Split brain", "Lost writes", "Afterwards")
 
 
 class TableCell(NamedTuple):

@@ -17,7 +17,7 @@ from sengu.experiments.commands.run.metric_names import (
     split_metrics,
 )
 from sengu.experiments.figures.captions import Captions
-from sengu.experiments.figures.picture import NotDrawable, PlotTarget, find_added_panels
+from sengu.experiments.figures.picture import NotDrawable, PlotTarget
 from sengu.experiments.figures.plot_options import PlotOptions
 from sengu.experiments.figures.stored_study import StoredStudy
 from sengu.experiments.results.estimates import NUMBERS
@@ -86,23 +86,17 @@ def draw_figure(kind: str, result: StudyResult, options: PlotOptions, target: Pl
         KeyError: for an unknown kind.
         NotDrawable: if the study lacks data that the figure needs; the message gives details.
     """
-    from sengu.experiments.figures.labels import relabel
-
     if kind == "nines" and (options.x_label or options.y_labels):
         raise NotDrawable("nines is a table, and has no axes to label")
     if kind != "curve" and (texts := options.list_curve_texts()):
         raise NotDrawable(f"only a curve takes {join_words(texts)}")
+    captions = Captions(title=options.title, x_label=options.x_label, headings=options.y_labels)
     if kind != "curve":  # A curve adds its note to the subtitle.
-        target = replace(target, captions=Captions(options.subtitle, options.footnote))
+        captions = captions._replace(subtitle=options.subtitle, footnote=options.footnote)
     study = StoredStudy(result, options)
     if kind in OF_WHOLE_YEARS:
         study = study.simulate_years()
-    ax = KINDS[kind].draw(study, target)
-    panels = [ax, *find_added_panels(ax)]
-    if len(options.y_labels) > len(panels):
-        raise NotDrawable(f"more y labels than panels; this figure has {len(panels)}")
-    if options.title or options.x_label or options.y_labels:
-        relabel(panels, options.title, options.x_label, options.y_labels)
+    ax = KINDS[kind].draw(study, replace(target, captions=captions))
     return cast("Figure", ax.get_figure(root=True))
 
 

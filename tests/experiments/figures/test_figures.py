@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from collections.abc import Callable
 from dataclasses import dataclass, replace
-from itertools import combinations
 
 import numpy as np
 import pandas as pd
@@ -12,9 +11,9 @@ import pytest
 from matplotlib.axes import Axes
 from matplotlib.figure import Figure
 from matplotlib.patches import Rectangle
-from matplotlib.text import Text
 
 from sengu.experiments.commands.faults.figure import plot_faults
+from sengu.experiments.figures.captions import Captions
 from sengu.experiments.figures.convergence import (
     choose_sample_sizes,
     convergence_table,
@@ -22,14 +21,16 @@ from sengu.experiments.figures.convergence import (
 )
 from sengu.experiments.figures.dns_names import plot_name_states
 from sengu.experiments.figures.heat import plot_heat
-from sengu.experiments.figures.labels import TITLE_LINES, relabel, wrap_title
+from sengu.experiments.figures.labels import TITLE_LINES, set_footnote, set_heading, wrap_title
 from sengu.experiments.figures.load import plot_loads
 from sengu.experiments.figures.metrics_table import METRICS, metrics_table
 from sengu.experiments.figures.nines import plot_nines
 from sengu.experiments.figures.paired import plot_paired, read_paired_values
+from sengu.experiments.figures.panels import split_into_panels
 from sengu.experiments.figures.pareto import build_design_points, plot_pareto
 from sengu.experiments.figures.picture import NotDrawable, PlotTarget, new_figure
-from sengu.experiments.figures.size import parse_size
+from sengu.experiments.figures.size import em, parse_size
+from sengu.experiments.figures.style import figure_style
 from sengu.experiments.figures.tornado import plot_tornado
 from sengu.experiments.figures.waterfall import plot_waterfall
 from sengu.experiments.fmea.consequences import Consequences
@@ -41,6 +42,7 @@ from sengu.experiments.results.summary import DesignSummary
 from sengu.experiments.results.tables import table_from_rows
 from sengu.experiments.study.analysis.sweep import swept_values
 from sengu.experiments.study.analysis.verdict import SignTestCounts, Verdict
+from tests.support.figure_texts import read_headings, require_readable
 from tests.support.given_years import plot_years
 from tests.support.parameters import slow_unless
 from tests.support.single_faults import make_outcome
@@ -219,18 +221,6 @@ class Drawn:
             if line.get_gid()
         }
 
-    def written(self) -> list[Text]:
-        """Return every visible text: title, labels, ticks, notes and legend."""
-        texts = [*self.ax.texts, *self.ax.findobj(lambda artist: artist is self.ax._left_title)]  # type: ignore[attr-defined]
-        legend = self.ax.get_legend()
-        texts += legend.get_texts() if legend is not None else []
-        if self.ax.axison:
-            texts += [self.ax.xaxis.label, self.ax.yaxis.label]
-            for axis in (self.ax.xaxis, self.ax.yaxis):
-                low, high = sorted(axis.get_view_interval())
-                texts += [t.label1 for t in axis.get_major_ticks() if low <= t.get_loc() <= high]
-        return [text for text in texts if text.get_text().strip() and text.get_visible()]
-
     @property
     def words(self) -> list[str]:
         """The annotations, without the title and axis labels."""
@@ -343,26 +333,7 @@ def host_failure(host: str, down_s: float) -> FaultOutcome:
     return make_outcome(f"down {host}", consequences)
 
 
-def require_readable(plot: Drawn, least_points: float) -> None:
-    """Assert that no text overlaps another, leaves the figure, or is too small."""
-    plot.figure.draw_without_rendering()
-    texts = plot.written()
-    boxes = [(text.get_text(), text.get_window_extent()) for text in texts]
-    page = plot.figure.bbox
-    for text, box in boxes:
-        inside = box.x0 >= page.x0 and box.x1 <= page.x1 and box.y0 >= page.y0 and box.y1 <= page.y1
-        assert inside, f"beyond the edge: {text!r}"
-    for (first, first_box), (other, other_box) in combinations(boxes, 2):
-        apart = (
-            min(first_box.x1, other_box.x1) <= max(first_box.x0, other_box.x0) + 1
-            or min(first_box.y1, other_box.y1) <= max(first_box.y0, other_box.y0) + 2
-        )
-        assert apart, f"{first!r} lies on {other!r}"
-    assert min(text.get_fontsize() for text in texts) >= least_points
-
-
-SIZES = {"slide": 12.0, "document": 7.0}
-"""The minimum font size for each figure size."""
+SIZES = ("slide", "document")
 
 
 @pytest.mark.parametrize("size", slow_unless("slide".__eq__, SIZES))
@@ -374,7 +345,7 @@ def test_figure_is_labelled_and_nothing_overlaps(name: str, size: str) -> None:
     assert any("seed 7" in text for text in plot.words)
     if name != "nines":
         assert plot.ax.get_xlabel()
-    require_readable(plot, SIZES[size])
+    require_readable(plot.figure, size)
     assert size != "slide" or not any(patch.get_hatch() for patch in plot.ax.patches)
 
 
@@ -386,7 +357,7 @@ def test_faults_of_hosts_with_long_names_fit(size: str) -> None:
     design = "postgresql-behind-haproxy-in-three-zones"
     plot = drawn(lambda ax: plot_faults(worst_first, ax, design=design, grow=True), size)
     assert design in plot.title and not plot.title.endswith("…")
-    require_readable(plot, SIZES[size])
+    require_readable(plot.figure, size)
 
 
 @pytest.mark.slow
@@ -396,7 +367,7 @@ def test_faults_of_hosts_with_long_names_fit(size: str) -> None:
 def test_one_or_eight_designs_with_long_names_fit(name: str, size: str, number: int) -> None:
     """If this fails, long names or many designs make a figure unreadable."""
     plot = drawn(lambda ax: LARGE[name](ax, number), size)
-    require_readable(plot, SIZES[size])
+    require_readable(plot.figure, size)
     width, height = plot.figure.get_size_inches()
     assert size != "slide" or width / height == pytest.approx(16 / 9)
 
@@ -408,7 +379,7 @@ def test_nothing_overlaps_in_a_panel_of_the_users_figure(name: str) -> None:
     figure = Figure(figsize=(10, 4.8))
     ax = PlotTarget(ax=figure.subplots(1, 2)[0]).axes()
     FIGURES.get(name, lambda ax: plot_years(years, ax))(ax)
-    require_readable(Drawn(figure, ax), SIZES["document"])
+    require_readable(figure, "document")
 
 
 @pytest.mark.parametrize("minutes", [(160, 150), (150, 160), (150, 152)])
@@ -675,10 +646,48 @@ def test_a_long_title_has_lines_of_about_equal_length() -> None:
 @pytest.mark.parametrize("label", ["outage", "outage (log scale)"])
 def test_a_replaced_label_still_names_the_log_scale(label: str) -> None:
     """If this fails, ``--xlabel`` makes a logarithmic axis look linear."""
-    _, ax = new_figure()
+    ax = PlotTarget(captions=Captions(x_label=label, headings=("years",))).axes()
     ax.set_xscale("log")
-    relabel([ax], "", label, ["years"])
-    assert (ax.get_xlabel(), ax.get_ylabel()) == ("outage (log scale)", "years")
+    set_heading(ax, "Title")
+    assert (" ".join(ax.get_xlabel().split()), ax.get_ylabel()) == ("outage (log scale)", "years")
+
+
+def draw_panels(target: PlotTarget, title: str) -> Figure:
+    """Draw two empty panels with long texts around them."""
+    ax = target.axes()
+    with figure_style(em(ax)):
+        for panel, heading in zip(split_into_panels(ax, 2), ("Downtime", "Risk"), strict=True):
+            panel.set(xlabel="quorum", ylabel=heading)
+        set_heading(ax, title, "A condition that is wider than one panel is, even on a slide")
+        set_footnote(ax, "A note that is wider than one panel is, even on a slide. " * 2)
+    return ax.get_figure(root=True)  # type: ignore[return-value]
+
+
+@pytest.mark.parametrize("size", SIZES)
+def test_panels_have_headings_and_a_title_of_twelve_words_has_one_line(size: str) -> None:
+    """If this fails, a title wraps, or a long note pushes the second panel aside."""
+    title = "Quorum 3 cuts the split-brain risk, but it stops the automatic failover"
+    captions = Captions(headings=("", "Our own heading"))
+    figure = draw_panels(PlotTarget(parse_size(size), captions=captions), title)
+    require_readable(figure, size)
+    left, right = figure.axes
+    assert left.get_title("left") == title
+    assert read_headings(figure) == ["Downtime", "Our own heading"]
+    assert left.bbox.width == pytest.approx(right.bbox.width, abs=1)
+    assert left.bbox.width > 0.38 * figure.bbox.width
+
+
+@pytest.mark.parametrize("is_in_grid", [True, False])
+def test_drawing_again_on_the_same_axes_replaces_all_panels(is_in_grid: bool) -> None:
+    """If this fails, rerunning a notebook's cell leaves old panels in the user's figure."""
+    figure = Figure(figsize=(10, 5), layout=None if is_in_grid else "none")
+    ax = figure.add_subplot() if is_in_grid else figure.add_axes((0.1, 0.2, 0.8, 0.55))
+    figure.add_subplot(1, 1, 1).set_visible(False)
+    for title in ("First", "Second"):
+        draw_panels(PlotTarget(ax=ax), title)
+    left, right = (panel for panel in figure.axes if panel.get_visible())
+    assert left.bbox.x1 < right.bbox.x0
+    assert left.bbox.width > 0.3 * figure.bbox.width
 
 
 def test_the_curve_is_the_share_of_years_with_more_downtime() -> None:

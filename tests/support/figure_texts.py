@@ -1,0 +1,74 @@
+"""Read the texts of a figure, and check that all of them are legible."""
+
+from __future__ import annotations
+
+from itertools import combinations
+from typing import TYPE_CHECKING
+
+from matplotlib.text import Text
+
+from sengu.experiments.figures.fonts import use_system_fonts
+
+if TYPE_CHECKING:
+    from matplotlib.axes import Axes
+    from matplotlib.figure import Figure
+
+LEAST_POINTS = {"slide": 12.0, "document": 7.0}
+"""The minimum font size for each figure size."""
+
+
+def list_texts(figure: Figure) -> list[Text]:
+    """Return every visible text of all panels: titles, headings, ticks, notes and legends."""
+    figure.draw_without_rendering()
+    texts = [text for ax in figure.axes for text in _list_texts_of(ax)]
+    return [text for text in texts if text.get_text().strip() and text.get_visible()]
+
+
+def _list_texts_of(ax: Axes) -> list[Text]:
+    texts = [child for child in ax.get_children() if isinstance(child, Text)]
+    if legend := ax.get_legend():
+        texts += legend.get_texts()
+    if not ax.axison:
+        return texts
+    for axis in (ax.xaxis, ax.yaxis):
+        low, high = sorted(axis.get_view_interval())
+        ticks = [tick for tick in axis.get_major_ticks() if low <= tick.get_loc() <= high]
+        texts += [axis.label, *(label for tick in ticks for label in (tick.label1, tick.label2))]
+    return texts
+
+
+def read_texts(figure: Figure) -> list[str]:
+    """Return the wording of every visible text, each on one line."""
+    return [" ".join(text.get_text().split()) for text in list_texts(figure)]
+
+
+def read_title(figure: Figure) -> str:
+    """Return the title on one line."""
+    return " ".join(figure.axes[0].get_title("left").split())
+
+
+def read_headings(figure: Figure) -> list[str]:
+    """Return the heading of each panel on one line."""
+    return [" ".join(ax.get_ylabel().split()) for ax in figure.axes]
+
+
+def require_readable(figure: Figure, size: str = "slide") -> None:
+    """Assert that no text overlaps another, leaves the figure, is rotated or is too small."""
+    if not all(text.isascii() for text in read_texts(figure)):
+        use_system_fonts(figure)
+    texts = list_texts(figure)
+    # The extent of an annotation would include its leader line.
+    boxes = [(text.get_text(), Text.get_window_extent(text)) for text in texts]
+
+    page = figure.bbox
+    for words, box in boxes:
+        assert page.contains(*box.min) and page.contains(*box.max), f"beyond the edge: {words!r}"
+
+    for (first, first_box), (other, other_box) in combinations(boxes, 2):
+        shared_width_px = min(first_box.x1, other_box.x1) - max(first_box.x0, other_box.x0)
+        shared_height_px = min(first_box.y1, other_box.y1) - max(first_box.y0, other_box.y0)
+        assert shared_width_px <= 1 or shared_height_px <= 2, f"{first!r} lies on {other!r}"
+
+    for text in texts:
+        assert text.get_rotation() == 0, f"rotated: {text.get_text()!r}"
+        assert float(text.get_fontsize()) >= LEAST_POINTS[size], f"too small: {text.get_text()!r}"
