@@ -13,13 +13,16 @@ from sengu.experiments.results.formatting import (
     short_number,
 )
 from sengu.experiments.results.number_table import number_table
+from sengu.experiments.results.schema import AFTERMATH
 from sengu.experiments.results.wording import is_informative
 from sengu.experiments.simulation.recording.driven_world import SERVICE_LIFE_YEARS
+from sengu.experiments.spec.phrases import join_words
 from sengu.experiments.study.analysis.first_year import (
     describe_data_loss,
     describe_escalation,
     describe_first_year,
 )
+from sengu.experiments.study.analysis.materiality import ANNUAL_SHARE
 from sengu.experiments.study.analysis.model_limits import describe_three_faults, describe_wide_risk
 
 if TYPE_CHECKING:
@@ -104,10 +107,30 @@ def describe_spread(year: YearlyTotal) -> str:
     return f"{text}, 1 year in 20 over {format_seconds(bad_s)}." if is_worse else f"{text}."
 
 
+def describe_harm_without_fault(year: YearlyTotal) -> str:
+    """State the notable harm that follows no fault, since no finding can have a trial of it."""
+    faultless = year.restrict_to([each for each in year.faults if each.source.cause == AFTERMATH])
+    shares = []
+    for harm, label in HEADLINE.items():
+        amount = faultless.mean_of(harm)
+        if amount and amount >= ANNUAL_SHARE * year.mean_of(harm):
+            shares.append(f"{amount / year.mean_of(harm) * 100:.0f} % of the {label}")
+
+    if not shares:
+        return ""
+    return f"No recent fault explains {join_words(shares)}, so the findings omit that part."
+
+
 def remark_on_year(year: YearlyTotal, *, brief: bool = False) -> Iterator[str]:
     """Yield a paragraph on the spread, the method and the caveats; if ``brief``, only caveats."""
     details = () if brief else (describe_spread, describe_method, describe_first_year)
-    caveats = describe_escalation, describe_data_loss, describe_three_faults, describe_wide_risk
+    caveats = (
+        describe_harm_without_fault,
+        describe_escalation,
+        describe_data_loss,
+        describe_three_faults,
+        describe_wide_risk,
+    )
     if remarks := [*filter(None, (describe(year) for describe in (*details, *caveats)))]:
         yield " ".join(remarks)
 

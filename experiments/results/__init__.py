@@ -3,6 +3,7 @@
 schema                the columns of every table
 tables                the tables as data frames
 parquet               the tables on disk
+aftermath             gives the late effects of a fault to that fault, when reading
 sample, outages       per-run data of one design, reduced to what a summary needs
 metrics               names and units of the metrics
 estimates             the estimator of each metric of a summary

@@ -6,10 +6,10 @@ from collections.abc import Iterator, Mapping, Sequence
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, Final
 
+from sengu.experiments.results.aftermath import iter_attributed_points
 from sengu.experiments.results.estimates import estimate_minutes_by_cause, unserved_minutes
 from sengu.experiments.results.formatting import format_minutes
 from sengu.experiments.results.metrics import DOWNTIME
-from sengu.experiments.results.parquet import iter_points
 from sengu.experiments.results.sample import NEEDED, Sample, read_sample
 from sengu.experiments.results.statistics.differences import difference
 from sengu.experiments.results.statistics.interval import Interval
@@ -79,7 +79,7 @@ def _read_breakdown(
     columns = {name: NEEDED[name] for name in ("runs", "incidents")}
     columns[table] = tuple(dict.fromkeys(wanted))
     rows: list[tuple[Any, ...]] = []
-    for point, batches in iter_points(directory, columns):
+    for point, batches in iter_attributed_points(directory, columns):
         # `Sample` groups by cause, so the stage column is renamed to "cause".
         parts = (batch.select(wanted).rename_columns(NEEDED["causes"]) for batch in batches[table])
         sample = read_sample(batches["runs"], batches["incidents"], parts)

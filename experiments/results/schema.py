@@ -149,6 +149,9 @@ RUNS = (
     _text("masters", "the masters of all data stores at the end of the run, separated by spaces"),
 )
 
+AFTERMATH: Final = "aftermath"
+"""The stored cause of an incident that begins while no fault is active; see ``aftermath.py``."""
+
 CAUSES = (
     *POINT,
     _text("cause", "name of the fault to which the time is attributed"),

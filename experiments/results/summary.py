@@ -5,6 +5,7 @@ from __future__ import annotations
 from dataclasses import dataclass, field
 from pathlib import Path
 
+from sengu.experiments.results.aftermath import iter_attributed_points
 from sengu.experiments.results.estimates import (
     NUMBERS,
     StoreHarm,
@@ -18,7 +19,6 @@ from sengu.experiments.results.estimates import (
 from sengu.experiments.results.formatting import format_seconds
 from sengu.experiments.results.metrics import DOWNTIME, LONG_SPLIT_BRAIN_S, SPLIT_BRAIN_RISK
 from sengu.experiments.results.named_values import NamedValues
-from sengu.experiments.results.parquet import iter_points
 from sengu.experiments.results.sample import NEEDED, Sample, read_sample
 from sengu.experiments.results.statistics.interval import Interval
 from sengu.experiments.results.statistics.unknown_rates import RateUncertainty
@@ -186,7 +186,7 @@ def summarise_stored(
     and incident rows are not retained.
     """
     summaries = []
-    for point, rows in iter_points(directory, NEEDED):
+    for point, rows in iter_attributed_points(directory, NEEDED):
         sample = read_sample(rows["runs"], rows["incidents"], rows["causes"], stores=rows["stores"])
         summaries.append(summarise_sample(*point, sample, long_split_brain_s))
     return summaries

@@ -145,7 +145,7 @@ STAGES: Final[dict[str, str]] = {
 """Display names of the stages of an outage."""
 
 CAUSES: Final = {
-    "aftermath": "outage without an active fault",
+    "aftermath": "no recent fault",
     "planned-swap": "planned switchover",
     "split-brain": "split brain, cause not stored",
 }

@@ -22,6 +22,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import replace
 from typing import TYPE_CHECKING, Final, Literal, NamedTuple
 
+from sengu.experiments.results.aftermath import read_attributed_incidents
 from sengu.experiments.results.formatting import format_elapsed, format_range, short_number
 from sengu.experiments.results.statistics.interval import Interval
 from sengu.experiments.results.statistics.rates import proportion
@@ -254,7 +255,7 @@ def check_slo(
 ) -> list[Promise]:
     """Return the verdicts on an SLO for a finished study; see `evaluate_slo`."""
     runs = stored.load_columns("runs", PAIRED_BY)
-    incidents = stored.load_columns("incidents", _INCIDENT_COLUMNS)
+    incidents = read_attributed_incidents(stored.directory, _INCIDENT_COLUMNS)
     points = study_from_document(stored.document, stored.directory).points
     profiles = {point.profile_name: point.profile for point in points}
     for name, profile in profiles.items():

@@ -3,8 +3,9 @@
 from __future__ import annotations
 
 from collections import Counter, defaultdict
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterator, Sequence
 from dataclasses import replace
+from itertools import pairwise
 from typing import TYPE_CHECKING, Final
 
 import numpy as np
@@ -26,13 +27,13 @@ from sengu.experiments.annual.lives import Lives
 from sengu.experiments.annual.model import random_signs
 from sengu.experiments.annual.sources import IncidentSource
 from sengu.experiments.annual.summary import HARMS
+from sengu.experiments.results.aftermath import IS_LATE, iter_attributed_points
 from sengu.experiments.results.metrics import (
     CLASS_DOWN,
     ESTIMATED,
     LONG_SPLIT_BRAIN_S,
     SPLIT_BRAIN_RISK,
 )
-from sengu.experiments.results.parquet import iter_batches
 from sengu.experiments.results.schema import TABLES
 from sengu.experiments.results.statistics.clustering import design_effect, widen_for_clustering
 from sengu.experiments.results.statistics.quantiles import quantile
@@ -70,6 +71,7 @@ class SimulatedYears(HarmDistribution):
     ) -> None:
         self._summary, self.harms, self._origins = summary, harms, origins
         self._durations_s = [row["duration_s"] for row in incidents]
+        self._firsts = [index for index, row in enumerate(incidents) if not row[IS_LATE]]
         self.causes = [row["cause"] for row in incidents]
         times = np.array([row["replication"] + row["start_s"] / YEAR_S for row in incidents])
         self._lives = Lives(summary.runs, times, np.arange(times.size), np.zeros(0))
@@ -83,14 +85,21 @@ class SimulatedYears(HarmDistribution):
         return self._lives
 
     def list_incident_rows(self) -> Iterator[IncidentRow]:
-        """Yield the incidents. A fault's duration is not recorded, and is guessed from its harm."""
-        for source, harm, limit_s in zip(self._origins, self.harms, self._durations_s, strict=True):
-            if harm[:LONG].any():
-                lasts_s = None
-                if source.duration is not None:
-                    usual_s = source.duration.value_at(0.5)
-                    lasts_s = min(limit_s, max(usual_s, harm[DOWN], harm[SPLIT]))
-                yield IncidentRow(source, 1 / self._summary.runs, harm, lasts_s)
+        """Yield the incidents, each with its late effects.
+
+        A fault's duration is not recorded, and is guessed from its harm.
+        """
+        for first, end in pairwise([*self._firsts, len(self.harms)]):
+            source = self._origins[first]
+            harm = self.harms[first:end].sum(axis=0)
+            if not harm[:LONG].any():
+                continue
+
+            lasts_s = None
+            if source.duration is not None:
+                usual_s = source.duration.value_at(0.5)
+                lasts_s = min(self._durations_s[first], max(usual_s, harm[DOWN], harm[SPLIT]))
+            yield IncidentRow(source, 1 / self._summary.runs, harm, lasts_s)
 
     def exceedance(
         self, amount: float, per_year: int = 1, measure: Measure = downtime_of
@@ -112,9 +121,7 @@ def read_total(estimates: WholeYears, sources: list[IncidentSource]) -> YearlyTo
     """Return the annual harm in a study of one point, none of whose runs failed."""
     stored = estimates.stored
     (point,), (summary,) = stored.points, estimates.summaries
-    runs, incidents, by_store = (
-        _read_rows(stored, name) for name in ("runs", "incidents", "stores")
-    )
+    runs, incidents, by_store = _read_tables(stored, ("runs", "incidents", "stores"))
     stores, years = tuple(point.design.stores), len(runs)
     vectors = [
         _read_harm(row, runs[row["replication"]], store_harms, stores)
@@ -134,9 +141,11 @@ def read_total(estimates: WholeYears, sources: list[IncidentSource]) -> YearlyTo
     )
 
 
-def _read_rows(stored: StoredYears, table: str) -> list[Row]:
-    batches = iter_batches(stored.directory, table, [column.name for column in TABLES[table]])
-    return [row for batch in batches for row in batch.to_pylist()]
+def _read_tables(stored: StoredYears, tables: Sequence[str]) -> list[list[Row]]:
+    """Return the rows of some tables of a study of one point."""
+    columns = {table: [column.name for column in TABLES[table]] for table in tables}
+    ((_, batches),) = iter_attributed_points(stored.directory, columns)
+    return [[row for batch in batches[table] for row in batch.to_pylist()] for table in tables]
 
 
 def _read_totals(read: Callable[[str], Interval | None]) -> dict[str, Interval]:
@@ -167,14 +176,14 @@ def _spread_stores(incidents: list[Row], by_store: list[Row]) -> list[dict[str, 
     groups = defaultdict[tuple[int, str], list[int]](list)
     for index, row in enumerate(incidents):
         groups[row["replication"], row["cause"]].append(index)
-    harms: list[dict[str, float]] = [{} for _ in incidents]
+    harms: list[dict[str, float]] = [defaultdict(float) for _ in incidents]
     for part in by_store:
         group = groups[part["replication"], part["cause"]]
         for column in _STORE_COLUMNS:
             total = sum(incidents[index][column] for index in group) or 1.0
             for index in group:
                 share = max(0.0, incidents[index][column]) / total
-                harms[index][f"{column}:{part['store']}"] = share * part[column]
+                harms[index][f"{column}:{part['store']}"] += share * part[column]
     return harms
 
 
@@ -204,7 +213,7 @@ def _find_origins(
     }
     origins = [(row["cause"], row["target"]) for row in incidents]
     for origin, count in Counter(origins).items():
-        # Planned work and late after-effects have no source.
+        # Planned work and harm that follows no fault have no source.
         by_origin.setdefault(origin, IncidentSource(*origin, count / years))
     return [by_origin[origin] for origin in origins]
 
