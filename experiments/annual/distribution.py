@@ -61,6 +61,9 @@ class HarmDistribution(ABC):
     rate_ranges: Mapping[str, Interval] = MappingProxyType({})
     """The intervals that a study of whole years reports, by harm; they replace the bootstrap's."""
 
+    undersampled: frozenset[str] = frozenset()
+    """The harms whose interval in ``means`` may lack a rare cause."""
+
     @abstractmethod
     def exceedance(
         self, amount: float, per_year: int = 1, measure: Measure = downtime_of

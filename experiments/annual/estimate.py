@@ -179,6 +179,10 @@ class YearlyTotal:
         """
         return self._widen_for_data_loss(harm, self._sampling_interval(harm))
 
+    def is_undersampled(self, harm: str) -> bool:
+        """Return whether whole years were too few for a harm; see `DesignSummary`."""
+        return self.distribution is not None and harm in self.distribution.undersampled
+
     def _sampling_interval(self, harm: str) -> Interval:
         if self.distribution is not None and harm in self.distribution.means:
             return self.distribution.means[harm]

@@ -12,7 +12,7 @@ from sengu.experiments.results.formatting import (
     format_seconds,
     short_number,
 )
-from sengu.experiments.results.number_table import number_table
+from sengu.experiments.results.number_table import number_table, undersampled_cell
 from sengu.experiments.results.schema import AFTERMATH
 from sengu.experiments.results.wording import is_informative
 from sengu.experiments.simulation.recording.driven_world import SERVICE_LIFE_YEARS
@@ -68,6 +68,8 @@ def format_mean(year: YearlyTotal, harm: str) -> str:
 def format_estimate(year: YearlyTotal, harm: str, separator: str = " ") -> str:
     """Format the mean of a harm with its confidence interval: ``2.6 min (2.4 to 2.8 min)``."""
     interval, number = year.interval_of(harm), formatter_for(harm)
+    if year.is_undersampled(harm):
+        return undersampled_cell(interval, number, separator)
     if not interval.estimate:
         bound = f"{separator}(at most {number(interval.high)})" if interval.high else ""
         return f"none seen{bound}"
@@ -77,6 +79,8 @@ def format_estimate(year: YearlyTotal, harm: str, separator: str = " ") -> str:
 
 def format_rate_range(year: YearlyTotal, harm: str) -> str:
     """Format the range that allows for uncertain failure rates; empty if there is none."""
+    if year.is_undersampled(harm):
+        return ""
     return format_wide_range(year.rate_range_of(harm), formatter_for(harm))
 
 

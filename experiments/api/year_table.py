@@ -26,7 +26,12 @@ from sengu.experiments.results.metrics import (
     WRITES_LOST,
     Metric,
 )
-from sengu.experiments.results.number_table import ROUGH_NOTE, compact_table, number_cell
+from sengu.experiments.results.number_table import (
+    ROUGH_NOTE,
+    compact_table,
+    number_cell,
+    undersampled_cell,
+)
 from sengu.experiments.results.wording import format_probability
 from sengu.experiments.study.analysis.recommendation import BOTH_WRITTEN
 from sengu.sim.clock import YEAR_S
@@ -127,6 +132,9 @@ def read_summary(summary: DesignSummary, *, has_stores: bool = True) -> YearColu
         mean = summary.estimate(metric.number)
         estimates[metric] = number_cell(mean, number=metric.format)
         ranges[metric] = format_wide_range(summary.rate_range(metric.number), metric.format)
+        if mean is not None and summary.is_undersampled(metric.number):
+            estimates[metric] = undersampled_cell(mean, metric.format)
+            ranges[metric] = ""
         means[metric] = 0.0 if mean is None or mean.needed else mean.estimate
     estimates[SPLIT_BRAIN_RISK] = format_probability(summary.estimate(SPLIT_BRAIN_RISK.number))
     if not has_stores:
@@ -174,7 +182,12 @@ def year_table(profile_name: str, designs: Mapping[str, YearColumn]) -> Table:
 def describe_intervals(summaries: Sequence[DesignSummary]) -> str:
     """Return the legend of what the table's headings do not explain; it may be empty."""
     sentences = ["In brackets: 95 % CI."] if len(summaries) > 1 else []
-    means = (summary.estimate(metric.number) for summary in summaries for metric in HARM)
+    means = (
+        summary.estimate(metric.number)
+        for summary in summaries
+        for metric in HARM
+        if not summary.is_undersampled(metric.number)
+    )
     if any(mean is not None and mean.is_rough for mean in means):
         sentences.append(ROUGH_NOTE)
     return " ".join(sentences)

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from dataclasses import dataclass, field
 from pathlib import Path
+from typing import Final
 
 from sengu.experiments.results.aftermath import iter_attributed_points
 from sengu.experiments.results.estimates import (
@@ -17,10 +18,16 @@ from sengu.experiments.results.estimates import (
     uptime_numbers,
 )
 from sengu.experiments.results.formatting import format_seconds
-from sengu.experiments.results.metrics import DOWNTIME, LONG_SPLIT_BRAIN_S, SPLIT_BRAIN_RISK
+from sengu.experiments.results.metrics import (
+    DOWNTIME,
+    LONG_SPLIT_BRAIN_S,
+    SPLIT_BRAIN,
+    SPLIT_BRAIN_RISK,
+    WRITES_LOST,
+)
 from sengu.experiments.results.named_values import NamedValues
 from sengu.experiments.results.sample import NEEDED, Sample, read_sample
-from sengu.experiments.results.statistics.interval import Interval
+from sengu.experiments.results.statistics.interval import INCIDENT, Interval
 from sengu.experiments.results.statistics.unknown_rates import RateUncertainty
 from sengu.experiments.results.wording import METRICS, risk_label
 from sengu.models.base.aliases import aliases
@@ -28,6 +35,9 @@ from sengu.sim.clock import YEAR_S
 
 Point = tuple[str, str]
 """The names of a design and a profile."""
+
+_STORE_MEANS: Final = (SPLIT_BRAIN.number, "split_brain_unserved_s_per_year", WRITES_LOST.number)
+"""The means that a rare cause may dominate. It changes a probability by at most its own rate."""
 
 
 @aliases(told="estimate")
@@ -54,6 +64,7 @@ class DesignSummary:
         downtime_minutes_by_cause: mean minutes a year in the class "down" by cause, largest first.
         seconds_by_class: mean seconds a year, by class, from good to split-brain.
         too_few: an explanation if there are too few years to estimate the downtime; else empty.
+        too_few_for_stores: the same for split brain and lost writes; see `is_undersampled`.
         unknown: the uncertainty of the rates, if the profile specifies any. ``numbers`` then also
             has `unserved_minutes_per_year_with_unknown_rates`, and likewise for split brain and
             lost writes.
@@ -88,6 +99,7 @@ class DesignSummary:
     unserved_minutes_by_cause: dict[str, Interval] = field(default_factory=dict)
     long_split_brain_s: float = LONG_SPLIT_BRAIN_S
     paired_excess: dict[tuple[str, str], Interval] = field(default_factory=dict)
+    too_few_for_stores: str = ""
 
     def __post_init__(self) -> None:
         object.__setattr__(self, "numbers", NamedValues(self.numbers))
@@ -121,6 +133,23 @@ class DesignSummary:
         """Return a metric with its confidence interval, or None if it is not available."""
         return self.numbers.get(name)
 
+    @property
+    def sample_warning(self) -> str:
+        """The explanation of which means have too few years; empty if none has."""
+        return self.too_few or self.too_few_for_stores
+
+    def is_undersampled(self, name: str) -> bool:
+        """Return whether a mean of split brain or lost writes may lack a rare cause.
+
+        Its interval then covers only the causes that occurred, so a table prints it with
+        `undersampled_cell`. The downtime has its own mark, `Interval.needed`.
+        """
+        mean = self.numbers.get(name)
+        if mean is None or mean.period == INCIDENT:  # Incident mode samples every cause.
+            return False
+        metric = name.removesuffix("_with_unknown_rates")
+        return bool(self.too_few_for_stores) and metric in _STORE_MEANS
+
     def rate_range(self, name: str) -> Interval | None:
         """Return the interval that includes the uncertainty of the failure rates, if any.
 
@@ -140,8 +169,10 @@ class DesignSummary:
         """Return a metric as the summary table shows it.
 
         The result is None if there are too few years and the row for uncertain rates already covers
-        what they may have missed.
+        what they may have missed, or if that row would only repeat an undersampled mean.
         """
+        if name.endswith("_with_unknown_rates") and self.is_undersampled(name):
+            return None
         value = self.numbers.get(name)
         if value is None or value.needed is None:
             return value

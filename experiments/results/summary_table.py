@@ -9,8 +9,8 @@ from typing import TYPE_CHECKING
 
 from sengu.experiments.results.estimates import FEW_YEARS
 from sengu.experiments.results.formatting import format_minutes, format_seconds, short_number
-from sengu.experiments.results.metrics import DOWNTIME
-from sengu.experiments.results.number_table import ROUGH_NOTE, number_cell
+from sengu.experiments.results.metrics import DOWNTIME, SPLIT_BRAIN
+from sengu.experiments.results.number_table import ROUGH_NOTE, number_cell, undersampled_cell
 from sengu.experiments.results.statistics.interval import INCIDENT, KNOWN_LONGEST, Interval
 from sengu.experiments.results.summary import DesignSummary
 from sengu.experiments.results.wording import (
@@ -30,10 +30,18 @@ SIDE_BY_SIDE = 3
 _RATE_UNCERTAINTY_KEYS = ("unknown", "least_known", "range_told", "harm_by_cause")
 
 
-def _cell(name: str, value: Interval | None) -> str:
+def _cell(summary: DesignSummary, name: str, value: Interval | None) -> str:
+    if value is not None and summary.is_undersampled(name):
+        return undersampled_cell(value, choose_formatter(name))
     if name.startswith("p_"):
         return format_probability(value)
     return number_cell(value, number=choose_formatter(name))
+
+
+def _list_cells(
+    summaries: Sequence[DesignSummary], name: str, values: Sequence[Interval | None]
+) -> list[str]:
+    return [_cell(summary, name, value) for summary, value in zip(summaries, values, strict=True)]
 
 
 def render_summary(summaries: Sequence[DesignSummary]) -> Table:
@@ -120,9 +128,9 @@ def _table_rows(summaries: Sequence[DesignSummary]) -> Iterator[list[str]]:
         values = [summary.in_table(name) for summary in summaries]
         if all(value is None for value in values):
             continue
-        yield [strip_time_unit(labelled.label_of(name)), *(_cell(name, value) for value in values)]
+        yield [strip_time_unit(labelled.label_of(name)), *_list_cells(summaries, name, values)]
         for store, store_values in metric_by_store(summaries, name):
-            yield [f"  of {store}", *(_cell(name, value) for value in store_values)]
+            yield [f"  of {store}", *_list_cells(summaries, name, store_values)]
     causes = list(dict.fromkeys(c for s in summaries for c in s.unserved_minutes_by_cause))
     if causes:
         yield ["downtime a year by cause", *("" for _ in summaries)]
@@ -137,7 +145,10 @@ def _table_rows(summaries: Sequence[DesignSummary]) -> Iterator[list[str]]:
         times = [summary.seconds_by_class.get(name) for summary in summaries]
         if name == "good":  # nearly the whole year, so rare causes hardly change it
             times = [mean and replace(mean, needed=None) for mean in times]
-        yield [f"  {name}", *(number_cell(mean, number=format_seconds) for mean in times)]
+        cells = [number_cell(mean, number=format_seconds) for mean in times]
+        if name == "split-brain":
+            cells = _list_cells(summaries, SPLIT_BRAIN.number, times)
+        yield [f"  {name}", *cells]
 
 
 def metric_by_store(

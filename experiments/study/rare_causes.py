@@ -14,7 +14,7 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 
 from sengu.experiments.results.estimates import MINUTES_PER_YEAR, HarmByCause, uptime_numbers
 from sengu.experiments.results.formatting import format_minutes, format_seconds
-from sengu.experiments.results.metrics import CLASS_DOWN, DOWNTIME
+from sengu.experiments.results.metrics import CLASS_DOWN, DOWNTIME, SPLIT_BRAIN, WRITES_LOST
 from sengu.experiments.results.statistics.interval import INCIDENT, UNDERSAMPLED_CAUSES, Interval
 from sengu.experiments.results.statistics.unknown_rates import (
     RateUncertainty,
@@ -48,7 +48,7 @@ def add_uncertainty_ranges(summary: DesignSummary, unknown: RateUncertainty) -> 
     }
     if unknown.unmet:
         numbers |= _widen_for_undersampled(summary, unknown)
-    # Undersampled causes are known to cost downtime, but rarely anything else.
+    # Only the downtime of an undersampled cause has a bound; the other harms are marked instead.
     rates_only = replace(unknown, unmet=())
     return replace(
         summary,
@@ -158,13 +158,22 @@ def account_for_rare_causes(
     for summary in summaries:
         point = points[summary.design, summary.profile]
         profile = profiles[point["profile-spec"]]
-        rare = []
-        if summary.numbers and any(_find_undersampled_causes(profile, summary.years)):
-            design = from_json(document["designs"][point["design-spec"]], DesignSpec)
-            minutes = summary.numbers[DOWNTIME.number].estimate
-            rare = rare_causes(design, profile, summary.years, minutes)
-        with_ranges = _add_rate_ranges(summary, profile, rare)
-        annotated.append(_mark_undersampled(with_ranges, rare) if rare else with_ranges)
+        if not (summary.numbers and any(_find_undersampled_causes(profile, summary.years))):
+            annotated.append(_add_rate_ranges(summary, profile, ()))
+            continue
+
+        design = from_json(document["designs"][point["design-spec"]], DesignSpec)
+        minutes = summary.numbers[DOWNTIME.number].estimate
+        rare = rare_causes(design, profile, summary.years, minutes)
+        marked = _add_rate_ranges(summary, profile, rare)
+        if rare:
+            marked = _mark_undersampled(marked, rare, has_stores=bool(design.stores))
+        if design.stores:
+            # A cause that adds little to a long downtime may still dominate a short split brain.
+            split_minutes = summary.numbers[SPLIT_BRAIN.number].estimate / 60
+            rare = rare or rare_causes(design, profile, summary.years, split_minutes)
+            marked = _mark_stores(marked, rare)
+        annotated.append(marked)
     return annotated
 
 
@@ -228,17 +237,46 @@ def _mean_duration_s(fault: FaultSpec, profile: ProfileSpec) -> float:
     return operators.acknowledge.mean_s + repair.mean_s
 
 
-def _mark_undersampled(summary: DesignSummary, rare: list[RareCause]) -> DesignSummary:
-    """Flag a summary's means if they need more years, and explain why."""
-    needed = math.ceil(rare[0].years * summary.runs / summary.years)
+def _mark_stores(summary: DesignSummary, rare: list[RareCause]) -> DesignSummary:
+    """Explain why split brain and lost writes need more years. Their figures do not change."""
+    if not rare:
+        return summary
+
+    explanation = _explain_too_few(summary, rare[0], "split brain and lost writes")
+    marked = replace(summary, too_few_for_stores=explanation)
+    is_needed = any(marked.is_undersampled(metric.number) for metric in (SPLIT_BRAIN, WRITES_LOST))
+    return marked if is_needed else summary
+
+
+def _count_needed_runs(summary: DesignSummary, cause: RareCause) -> int:
+    return math.ceil(cause.years * summary.runs / summary.years)
+
+
+def _explain_too_few(summary: DesignSummary, cause: RareCause, harms: str) -> str:
+    verb = " is" if summary.runs == 1 else "s are"
+    return (
+        f"{summary.runs:,} {summary.period}{verb} too few to estimate {harms}: "
+        f"{cause.cause} affects {cause.target} only once in {format_seconds(cause.every_s)}, "
+        f"so {_count_needed_runs(summary, cause):,} {summary.period}s are needed"
+    )
+
+
+def _mark_undersampled(
+    summary: DesignSummary, rare: list[RareCause], *, has_stores: bool
+) -> DesignSummary:
+    """Flag a summary's means of downtime if they need more years, and explain why."""
+    needed = _count_needed_runs(summary, rare[0])
 
     def mark(value: Interval) -> Interval:
         # Incident mode samples rare causes as often as any other.
         is_bounded = value.period == INCIDENT or UNDERSAMPLED_CAUSES in value.method
         return value if is_bounded else replace(value, needed=needed)
 
-    prefix = f"{summary.runs:,} {summary.period}{' is' if summary.runs == 1 else 's are'} too few"
     marked = {name: mark(summary.numbers[name]) for name in DOWNTIME_METRICS}
+    too_few = ""
+    if marked[DOWNTIME.number].period != INCIDENT:
+        harms = "the downtime, split brain and lost writes" if has_stores else "the downtime"
+        too_few = _explain_too_few(summary, rare[0], harms)
 
     def mark_causes(causes: Numbers) -> Numbers:
         return causes | {
@@ -251,9 +289,5 @@ def _mark_undersampled(summary: DesignSummary, rare: list[RareCause]) -> DesignS
         downtime_minutes_by_cause=mark_causes(summary.downtime_minutes_by_cause),
         unserved_minutes_by_cause=mark_causes(summary.unserved_minutes_by_cause),
         seconds_by_class={name: mark(value) for name, value in summary.seconds_by_class.items()},
-        too_few=f"{prefix} to estimate the downtime: {rare[0].cause} affects {rare[0].target} "
-        f"only once in {format_seconds(rare[0].every_s)}, "
-        f"so {needed:,} {summary.period}s are needed"
-        if marked[DOWNTIME.number].period != INCIDENT
-        else "",
+        too_few=too_few,
     )

@@ -35,7 +35,8 @@ def headline(
 
     ``points`` is empty if this version cannot read the study's designs and profiles.
     """
-    if warnings := dict.fromkeys(f"{summary.too_few}." for summary in summaries if summary.too_few):
+    warnings = dict.fromkeys(f"{each.sample_warning}." for each in summaries if each.sample_warning)
+    if warnings:
         yield from format_paragraph([*warnings, *filter(None, [advice])])
     for profile in dict.fromkeys(summary.profile for summary in summaries):
         yield from _format_profile(

@@ -79,6 +79,9 @@ class SimulatedYears(HarmDistribution):
         self.rate_ranges = _read_totals(summary.rate_range) | _read_stores(
             summary, "_with_unknown_rates"
         )
+        self.undersampled = frozenset(
+            HARMS[metric.column] for metric in ESTIMATED if summary.is_undersampled(metric.number)
+        )
 
     @property
     def lives(self) -> Lives:

@@ -12,8 +12,11 @@ from sengu.experiments.api.planning import (
     StudyRequest,
     build_study,
 )
+from sengu.experiments.api.year_table import read_year
 from sengu.experiments.commands.run.answer import Results
+from sengu.experiments.results.metrics import SPLIT_BRAIN, WRITES_LOST
 from sengu.experiments.results.statistics.compound_poisson import rare_event_mean
+from sengu.experiments.study.annual_study import estimate_year
 from sengu.experiments.study.execution import run_study
 from sengu.experiments.study.rare_causes import MIN_FAULTS_PER_TARGET, rare_causes
 from tests.support.downtime_samples import downtime_samples, holds
@@ -83,3 +86,66 @@ def test_only_causes_that_could_change_the_result_count(
     design, profile = sengu.design("patroni-2-sites"), sengu.profile("cloud-2026")
     rare = rare_causes(design.spec, profile.spec, years, minutes)
     assert [cause.cause for cause in rare] == causes
+
+
+TRIO = {
+    "hosts": {"a": "east", "b": "west", "c": "north", "web": "east"},
+    "redis": {"shop": ["a", "b"]},
+    "sentinel": {"shop": ["a", "b", "c"]},
+    "applications": {"site": {"instances": ["web"], "stores": ["shop"]}},
+}
+FLAP = {"fault": "isolate", "on": ["a", "b"], "mtbf": "200d", "mttr": "2min"}
+WEB_CRASH = {"fault": "down", "on": ["web"], "mtbf": "100d", "mttr": "10h"}
+ISOLATION = {"fault": "isolate", "on": ["a"], "mtbf": "100y", "mttr": "10h"}
+
+
+def run_trio(**faults: object) -> sengu.Results:
+    return sengu.run(TRIO, {"faults": {"flap": FLAP, **faults}}, years=10, workers=1)
+
+
+@pytest.mark.parametrize(
+    ("others", "harms"),
+    [
+        ({}, "the downtime, split brain and lost writes"),
+        ({"crash": WEB_CRASH}, "split brain and lost writes"),
+    ],
+    ids=["little downtime", "much downtime"],
+)
+def test_split_brain_and_lost_writes_are_marked_too(others: dict[str, object], harms: str) -> None:
+    """If this fails, years without the rare isolation would print a narrow, wrong interval."""
+    results = run_trio(isolation=ISOLATION, **others)
+    (summary,) = results.summary().designs
+    printed = " ".join(str(results).split())
+
+    assert f"10 years are too few to estimate {harms}: isolation affects a only" in printed
+    assert summary.numbers[SPLIT_BRAIN.number].estimate > 0
+    assert bool(summary.too_few) == ("downtime" in harms)
+    for metric in (SPLIT_BRAIN, WRITES_LOST):
+        mean = summary.numbers[metric.number]
+        estimate = metric.format(mean.estimate) if mean.estimate else "none seen"
+        cell = f"{estimate} (too few years)"
+        assert summary.is_undersampled(metric.number)
+        assert cell in printed
+        assert cell in str(results.summary())
+        # The figures of a stored study do not change.
+        assert mean.needed is None
+        assert mean.low is not None
+
+
+def test_enough_years_have_no_mark() -> None:
+    """If this fails, every study of whole years would lose the intervals of its split brain."""
+    results = run_trio()
+
+    assert "too few" not in str(results)
+    assert not results.summary().designs[0].is_undersampled(SPLIT_BRAIN.number)
+
+
+def test_an_estimate_that_falls_back_to_whole_years_is_marked() -> None:
+    """If this fails, the first screen would print the interval that `sengu run` withholds."""
+    swaps = {"operator": {"swaps": {"every": "90d", "stores": ["shop"], "takes": "30s"}}}
+    profile = sengu.profile({"faults": {"flap": FLAP, "isolation": ISOLATION}})
+
+    year = estimate_year(sengu.design(TRIO | swaps).spec, profile.spec)
+
+    assert year.fallback
+    assert read_year(year).estimates[SPLIT_BRAIN].endswith("(too few years)")
