@@ -70,12 +70,12 @@ class Metric(NamedTuple):
 
     @property
     def less(self) -> str:
-        """The comparative phrase: ``less downtime``, ``fewer writes lost``."""
+        """The comparative phrase: ``less downtime``, ``fewer lost writes``."""
         return f"{'fewer' if self._is_count else 'less'} {self.name}"
 
     @property
     def least(self) -> str:
-        """The superlative phrase: ``least downtime``, ``fewest writes lost``."""
+        """The superlative phrase: ``least downtime``, ``fewest lost writes``."""
         return f"{'fewest' if self._is_count else 'least'} {self.name}"
 
     @property
@@ -141,7 +141,7 @@ WRITES_LOST: Final = Metric(
     label="acked writes lost/year",
     number="writes_lost_per_year",
     word="writes-lost",
-    name="writes lost",
+    name="lost writes",
 )
 FAILOVERS_TRUE, FAILOVERS_FALSE, FAILOVERS_MISSED, FAILOVERS_NEEDLESS = (
     Metric(

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Mapping, Sequence
-from dataclasses import asdict
+from dataclasses import asdict, replace
 from functools import cached_property
 from typing import TYPE_CHECKING, Final
 
@@ -14,6 +14,7 @@ from sengu.experiments.api.latent_faults import describe_study_latent_faults
 from sengu.experiments.api.studies import derive_exit_status
 from sengu.experiments.commands.compare.headline import format_comparison
 from sengu.experiments.commands.compare.single_faults import FaultContrast
+from sengu.experiments.commands.compare.survival import Resilience, describe_survivor
 from sengu.experiments.figures.stored_study import count_hosts
 from sengu.experiments.fmea.source_table import format_study_sources
 from sengu.experiments.results.metrics import HARM, SPLIT_BRAIN_RISK
@@ -391,7 +392,8 @@ class _StudyComparison(Comparison):
         self.recommendations = {}
         for profile in dict.fromkeys(ranking.profile for ranking in self._shown):
             points = [summary.point for summary in self._select_summaries(profile)]
-            self.recommendations[profile] = recommend(stored.estimates, points, decided)
+            advice = recommend(stored.estimates, points, decided)
+            self.recommendations[profile] = _break_tie(advice, faults.resilience)
 
     @cached_property
     def rankings(self) -> list[Ranking]:  # type: ignore[override]
@@ -415,6 +417,14 @@ class _StudyComparison(Comparison):
             rankings=rankings_to_json(self._shown, self.hosts)["rankings"],
             recommendations=document["recommendations"],
         )
+
+
+def _break_tie(advice: Recommendation, resilience: Mapping[str, Resilience]) -> Recommendation:
+    """Add to the reason for a tie which design survives more. The outcome remains a tie."""
+    if advice.outcome != "no significant difference" or not resilience:
+        return advice
+    survivor = describe_survivor({name: resilience[name] for name in advice.contenders})
+    return replace(advice, reason=f"{advice.reason} {survivor}") if survivor else advice
 
 
 def build_comparison(

@@ -1,4 +1,4 @@
-"""The annual table of a comparison, in which significant differences are marked."""
+"""The annual table of a comparison, in which clear differences are marked."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ def format_comparison(
     ranking: Ranking, summaries: Sequence[DesignSummary], advice: Recommendation
 ) -> Iterator[Table | str]:
     """Yield the table of the designs of a ranking, and its legend."""
-    worse = {(other, m.word) for (_, other), metrics in advice.better.items() for m in metrics}
+    worse = {(other, m.word) for (_, other), metrics in advice.clear.items() for m in metrics}
     columns = {}
     for summary in summaries:
         column = read_summary(summary)
@@ -31,9 +31,9 @@ def format_comparison(
     yield year_table(ranking.profile, columns)
     sample = f"{ranking.runs} paired {ranking.period}s" if ranking.runs else "paired incidents"
     legend = f"From {sample}. {describe_intervals(summaries)}"
-    yield f"{legend} (!) Significantly above another design." if worse else legend
+    yield f"{legend} * Clearly above another design." if worse else legend
 
 
 def _mark(cell: str) -> str:
     estimate, bracket, interval = cell.partition(" (")
-    return f"{estimate} (!){bracket}{interval}"
+    return f"{estimate} *{bracket}{interval}"

@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING
 
 from sengu.experiments.api.progress import emit
 from sengu.experiments.commands.compare.commits import describe_commit_latency
+from sengu.experiments.commands.compare.survival import Resilience
 from sengu.experiments.commands.faults.answer import TRIALS, single_faults
 from sengu.experiments.fmea.contrast import contrast_designs, list_contrast_rows
 from sengu.experiments.fmea.failure_modes import REPAIRED_NS
@@ -26,6 +27,7 @@ class FaultContrast:
 
     sentences: list[str] = field(default_factory=list)
     parts: list[Table | str] = field(default_factory=list)
+    resilience: dict[str, Resilience] = field(default_factory=dict)
 
     def simulate(self, study: Study, execution: Execution) -> None:
         """Simulate the single faults of a study's designs, and print the result at once."""
@@ -34,6 +36,7 @@ class FaultContrast:
             name: single_faults(design, TRIALS, study.seed, execution)
             for name, design in designs.items()
         }
+        self.resilience = {name: Resilience.of(designs[name], outcomes[name]) for name in designs}
         contrasts = contrast_designs(designs, outcomes)
         commits = [*describe_commit_latency(designs)]
         self.sentences = [contrast.text for contrast in contrasts] + commits

@@ -56,6 +56,12 @@ BOTH_WRITTEN: Final = Metric(
 MeanOf = Callable[[Metric, str], float]
 """``mean_of(metric, design)``: the design's yearly mean, in the unit of the metric."""
 
+_HEADS: Final = {
+    "trade-off": "A trade-off",
+    "no significant difference": "A tie",
+    "too few years": "No recommendation",
+}
+
 _Pair = tuple[str, str]
 _Advantages = Mapping[_Pair, tuple[Metric, ...]]
 
@@ -75,6 +81,7 @@ class Recommendation:
         cost: the part of ``reason`` about much more split brain that does not decide; or empty.
         contenders: the recommended design, or those between which the rule cannot decide.
         asides: the parts of ``reason`` about insignificant differences that decide nothing.
+        clear: the part of ``better`` that is large, even if it is split brain that decides nothing.
     """
 
     design: str
@@ -87,6 +94,7 @@ class Recommendation:
     cost: str = ""
     contenders: tuple[str, ...] = ()
     asides: tuple[str, ...] = ()
+    clear: Mapping[tuple[str, str], tuple[Metric, ...]] = field(default_factory=dict)
 
     def list_dominating(self, design: str) -> list[str]:
         """Return the designs that dominate this one; only those rule it out."""
@@ -98,8 +106,9 @@ class Recommendation:
     @property
     def text(self) -> str:
         """The recommendation with its reason."""
-        head = "Trade-off" if self.outcome == "trade-off" else "No recommendation"
-        return f"{f'Take {self.design}' if self.design else head}: {self.reason}"
+        if self.design:
+            return f"{self.design} is best: {self.reason}"
+        return f"{_HEADS[self.outcome]}: {self.reason}"
 
     @property
     def brief(self) -> str:
@@ -192,16 +201,17 @@ def recommend(
         reason += doubt
         asides += (doubt,)
     return Recommendation(
-        design,
-        outcome,
-        reason,
-        evidence.better,
-        undecided,
-        evidence.decisive,
-        evidence.possible,
-        cost,
-        tuple(finalists),
-        asides,
+        design=design,
+        outcome=outcome,
+        reason=reason,
+        better=evidence.better,
+        undecided=undecided,
+        decisive=evidence.decisive,
+        possible=evidence.possible,
+        cost=cost,
+        contenders=tuple(finalists),
+        asides=asides,
+        clear=evidence.clear,
     )
 
 
@@ -275,7 +285,7 @@ def _choose_outcome(
         return _Outcome("trade-off", f"{'; '.join(conflicts)}.{losers}", contenders, tuple(asides))
     subject = f"{decided.name} does not differ" if decided else "no headline metric differs"
     has_minor = not decided and any(evidence.list_undecisive_excesses(contenders, contenders))
-    degree = "significantly and by enough to decide" if has_minor else "significantly"
+    degree = "by enough to decide" if has_minor else "clearly"
     reason = f"{subject} {degree} between {join_words(contenders)}.{losers}"
     return _Outcome("no significant difference", reason, contenders)
 
@@ -301,6 +311,10 @@ class _Evidence:
             pair: tuple(m for m in wins if m == decided or self._matters(pair, m, wins))
             for pair, wins in self.better.items()
         }
+        self.clear = {
+            pair: tuple(m for m in wins if m == decided or self._is_large(pair, m))
+            for pair, wins in self.better.items()
+        }
         self.possible = {
             pair: tuple(
                 m for m in gains if m not in self.better[pair] and self._matters(pair, m, gains)
@@ -308,17 +322,22 @@ class _Evidence:
             for pair, gains in differences.items()
         }
 
+    def _is_large(self, pair: _Pair, metric: Metric) -> bool:
+        gain = max(0.0, self.differences[pair][metric].estimate)
+        return is_material(metric, gain, self._mean_of(metric, pair[1]))
+
     def _matters(self, pair: _Pair, metric: Metric, evidence: Collection[Metric]) -> bool:
         """Return whether the first design's estimated advantage in a metric is large enough.
 
         Of the harms that a split brain causes, only those in ``evidence`` count.
         """
-        gains = self.differences[pair]
-        gain = max(0.0, gains[metric].estimate)
-        if not is_material(metric, gain, self._mean_of(metric, pair[1])):
+        if not self._is_large(pair, metric):
             return False
         if metric != SPLIT_BRAIN:
             return True
+
+        gains = self.differences[pair]
+        gain = gains[metric].estimate
         harms = {WRITES_LOST, SPLIT_BRAIN_RISK}.intersection(evidence)
         extra_downtime_s = -60 * gains[DOWNTIME].estimate if DOWNTIME in gains else 0.0
         is_long = gain > max(LONG_SPLIT_BRAIN_S, extra_downtime_s)
@@ -382,7 +401,7 @@ class _Evidence:
     ) -> Iterator[str]:
         """Describe each design's decisive, or else possible, advantages over some others."""
         advantages = self.possible if possible else self.decisive
-        wording = "{} may have {} (not significant)" if possible else "{} has significantly {}"
+        wording = "{} may have {} (not significant)" if possible else "{} has clearly {}"
         for design in designs:
             beaten: dict[str, list[str]] = {}
             for other in others:

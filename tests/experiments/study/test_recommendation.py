@@ -49,28 +49,28 @@ def apply_rule(
     [
         (
             {"a": (11, 90, 90), "b": (10, 9, 9)},
-            "Take b: it has significantly less split brain and fewer writes lost than a. Not "
+            "b is best: it has clearly less split brain and fewer lost writes than a. Not "
             "significant, but it may have up to 4 min more downtime a year.",
         ),
         (
             {"a": (10, 0, 90), "b": (14, 0, 9)},
-            "Trade-off: b has significantly fewer writes lost than a; a may have less downtime "
+            "A trade-off: b has clearly fewer lost writes than a; a may have less downtime "
             "than b (not significant).",
         ),
         (
             {"a": (60, 0, 0, 215), "b": (50, 0, 0, 450)},
-            "Trade-off: a has significantly less downtime in a bad year than b; b has "
-            "significantly less downtime than a.",
+            "A trade-off: a has clearly less downtime in a bad year than b; b has "
+            "clearly less downtime than a.",
         ),
         (
             {"a": (10, 9000, 0), "b": (50, 9, 0)},
-            "Trade-off: a has significantly less downtime than b; b has significantly less split "
+            "A trade-off: a has clearly less downtime than b; b has clearly less split "
             "brain than a.",
         ),
         (
             {"a": (10, 0, 0), "b": (11, 0, 0), "c": (50, 0, 0)},
-            "No recommendation: no headline metric differs significantly between a and b. "
-            "Ruled out: c, since a has significantly less downtime than c.",
+            "A tie: no headline metric differs clearly between a and b. "
+            "Ruled out: c, since a has clearly less downtime than c.",
         ),
     ],
 )
@@ -105,7 +105,7 @@ def test_an_idle_second_master_is_not_a_trade_off() -> None:
     """If this fails, seconds of an old master without clients veto hours of saved downtime."""
     advice = apply_rule({"stuck": (145, 0, 5300), "third-site": (0.15, 132, 0.3)})
     assert advice.text == (
-        "Take third-site: it has significantly less downtime and fewer writes lost than stuck. "
+        "third-site is best: it has clearly less downtime and fewer lost writes than stuck. "
         "Cost: third-site has 2.2 min more split brain a year than stuck; clients write to both "
         "masters for 0 s a year, against 0 s with stuck."
     )
@@ -117,7 +117,7 @@ def test_much_more_split_brain_is_a_cost() -> None:
     """If this fails, 56 % more split brain is called too small to matter."""
     advice = apply_rule({"two": (100, 3060, 0, 0, 660), "three": (50, 4800, 0, 0, 114)})
     assert advice.text == (
-        "Take three: it has significantly less downtime than two. Cost: three has 29 min more "
+        "three is best: it has clearly less downtime than two. Cost: three has 29 min more "
         "split brain a year than two; clients write to both masters for 1.9 min a year, against "
         "11 min with two."
     )
@@ -160,7 +160,7 @@ def test_decide_follows_its_metric_and_names_the_cost() -> None:
     assert apply_rule(means, DOWNTIME).design == "a"
     advice = apply_rule(means, SPLIT_BRAIN)
     assert advice.design == "b"
-    assert advice.text.endswith("But a has significantly less downtime than b.")
+    assert advice.text.endswith("But a has clearly less downtime than b.")
     assert not apply_rule(means, WRITES_LOST).design
 
 

@@ -107,7 +107,7 @@ def test_the_verdict_rules_out_a_design_that_another_beats() -> None:
     title, lines = verdict.choose_design(review)
     assert title == (
         "A trade-off: “a” has less downtime (20 s against 40 s a year); "
-        "“b” has fewer writes lost (2 against 9 a year)"
+        "“b” has fewer lost writes (2 against 9 a year)"
     )
     assert dict(lines[-1:]) == {
         "Ruled out": "“c”, because “a” has less downtime (20 s against 50 s a year)."

@@ -66,7 +66,7 @@ def test_a_comparison_has_its_reasons_and_each_verdict() -> None:
     title, lines = build_verdict(make_review())
     assert title.startswith("A trade-off: “fast” has less downtime (1.7 min against 5 min a year)")
     assert lines == [
-        ("Why", "“fast” has 450 more writes lost a year than “safe”, all of it from crash (a)."),
+        ("Why", "“fast” has 450 more lost writes a year than “safe”, all of it from crash (a)."),
         ("Why", "“safe” has 3.3 min more downtime a year than “fast”, all of it from crash (a)."),
         ("fast", "It survives."),
         ("safe", "It survives."),
@@ -78,7 +78,7 @@ def test_an_uncertain_side_of_a_trade_off_is_called_so() -> None:
     review, pair = make_review(), ("“fast”", "“safe”")
     decisive, possible = {pair: (DOWNTIME,), pair[::-1]: ()}, {pair[::-1]: (WRITES_LOST,)}
     review.recommendations["any"] = Recommendation("", "trade-off", "", {}, (), decisive, possible)
-    assert "; “safe” may have fewer writes lost" in build_verdict(review).title
+    assert "; “safe” may have fewer lost writes" in build_verdict(review).title
 
 
 @pytest.mark.parametrize(("own", "others", "reason"), [
@@ -129,7 +129,7 @@ def test_a_trade_off_is_named_with_both_figures() -> None:
     title, lines = build_verdict(review)
     assert title == (
         "A trade-off: “fast” has less downtime (1.7 min against 5 min a year); "
-        "“safe” has fewer writes lost (50 against 500 a year)"
+        "“safe” has fewer lost writes (50 against 500 a year)"
     )
     assert dict(lines)["Ruled out"].startswith("“bad”, because “fast” has less downtime (")
 
