@@ -350,7 +350,8 @@ def _append_changes(title: str, overrides: Sequence[str]) -> str:
         else:
             changes[path] = override
     listed = label([*changes.values()])
-    if len(listed) > _MAX_CHANGES_LENGTH:
+    has_mapping = any("={" in override for override in changes.values())
+    if has_mapping or len(listed) > _MAX_CHANGES_LENGTH:
         listed = pluralise(len(changes), "change")
     return f"{title}, with {listed}" if changes else title
 

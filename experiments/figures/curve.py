@@ -1,14 +1,14 @@
-"""Curves of a sweep: a metric against one parameter, with confidence intervals."""
+"""Curves of a sweep: one or two metrics against a parameter, with confidence intervals."""
 
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 from typing import TYPE_CHECKING, Any, Final, NamedTuple
 
+from sengu.experiments.figures import palette
+from sengu.experiments.figures.curve_axis import Tick, plan_axis, set_x_axis
 from sengu.experiments.figures.labels import (
     add_legend_below,
-    apply_layout,
-    describe_summaries,
     format_tick,
     mark_clipped,
     set_footnote,
@@ -16,253 +16,278 @@ from sengu.experiments.figures.labels import (
 )
 from sengu.experiments.figures.panels import split_into_panels
 from sengu.experiments.figures.picture import NotDrawable
-from sengu.experiments.figures.point_labels import label_points
+from sengu.experiments.figures.point_labels import LabelPlacer
 from sengu.experiments.figures.size import em
 from sengu.experiments.figures.style import figure_style, harm_colour, series_style
-from sengu.experiments.results.statistics.interval import Interval
-from sengu.experiments.spec.phrases import pluralise
-from sengu.experiments.study.analysis.sweep import (
-    group_into_lines,
-    parse_numeric_values,
-    swept_values,
-)
-from sengu.experiments.study.analysis.sweep_metrics import (
-    define_metrics,
-    name_with_unit,
-    to_display,
-)
+from sengu.experiments.results.amounts import NONE_SEEN
+from sengu.experiments.spec.phrases import capitalise_first, pluralise
+from sengu.experiments.study.analysis.sweep_metrics import FAILOVER_LIMIT, name_briefly, to_display
 
 if TYPE_CHECKING:
-    from matplotlib.artist import Artist
     from matplotlib.axes import Axes
+    from matplotlib.lines import Line2D
 
+    from sengu.experiments.results.amounts import AmountFormat
     from sengu.experiments.results.metrics import Metric
-    from sengu.experiments.results.scale import Scale
-    from sengu.experiments.results.summary import DesignSummary
-    from sengu.experiments.study.analysis.sweep_changes import SweptPoints
+    from sengu.experiments.results.statistics.interval import Interval
+    from sengu.experiments.study.analysis.sweep_record import Line, SweepPoint, SweepRecord
 
 MARKERS: Final = "osD^vPX*"
 """The marker of each line. More lines than this would be indistinguishable."""
 
-_LOG_FROM_RATIO: Final = 10.0
-"""Heuristic: the x-axis is logarithmic if its values span more than this ratio."""
+NO_FAILOVER: Final = "no failover"
 
 _MAX_HEADROOM: Final = 2.0
 """Heuristic: the y-axis ends at this multiple of the largest mean, however wide an interval is."""
 
+_MAX_LABELLED_LINES: Final = 3
+"""Heuristic: more lines get colours of their own and a legend, and few labels."""
+
 _UNIT_WORDS: Final = {"h": "hours", "min": "minutes", "s": "seconds"}
 
-_SHIFT_EMS: Final = 0.45
-"""The horizontal offset between lines, which keeps their error bars apart."""
+_SHIFT_EMS: Final = 0.6
+"""The horizontal offset between lines, which keeps their intervals apart."""
 
 
 class CurveText(NamedTuple):
     """The wording of a curve.
 
     Attributes:
-        title: the result.
-        subject: what was simulated.
         names: each parameter in words.
+        definitions: sentences on the metrics, for the footnote.
+        sample: what was simulated, for the footnote.
         footnote, legend, x_ticks: the user's replacements, as in `PlotOptions`.
         zero: the label of a point without any event.
-        named_points: the points that the title compares. They always have a label.
+        named_points: the points that the title compares. They are labelled first.
     """
 
     title: str
-    subject: str
+    subtitle: str
     names: Mapping[str, str]
+    definitions: Sequence[str] = ()
+    sample: str = ""
     footnote: str | None = None
     legend: Sequence[str] | None = None
     x_ticks: Sequence[str] = ()
-    zero: str = "none"
+    zero: str = NONE_SEEN
     named_points: frozenset[str] = frozenset()
 
 
-def plot_curve(
-    sweep: SweptPoints,
-    ax: Axes,
-    metrics: Sequence[Metric],
-    x_parameter: str,
-    text: CurveText,
-    *,
-    seed: int | None = None,
-) -> Axes:
-    """Draw a metric against a parameter, with one line for each value of the other parameters.
+class _Curve(NamedTuple):
+    """One drawn line: its points from left to right, and its artist."""
 
-    Numbers and durations are placed to scale and joined; other values are spaced evenly.
+    points: Sequence[SweepPoint]
+    artist: Line2D
+
+
+def plot_curve(
+    record: SweepRecord, ax: Axes, metrics: Sequence[Metric], x_parameter: str, text: CurveText
+) -> Axes:
+    """Draw metrics against a parameter, with one line for each value of the other parameters.
 
     Args:
-        sweep: the points to draw.
+        record: the sweep.
         ax: the axes to draw on, which are also returned.
-        metrics: one metric, or two for a trade-off; the second is drawn in a panel below.
+        metrics: one or two. They stand side by side, or one above the other if that is too narrow.
         x_parameter: the parameter on the x-axis.
         text: the title and the labels.
-        seed: the seed of the study, for the footnote.
 
     Raises NotDrawable if no point has a value for a metric, or there are too many lines.
     """
-    summaries = sweep.summaries
-    lines = group_into_lines(summaries, x_parameter)
-    _require_drawable(lines, metrics)
-    legend = _label_lines(lines, x_parameter, text, sweep.current)
+    order = {point: index for index, point in enumerate(record.points)}
+    lines = sorted(record.lines[x_parameter], key=lambda line: order[line.points[0]])
+    _require_drawable(record, lines, metrics)
+    line_labels = _label_lines(record, lines, text)
+    ticks = _list_ticks(record, x_parameter, text.x_ticks)
+    is_direct = text.legend is None and len(lines) <= _MAX_LABELLED_LINES
+
     with figure_style(em(ax)):
-        panels = split_into_panels(ax, len(metrics), stacked=True)
-        texts = [*dict.fromkeys(swept_values(point.design)[x_parameter] for point in summaries)]
-        ticks = _label_ticks(texts, sweep.current.get(x_parameter), text.x_ticks)
-        positions, is_numeric = _set_x_axis(panels, texts, ticks)
-        panels[-1].set_xlabel(text.names[x_parameter])
-        values: list[Interval] = []
-        drawn = []
+        axis = plan_axis(ax, ticks, panels=len(metrics))
+        panels = split_into_panels(ax, len(metrics), stacked=axis.is_stacked)
+        curves = []
         for panel, metric in zip(panels, metrics, strict=True):
-            curves = [_read_curve(line, metric, x_parameter, positions) for line in lines]
-            panel_values = [value for curve in curves for value in curve.values()]
-            _set_y_axis(panel, panel_values, metric, sweep.fit_scale(metric))
-            handles = _draw_lines(panel, curves, metric, is_joined=is_numeric)
-            for handle, label in zip(handles, legend, strict=False):
-                handle.set_label(label)
-            values += panel_values
-            drawn.append((panel, curves, metric))
-        set_heading(ax, text.title, text.subject)
-        if legend:
-            add_legend_below(ax, handles)
-        method = f"{_footnote(values, panels)} Sample: {describe_summaries(summaries, seed)}."
-        footnote = f"{' '.join(define_metrics(sweep, metrics))}\n{method}"
-        set_footnote(ax, footnote if text.footnote is None else text.footnote)
-        apply_layout(ax)
-        named = _locate_points(lines, text.named_points, x_parameter, positions)
-        for panel, curves, metric in drawn:
-            colours = [_choose_style(n, len(curves), metric)[0] for n in range(len(curves))]
-            label_points(panel, curves, colours, sweep.fit_scale(metric), text.zero, named)
+            set_x_axis(panel, axis)
+            _set_y_axis(panel, record, metric, headroom=1.4 if is_direct and line_labels else 1.2)
+            curves.append(_draw_lines(panel, record, lines, metric, axis.positions, axis.is_joined))
+        for panel in panels[-1:] if axis.is_stacked else panels:
+            panel.set_xlabel(text.names[x_parameter])
+
+        for curve, label in zip(curves[0], line_labels, strict=False):
+            curve.artist.set_label(label)
+        set_heading(ax, text.title, text.subtitle)
+        footnote = _compose_footnote(record, panels, metrics, text)
+        if line_labels and not (is_direct and _has_room(panels, curves, line_labels)):
+            add_legend_below(ax, [curve.artist for curve in curves[0]])
+            line_labels = []
+        set_footnote(ax, footnote)
+
+        for panel, metric, drawn in zip(panels, metrics, curves, strict=True):
+            placer = LabelPlacer(panel)
+            if line_labels:
+                placer.label_lines([curve.artist for curve in drawn], line_labels)
+            _label_points(placer, drawn, record.format_of(metric), text, ticks, x_parameter)
     return ax
 
 
-def _read_curve(
-    line: Sequence[DesignSummary], metric: Metric, x_parameter: str, positions: Mapping[str, float]
-) -> dict[float, Interval]:
-    """Return a line's values by their position on the x-axis."""
-    return {
-        positions[swept_values(point.design)[x_parameter]]: to_display(value, metric)
-        for point in line
-        if (value := point.estimate(metric.number))
-    }
-
-
-def _require_drawable(lines: Sequence[Sequence[DesignSummary]], metrics: Sequence[Metric]) -> None:
+def _require_drawable(
+    record: SweepRecord, lines: Sequence[Line], metrics: Sequence[Metric]
+) -> None:
     if len(lines) > len(MARKERS):
         raise NotDrawable(
             f"the plot would have {len(lines)} lines, but the limit is "
             f"{len(MARKERS)}. Select points with --design, or another axis with --by"
         )
     for metric in metrics:
-        if not any(point.estimate(metric.number) for line in lines for point in line):
+        if not any(metric in point.estimates for point in record.points):
             raise NotDrawable(f"no point of the sweep has a value for {metric.word}")
 
 
-def _set_x_axis(
-    panels: Sequence[Axes], texts: Sequence[str], ticks: Sequence[str]
-) -> tuple[dict[str, float], bool]:
-    """Set up the shared x-axis; return each value's position, and whether all are numbers."""
-    ax = panels[-1]
-    numbers = parse_numeric_values(texts)
-    is_numeric = numbers is not None and len({*numbers}) == len(texts)
-    positions = [*map(float, numbers if numbers and is_numeric else range(len(texts)))]
-    if is_numeric and 0 < _LOG_FROM_RATIO * min(positions) < max(positions):
-        ax.set_xscale("log")
-        ax.minorticks_off()
-    ax.set_xticks(positions, ticks)
-    ax.tick_params(axis="x", labelsize=em(ax))
-    for panel in panels:
-        panel.update_datalim([(position, 0) for position in positions])
-        panel.margins(x=0.06 if is_numeric else 0.5 / max(1, len(texts) - 1))
-    return dict(zip(texts, positions, strict=True)), is_numeric
+# Axes ---------------------------------------------------------------------------------------------
 
 
-def _set_y_axis(ax: Axes, values: Sequence[Interval], metric: Metric, scale: Scale) -> None:
+def _list_ticks(record: SweepRecord, parameter: str, own: Sequence[str]) -> list[Tick]:
+    """Return a tick for each value. It says if that is the current one, or never fails over."""
+    values = list(dict.fromkeys(point.values[parameter] for point in record.points))
+    if own:
+        labels = _require_one_each(own, values, "tick")
+        return [Tick(value, label) for value, label in zip(values, labels, strict=True)]
+
+    ticks = []
+    for value in values:
+        remarks = []
+        if value == record.current.get(parameter):
+            remarks.append("(current)")
+        if all(point.stays_down for point in record.points if point.values[parameter] == value):
+            remarks.append(NO_FAILOVER)
+        ticks.append(Tick(value, value, remarks))
+    return ticks
+
+
+def _set_y_axis(ax: Axes, record: SweepRecord, metric: Metric, headroom: float) -> None:
+    """Set the ticks and the heading in the unit of the labels. The data keep the metric's unit."""
     from matplotlib.ticker import MaxNLocator
 
+    values = [point.estimates[metric] for point in record.points if metric in point.estimates]
     largest = max(value.estimate for value in values)
     highest = max(largest, *(value.high or 0.0 for value in values))
-    top = 1.25 * min(highest, _MAX_HEADROOM * largest or highest) or 1.0
-    ticks = MaxNLocator(6, steps=[1, 2, 5, 10]).tick_values(0, top * scale.factor)
-    ax.set_yticks([tick / scale.factor for tick in ticks], [*map(format_tick, ticks)])
-    ax.set_ylim(0, top)
-    ax.set_ylabel(name_with_unit(metric, _UNIT_WORDS.get(scale.unit, scale.unit)))
+    amounts = record.format_of(metric)
+    top = amounts.factor * headroom * min(highest, _MAX_HEADROOM * largest or highest) or 1.0
+
+    ticks = [float(tick) for tick in MaxNLocator(5, steps=[1, 2, 5, 10]).tick_values(0, top)]
+    if amounts.unit == "%":
+        ticks = [tick for tick in ticks if tick <= 100]
+    per_unit = 1.0 if amounts.unit == "%" else 1 / amounts.factor
+    ax.set_yticks([tick * per_unit for tick in ticks], [format_tick(tick) for tick in ticks])
+    ax.set_ylim(0, top * per_unit)
+
+    ax.set_ylabel(name_panel(amounts))
     ax.grid(True, axis="y")
+    ax.spines["left"].set_visible(False)
+    ax.tick_params(axis="y", length=0)
+
+
+def name_panel(amounts: AmountFormat) -> str:
+    """Name a metric and its unit: ``Downtime, minutes a year``."""
+    metric = amounts.metric
+    name = capitalise_first(name_briefly(metric))
+    if metric.name == metric.number:
+        return name  # It includes the unit.
+
+    unit = _UNIT_WORDS.get(amounts.unit, amounts.unit)
+    period = " a year" if metric.total.number.endswith("_per_year") else ""
+    return f"{name}, {unit}{period}" if unit else f"{name}{period}"
+
+
+# Lines --------------------------------------------------------------------------------------------
 
 
 def _draw_lines(
-    ax: Axes, curves: Sequence[dict[float, Interval]], metric: Metric, *, is_joined: bool
-) -> list[Artist]:
-    """Draw each curve with its error bars, and return the handles for the legend."""
+    ax: Axes,
+    record: SweepRecord,
+    lines: Sequence[Line],
+    metric: Metric,
+    positions: Mapping[str, float],
+    is_joined: bool,
+) -> list[_Curve]:
     from matplotlib.transforms import offset_copy
 
-    handles: list[Artist] = []
-    size = 0.6 * em(ax)
-    for number, curve in enumerate(curves):
-        colour, dashes = _choose_style(number, len(curves), metric)
-        shift = (number - (len(curves) - 1) / 2) * _SHIFT_EMS * em(ax)
-        shifted = offset_copy(ax.transData, ax.get_figure(root=True), shift, 0, "points")
-        style = {
-            "color": colour,
-            "transform": shifted,
-            "marker": MARKERS[number],
-            "markersize": size,
+    figure = ax.get_figure(root=True)
+    colours = _choose_colours(record, lines, metric)
+    curves = []
+    for number, line in enumerate(lines):
+        points = [point for point in line.points if metric in point.estimates]
+        points.sort(key=lambda point: positions[line.value_of(point)])
+        xs = [positions[line.value_of(point)] for point in points]
+        values = [to_display(point.estimates[metric], metric) for point in points]
+
+        shift = (number - (len(lines) - 1) / 2) * _SHIFT_EMS * em(ax)
+        style: dict[str, Any] = {
+            "color": colours[number],
+            "transform": offset_copy(ax.transData, figure, shift, 0, "points"),
         }
-        xs = sorted(curve)
-        if not is_joined and len(curves) == 1:
-            ax.bar(xs, [curve[x].estimate for x in xs], 0.45, color=colour, alpha=0.3)
-            ax.set_xlim(-0.6, ax.get_xticks()[-1] + 0.6)
-        handles += ax.plot(xs, [curve[x].estimate for x in xs], linewidth=size / 4,
-                           linestyle=dashes if is_joined else "none", clip_on=False, gid="curve",
-                           **style)  # type: ignore[arg-type]  # fmt: skip
-        for x, value in curve.items():
-            if value.low is not None and value.high is not None:
-                ax.plot([x, x], [value.low, value.high], color=colour, transform=shifted,
-                        marker="_", markersize=size, linewidth=size / 6,
-                        gid="interval")  # fmt: skip
-                mark_clipped(ax, x, value.high, colour, transform=shifted)
+        for x, value in zip(xs, values, strict=True):
+            _draw_interval(ax, x, value, style)
+
+        style |= {"marker": MARKERS[number], "markersize": 0.7 * em(ax), "clip_on": False}
+        (artist,) = ax.plot(
+            xs,
+            [value.estimate for value in values],
+            linewidth=0.15 * em(ax),
+            linestyle=series_style(number)[1] if is_joined else "none",
+            gid="curve",
+            **style,
+        )
+        for x, value in zip(xs, values, strict=True):
             if _is_rough(value):
-                ax.plot([x], [value.estimate], markerfacecolor="white", clip_on=False,
-                        zorder=3, **style)  # type: ignore[arg-type]  # fmt: skip
-    return handles
+                ax.plot([x], [value.estimate], markerfacecolor="white", zorder=3, **style)
+        curves.append(_Curve(points, artist))
+    return curves
 
 
-def _choose_style(number: int, count: int, metric: Metric) -> tuple[str, Any]:
-    """Return the colour and the dashes of one of ``count`` lines."""
-    return series_style(number) if count > 1 else (harm_colour(metric.total.number), "-")
+def _draw_interval(ax: Axes, x: float, value: Interval, style: Mapping[str, Any]) -> None:
+    if value.low is None or value.high is None:
+        return
+    ax.plot(
+        [x, x],
+        [value.low, value.high],
+        alpha=0.25,
+        linewidth=0.55 * em(ax),
+        solid_capstyle="butt",
+        gid="interval",
+        **style,
+    )
+    mark_clipped(ax, x, value.high, style["color"], transform=style["transform"], alpha=0.5)
 
 
-def _locate_points(
-    lines: Sequence[Sequence[DesignSummary]],
-    names: frozenset[str],
-    x_parameter: str,
-    positions: Mapping[str, float],
-) -> list[tuple[int, float]]:
-    """Return the index of the line and the x position of each named point."""
-    return [
-        (number, positions[swept_values(point.design)[x_parameter]])
-        for number, line in enumerate(lines)
-        for point in line
-        if point.design in names
-    ]
+def _choose_colours(record: SweepRecord, lines: Sequence[Line], metric: Metric) -> list[str]:
+    """Give the line through the reference the colour of its harm, and the others neutral ones."""
+    if len(lines) > _MAX_LABELLED_LINES:
+        return [series_style(number)[0] for number in range(len(lines))]
+
+    main = harm_colour(metric.total.number)
+    if main == palette.INK and len(lines) > 1:
+        main = palette.DESIGNS[0]  # Black means the second line, in every panel.
+    neutral = [palette.INK, palette.MUTED, palette.BASELINE]
+    return [main if record.reference in line.points else neutral.pop(0) for line in lines]
 
 
-def _label_ticks(values: Sequence[str], current: str | None, own: Sequence[str]) -> Sequence[str]:
-    """Return the user's label for each value, or else the values with the current one marked."""
-    if own:
-        return _require_one_each(own, values, "tick")
-    marked = (f"{value}\n(current)" if value == current else value for value in values)
-    return [label.replace(", ", ",\n") for label in marked]
+def _is_rough(value: Interval) -> bool:
+    return not value.has_mean or value.p_any_high is not None
 
 
-def _label_lines(
-    lines: Sequence[Sequence[DesignSummary]],
-    x_parameter: str,
-    text: CurveText,
-    current: Mapping[str, str],
-) -> Sequence[str]:
-    """Return the labels of the legend; none if the figure has no legend."""
-    generated = [_legend_label(line[0], x_parameter, text, current) for line in lines]
+# Labels -------------------------------------------------------------------------------------------
+
+
+def _label_lines(record: SweepRecord, lines: Sequence[Line], text: CurveText) -> Sequence[str]:
+    """Return the label of each line; none if the figure needs none."""
+    generated = []
+    for line in lines:
+        parts = []
+        for name, value in line.conditions.items():
+            remark = " (current)" if record.current.get(name) == value else ""
+            parts.append(f"{text.names[name]}: {value}{remark}")
+        generated.append(", ".join(parts))
+
     if text.legend is None:
         return generated if len(lines) > 1 else []
     return _require_one_each(text.legend, generated, "legend") if any(text.legend) else []
@@ -276,25 +301,56 @@ def _require_one_each(labels: Sequence[str], replaced: Sequence[str], kind: str)
     return labels
 
 
-def _legend_label(
-    point: DesignSummary, x_parameter: str, text: CurveText, current: Mapping[str, str]
-) -> str:
-    return ", ".join(
-        f"{text.names[key]}: {value}" + " (current)" * (current.get(key) == value)
-        for key, value in swept_values(point.design).items()
-        if key != x_parameter
+def _has_room(
+    panels: Sequence[Axes], curves: Sequence[Sequence[_Curve]], labels: Sequence[str]
+) -> bool:
+    """Return whether some panel can label all its lines, even after a footnote has shrunk it."""
+    return any(
+        LabelPlacer(panel).can_label_lines([curve.artist for curve in drawn], labels)
+        for panel, drawn in zip(panels, curves, strict=True)
     )
 
 
-def _is_rough(value: Interval) -> bool:
-    return not value.has_mean or value.p_any_high is not None
+def _label_points(
+    placer: LabelPlacer,
+    curves: Sequence[_Curve],
+    amounts: AmountFormat,
+    text: CurveText,
+    ticks: Sequence[Tick],
+    x_parameter: str,
+) -> None:
+    """Write the estimates beside their points, where there is room."""
+    said_by_tick = {tick.value for tick in ticks if NO_FAILOVER in tick.remarks or text.x_ticks}
+
+    labels = []
+    for curve in curves:
+        for index, point in enumerate(curve.points):
+            label = str(amounts.estimate(point.estimates[amounts.metric]))
+            if label == NONE_SEEN:
+                label = text.zero
+            is_warning = point.stays_down and point.values[x_parameter] not in said_by_tick
+            if is_warning:
+                label += f",\n{NO_FAILOVER}"
+            is_needed = is_warning or point.name in text.named_points
+            labels.append((is_needed, curve.artist, index, label))
+
+    for is_needed, artist, index, label in sorted(labels, key=lambda each: not each[0]):
+        if is_needed or len(curves) <= _MAX_LABELLED_LINES:
+            placer.label_point(artist, index, label)
 
 
-def _footnote(values: Sequence[Interval], panels: Sequence[Axes]) -> str:
-    is_clipped = any(line.get_gid() == "clipped" for panel in panels for line in panel.lines)
-    notes = {
-        "Error bars: 95 % CI.": True,
-        "Arrow: the interval extends beyond the axis.": is_clipped,
-        "Hollow: a rough estimate, from few events.": any(map(_is_rough, values)),
-    }
-    return " ".join(note for note, applies in notes.items() if applies)
+def _compose_footnote(
+    record: SweepRecord, panels: Sequence[Axes], metrics: Sequence[Metric], text: CurveText
+) -> str:
+    if text.footnote is not None:
+        return text.footnote
+
+    values = [p.estimates[m] for p in record.points for m in metrics if m in p.estimates]
+    notes = ["Pale bars: 95 % CI."]
+    if any(line.get_gid() == "clipped" for panel in panels for line in panel.lines):
+        notes.append("Arrow: it extends further.")
+    if any(map(_is_rough, values)):
+        notes.append("Hollow: rough.")
+    if any(point.stays_down for point in record.points):
+        notes.append(f"No failover: none within {FAILOVER_LIMIT} when {record.dead_host} dies.")
+    return " ".join([*notes, *text.definitions, text.sample])

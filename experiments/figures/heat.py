@@ -3,127 +3,152 @@
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
-from typing import TYPE_CHECKING, Any, Final, NamedTuple
+from typing import TYPE_CHECKING, Any, Final
 
 import numpy as np
 
-from sengu.experiments.figures.labels import (
-    describe_summaries,
-    interval_note,
-    set_footnote,
-    set_heading,
-)
-from sengu.experiments.figures.metrics_table import collect_intervals
+from sengu.experiments.figures.curve import NO_FAILOVER, name_panel
+from sengu.experiments.figures.labels import set_footnote, set_heading
 from sengu.experiments.figures.palette import PALE, WHITE, text_colour
 from sengu.experiments.figures.picture import NotDrawable
 from sengu.experiments.figures.size import em
 from sengu.experiments.figures.style import figure_style, harm_colour
-from sengu.experiments.results.wording import choose_formatter
-from sengu.experiments.spec.phrases import join_words
-from sengu.experiments.study.analysis.sweep import swept_values
 
 if TYPE_CHECKING:
     from matplotlib.axes import Axes
 
-    from sengu.experiments.results.statistics.interval import Interval
-    from sengu.experiments.results.summary import DesignSummary
+    from sengu.experiments.results.amounts import AmountFormat
+    from sengu.experiments.results.metrics import Metric
+    from sengu.experiments.study.analysis.sweep_record import SweepPoint, SweepRecord
 
 _MAX_WITH_BOUNDS: Final = 6
 """The maximum number of rows or columns at which a cell has room for its interval."""
 
-
-class _Grid(NamedTuple):
-    """The parameters on the two axes, their values, and the estimates by (y value, x value)."""
-
-    x: str
-    y: str
-    columns: list[str]
-    rows: list[str]
-    cells: dict[tuple[str, str], Interval]
+_Cell = tuple[int, int]
+"""The index of a row, and that of a column."""
 
 
 def plot_heat(
-    summaries: Sequence[DesignSummary],
+    record: SweepRecord,
     ax: Axes,
+    metric: Metric,
     *,
     title: str,
-    metric: str = "unserved_minutes_per_year",
+    subtitle: str = "",
     names: Mapping[str, str] | None = None,
-    seed: int | None = None,
+    sample: str = "",
 ) -> Axes:
     """Draw a cell for each point of a sweep over two parameters; darker is worse.
 
     The colour scale is logarithmic if the estimates span more than a decade.
 
     Args:
-        summaries: the points of the sweep, named ``name=value, name=value``.
+        record: the sweep.
         ax: the axes to draw on, which are also returned.
-        title: the title, which should state the result.
-        metric: a key of `DesignSummary.numbers`.
+        metric: the metric to draw.
+        title, subtitle: the result, and its main condition.
         names: the parameters in words.
-        seed: the seed of the study, for the subtitle.
+        sample: what was simulated, for the footnote.
 
     Raises:
-        NotDrawable: if the points do not vary two parameters, or lack the metric.
+        NotDrawable: if a point lacks the metric.
     """
-    grid = _build_grid(summaries, metric)
+    x, y = record.parameters
+    names = names or {x: x, y: y}
+    for point in record.points:
+        if metric not in point.estimates:
+            raise NotDrawable(f"{point.name} has no value for {metric.word}")
+
+    columns = list(dict.fromkeys(point.values[x] for point in record.points))
+    rows = list(dict.fromkeys(point.values[y] for point in record.points))
+    cells = {
+        (rows.index(point.values[y]), columns.index(point.values[x])): point
+        for point in record.points
+    }
+    amounts = record.format_of(metric)
+
     with figure_style(em(ax)):
-        _draw_cells(ax, grid, metric)
-        ax.set_xticks(range(len(grid.columns)), grid.columns)
-        ax.set_yticks(range(len(grid.rows)), grid.rows)
+        fills = _shade_cells(ax, cells, metric, shape=(len(rows), len(columns)))
+        has_bounds = max(len(rows), len(columns)) <= _MAX_WITH_BOUNDS
+        for cell, point in cells.items():
+            _label_cell(ax, cell, point, amounts, text_colour(fills[cell]), has_bounds=has_bounds)
+
+        ax.set_xticks(range(len(columns)), _mark_current(columns, record.current.get(x)))
+        ax.set_yticks(range(len(rows)), _mark_current(rows, record.current.get(y)))
         ax.tick_params(length=0, labelsize=em(ax))
-        ax.set_xlabel(names[grid.x] if names else grid.x)
-        ax.set_ylabel(names[grid.y] if names else grid.y)
+        ax.set_xlabel(names[x])
+        ax.set_ylabel(f"{name_panel(amounts)}. Rows: {names[y]}")
         ax.spines[:].set_visible(False)
-        set_heading(ax, title, describe_summaries(summaries, seed))
-        note = interval_note("Below each estimate", grid.cells.values())
-        pairing = "All cells are simulated with the same fault sequence (common random numbers)."
-        set_footnote(ax, f"Darker is worse. {pairing} {note}")
+
+        set_heading(ax, title, subtitle)
+        legend = "In brackets: 95 % CI." if has_bounds else "~: rough. ?: too few years."
+        set_footnote(ax, f"Darker is worse. {legend} {sample}")
     return ax
 
 
-def _build_grid(summaries: Sequence[DesignSummary], metric: str) -> _Grid:
-    if len({summary.profile for summary in summaries}) > 1:
-        raise NotDrawable("a heat map needs a single profile; select one with --profile")
-    varied = [swept_values(summary.design) for summary in summaries]
-    names = sorted({tuple(values) for values in varied})
-    if len(names) != 1 or len(names[0]) != 2:
-        present = join_words(list(names[0])) if len(names) == 1 and names[0] else "none"
-        raise NotDrawable(f"a heat map needs a sweep over two parameters (swept here: {present})")
-    x, y = names[0]
-    columns, rows = ([*dict.fromkeys(values[name] for values in varied)] for name in (x, y))
-    positions = [(values[y], values[x]) for values in varied]
-    cells = dict(zip(positions, collect_intervals(summaries, metric), strict=True))
-    return _Grid(x, y, columns, rows, cells)
+def _mark_current(values: Sequence[str], current: str | None) -> list[str]:
+    return [f"{value}\n(current)" if value == current else value for value in values]
 
 
-def _draw_cells(ax: Axes, grid: _Grid, metric: str) -> None:
+def _shade_cells(
+    ax: Axes, cells: Mapping[_Cell, SweepPoint], metric: Metric, shape: tuple[int, int]
+) -> dict[_Cell, str]:
+    """Draw the grid, and return the colour of each cell."""
     from matplotlib.colors import LinearSegmentedColormap, LogNorm, Normalize, to_hex
 
-    estimates = np.zeros((len(grid.rows), len(grid.columns)))
-    for (row, column), value in grid.cells.items():
-        # Without a valid estimate, a colour would only show noise.
-        estimates[grid.rows.index(row), grid.columns.index(column)] = value.estimate * (
-            not value.needed
-        )
+    estimates = np.zeros(shape)
+    for cell, point in cells.items():
+        value = point.estimates[metric]
+        if not value.needed:  # Without a valid estimate, a colour would only show noise.
+            estimates[cell] = value.estimate
+
     positive = estimates[estimates > 0]
     low, high = (float(positive.min()), float(positive.max())) if positive.size else (0.1, 1.0)
     norm = LogNorm(low / 2, high) if high > 10 * low else Normalize(0, high)
-    shades = LinearSegmentedColormap.from_list("", [WHITE, harm_colour(metric)])
+    shades = LinearSegmentedColormap.from_list("", [WHITE, harm_colour(metric.number)])
     colours = shades.with_extremes(bad=PALE)
+
     ax.imshow(np.ma.masked_equal(estimates, 0), cmap=colours, norm=norm, aspect="auto")
-    ax.hlines(np.arange(len(grid.rows)) - 0.5, *ax.get_xlim(), color=WHITE, linewidth=3)
-    ax.vlines(np.arange(len(grid.columns)) - 0.5, *ax.get_ylim(), color=WHITE, linewidth=3)
-    for (row, column), value in grid.cells.items():
-        x, y = grid.columns.index(column), grid.rows.index(row)
-        fill = to_hex(colours(float(norm(estimates[y, x])))) if estimates[y, x] else PALE
-        text: dict[str, Any] = {"ha": "center", "color": text_colour(fill)}
-        estimate, bounds = value.text_parts(choose_formatter(metric), brief=True)
-        if max(estimates.shape) > _MAX_WITH_BOUNDS:
-            brief = "?" if value.needed else "~" * value.thin + estimate
-            ax.text(x, y, brief if value.estimate else "none", va="center", size="small", **text)
-            continue
-        ax.annotate(estimate, (x, y), (0, 2), textcoords="offset points", va="bottom",
-                    size="large", weight="bold", **text)  # fmt: skip
-        ax.annotate(bounds, (x, y), (0, -2), textcoords="offset points", va="top", size="small",
-                    **text)  # fmt: skip
+    ax.hlines(np.arange(shape[0]) - 0.5, *ax.get_xlim(), color=WHITE, linewidth=3)
+    ax.vlines(np.arange(shape[1]) - 0.5, *ax.get_ylim(), color=WHITE, linewidth=3)
+    return {
+        cell: to_hex(colours(float(norm(estimates[cell])))) if estimates[cell] else PALE
+        for cell in cells
+    }
+
+
+def _label_cell(
+    ax: Axes,
+    cell: _Cell,
+    point: SweepPoint,
+    amounts: AmountFormat,
+    colour: str,
+    *,
+    has_bounds: bool,
+) -> None:
+    row, column = cell
+    value = point.estimates[amounts.metric]
+    estimate = str(amounts.estimate(value))
+    style: dict[str, Any] = {"ha": "center", "color": colour}
+
+    if not has_bounds:
+        if value.needed:
+            estimate = "?"
+        elif not value.estimate:
+            estimate = "none"
+        elif value.is_rough:
+            estimate = f"~{estimate}"
+        if point.stays_down:
+            estimate += f"\n{NO_FAILOVER}"
+        ax.text(column, row, estimate, va="center", size="small", **style)
+        return
+
+    remarks = ["rough"] if value.is_rough and value.estimate else []
+    remarks += filter(None, [amounts.bounds(value)])
+    below = [f"({', '.join(remarks)})"] if remarks else []
+    if point.stays_down:
+        below.append(NO_FAILOVER)
+
+    style["textcoords"] = "offset points"
+    ax.annotate(estimate, (column, row), (0, 2), va="bottom", size="large", weight="bold", **style)
+    ax.annotate("\n".join(below), (column, row), (0, -2), va="top", size="small", **style)

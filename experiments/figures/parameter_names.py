@@ -8,7 +8,7 @@ from typing import Any, Final
 
 from sengu.experiments.results.wording import cause_label
 from sengu.experiments.spec.phrases import capitalise_first
-from sengu.experiments.study.analysis.sweep import find_swept_paths
+from sengu.experiments.study.analysis.sweep import find_swept_paths, parse_numeric_values
 from sengu.models.assembly.systems import SYSTEMS
 
 _OF_FAULT: Final = re.compile(r"([^.]+)\.(every|mtbf|lasts|mttr)(?:\.(\w+))?")
@@ -61,11 +61,25 @@ def name_swept(document: Mapping[str, Any], keys: Iterable[str]) -> dict[str, st
     return dict(zip(paths, name_distinctly(paths.values()), strict=True))
 
 
-def name_with_value(name: str, value: str) -> str:
-    """Join a setting's name and its value: ``Sentinel quorum 2``. A word needs quotation marks."""
+def list_subjects(name: str, old: str, new: str) -> list[str]:
+    """Return ever shorter ways to name a setting's new value, as the subject of a sentence."""
+    if not new[:1].isdigit():
+        return [f"Setting {as_noun(name)} to {new}"]
+    if name == _PHRASES["swaps.every"]:
+        return [f"Switching every {new}"]
+
+    plain = f"{name} {new}"
+    noun, of, owner = name.partition(" of ")
     if name in _PHRASES.values():
-        name = capitalise_first(name)
-    return f"{name} {value}" if value[:1].isdigit() else f"“{name}: {value}”"
+        plain = capitalise_first(plain)
+    elif of:
+        plain = capitalise_first(f"{noun} {new} of {owner}")
+
+    numbers = parse_numeric_values([old, new])
+    if numbers is None or name.endswith("version"):
+        return [plain]
+    verb = "Increasing" if numbers[1] > numbers[0] else "Reducing"
+    return [f"{verb} {as_noun(name)} to {new}", plain]
 
 
 def as_noun(name: str) -> str:

@@ -1,87 +1,198 @@
-"""The values that are printed beside the points of a curve."""
+"""Place the labels of a curve's points and lines where they cover nothing."""
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
-from typing import TYPE_CHECKING, Final
+from collections.abc import Iterator, Sequence
+from itertools import product
+from typing import TYPE_CHECKING, Final, Literal, NamedTuple
 
-from sengu.experiments.figures.size import em, is_narrow
+import numpy as np
+
+from sengu.experiments.figures.labels import wrap_text
+from sengu.experiments.figures.size import SMALL, em, figure_dpi
 
 if TYPE_CHECKING:
     from matplotlib.axes import Axes
+    from matplotlib.lines import Line2D
     from matplotlib.text import Annotation
     from matplotlib.transforms import Bbox
 
-    from sengu.experiments.results.scale import Scale
-    from sengu.experiments.results.statistics.interval import Interval
 
-_SIDES: Final = {
-    "above": (0.0, 0.4, "center", "bottom"),
-    "below": (0.0, -0.4, "center", "top"),
-    "right": (0.9, 0.1, "left", "bottom"),
-    "left": (-0.9, 0.1, "right", "bottom"),
-}
-"""The offset of a label from its anchor in ems, and its alignment."""
+class _Side(NamedTuple):
+    """The offset of a label from its point in ems, and its alignment."""
 
-_MAX_POINTS: Final = 8
-"""Heuristic: a label at each point would crowd a longer curve."""
+    right_ems: float
+    up_ems: float
+    horizontal: Literal["left", "center", "right"]
+    vertical: Literal["bottom", "center", "top"]
 
 
-def label_points(
-    ax: Axes,
-    curves: Sequence[Mapping[float, Interval]],
-    colours: Sequence[str],
-    scale: Scale,
-    zero: str,
-    named: Sequence[tuple[int, float]],
-) -> None:
-    """Print the estimates of the ``named`` points, and of the others where there is room.
+_BESIDE: Final = (
+    _Side(0.6, 0.0, "left", "center"),
+    _Side(0.55, 0.2, "left", "bottom"),
+    _Side(0.55, -0.2, "left", "top"),
+    _Side(-0.6, 0.0, "right", "center"),
+    _Side(-0.55, 0.2, "right", "bottom"),
+    _Side(-0.55, -0.2, "right", "top"),
+    _Side(0.55, 0.7, "left", "bottom"),
+    _Side(0.0, 0.6, "center", "bottom"),
+    _Side(0.0, -0.6, "center", "top"),
+    _Side(1.2, 0.0, "left", "center"),
+    _Side(1.2, 0.3, "left", "bottom"),
+    _Side(1.2, -0.3, "left", "top"),
+)
+"""The places of a value, in the order in which they are tried."""
 
-    A point is the index of its curve and its x position. ``zero`` is the label for no event.
-    """
-    points = [(number, x) for number, curve in enumerate(curves) for x in curve]
-    if len(curves) > 2 or is_narrow(ax) or max(map(len, curves)) > _MAX_POINTS:
-        points = [point for point in points if point in named]
-    taken = [_measure_bar(ax, x, value) for curve in curves for x, value in curve.items()]
-    for number, x in sorted(points, key=lambda point: point not in named):
-        value = curves[number][x]
-        if value.needed:
-            continue
-        text = scale.text(value.estimate) if value.estimate else zero
-        is_highest = all(curve.get(x, value).estimate <= value.estimate for curve in curves)
-        sides = ["above", "below"] if is_highest else ["below", "above"]
-        if (number, x) in named:
-            sides += ["right", "left"]
-        for side in sides:
-            label = _annotate(ax, text, x, value, side, colours[number])
+_LINE_DISTANCES_EMS: Final = (1.6, 2.2, 3.0, 3.8)
+"""The distances of a line's label, which leave room for the value between the two."""
+
+_OVERHANG_EMS: Final = 0.9
+"""How far a label may reach into the margin on the right of its panel."""
+
+_SPARE_EMS: Final = 0.4
+"""The room that `can_label_lines` requires around a label, since the panel may still shrink."""
+
+
+class LabelPlacer:
+    """The occupied places of a panel. Create it after the layout is final."""
+
+    def __init__(self, ax: Axes) -> None:
+        self._ax = ax
+        self._em_px = em(ax) * figure_dpi(ax) / 72
+        self._curves = [line for line in ax.lines if line.get_gid() == "curve"]
+        self._taken: list[Bbox] = []
+        self._values: list[tuple[str, np.ndarray]] = []
+
+        intervals = [line for line in ax.lines if line.get_gid() == "interval"]
+        self._bars = [self._enclose(_to_pixels(line), 0.25) for line in intervals]
+        self._markers = [
+            self._enclose([point], 0.3) for line in self._curves for point in _to_pixels(line)
+        ]
+
+    def label_point(self, line: Line2D, index: int, text: str) -> None:
+        """Write a value beside a point, unless there is no room, or it already stands there."""
+        point = _to_pixels(line)[index]
+        for other_text, other in self._values:
+            if other_text == text and np.hypot(*(point - other)) < 1.5 * self._em_px:
+                return
+
+        # A value on a line or a pale bar is better than none.
+        for may_cross, side in product((False, True), _BESIDE):
+            label = self._annotate(line, index, text, side, weight="bold")
             box = label.get_window_extent()
-            is_inside = ax.bbox.y0 <= box.y0 and box.y1 <= ax.bbox.y1 + box.height / 2
-            if side == "left" or (is_inside and not box.count_overlaps(taken)):
-                taken.append(box)
-                break
+            if self._is_free(box, may_cross=may_cross):
+                if may_cross:
+                    label.set_bbox({"facecolor": "white", "alpha": 0.8, "linewidth": 0, "pad": 0.5})
+                self._taken.append(box)
+                self._values.append((text, point))
+                return
             label.remove()
 
+    def label_lines(self, lines: Sequence[Line2D], texts: Sequence[str]) -> None:
+        """Write a label at each line, if there is room for all of them."""
+        self._place_line_labels(lines, texts, spare_px=0.0)
 
-def _measure_bar(ax: Axes, x: float, value: Interval) -> Bbox:
-    """Return the extent of an error bar in pixels."""
-    from matplotlib.transforms import Bbox
+    def can_label_lines(self, lines: Sequence[Line2D], texts: Sequence[str]) -> bool:
+        """Return whether `label_lines` has room to spare. Nothing is drawn."""
+        labels = self._place_line_labels(lines, texts, spare_px=_SPARE_EMS * self._em_px)
+        self._remove(labels)
+        return bool(labels)
 
-    ends = [(x, value.low or value.estimate), (x, value.high or value.estimate)]
-    return Bbox(ax.transData.transform(ends)).padded(1)
+    def _place_line_labels(
+        self, lines: Sequence[Line2D], texts: Sequence[str], spare_px: float
+    ) -> list[Annotation]:
+        labels: list[Annotation] = []
+        for line, text in zip(lines, texts, strict=True):
+            wrapped = "\n".join(wrap_text(text, 0.8 * self._ax.bbox.width, self._ax, SMALL))
+            label = self._place_line_label(line, wrapped, spare_px)
+            if label is None:
+                self._remove(labels)
+                return []
+            labels.append(label)
+        return labels
+
+    def _place_line_label(self, line: Line2D, text: str, spare_px: float) -> Annotation | None:
+        for index, side in self._list_line_places(line):
+            label = self._annotate(line, index, text, side, size="small")
+            box = label.get_window_extent()
+            padded = box.expanded(1, 1 + 2 * spare_px / box.height)
+            if self._is_free(padded, may_cross=False) and self._is_nearest(line, index, box):
+                self._taken.append(box)
+                return label
+            label.remove()
+        return None
+
+    def _list_line_places(self, line: Line2D) -> Iterator[tuple[int, _Side]]:
+        indices = range(len(_to_pixels(line)))
+        for distance, index in product(_LINE_DISTANCES_EMS, indices):
+            for right_ems, horizontal in ((-0.4, "left"), (0.4, "right")):
+                yield index, _Side(right_ems, distance, horizontal, "bottom")  # type: ignore[arg-type]
+                yield index, _Side(right_ems, -distance, horizontal, "top")  # type: ignore[arg-type]
+
+    def _is_nearest(self, line: Line2D, index: int, box: Bbox) -> bool:
+        """Return whether a label is clearly nearer to its own line than to any other."""
+        x, y = _to_pixels(line)[index]
+        middle = (box.y0 + box.y1) / 2
+        for other in self._curves:
+            points = _to_pixels(other)
+            if other is line or not len(points):
+                continue
+            other_y = np.interp(x, points[:, 0], points[:, 1])
+            if abs(other_y - middle) < abs(y - middle) + 1.5 * self._em_px:
+                return False
+        return True
+
+    def _is_free(self, box: Bbox, *, may_cross: bool) -> bool:
+        panel = self._ax.bbox
+        right = box.x1 - _OVERHANG_EMS * self._em_px
+        is_inside = panel.contains(box.x0, box.y0) and panel.contains(max(box.x0, right), box.y1)
+        if not is_inside or box.count_overlaps([*self._taken, *self._markers]):
+            return False
+        if may_cross:
+            return True
+
+        joined = [line for line in self._curves if line.get_linestyle() != "None"]
+        paths = [line.get_path().transformed(line.get_transform()) for line in joined]
+        is_crossed = any(path.intersects_bbox(box, filled=False) for path in paths)
+        return not (is_crossed or box.count_overlaps(self._bars))
+
+    def _annotate(
+        self,
+        line: Line2D,
+        index: int,
+        text: str,
+        side: _Side,
+        weight: str = "normal",
+        size: str = "medium",
+    ) -> Annotation:
+        points = em(self._ax)
+        return self._ax.annotate(
+            text,
+            tuple(np.asarray(line.get_xydata())[index]),
+            (side.right_ems * points, side.up_ems * points),
+            xycoords=line.get_transform(),
+            textcoords="offset points",
+            color=line.get_color(),
+            ha=side.horizontal,
+            va=side.vertical,
+            weight=weight,
+            size=size,
+            in_layout=False,
+            annotation_clip=False,
+        )
+
+    def _remove(self, labels: Sequence[Annotation]) -> None:
+        """Remove the labels that were placed last."""
+        for label in labels:
+            label.remove()
+            self._taken.pop()
+
+    def _enclose(self, points: Sequence[np.ndarray] | np.ndarray, padding_ems: float) -> Bbox:
+        from matplotlib.transforms import Bbox
+
+        corners = [np.min(points, axis=0), np.max(points, axis=0)]
+        return Bbox(corners).padded(padding_ems * self._em_px)
 
 
-def _annotate(ax: Axes, text: str, x: float, value: Interval, side: str, colour: str) -> Annotation:
-    right_ems, up_ems, horizontal, vertical = _SIDES[side]
-    y = {"above": value.high, "below": value.low}.get(side) or value.estimate
-    return ax.annotate(
-        text,
-        (x, y),
-        (right_ems * em(ax), up_ems * em(ax)),
-        textcoords="offset points",
-        color=colour,
-        ha=horizontal,
-        va=vertical,
-        weight="bold",
-        in_layout=False,
-        annotation_clip=False,
-    )
+def _to_pixels(line: Line2D) -> np.ndarray:
+    return line.get_transform().transform(np.reshape(line.get_xydata(), (-1, 2)))

@@ -1,134 +1,230 @@
-"""The title of a sweep's figure: its conclusion, restricted to the metrics that are drawn."""
+"""The title of a sweep's figure: one short claim that the drawn metrics show.
+
+It renders a `SweepRecord`. A claim must hold on every line of the figure; if there is no such
+claim, or it is too long, the title only describes the figure.
+"""
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import replace
+from itertools import product
 from typing import TYPE_CHECKING, Final, NamedTuple
 
-from sengu.experiments.figures.parameter_names import as_noun, name_with_value
-from sengu.experiments.results.formatting import format_percent
-from sengu.experiments.results.metrics import SPLIT_BRAIN_RISK, Metric
+from sengu.experiments.figures.labels import TITLE_COLUMNS
+from sengu.experiments.figures.parameter_names import as_noun, list_subjects
+from sengu.experiments.results.formatting import short_number
+from sengu.experiments.results.metrics import DOWNTIME, SPLIT_BRAIN_RISK, Metric
+from sengu.experiments.results.wrapping import count_columns
 from sengu.experiments.spec.phrases import capitalise_first, join_words
-from sengu.experiments.study.analysis.sweep_conclusion import (
-    bound_change,
-    describe_change,
-    describe_rank,
-    has_small_effect,
-    join_changes,
-    list_best_values,
-    list_conditions,
-)
-from sengu.experiments.study.analysis.sweep_effects import (
-    Effect,
-    Step,
-    list_effects,
-    list_steps,
-    orient,
-)
-from sengu.experiments.study.analysis.sweep_metrics import CONCLUSION_METRICS
+from sengu.experiments.study.analysis.sweep_conclusion import format_bound
+from sengu.experiments.study.analysis.sweep_judging import judge_sweep
+from sengu.experiments.study.analysis.sweep_metrics import FAILOVER_OUTAGE, name_briefly
+from sengu.experiments.study.analysis.sweep_record import FOUR_HARMS, bound_share
 
 if TYPE_CHECKING:
-    from sengu.experiments.study.analysis.sweep_changes import Change, SweptPoints
+    from sengu.experiments.study.analysis.sweep_changes import SweptPoints
+    from sengu.experiments.study.analysis.sweep_record import Line, Pair, Shift, SweepRecord
 
 _MAX_FACTOR: Final = 100
-"""Heuristic: the largest ratio to print; above it, the two values are printed instead."""
+"""Heuristic: a larger ratio says more about the sample than about the design."""
 
-_MAX_LENGTH: Final = 225
-"""Heuristic: the number of characters that fit into a title's lines."""
+_MAX_BOUND_SHARE: Final = 0.25
+"""Heuristic: a wider bound of a change does not show that a setting hardly matters."""
 
 
 class SweepTitle(NamedTuple):
-    """A title, and the names of the points that it compares."""
+    """A title, the condition that its subtitle should state, and the points that it compares."""
 
     text: str
+    condition: str = ""
     points: frozenset[str] = frozenset()
+
+
+class _Claim(NamedTuple):
+    """The step between two values, with the shifts that it has on every line.
+
+    ``pairs`` are that step on each line; ``pair`` is the first, with only the common shifts.
+    """
+
+    line: Line
+    pair: Pair
+    pairs: Sequence[Pair]
 
 
 def compose_title(
     sweep: SweptPoints, metrics: Sequence[Metric], words: Mapping[str, str], axis: str = ""
 ) -> SweepTitle:
-    """Return the title for some metrics; ``words`` names each parameter.
+    """Return `render_title` for the record of some points."""
+    return render_title(judge_sweep(sweep, metrics), metrics, words, axis)
 
-    If nothing has an effect, the title is about the parameter on the ``axis``, or else about all.
+
+def render_title(
+    record: SweepRecord, metrics: Sequence[Metric], words: Mapping[str, str], axis: str = ""
+) -> SweepTitle:
+    """Return the title of a figure of these metrics; ``words`` names each parameter.
+
+    A claim about the parameter on the ``axis`` takes precedence.
     """
-    effects = _restrict(list_effects(sweep, [*metrics, *CONCLUSION_METRICS]), metrics)
-    effects = effects or _restrict(list_effects(sweep, metrics), metrics)
-    if not effects:
-        return SweepTitle(
-            _describe_no_effect(sweep, metrics, words, [axis] if axis else sweep.names)
-        )
-    sentences: list[str] = []
-    points: set[str] = set()
-    for effect in effects:
-        room = _MAX_LENGTH - len(". ".join(sentences))
-        wordings = _list_wordings(sweep, effect, words)
-        fitting = [text for text in wordings if len(text) <= room]
-        if fitting or not sentences:
-            sentences.append(fitting[0] if fitting else wordings[-1])
-            points |= {point.design for step in effect.steps for point in (step.start, step.end)}
-    return SweepTitle(". ".join(sentences), frozenset(points))
+    main_lines = sorted(record.main_lines, key=lambda line: line.parameter != axis)
+    for line in main_lines:
+        claim = _find_claim(record, line, metrics)
+        if claim is None:
+            continue
+        if text := _choose_fitting(_list_wordings(claim, words[line.parameter])):
+            points = {point.name for pair in claim.pairs for point in (pair.start, pair.end)}
+            condition = _describe_condition(record, claim, metrics)
+            return SweepTitle(text=text, condition=condition, points=frozenset(points))
+
+    names = [axis] if axis else record.parameters
+    wordings = _list_descriptions(record, metrics, words, names)
+    return SweepTitle(_choose_fitting(wordings) or capitalise_first(name_briefly(metrics[0])))
 
 
-def _restrict(effects: Sequence[Effect], metrics: Sequence[Metric]) -> list[Effect]:
-    """Return the effects and steps that show in these metrics."""
-    restricted = []
-    for effect in effects:
-        steps = (step.restrict_to(metrics) for step in effect.steps)
-        if visible := [step for step in steps if step.effects]:
-            restricted.append(effect._replace(steps=visible))
-    return restricted
+def _choose_fitting(wordings: Iterator[str]) -> str:
+    return next((text for text in wordings if count_columns(text) <= TITLE_COLUMNS), "")
 
 
-def _list_wordings(sweep: SweptPoints, effect: Effect, words: Mapping[str, str]) -> list[str]:
-    """Return ever shorter sentences on an effect. Without a best value, they read left to right."""
-    name = words[effect.name]
-    others = list_conditions(sweep, effect.steps[0].start, effect.name).items()
-    condition = ", ".join(f"{words[key]}: {value}" for key, value in others)
-    condition = condition and f" ({condition})"
-    if effect.best and not effect.best.are_all:
-        subject = name_with_value(name, list_best_values(sweep, effect.name, effect.best))
-        verdict = f"{subject} {describe_rank(effect.best)}{condition}"
-        any_recovers = not all(map(sweep.stays_down, sweep.summaries))
-        if any_recovers and all(map(sweep.stays_down, effect.best.points)):
-            verdict += ", but does not fail over in time"
-        clauses = [_describe_step(sweep, step) for step in effect.steps]
-        return [f"{verdict}: {'; '.join(clauses)}", f"{verdict}: {clauses[0]}", verdict]
-    main, *rest = (orient(sweep, step) for step in effect.steps)
-    first, last = main.values
-    changes = capitalise_first(join_changes(sweep, main.effects, _describe_ratio))
-    lead = f"{changes} as {as_noun(name)} goes from {first} to {last}{condition}"
-    return ["; ".join([lead, *(_describe_step(sweep, step) for step in rest)]), lead]
+# The claim ----------------------------------------------------------------------------------------
 
 
-def _describe_step(sweep: SweptPoints, step: Step) -> str:
-    first, last = step.values
-    return f"from {first} to {last}, {join_changes(sweep, step.effects, _describe_ratio)}"
+def _find_claim(record: SweepRecord, line: Line, metrics: Sequence[Metric]) -> _Claim | None:
+    """Return the step to the best value if the figure shows it, or else its largest step."""
+    claims = [_generalise(record, line, pair, metrics) for pair in line.pairs]
+    visible = [claim for claim in claims if claim.pair.clear]
+    for claim in visible:
+        if line.to_best is not None and claim.pair.end is line.to_best.end:
+            return claim
+    return max(visible, key=lambda claim: claim.pair.size, default=None)
 
 
-def _describe_no_effect(
-    sweep: SweptPoints, metrics: Sequence[Metric], words: Mapping[str, str], names: Sequence[str]
-) -> str:
-    varied = join_words([as_noun(words[name]) for name in names], "or")
-    if bound := bound_change(sweep, list(list_steps(sweep, metrics, names)), metrics[0]):
-        return capitalise_first(f"{metrics[0].name} changes by {bound} with {varied}")
-    verdict = "No significant effect"
-    if has_small_effect(sweep, metrics, names):
-        verdict = "Only a small effect"
-    elif sweep.estimates.has_few_years:
-        verdict = "Too few years to show an effect"
-    return f"{verdict} of {varied} on {join_words([metric.name for metric in metrics], 'or')}"
+def _generalise(record: SweepRecord, line: Line, pair: Pair, metrics: Sequence[Metric]) -> _Claim:
+    """Keep the shifts of a pair that are drawn, and are the same on all lines."""
+    pairs = [parallel for _, parallel in record.list_parallel(line, pair)]
+
+    drawn = list(metrics)
+    if all(other.loses_failover for other in pairs):
+        drawn.append(FAILOVER_OUTAGE)  # The figure labels such a point.
+    elif any(other.start.stays_down or other.end.stays_down for other in pairs):
+        drawn = [metric for metric in drawn if metric != FAILOVER_OUTAGE]
+    common = {
+        metric: pair.shifts[metric]
+        for metric in drawn
+        if metric in pair.shifts
+        if all(other.direction_of(metric) == pair.direction_of(metric) for other in pairs)
+    }
+    return _Claim(line=line, pair=replace(pair, shifts=common), pairs=pairs)
 
 
-def _describe_ratio(sweep: SweptPoints, effect: Change) -> str:
-    """Describe a relative change: ``6-fold``, ``by 40 %``."""
-    before = effect.before.estimate
-    after = effect.after.estimate
-    low, high = sorted((before, after))
+def _list_wordings(claim: _Claim, name: str) -> Iterator[str]:
+    """Yield ever shorter sentences for a claim."""
+    line = claim.line
+    value = line.value_of(claim.pair.end)
+    subjects = list_subjects(name, line.value_of(line.reference), value)
+    predicates = list(_list_predicates(claim))
+    for predicate, subject in product(predicates, subjects):
+        yield f"{subject} {predicate}"
+    for predicate in predicates:
+        yield f"{line.parameter}={value} {predicate}"
+
+
+def _list_predicates(claim: _Claim) -> Iterator[str]:
+    pair = claim.pair
+    lower = _rank([shift for shift in pair.clear if shift.direction == "lower"])
+    higher = _rank([shift for shift in pair.clear if shift.direction == "higher"])
+
+    if pair.loses_failover and FAILOVER_OUTAGE in pair.shifts:
+        gain = f"cuts {name_briefly(lower[0].metric)}, but " if lower else ""
+        yield f"{gain}stops automatic failover"
+        yield f"{gain}stops failover"
+        return
+    if lower and higher:
+        yield f"cuts {name_briefly(lower[0].metric)}, but raises {name_briefly(higher[0].metric)}"
+        return
+
+    verb = "cuts" if lower else "raises"
+    main, *others = lower or higher
+    if others:
+        yield f"{verb} {name_briefly(main.metric)} and {name_briefly(others[0].metric)}"
+    if len(claim.pairs) == 1 and (ratio := _describe_ratio(pair, main.metric)):
+        yield f"{verb} {name_briefly(main.metric)} {ratio}"
+    yield f"{verb} {name_briefly(main.metric)}"
+
+
+def _rank(shifts: Sequence[Shift]) -> list[Shift]:
+    """Put downtime and the split-brain risk first, and otherwise keep the order of the panels."""
+    return sorted(shifts, key=lambda shift: shift.metric.total not in (DOWNTIME, SPLIT_BRAIN_RISK))
+
+
+def _describe_ratio(pair: Pair, metric: Metric) -> str:
+    """Describe a relative change: ``6-fold``, ``by 40 %``; empty if that would mislead."""
+    before = pair.start.estimates[metric]
+    after = pair.end.estimates[metric]
+    low, high = sorted((before.estimate, after.estimate))
+
     # A percentage of a percentage would be ambiguous.
-    is_share = effect.metric.total == SPLIT_BRAIN_RISK or "%" in effect.metric.unit
-    if is_share or high > _MAX_FACTOR * low or not effect.has_reliable_means:
-        return describe_change(sweep, effect)
-    roughly = "roughly " if effect.before.is_rough or effect.after.is_rough else ""
-    if after >= 2 * before:
-        return f"{roughly}{round(high / low)}-fold"
-    return f"by {roughly}{format_percent((high - low) / before)}"
+    is_share = metric.total == SPLIT_BRAIN_RISK or "%" in metric.unit
+    if is_share or high > _MAX_FACTOR * low or not (before.has_mean and after.has_mean):
+        return ""
+    if after.estimate >= 2 * before.estimate:
+        return f"{short_number(high / low)}-fold"
+    return f"by {round(100 * (high - low) / before.estimate)} %"
+
+
+def _describe_condition(record: SweepRecord, claim: _Claim, metrics: Sequence[Metric]) -> str:
+    """Name the value that a claim compares with, and the main thing that the claim omits."""
+    line = claim.line
+    reference = line.value_of(line.reference)
+    comparison = f"Compared with {reference}."
+    if record.current.get(line.parameter) == reference:
+        comparison = f"Compared with the current value, {reference}."
+
+    dependent = [
+        name_briefly(metric)
+        for metric in metrics
+        if len({pair.direction_of(metric) for pair in claim.pairs}) > 1
+    ]
+    if dependent:
+        others = "the other settings" if len(line.conditions) > 1 else "the other setting"
+        return f"{comparison} The effect on {join_words(dependent)} depends on {others}."
+
+    # A title that shows only one side must not hide the other.
+    if not (claim.pair.gains and claim.pair.costs):
+        direction = "higher" if claim.pair.gains else "lower"
+        opposite = [
+            name_briefly(metric)
+            for metric in FOUR_HARMS
+            if all(pair.direction_of(metric) == direction for pair in claim.pairs)
+        ]
+        if opposite:
+            verb = "raises" if claim.pair.gains else "cuts"
+            return f"{comparison} But it {verb} {join_words(opposite)}."
+
+    best = line.best.points if line.best and len(claim.pairs) == 1 else ()
+    if claim.pair.end in best and line.reference not in best and len(best) > 1:
+        tied = [line.value_of(p) for p in line.points if p in best and p is not claim.pair.end]
+        return f"{comparison} It is tied with {join_words(tied)}."
+    return comparison
+
+
+# Without a claim ----------------------------------------------------------------------------------
+
+
+def _list_descriptions(
+    record: SweepRecord, metrics: Sequence[Metric], words: Mapping[str, str], names: Sequence[str]
+) -> Iterator[str]:
+    """Yield ever shorter titles that bound the effect, or only describe the figure."""
+    pairs = [pair for name in names for line in record.lines[name] for pair in line.pairs]
+    is_flat = all(pair.direction_of(metric) == "unclear" for pair in pairs for metric in metrics)
+    share = bound_share(pairs, metrics[0])
+    is_narrow = share is not None and share <= _MAX_BOUND_SHARE
+    bound = format_bound(pairs, metrics[0]) if is_flat and is_narrow else ""
+
+    first = capitalise_first(name_briefly(metrics[0]))
+    drawn = capitalise_first(join_words([name_briefly(metric) for metric in metrics]))
+    for parameters in ([words[name] for name in names], names):
+        if bound and "%" not in metrics[0].unit and metrics[0].total != SPLIT_BRAIN_RISK:
+            varied = join_words([as_noun(parameter) for parameter in parameters], "or")
+            yield f"{first} changes by {bound} with {varied}"
+        yield f"{drawn} by {join_words(parameters)}"
+    yield drawn

@@ -76,7 +76,8 @@ from sengu.experiments.study.analysis.promise import AT_MOST, PERIODS_A_YEAR, Pr
 from sengu.experiments.study.analysis.stages import describe_stuck_clients
 from sengu.experiments.study.analysis.sweep import list_swept_keys
 from sengu.experiments.study.analysis.sweep_changes import SweptPoints
-from sengu.experiments.study.analysis.sweep_conclusion import Conclusion, conclude
+from sengu.experiments.study.analysis.sweep_conclusion import conclude
+from sengu.experiments.study.analysis.sweep_judging import judge_sweep
 from sengu.experiments.study.analysis.sweep_metrics import (
     FALSE_REMOVALS,
     add_sweep_metrics,
@@ -99,6 +100,7 @@ if TYPE_CHECKING:
 
     from sengu.experiments.commands.incidents.replaying import Replay
     from sengu.experiments.commands.incidents.shrinking import Shrunk
+    from sengu.experiments.study.analysis.sweep_record import SweepRecord
 
 
 IncidentLike = Union[str, int, Mapping[str, Any], "pd.Series[Any]", "pd.DataFrame"]
@@ -524,13 +526,15 @@ class Results(AnnualResults):
         return [find_swept_metric(name) for name in self._stored.context.metrics]
 
     @cached_property
-    def _conclusion(self) -> Conclusion:
-        return conclude(self._sweep, self._metrics)
+    def _record(self) -> SweepRecord:
+        return judge_sweep(self._sweep, self._metrics)
 
     @cached_property
     def conclusion(self) -> str:
-        """A sweep's best value and significant effects, in words; empty if it has no effect."""
-        return self._conclusion.text if self._is_sweep else ""
+        """A sweep's best value and clear effects, in words; empty if nothing can be said."""
+        if not self._is_sweep:
+            return ""
+        return " ".join(paragraph.strip() for paragraph in conclude(self._record))
 
     def __repr__(self) -> str:
         summaries = self._stored.estimates.summaries

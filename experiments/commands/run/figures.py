@@ -20,8 +20,10 @@ from sengu.experiments.figures.captions import Captions
 from sengu.experiments.figures.picture import NotDrawable, PlotTarget
 from sengu.experiments.figures.plot_options import PlotOptions
 from sengu.experiments.figures.stored_study import StoredStudy
+from sengu.experiments.results.amounts import NONE_SEEN
 from sengu.experiments.results.estimates import NUMBERS
 from sengu.experiments.results.metrics import (
+    DOWNTIME,
     FAILOVERS_FALSE,
     FAILOVERS_MISSED,
     FAILOVERS_NEEDLESS,
@@ -35,7 +37,14 @@ from sengu.experiments.results.schema import ResultsError
 from sengu.experiments.spec.phrases import join_words
 from sengu.experiments.study.analysis.sweep import swept_values
 from sengu.experiments.study.analysis.sweep_changes import SweptPoints
-from sengu.experiments.study.analysis.sweep_metrics import FAILOVER_OUTAGE, LOAD_METRICS, SWEPT
+from sengu.experiments.study.analysis.sweep_judging import judge_sweep
+from sengu.experiments.study.analysis.sweep_metrics import (
+    FAILOVER_OUTAGE,
+    LOAD_METRICS,
+    SWEPT,
+    define_metrics,
+)
+from sengu.experiments.study.analysis.sweep_record import choose_default_metrics
 from sengu.experiments.study.decision import Decision
 from sengu.experiments.study.failover_outages import measure_failover_outages
 from sengu.experiments.study.precision import PRECISION_ESTIMATORS, Precision
@@ -172,37 +181,64 @@ def _draw_waterfall(study: StoredStudy, target: PlotTarget) -> Axes:
 def _draw_curve(study: StoredStudy, target: PlotTarget) -> Axes:
     from sengu.experiments.figures.curve import CurveText, plot_curve
     from sengu.experiments.figures.parameter_names import name_swept
-    from sengu.experiments.figures.stored_study import describe_subject
-    from sengu.experiments.figures.sweep_title import compose_title
+    from sengu.experiments.figures.sweep_title import render_title
 
-    metric_names = split_metrics(study.choice.metric or "downtime")
+    choice = study.choice
+    metric_names = _name_curve_metrics(study, target)
     study = _measure_missing(study, set(metric_names))
     names = _list_swept_parameters(study)
-    x_parameter = read_choice("by", study.choice.by or names[0], names)
-    sweep = SweptPoints.of(study.result)
-    selected = {summary.point for summary in study.selected_summaries}
-    summaries = [summary for summary in sweep.summaries if summary.point in selected]
-    sweep = replace(sweep, summaries=summaries)
-    numbers = {name for summary in summaries for name in summary.numbers}
-    metrics = [find_swept_metric(metric_name, numbers) for metric_name in metric_names]
-    stores = [store for summary in summaries for store in summary.stores]
-    stores += [store for point in study.result.points for store in point.design.stores]
-    require_stores(metrics, stores, has_model=bool(study.result.estimates.totals))
+    x_parameter = read_choice("by", choice.by or names[0], names)
+
+    sweep = _select_points(study)
+    metrics = _find_curve_metrics(study, sweep, metric_names)
+    record = judge_sweep(sweep, metrics)
+    metrics = metrics or choose_default_metrics(record)
+
     words = name_swept(study.document, names)
-    title = compose_title(sweep, metrics, words, x_parameter)
-    choice = study.choice
-    subtitle = describe_subject(study.result) if choice.subtitle is None else choice.subtitle
+    title = render_title(record, metrics, words, x_parameter)
+    subtitle = title.condition if choice.subtitle is None else choice.subtitle
     text = CurveText(
         title=title.text,
         named_points=title.points,
-        subject=". ".join(filter(None, (subtitle, choice.note))),
+        subtitle=" ".join(filter(None, (subtitle, choice.note))),
         names=words,
+        definitions=define_metrics(sweep, metrics, brief=True),
+        sample=_describe_swept_sample(study),
         footnote=choice.footnote,
         legend=choice.legend,
         x_ticks=choice.x_ticks,
-        zero="0" if choice.y_labels else "none",  # The labels may not be English.
+        zero="0" if choice.y_labels else NONE_SEEN,  # The labels may not be English.
     )
-    return plot_curve(sweep, target.axes(), metrics, x_parameter, text, seed=study.seed)
+    return plot_curve(record, target.axes(), metrics, x_parameter, text)
+
+
+def _name_curve_metrics(study: StoredStudy, target: PlotTarget) -> list[str]:
+    """Return the names of the metrics to draw; none if the sweep's effects should choose them."""
+    if study.choice.metric:
+        return split_metrics(study.choice.metric)
+    # Callers with their own axes or labels expect one panel, as in every release.
+    if target.ax is not None or study.choice.y_labels:
+        return [DOWNTIME.word]
+    return list(study.result.context.metrics)
+
+
+def _select_points(study: StoredStudy) -> SweptPoints:
+    sweep = SweptPoints.of(study.result)
+    selected = {summary.point for summary in study.selected_summaries}
+    summaries = [summary for summary in sweep.summaries if summary.point in selected]
+    return replace(sweep, summaries=summaries)
+
+
+def _find_curve_metrics(
+    study: StoredStudy, sweep: SweptPoints, metric_names: Sequence[str]
+) -> list[Metric]:
+    numbers = {name for summary in sweep.summaries for name in summary.numbers}
+    metrics = [find_swept_metric(metric_name, numbers) for metric_name in metric_names]
+
+    stores = [store for summary in sweep.summaries for store in summary.stores]
+    stores += [store for point in study.result.points for store in point.design.stores]
+    require_stores(metrics, stores, has_model=bool(study.result.estimates.totals))
+    return metrics
 
 
 def _measure_missing(study: StoredStudy, metric_names: set[str]) -> StoredStudy:
@@ -232,17 +268,37 @@ def _list_swept_parameters(study: StoredStudy) -> tuple[str, ...]:
 def _draw_heat(study: StoredStudy, target: PlotTarget) -> Axes:
     from sengu.experiments.figures.heat import plot_heat
     from sengu.experiments.figures.parameter_names import name_swept
-    from sengu.experiments.figures.sweep_title import compose_title
+    from sengu.experiments.figures.sweep_title import render_title
 
     summaries = study.finished_summaries
     number = _resolve_metric(study, "heat")
+    if len({summary.profile for summary in summaries}) > 1:
+        raise NotDrawable("a heat map needs a single profile; select one with --profile")
+    parameters, *others = {tuple(swept_values(summary.design)) for summary in summaries}
+    if others or len(parameters) != 2:
+        present = "none" if others or not parameters else join_words(parameters)
+        raise NotDrawable(f"a heat map needs a sweep over two parameters (swept here: {present})")
+
     metric = find_swept_metric(number, [number])
     sweep = replace(SweptPoints.of(study.result), summaries=summaries)
-    names = name_swept(study.document, swept_values(summaries[0].design))
-    title = compose_title(sweep, [metric], names).text
+    record = judge_sweep(sweep, [metric])
+    names = name_swept(study.document, parameters)
+    title = render_title(record, [metric], names)
     return plot_heat(
-        summaries, target.axes(), title=title, metric=number, names=names, seed=study.seed
+        record,
+        target.axes(),
+        metric,
+        title=title.text,
+        subtitle=title.condition,
+        names=names,
+        sample=_describe_swept_sample(study),
     )
+
+
+def _describe_swept_sample(study: StoredStudy) -> str:
+    from sengu.experiments.figures.stored_study import describe_subject
+
+    return ". ".join(filter(None, (describe_subject(study.result), study.sample))) + "."
 
 
 def _draw_pareto(study: StoredStudy, target: PlotTarget) -> Axes:

@@ -26,12 +26,10 @@ from sengu.experiments.commands.run.promises import SloRequest
 from sengu.experiments.commands.sweep.main_table import format_main_table, has_intervals
 from sengu.experiments.commands.sweep.tables import (
     choose_columns,
-    is_seen,
-    list_changing_metrics,
     render_differences,
     render_levels,
 )
-from sengu.experiments.results.metrics import DOWNTIME, SPLIT_BRAIN_RISK, Metric
+from sengu.experiments.results.metrics import SPLIT_BRAIN_RISK, Metric
 from sengu.experiments.results.summary_table import replace_infinities, to_json
 from sengu.experiments.spec.catalogue import read_path, split_overrides
 from sengu.experiments.spec.phrases import pluralise
@@ -46,13 +44,12 @@ from sengu.experiments.study.analysis.no_effect import describe_ineffective
 from sengu.experiments.study.analysis.stages import describe_stuck_clients
 from sengu.experiments.study.analysis.sweep import Variation, combinations, label, swept_values
 from sengu.experiments.study.analysis.sweep_conclusion import (
-    describe_failed_failovers,
-    has_small_effect,
+    conclude,
+    describe_no_failover,
 )
 from sengu.experiments.study.analysis.sweep_metrics import (
     FAILOVER_OUTAGE,
     LOAD_METRICS,
-    OVERLOAD,
     add_sweep_metrics,
 )
 from sengu.experiments.study.context import StudyContext
@@ -193,7 +190,7 @@ class Sweep(Results):
     def _build_parts(self, *, complete: bool) -> Iterable[Table | str]:
         stored = self._stored
         estimates = stored.estimates
-        ineffective = []
+        ineffective = {}
         if stored.points:
             ineffective = describe_ineffective(
                 estimates, self._sweep.summaries, self.paths, stored.points
@@ -205,11 +202,10 @@ class Sweep(Results):
             yield from self._render_main_table()
         yield ""
         if has_effect:
-            first, *rest = self._conclusion.paragraphs or [self._describe_no_effect()]
+            first, *rest = conclude(self._record, ineffective) or [self._describe_no_effect()]
             yield from (f"Conclusion: {first}", *rest)
-        if not (has_effect and self._conclusion.metrics):
-            yield from describe_failed_failovers(self._sweep)
-        yield from ineffective
+        yield from describe_no_failover(self._record)
+        yield from ineffective.values()
         for metric in self._metrics:
             if metric.store and metric.total == SPLIT_BRAIN_RISK and not estimates.totals:
                 yield f"The {metric.name} is omitted, because whole years do not record it."
@@ -223,11 +219,8 @@ class Sweep(Results):
         title = f"An average year of {self.base} under {self._sweep.summaries[0].profile}"
         if not self._stored.estimates.totals:
             title += f", {self._describe_sample()}"
-        yield f"{title} (95 % CI)" if has_intervals(self._sweep) else title
-        required = [*self._metrics, *self._conclusion.metrics]
-        if is_seen(self._sweep, OVERLOAD):
-            required.append(OVERLOAD)
-        yield from format_main_table(self._sweep, required)
+        yield f"{title} (95 % CI)" if has_intervals(self._record) else title
+        yield from format_main_table(self._record, self._sweep)
 
     def _render_all_tables(self, *, has_effect: bool) -> Iterable[Table | str]:
         summaries = self._sweep.summaries
@@ -251,17 +244,12 @@ class Sweep(Results):
         estimates = self._stored.estimates
         if estimates.has_few_years:
             return "none, as the sample is too small; increase --years."
-        if has_small_effect(self._sweep):
-            return "the significant differences are too small to matter."
         advice = "" if estimates.totals else "; increase --years to detect smaller ones"
-        return f"no significant difference{advice}."
+        return f"no clear difference{advice}."
 
     def _draw(self) -> Picture:
         """Draw the figure of ``--figure``."""
-        candidates = (*self._conclusion.metrics, DOWNTIME, *list_changing_metrics(self._sweep))
-        main = list(dict.fromkeys(candidates))[:2]
-        metrics = self._metrics or sorted(main, key=lambda metric: metric != DOWNTIME)
-        return self.figure("curve", metric=",".join(metric.word for metric in metrics[:2]))
+        return self.figure("curve")
 
     def json(self) -> object:
         """Return each point's metrics from whole years; its annual estimate is under ``annual``.

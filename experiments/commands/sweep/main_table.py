@@ -1,147 +1,155 @@
-"""The one table that a sweep prints by default, with as many metrics as fit."""
+"""The table that a sweep prints by default. It renders a `SweepRecord`, and decides nothing."""
 
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 from typing import TYPE_CHECKING, Final
 
-from sengu.experiments.commands.sweep.tables import (
-    MAIN_METRICS,
-    format_missing,
-    is_seen,
-    list_changing_metrics,
-)
+from sengu.experiments.commands.sweep.tables import format_missing
+from sengu.experiments.results.amounts import NONE_SEEN
+from sengu.experiments.results.block_table import BlockTable
 from sengu.experiments.results.formatting import format_seconds
 from sengu.experiments.results.metrics import DOWNTIME, SPLIT_BRAIN_RISK, Metric
-from sengu.experiments.results.number_table import MAX_ROWS_WITH_INTERVALS, compact_table
-from sengu.experiments.results.wrapping import count_columns, wrap
-from sengu.experiments.spec.phrases import join_words
-from sengu.experiments.study.analysis.sweep import group_into_lines, swept_values
+from sengu.experiments.results.number_table import MAX_ROWS_WITH_INTERVALS
+from sengu.experiments.spec.phrases import capitalise_first, join_words
+from sengu.experiments.study.analysis.sweep_conclusion import format_values
 from sengu.experiments.study.analysis.sweep_metrics import (
     FAILOVER_OUTAGE,
+    OVERLOAD,
     define_metrics,
-    to_display,
+    describe_slow_trials,
+    name_briefly,
 )
+from sengu.experiments.study.analysis.sweep_record import FOUR_HARMS
 
 if TYPE_CHECKING:
     from rich.table import Table
 
-    from sengu.experiments.results.summary import DesignSummary
+    from sengu.experiments.results.amounts import AmountFormat
     from sengu.experiments.study.analysis.sweep_changes import SweptPoints
+    from sengu.experiments.study.analysis.sweep_record import SweepPoint, SweepRecord
 
-_WIDTH: Final = 80
-_GAP: Final = 2
-_HEADING_WIDTH: Final = 16
-"""The widths for which the columns are chosen, so that every terminal shows the same metrics."""
+_MAX_HEADING: Final = 12
+"""Heuristic: a parameter with a longer name stands above the table, and not in its heading."""
 
 
-def format_main_table(sweep: SweptPoints, required: Sequence[Metric]) -> Iterator[Table | str]:
-    """Yield the table and its legend. The ``required`` metrics take precedence over the others."""
-    name, *others = sweep.names
-    unseen = [m for m in MAIN_METRICS if m not in (DOWNTIME, *required) and not is_seen(sweep, m)]
-    metrics = _choose_metrics(sweep, required, unseen)
-    rows = []
-    for line in group_into_lines(sweep.summaries, name):
-        if others:
-            values = swept_values(line[0].design)
-            rows.append([f"with {', '.join(f'{key}={values[key]}' for key in others)}"])
-        for point in line:
-            rows.append([_label(sweep, point), *(_format_cell(sweep, point, m) for m in metrics)])
-    if not _name_labels(sweep):
-        yield name
-    yield compact_table(
-        [_name_labels(sweep), *map(_name_column, metrics)], *rows, text_columns=None
-    )
-    if legend := " ".join(_describe_columns(sweep, metrics, unseen)):
+def format_main_table(record: SweepRecord, sweep: SweptPoints) -> Iterator[Table | str]:
+    """Yield the table, a line for each further metric that matters, and the legend."""
+    harms = [metric for metric in FOUR_HARMS if metric == DOWNTIME or record.is_seen(metric)]
+    asked = [
+        metric
+        for metric in record.asked
+        if metric not in harms and any(metric in point.estimates for point in record.points)
+    ]
+    columns = [*harms, *asked]
+    side_metrics = [
+        metric
+        for metric in record.metrics
+        if metric not in (*FOUR_HARMS, *columns)
+        if record.varies(metric) or (metric == OVERLOAD and record.is_seen(metric))
+    ]
+
+    heading = record.parameters[0]
+    if len(heading) > _MAX_HEADING:
+        yield heading
+        heading = ""
+    headings = [heading, *map(name_briefly, columns)]
+    yield BlockTable(headings, _list_rows(record, columns), first_block=len(harms))
+
+    for metric in side_metrics:
+        yield _format_side_line(record, metric)
+    if legend := " ".join(_describe_table(record, sweep, columns, side_metrics)):
         yield legend
 
 
-def has_intervals(sweep: SweptPoints) -> bool:
+def has_intervals(record: SweepRecord) -> bool:
     """Return whether the table is short enough to show confidence intervals."""
-    return len(sweep.summaries) <= MAX_ROWS_WITH_INTERVALS
+    return len(record.points) <= MAX_ROWS_WITH_INTERVALS
 
 
-def _choose_metrics(
-    sweep: SweptPoints, required: Sequence[Metric], unseen: Sequence[Metric]
-) -> list[Metric]:
-    """Return the required metrics, and those of the main and the changing ones that fit."""
-    points = sweep.summaries
-    labels_width = _GAP + _measure([_label(sweep, point) for point in points])
-    width = max(labels_width, len(_name_labels(sweep)))
-    changing = list_changing_metrics(sweep)
-    main = sorted(MAIN_METRICS, key=lambda metric: metric not in (DOWNTIME, *changing))
-    chosen = []
-    for metric in dict.fromkeys((*required, *main, *changing)):
-        if metric in unseen or not any(point.estimate(metric.number) for point in points):
-            continue
-        cells = [_format_cell(sweep, point, metric) for point in points]
-        width += _GAP + _measure([_name_column(metric), *cells])
-        if width <= _WIDTH or metric in (DOWNTIME, *required):
-            chosen.append(metric)
-    return [metric for metric in dict.fromkeys((*MAIN_METRICS, *chosen)) if metric in chosen]
+def _nest(record: SweepRecord) -> dict[str, list[SweepPoint]]:
+    """Group the points by the values of all parameters but the first."""
+    _, *others = record.parameters
+    groups: dict[str, list[SweepPoint]] = {}
+    for point in record.points:
+        condition = format_values({name: point.values[name] for name in others})
+        groups.setdefault(condition, []).append(point)
+    return groups
 
 
-def _measure(cells: Sequence[str]) -> int:
-    return max(count_columns(line) for cell in cells for line in cell.split("\n"))
+def _list_rows(record: SweepRecord, columns: Sequence[Metric]) -> Iterator[list[str]]:
+    formats = [record.format_of(metric) for metric in columns]
+    for condition, points in _nest(record).items():
+        if condition:
+            yield [f"with {condition}"]
+        for point in points:
+            cells = [_format_cell(record, point, amounts) for amounts in formats]
+            yield [_label_row(record, point), *cells]
 
 
-def _name_labels(sweep: SweptPoints) -> str:
-    """Return the first heading; it is empty if the parameter's name needs a line of its own."""
-    name = sweep.names[0]
-    return name if len(name) <= _HEADING_WIDTH else ""
-
-
-def _name_column(metric: Metric) -> str:
-    name = metric.title if metric.name == metric.number else metric.name or metric.word
-    name = name.removeprefix("the ").removeprefix("split-brain ")
-    return "\n".join(wrap(name, _HEADING_WIDTH, break_long_words=False))
-
-
-def _label(sweep: SweptPoints, point: DesignSummary) -> str:
-    values = swept_values(point.design)
-    label = values[sweep.names[0]]
-    if values != sweep.current:
+def _label_row(record: SweepRecord, point: SweepPoint) -> str:
+    label = point.values[record.parameters[0]]
+    if not record.is_current(point):
         return label
-    return f"{label}\n(current)" if has_intervals(sweep) else f"{label} (current)"
+    return f"{label}\n(current)" if has_intervals(record) else f"{label} (current)"
 
 
-def _format_cell(sweep: SweptPoints, point: DesignSummary, metric: Metric) -> str:
-    """Format an estimate above its interval, and mark a difference that matters."""
-    value = point.estimate(metric.number)
+def _format_cell(record: SweepRecord, point: SweepPoint, amounts: AmountFormat) -> str:
+    """Format an estimate above its confidence interval."""
+    text = _format_estimate(record, point, amounts)
+    value = point.estimates.get(amounts.metric)
+    if value is not None and has_intervals(record) and (bounds := amounts.bounds(value)):
+        text += f"\n({bounds})"
+    return text
+
+
+def _format_estimate(record: SweepRecord, point: SweepPoint, amounts: AmountFormat) -> str:
+    """Format an estimate, with a mark if it differs clearly from the reference's."""
+    metric = amounts.metric
+    value = point.estimates.get(metric)
     if value is None:
-        return format_missing(metric)
-    value = to_display(value, metric)
-    scale = sweep.fit_scale(metric).refine(value.estimate or value.high or 0.0)
-    estimate, bounds = value.text_parts(scale.number, f" {scale.unit}".rstrip(), brief=True)
-    if metric.total == SPLIT_BRAIN_RISK and not value.events:
-        estimate = "none seen"
-        bounds = f"at most {scale.number(value.high or 0.0)} %"
-    elif value.is_rough:
-        estimate += ", rough"
-        bounds = bounds.removeprefix("rough").removeprefix(", ")
-    reference = sweep.find_reference(sweep.summaries)
-    change = None if point is reference else sweep.compare(metric, reference, point)
-    if change and change.matters:
-        estimate += " *"
-    return f"{estimate}\n({bounds})" if bounds and has_intervals(sweep) else estimate
+        text = format_missing(metric)
+    else:
+        text = str(amounts.estimate(value))
+        if value.is_rough and text != NONE_SEEN:
+            text += ", rough"
+    return f"{text} *" if record.is_marked(point, metric) else text
 
 
-def _describe_columns(
-    sweep: SweptPoints, metrics: Sequence[Metric], unseen: Sequence[Metric]
+def _format_side_line(record: SweepRecord, metric: Metric) -> str:
+    """List a metric's values in the order of the table's rows."""
+    amounts = record.format_of(metric)
+    groups = [
+        ", ".join(_format_estimate(record, point, amounts) for point in points)
+        for points in _nest(record).values()
+    ]
+
+    name = capitalise_first(name_briefly(metric))
+    if metric == FAILOVER_OUTAGE:
+        name += f" (median, if {record.dead_host} dies)"
+    elif metric.number.endswith("_per_year"):
+        name += " a year"
+    return f"{name}, by row: {'; '.join(groups)}"
+
+
+def _describe_table(
+    record: SweepRecord,
+    sweep: SweptPoints,
+    columns: Sequence[Metric],
+    side_metrics: Sequence[Metric],
 ) -> Iterator[str]:
-    reference = sweep.find_reference(sweep.summaries)
-    if list_changing_metrics(sweep, metrics):
-        yield f"* Differs clearly from {reference.design}."
-        if missing := [name for name in sweep.names if name not in sweep.current]:
+    shown = [*columns, *side_metrics]
+    if any(record.is_marked(point, metric) for point in record.points for metric in shown):
+        yield f"* Differs clearly from {record.reference.name}."
+        if missing := [name for name in record.parameters if name not in record.current]:
             yield f"The current {join_words(missing, 'or')} is not among the values."
-    yield from define_metrics(
-        sweep, [m for m in metrics if m.total in (FAILOVER_OUTAGE, SPLIT_BRAIN_RISK)]
-    )
-    if unseen:
+
+    yield from define_metrics(sweep, columns)
+    if FAILOVER_OUTAGE in shown:
+        yield from describe_slow_trials(sweep)
+
+    if unseen := [metric for metric in FOUR_HARMS if metric not in columns]:
         yield f"None seen: {join_words([_name_event(sweep, metric) for metric in unseen])}."
-    omitted = [metric for metric in MAIN_METRICS if metric not in metrics]
-    if changing := list_changing_metrics(sweep, omitted):
-        yield f"Also affected: {join_words([metric.name for metric in changing])}."
 
 
 def _name_event(sweep: SweptPoints, metric: Metric) -> str:

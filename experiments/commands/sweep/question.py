@@ -48,8 +48,9 @@ def sweep(
 ) -> Sweep:
     """Simulate several values of a setting, all with the same fault sequence.
 
-    Every combination is simulated. The output has the metrics of each, and a conclusion: the best
-    value, with its gain and its cost. A failure rate has only an effect.
+    Every combination is simulated. The output has the downtime, split brain, split-brain risk and
+    lost writes of each, and a conclusion: the best value, with its gains and its costs.
+    A failure rate has only an effect.
 
     Args:
         design: a name from ``sengu list``, or a YAML file.
@@ -57,9 +58,9 @@ def sweep(
         vary: a setting and its values: ``sentinel.foo.quorum=1,2,3``. For a setting of the
             profile, add a prefix: ``profile.people.crew=1,2``.
         metric: the metric to draw, or two as A,B, named as for ``sengu plot curve``. The tables
-            then include them. Default: the first two that the conclusion names. For one
-            data store, add its name to split-brain, split-brain-risk or writes-lost, as in
-            ``split-brain-risk:cache``.
+            then include them. Default: downtime, and the split-brain risk or else a metric that
+            changes. For one data store, add its name to split-brain, split-brain-risk or
+            writes-lost, as in ``split-brain-risk:cache``.
         years: see :func:`run` for this and the remaining arguments, and for the errors.
     """
     from sengu.experiments.api.planning import StudyRequest

@@ -8,17 +8,17 @@ from functools import partial
 from math import isclose
 from typing import TYPE_CHECKING, Final
 
-from sengu.experiments.results.formatting import format_seconds
 from sengu.experiments.results.metrics import HARM, SPLIT_BRAIN_RISK, Metric
 from sengu.experiments.results.number_table import fit_number_table, stacked_cell
 from sengu.experiments.results.scale import Scale
-from sengu.experiments.simulation.trials.waits import FAILURE_DURATION_S
 from sengu.experiments.study.analysis.sweep import swept_values
 from sengu.experiments.study.analysis.sweep_metrics import (
-    CONCLUSION_METRICS,
+    FAILOVER_LIMIT,
     FAILOVER_OUTAGE,
     LOAD_METRICS,
+    MEASURED_METRICS,
     define_metrics,
+    describe_slow_trials,
     name_with_unit,
     to_display,
 )
@@ -33,9 +33,7 @@ MAIN_METRICS: Final = (*HARM, SPLIT_BRAIN_RISK)
 """The metrics that have a column whether or not they change."""
 
 
-def list_changing_metrics(
-    sweep: SweptPoints, metrics: Sequence[Metric] = CONCLUSION_METRICS
-) -> list[Metric]:
+def _list_changing_metrics(sweep: SweptPoints, metrics: Sequence[Metric]) -> list[Metric]:
     """Return the metrics in which some point differs from the current one enough to matter."""
     reference = sweep.find_reference(sweep.summaries)
     others = [point for point in sweep.summaries if point is not reference]
@@ -48,7 +46,7 @@ def list_changing_metrics(
 
 def choose_columns(sweep: SweptPoints, asked: Sequence[Metric] = ()) -> list[Metric]:
     """Return all measured metrics, the main ones first; the load has a table of its own."""
-    others = [*CONCLUSION_METRICS]
+    others = [*MEASURED_METRICS]
     if sweep.outages and len(sweep.outages.seconds) < len(sweep.summaries):
         others.insert(0, FAILOVER_OUTAGE)  # Some point does not recover.
     wanted = dict.fromkeys((*asked, *others))
@@ -60,7 +58,9 @@ def choose_columns(sweep: SweptPoints, asked: Sequence[Metric] = ()) -> list[Met
 
 def render_levels(sweep: SweptPoints, metrics: Sequence[Metric], title: str) -> Table:
     """Return a row for each point."""
-    notes = define_metrics(sweep, [m for m in metrics if m in (FAILOVER_OUTAGE, SPLIT_BRAIN_RISK)])
+    notes = define_metrics(sweep, metrics)
+    if FAILOVER_OUTAGE in metrics:
+        notes += describe_slow_trials(sweep)
     return _render(sweep, sweep.summaries, metrics, _format_level, title, notes)
 
 
@@ -68,9 +68,9 @@ def render_differences(sweep: SweptPoints, metrics: Sequence[Metric]) -> Table:
     """Return each other point's differences from the current one, or else from the first."""
     reference = sweep.find_reference(sweep.summaries)
     others = [point for point in sweep.summaries if point is not reference]
-    columns = [*metrics[:1], *(metric for metric in metrics[1:] if is_seen(sweep, metric))]
+    columns = [*metrics[:1], *(metric for metric in metrics[1:] if _is_seen(sweep, metric))]
     notes = []
-    if list_changing_metrics(sweep, columns):
+    if _list_changing_metrics(sweep, columns):
         notes.append("(!) Significant, and large enough to matter.")
     for name in swept_values(reference.design):
         if name not in sweep.current:
@@ -80,7 +80,7 @@ def render_differences(sweep: SweptPoints, metrics: Sequence[Metric]) -> Table:
     return _render(sweep, others, columns, cell, title, notes)
 
 
-def is_seen(sweep: SweptPoints, metric: Metric) -> bool:
+def _is_seen(sweep: SweptPoints, metric: Metric) -> bool:
     """Return whether any point has some of a metric."""
     return any(float(point.estimate(metric.number) or 0.0) for point in sweep.summaries)
 
@@ -111,7 +111,7 @@ def _render(
 
 def format_missing(metric: Metric) -> str:
     """Return the cell of a point without an estimate."""
-    return f"over {format_seconds(FAILURE_DURATION_S)}" if metric == FAILOVER_OUTAGE else "-"
+    return f"over {FAILOVER_LIMIT}" if metric == FAILOVER_OUTAGE else "-"
 
 
 def _format_level(point: DesignSummary, metric: Metric, scale: Scale, width: int) -> str:

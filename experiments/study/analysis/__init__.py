@@ -9,10 +9,11 @@ metric_table.py        the compact table of `compare`
 pareto.py              the designs that no other design dominates
 sweep.py               one design, simulated with every combination of the varied values
 sweep_metrics.py       the metrics of a sweep, with detection time and load
-sweep_changes.py       the change of each metric from the current value
-best_value.py          the best value of a swept setting
-sweep_effects.py       the steps between values that a conclusion names
-sweep_conclusion.py    that conclusion in words
+sweep_changes.py       the measured change of each metric between two points
+sweep_record.py        the record that a sweep's table, conclusion and title render
+sweep_judging.py       the decisions that fill that record
+best_value.py          the best value of a swept setting; sweep_caveats.py: reasons to doubt it
+sweep_conclusion.py    the record in words
 no_effect.py           varied values that change nothing, and the reason
 stages.py              detection time, and clients stuck on the old master
 loads.py               each instance's share of the requests, and its load after another fails

@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING, Final, Literal, NamedTuple
 
 from sengu.experiments.annual.estimate import HARM_OF
 from sengu.experiments.annual.harm import NEGLIGIBLE
-from sengu.experiments.results.metrics import DOWNTIME, WORST_YEAR, Metric
+from sengu.experiments.results.metrics import DOWNTIME, HARM, WORST_YEAR, Metric
 
 if TYPE_CHECKING:
     from sengu.experiments.annual.estimate import YearlyTotal
@@ -54,6 +54,13 @@ SERIOUS_WRITES: Final = Margin(0.5, MANY_WRITES)
 A *notable* difference is reported when two designs are compared, a *large* one is a cost of a fix,
 and a *serious* one counts against that fix.
 """
+
+
+def weigh(metric: Metric, amount: float) -> float:
+    """Return an amount of a harm as seconds of downtime; 0 for any other metric."""
+    if metric not in HARM:
+        return 0.0
+    return WEIGHTS_S[HARM_OF[metric]] * metric.scale * amount
 
 
 def is_material(metric: Metric, difference: float, level: float) -> bool:

@@ -26,22 +26,24 @@ def describe_ineffective(
     summaries: Sequence[DesignSummary],
     paths: Sequence[str],
     points: Sequence[StudyPoint],
-) -> list[str]:
-    """Return a note for each parameter that nothing reads, or whose values give identical results.
+) -> dict[str, str]:
+    """Return a note by each parameter that nothing reads, or whose values give identical results.
 
     ``paths`` are the full keys, in the order in which they appear in the points' names.
     """
-    evidence, notes = "every run is identical for all values", []
+    evidence = "every run is identical for all values"
     if estimates.totals:
         evidence = f"no fault of {points[0].profile_name} exercises it"
+
+    notes = {}
     for name, path in zip(swept_values(summaries[0].design), paths, strict=False):
         lines = group_into_lines(summaries, name)
         unused = [find_unread_part(point.design, path) for point in points]
         if all(unused) and (part := unused[0]):
-            notes.append(f"Nothing reads {name}: {part.problem}. Write {part.instead}.")
+            notes[name] = f"Nothing reads {name}: {part.problem}. Write {part.instead}."
         elif all(len(line) > 1 and _have_equal_results(estimates, line) for line in lines):
             reason = _describe_reason(path, summaries, points[0])
-            notes.append(f"{name} has no effect here: {evidence}. {reason}".rstrip())
+            notes[name] = f"{name} has no effect here: {evidence}. {reason}".rstrip()
     return notes
 
 

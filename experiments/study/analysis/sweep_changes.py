@@ -1,8 +1,8 @@
-"""The change of each metric from the current value of a sweep, which tables and titles word."""
+"""The points of a sweep, and the measured change of each metric between two of them."""
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from typing import TYPE_CHECKING, NamedTuple
 
@@ -24,6 +24,7 @@ if TYPE_CHECKING:
     from sengu.experiments.results.summary import DesignSummary
     from sengu.experiments.study.analysis.annual_estimates import AnnualEstimates
     from sengu.experiments.study.failover_outages import FailoverOutages
+    from sengu.experiments.study.plan import StudyPoint
     from sengu.experiments.study.result import StudyResult
 
 
@@ -63,6 +64,7 @@ class SweptPoints:
     Attributes:
         current: each parameter's unchanged value, if it is swept.
         settings: the parameters that a designer chooses. Only these can have a best value.
+        inputs: each point's design and profile, by its name; empty if they cannot be read.
     """
 
     estimates: AnnualEstimates
@@ -70,6 +72,7 @@ class SweptPoints:
     current: Mapping[str, str] = field(default_factory=dict)
     outages: FailoverOutages | None = None
     settings: Sequence[str] = ()
+    inputs: Mapping[str, StudyPoint] = field(default_factory=dict)
     _changes: dict[object, Change | None] = field(default_factory=dict, init=False)
 
     @classmethod
@@ -81,6 +84,7 @@ class SweptPoints:
             current=result.context.current,
             outages=result.context.outages,
             settings=_list_settings(result),
+            inputs={point.design_name: point for point in result.points},
         )
 
     @property
@@ -92,13 +96,11 @@ class SweptPoints:
         """Return the first of the points that have the most current values."""
         return max(points, key=lambda p: len(self.current.items() & swept_values(p.design).items()))
 
-    def list_lines(self, name: str) -> Iterator[tuple[DesignSummary, list[DesignSummary]]]:
-        """Yield the reference and the other points of each line, the current line first."""
+    def list_lines(self, name: str) -> list[list[DesignSummary]]:
+        """Return the finished points of each line of a parameter, the reference's line first."""
         lines = group_into_lines([point for point in self.summaries if point.runs], name)
-        overall = self.find_reference(self.summaries)
-        for line in sorted(lines, key=lambda line: overall not in line):
-            reference = self.find_reference(line)
-            yield reference, [point for point in line if point is not reference]
+        reference = self.find_reference(self.summaries)
+        return sorted(lines, key=lambda line: reference not in line)
 
     def stays_down(self, point: DesignSummary) -> bool:
         """Return whether most trials of a point do not recover from the loss of a master's host."""

@@ -1,217 +1,335 @@
-"""The conclusion of a sweep in words: each parameter's best value, with its gain and its cost."""
+"""The conclusion of a sweep in words. It renders a `SweepRecord`, and decides nothing."""
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Collection, Iterator, Mapping, Sequence
 from math import ceil
-from typing import TYPE_CHECKING, Final, NamedTuple
+from typing import TYPE_CHECKING, Final
 
-from sengu.experiments.results.formatting import format_seconds
 from sengu.experiments.results.metrics import DOWNTIME, Metric
-from sengu.experiments.simulation.trials.waits import FAILURE_DURATION_S
-from sengu.experiments.spec.phrases import join_words
+from sengu.experiments.spec.phrases import join_first, join_words
 from sengu.experiments.study.analysis.materiality import MANY_WRITES
-from sengu.experiments.study.analysis.sweep import swept_values
-from sengu.experiments.study.analysis.sweep_effects import (
-    Effect,
-    Step,
-    find_other_best,
-    list_effects,
-    list_steps,
-    read_value,
-)
-from sengu.experiments.study.analysis.sweep_metrics import CONCLUSION_METRICS, to_display
+from sengu.experiments.study.analysis.sweep_metrics import FAILOVER_LIMIT, name_briefly
+from sengu.experiments.study.analysis.sweep_record import FOUR_HARMS, bound_share, is_failover_lost
 
 if TYPE_CHECKING:
-    from sengu.experiments.results.summary import DesignSummary
-    from sengu.experiments.study.analysis.best_value import BestValues
-    from sengu.experiments.study.analysis.sweep_changes import Change, SweptPoints
+    from sengu.experiments.study.analysis.sweep_record import (
+        Caveat,
+        Line,
+        Pair,
+        Shift,
+        SweepPoint,
+        SweepRecord,
+    )
 
 _WEIGHTS: Final = (
     f"Weights: 1 min of downtime = 1 min of split brain = {MANY_WRITES:,} lost writes."
 )
 
-_MAX_LISTED: Final = 3
-"""The number of points without a failover that a sentence lists."""
 
+def conclude(record: SweepRecord, explained: Collection[str] = ()) -> list[str]:
+    """Return the paragraphs of the conclusion; none if nothing can be said.
 
-class Conclusion(NamedTuple):
-    """The paragraphs of a conclusion, and the metrics that they name, the main one first."""
+    ``explained`` are the parameters whose lack of effect the caller explains.
+    """
+    main_lines = record.main_lines
+    if not main_lines:
+        return list(_bound_all(record))
 
-    paragraphs: Sequence[str]
-    metrics: Sequence[Metric] = ()
+    paragraphs: list[str] = []
+    described = []
+    for line in main_lines:
+        paragraphs += _describe_line(record, line)
+        paragraphs += _describe_further_cost(record, line)
+        described.append(line)
+        if other := _find_other_best(record, line):
+            paragraphs.append(_describe_dependence(record, line, other))
+            described.append(other)
 
-    @property
-    def text(self) -> str:
-        """The whole conclusion; empty if there is none."""
-        return " ".join(self.paragraphs)
-
-
-def conclude(sweep: SweptPoints, asked: Sequence[Metric] = ()) -> Conclusion:
-    """Describe each parameter that has an effect. Effects on the ``asked`` metrics are named."""
-    effects = list_effects(sweep, [*asked, *CONCLUSION_METRICS])
-    if not effects:
-        bound = bound_change(sweep, list(list_steps(sweep, [DOWNTIME], sweep.names)), DOWNTIME)
-        sentence = f"Over all values of {join_words(sweep.names)}, downtime changes by {bound}."
-        return Conclusion([sentence] if bound else [])
-    paragraphs = []
-    is_weighted = False
-    for effect in effects:
-        other = find_other_best(sweep, effect)
-        paragraphs.append(" ".join(_describe_effect(sweep, effect, other, asked)))
-        is_weighted |= any(best and best.is_trade_off for best in (effect.best, other))
-    paragraphs += describe_failed_failovers(sweep)
-    if is_weighted:
+    effective = {line.parameter for line in main_lines}
+    if rest := [name for name in record.parameters if name not in {*effective, *explained}]:
+        paragraphs.append(f"No value of {join_words(rest, 'or')} makes a clear difference.")
+    if any(map(_needs_weights, described)):
         paragraphs.append(_WEIGHTS)
-    steps = [step for effect in effects for step in effect.steps]
-    named = (change.metric for step in steps for change in step.select_main(asked))
-    return Conclusion(paragraphs, list(dict.fromkeys(named)))
+    return paragraphs
 
 
-def _describe_effect(
-    sweep: SweptPoints, effect: Effect, other: BestValues | None, asked: Sequence[Metric]
-) -> Iterator[str]:
-    name = effect.name
-    conditions = list_conditions(sweep, effect.steps[0].start, name)
-    condition = f" (with {_format_values(conditions)})" if conditions else ""
-    if effect.best:
-        lead = "A trade-off; " if effect.best.is_trade_off else ""
-        yield f"{lead}{_state_best(sweep, name, effect.best)}{condition}."
+def _bound_all(record: SweepRecord) -> Iterator[str]:
+    pairs = [pair for lines in record.lines.values() for line in lines for pair in line.pairs]
+    if bound := format_bound(pairs, DOWNTIME):
+        names = join_words(record.parameters, "or")
+        yield f"No value of {names} makes a clear difference. Downtime changes by {bound}."
+
+
+def format_bound(pairs: Sequence[Pair], metric: Metric) -> str:
+    """Bound the relative change of a metric in all these pairs: ``under 2 %``; may be empty."""
+    share = bound_share(pairs, metric)
+    return "" if share is None else f"under {max(1, ceil(100 * share)):,} %"
+
+
+def _needs_weights(line: Line) -> bool:
+    if line.best is None:
+        return False
+    caveat = line.best.caveat
+    return line.best.is_weighted or (caveat is not None and caveat.kind == "small")
+
+
+# One parameter ------------------------------------------------------------------------------------
+
+
+def _describe_line(record: SweepRecord, line: Line) -> Iterator[str]:
+    """Yield the best values, and then how each of the others differs from the reference."""
+    # Only the first sentence has the condition.
+    condition = f" (with {format_values(line.conditions)})" if line.conditions else ""
+
+    if line.best is not None:
+        yield from _describe_best(record, line, condition)
         condition = ""
-    for step in effect.steps:
-        first, last = step.values
-        changes = join_changes(sweep, step.select_main(asked), describe_change)
-        yield f"From {name}={first} to {last}{condition}, {changes}."
-    is_changed = any(step.restrict_to([DOWNTIME]).effects for step in effect.steps)
-    if not is_changed and (bound := bound_change(sweep, effect.steps, DOWNTIME)):
-        yield f"Annual downtime changes by {bound}."
-    if other:
-        yield _describe_dependence(sweep, effect, other)
+    for group in _group_others(line):
+        yield from _describe_group(record, line, group, condition)
+        condition = ""
+
+    is_downtime_clear = any(pair.direction_of(DOWNTIME) != "unclear" for pair in line.pairs)
+    if not is_downtime_clear and (bound := format_bound(line.pairs, DOWNTIME)):
+        yield f"With any of these values, downtime changes by {bound}."
 
 
-def _describe_dependence(sweep: SweptPoints, effect: Effect, other: BestValues) -> str:
-    name = effect.name
-    here = swept_values(effect.steps[0].start.design)
-    there = swept_values(other.points[0].design)
-    differing = {key: there[key] for key in there if key != name and there[key] != here[key]}
-    if other.are_all:
-        return f"With {_format_values(differing)}, all its values are tied."
-    return (
-        f"The best value depends on {join_words(list(differing))}: "
-        f"with {join_words(list(differing.values()))}, {_state_best(sweep, name, other)}."
-    )
+def _describe_best(record: SweepRecord, line: Line, condition: str) -> Iterator[str]:
+    assert line.best is not None
+    sentence = f"{_state_best(record, line)}{condition}."
+
+    pair = line.to_best
+    if pair is None:
+        yield sentence
+    else:
+        if len(line.best.points) > 1:
+            sentence += f" With {line.value_of(pair.end)}:"
+        yield sentence
+        yield from _list_sides(record, pair, _split_sides(pair))
+
+    if line.best.caveat is not None:
+        yield f"  {_describe_caveat(line, line.best.caveat)}"
 
 
-def _state_best(sweep: SweptPoints, name: str, best: BestValues) -> str:
-    return f"{name}={list_best_values(sweep, name, best)} {describe_rank(best)}"
+def _state_best(record: SweepRecord, line: Line, *, is_detailed: bool = True) -> str:
+    """Name the best values. Only a statement whose costs follow may call one a trade-off."""
+    assert line.best is not None
+    harm = "weighted harm" if line.best.is_weighted else "annual harm"
+    if line.is_tied:
+        return f"All values of {line.parameter} are tied in {harm}"
+
+    subject = _name_values(record, line, line.best.points)
+    if len(line.best.points) > 1:
+        return f"{subject} are tied for the least {harm}"
+
+    pair = line.to_best
+    loses_failover = line.best.points[0].stays_down and not all(p.stays_down for p in line.points)
+    if not (line.best.is_weighted or loses_failover):
+        return f"{subject} is best"
+    if is_detailed and pair is not None and pair.costs:
+        return f"{subject} is a trade-off, with the least {harm}"
+    return f"{subject} has the least {harm}"
 
 
-def list_best_values(sweep: SweptPoints, name: str, best: BestValues) -> str:
-    """List the best values in the order of the sweep: ``1 and 2 (current)``."""
-    values = (read_value(point, name) for point in sweep.summaries if point in best.points)
-    current = sweep.current.get(name)
-    return join_words([f"{value} (current)" if value == current else value for value in values])
+def _describe_caveat(line: Line, caveat: Caveat) -> str:
+    rival = line.value_of(caveat.rival)
+    if caveat.kind == "unpunished":
+        return "Caution: this profile has no pause or partition to punish faster detection."
+    if caveat.kind == "small":
+        return f"The gain over {rival} is under a minute of weighted harm a year."
+    return f"The gain over {rival} comes mostly from guessed rates: {join_first(caveat.causes, 2)}."
 
 
-def describe_rank(best: BestValues) -> str:
-    """Return the predicate of the best values: ``is best``."""
-    if best.are_all:
-        return "are tied in annual harm"
-    if len(best.points) > 1:
-        return "are tied for the least harm"
-    return "does the least harm" if best.is_trade_off else "is best"
+def _group_others(line: Line) -> list[list[Pair]]:
+    """Group the pairs that the best values' sentence does not cover, by their clear shifts.
+
+    The groups with the largest effect come first.
+    """
+    best = line.best.points if line.best else ()
+    described = line.to_best
+
+    groups: dict[object, list[Pair]] = {}
+    for pair in line.pairs:
+        is_covered = pair is described
+        if pair.end in best and not pair.costs:
+            # The tie says the rest.
+            is_covered |= _list_directions(pair) == _list_directions(described)
+        if not is_covered:
+            groups.setdefault(_list_directions(pair), []).append(pair)
+    return sorted(groups.values(), key=lambda group: max(p.size for p in group), reverse=True)
 
 
-def list_conditions(sweep: SweptPoints, point: DesignSummary, name: str) -> dict[str, str]:
-    """Return the other parameters' values at a point, unless they are the current ones."""
-    values = swept_values(point.design).items()
-    return {key: value for key, value in values if key != name and value != sweep.current.get(key)}
+def _list_directions(pair: Pair | None) -> tuple[object, ...]:
+    if pair is None or not pair.clear:
+        return ()
+    return pair.loses_failover, *((shift.metric, shift.direction) for shift in pair.clear)
 
 
-def _format_values(values: dict[str, str]) -> str:
-    return ", ".join(f"{key}={value}" for key, value in values.items())
+def _describe_group(
+    record: SweepRecord, line: Line, group: Sequence[Pair], condition: str
+) -> Iterator[str]:
+    """Describe values that differ from the reference in the same respects, by the extreme one."""
+    extreme = max(group, key=_rank_in_group)
+    subject = _name_values(record, line, [pair.end for pair in group])
+    predicate = _compare_in_words(extreme, is_plural=len(group) > 1)
+    sentence = f"{subject} {predicate} {line.value_of(line.reference)}{condition}"
+    if not extreme.clear:
+        yield f"{sentence}."
+        return
+
+    if len(group) > 1:
+        sentence += f". With {line.value_of(extreme.end)}"
+    sides = {
+        label: _abridge(record, extreme, shifts) for label, shifts in _split_sides(extreme).items()
+    }
+    if len(sides) == 1:
+        (shifts,) = sides.values()
+        yield f"{sentence}: {_describe_shifts(record, extreme, shifts)}."
+    else:
+        yield f"{sentence}:"
+        yield from _list_sides(record, extreme, sides)
 
 
-def describe_failed_failovers(sweep: SweptPoints) -> list[str]:
-    """Name the values with which the service usually stays down after a master's host dies."""
-    outages = sweep.outages
-    points = [point.design for point in sweep.summaries]
-    failed = [point.design for point in sweep.summaries if sweep.stays_down(point)]
-    if outages is None or not failed:
-        return []
-    subject = "any of these values" if failed == points else _name_points(sweep, failed)
-    limit = format_seconds(FAILURE_DURATION_S)
-    return [
-        f"With {subject}, no failover restores service within {limit} when {outages.host} dies."
+def _abridge(record: SweepRecord, pair: Pair, shifts: Sequence[Shift]) -> Sequence[Shift]:
+    """Return the harms, the asked metrics and a lost failover; other metrics only stand in."""
+    main = [
+        shift
+        for shift in shifts
+        if shift.metric in (*FOUR_HARMS, *record.asked) or is_failover_lost(pair.end, shift.metric)
     ]
+    return main or shifts
 
 
-def _name_points(sweep: SweptPoints, points: Sequence[str]) -> str:
-    """Name some points, if possible by the values of one parameter."""
-    for name in sweep.names:
-        values = list(dict.fromkeys(swept_values(point)[name] for point in points))
-        if sum(read_value(point, name) in values for point in sweep.summaries) == len(points):
-            return f"{name}={join_words(values, 'or')}"
-    listed = [f"({point})" for point in points[:_MAX_LISTED]]
-    if len(points) > _MAX_LISTED:
-        listed.append(f"{len(points) - _MAX_LISTED} more")
-    return join_words(listed, "or")
+def _rank_in_group(pair: Pair) -> tuple[float, ...]:
+    """Return a sort key that puts the largest rise last, or else the largest effect."""
+    return max((cost.weighted_s for cost in pair.costs), default=0.0), *pair.size
 
 
-def has_small_effect(
-    sweep: SweptPoints, metrics: Sequence[Metric] = CONCLUSION_METRICS, names: Sequence[str] = ()
-) -> bool:
-    """Return whether any change is significant, however small it is."""
-    steps = list_steps(sweep, metrics, names or sweep.names)
-    return any(change.is_significant for step in steps for change in step.changes)
+def _compare_in_words(pair: Pair, *, is_plural: bool) -> str:
+    be = "are" if is_plural else "is"
+    if pair.gains and pair.costs:
+        return f"{'have' if is_plural else 'has'} gains and costs against"
+    if pair.gains:
+        return f"{be} better than"
+    if pair.costs:
+        return f"{be} worse than"
+    return f"{be} different from" if pair.clear else f"{be} not clearly different from"
 
 
-def bound_change(sweep: SweptPoints, steps: Sequence[Step], metric: Metric) -> str:
-    """Bound the relative change of an annual estimate in these steps: ``under 2 %``."""
-    changes = [change for step in steps for change in step.changes if change.metric == metric]
-    if not (sweep.estimates.totals and changes and all(c.before.estimate for c in changes)):
-        return ""
-    reach = max(
-        max(-(c.difference.low or 0.0), c.difference.high or 0.0) / c.before.estimate
-        for c in changes
-    )
-    return f"under {max(1, ceil(100 * reach))} %"
+def _name_values(record: SweepRecord, line: Line, points: Collection[SweepPoint]) -> str:
+    """Name some values in the order of the sweep: ``quorum=1 and 2 (current)``."""
+    current = record.current.get(line.parameter)
+    values = [line.value_of(point) for point in line.points if point in points]
+    labels = [f"{value} (current)" if value == current else value for value in values]
+    return f"{line.parameter}={join_words(labels)}"
 
 
-def join_changes(
-    sweep: SweptPoints, changes: Sequence[Change], describe: Callable[[SweptPoints, Change], str]
-) -> str:
-    """Describe the falling and the rising metrics, joined by "but"."""
-    phrases: dict[str, list[str]] = {"fall": [], "rise": []}
-    for change in changes:
-        metric = change.metric
-        verb = "rise" if change.after.estimate > change.before.estimate else "fall"
-        ending = "" if metric.column and not metric.unit else "s"
-        phrases[verb].append(f"{metric.name} {verb}{ending} {describe(sweep, change)}")
-    return ", but ".join(join_words(some) for some in phrases.values() if some)
+def format_values(values: Mapping[str, str]) -> str:
+    """Write the values of some parameters: ``quorum=2, pings=3``."""
+    return ", ".join(f"{name}={value}" for name, value in values.items())
 
 
-def describe_change(sweep: SweptPoints, effect: Change) -> str:
-    """Describe an absolute change: ``from 15.0 min to 0.18 min a year``."""
-    metric = effect.metric
+# Two parameters -----------------------------------------------------------------------------------
+
+
+def _describe_further_cost(record: SweepRecord, line: Line) -> Iterator[str]:
+    """Name the largest harm that the best value raises only at other values of the others."""
+    if line.to_best is None:
+        return
+
+    further = [
+        (other, pair, cost)
+        for other, pair in record.list_parallel(line, line.to_best)
+        for cost in pair.costs
+        if cost.metric in FOUR_HARMS and line.to_best.direction_of(cost.metric) != "higher"
+    ]
+    if further:
+        other, pair, cost = max(further, key=lambda found: found[2].weighted_s)
+        subject = _name_values(record, other, [pair.end])
+        rise = _describe_shift(record, pair, cost)
+        yield f"But with {format_values(other.conditions)}, {subject} raises {rise}."
+
+
+def _find_other_best(record: SweepRecord, line: Line) -> Line | None:
+    """Return a line of the same parameter with other best values, or else one that is tied."""
+    if line.best is None or line.is_tied:
+        return None
+
+    values = {line.value_of(point) for point in line.best.points}
+    others = [other for other in record.lines[line.parameter] if other is not line]
+    for other in others:
+        if other.best and values.isdisjoint(map(other.value_of, other.best.points)):
+            return other
+    return next((other for other in others if other.is_tied), None)
+
+
+def _describe_dependence(record: SweepRecord, line: Line, other: Line) -> str:
+    differing = {
+        name: value for name, value in other.conditions.items() if value != line.conditions[name]
+    }
+    if other.is_tied:
+        return f"With {format_values(differing)}, all values of {line.parameter} are tied."
+    best = _state_best(record, other, is_detailed=False)
+    return f"With {format_values(differing)} instead, {best}."
+
+
+# One pair -----------------------------------------------------------------------------------------
+
+
+def _split_sides(pair: Pair) -> dict[str, list[Shift]]:
+    neutral = [shift for shift in pair.clear if not (shift.is_gain or shift.is_cost)]
+    sides = {"Better": pair.gains, "Worse": pair.costs, "Also": neutral}
+    return {label: shifts for label, shifts in sides.items() if shifts}
+
+
+def _list_sides(
+    record: SweepRecord, pair: Pair, sides: Mapping[str, Sequence[Shift]]
+) -> Iterator[str]:
+    for label, shifts in sides.items():
+        yield f"  {label}: {_describe_shifts(record, pair, shifts)}."
+
+
+def _describe_shifts(record: SweepRecord, pair: Pair, shifts: Sequence[Shift]) -> str:
+    return "; ".join(_describe_shift(record, pair, shift) for shift in shifts)
+
+
+def _describe_shift(record: SweepRecord, pair: Pair, shift: Shift) -> str:
+    """Describe one difference with the table's numbers: ``downtime from 12 to 21 min``."""
+    metric = shift.metric
+    if is_failover_lost(pair.end, metric):
+        return f"no failover within {FAILOVER_LIMIT} when {record.dead_host} dies"
+    if is_failover_lost(pair.start, metric):
+        return f"it fails over when {record.dead_host} dies"
+
+    name = name_briefly(metric)
+    before = pair.start.estimates[metric]
+    after = pair.end.estimates[metric]
     years = ""
-    if effect.years:
-        less, more, total = effect.years
-        period = "run" if effect.after.period == "run" else "year"
-        years = f"in {max(less, more)} of {total} paired {period}s"
-    if not effect.has_reliable_means:
-        return years
-    before, after = (
-        ("roughly " if value.is_rough else "")
-        + sweep.fit_scale(metric).text(to_display(value, metric).estimate)
-        if value.estimate
-        else "none seen"
-        for value in (effect.before, effect.after)
-    )
-    per_year = " a year" if metric.total.number.endswith("_per_year") else ""
-    ends = (
-        f"{before} to {after}{per_year}"
-        if effect.after.estimate
-        else f"{before}{per_year} to {after}"
-    )
-    return f"from {ends} ({years})" if years else f"from {ends}"
+    if shift.years is not None:
+        count = max(shift.years.less, shift.years.more)
+        period = "run" if after.period == "run" else "year"
+        years = f"in {count} of {shift.years.years} paired {period}s"
+    if before.needed or after.needed:
+        return f"{name} {shift.direction} {years}"
+
+    amounts = record.format_of(metric)
+    first = amounts.estimate(before)
+    last = amounts.estimate(after)
+    start = first.number if first.unit == last.unit else str(first)
+    end = str(last)
+    if before.is_rough and before.estimate:
+        start = f"roughly {start}"
+    if after.is_rough and after.estimate:
+        end = f"roughly {end}"
+
+    text = f"{name} from {start} to {end}"
+    return f"{text} ({years})" if years else text
+
+
+def describe_no_failover(record: SweepRecord) -> Iterator[str]:
+    """Say so if no point recovers from the loss of a master's host."""
+    if all(point.stays_down for point in record.points):
+        yield (
+            f"With any of these values, no failover restores service within {FAILOVER_LIMIT} "
+            f"when {record.dead_host} dies."
+        )

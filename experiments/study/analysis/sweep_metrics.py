@@ -20,6 +20,7 @@ from sengu.experiments.results.metrics import (
     WRITES_LOST,
     Metric,
 )
+from sengu.experiments.simulation.trials.waits import FAILURE_DURATION_S
 from sengu.experiments.study.analysis.loads import read_balances
 from sengu.experiments.study.analysis.stages import detection_times
 
@@ -69,18 +70,27 @@ OVERLOAD: Final = Metric(
     unit=" min",
 )
 
+FAILOVER_LIMIT: Final = format_seconds(FAILURE_DURATION_S)
+"""The length of the trials that measure the outage per failover."""
+
 LOAD_METRICS: Final = (BUSIEST_SHARE, PEAK_LOAD, OVERLOAD)
 """The metrics that only whole years measure."""
 
-_SHORT_NAMES: Final = {PEAK_LOAD: "peak load after a crash", WORST_YEAR: "downtime in a p95 year"}
+SIDE_METRICS: Final = (FAILOVER_OUTAGE, BUSIEST_SHARE, OVERLOAD, FAILOVERS_FALSE, FALSE_REMOVALS)
+"""The metrics that a sweep mentions beside the four harms, if they matter."""
 
-CONCLUSION_METRICS: Final = (
+_SHORT_NAMES: Final = {
+    FAILOVER_OUTAGE: "outage per failover",
+    PEAK_LOAD: "peak load after a crash",
+}
+
+MEASURED_METRICS: Final = (
     *(DOWNTIME, SPLIT_BRAIN, WRITES_LOST, FAILOVER_OUTAGE, FAILOVERS_FALSE, DETECTION_TIME),
     *(SPLIT_BRAIN_RISK, FAILOVERS_TRUE, FALSE_REMOVALS, *LOAD_METRICS),
 )
-"""The metrics of a conclusion, in the order in which they are mentioned."""
+"""The metrics of ``--all`` and JSON, in the order of their columns."""
 
-SWEPT: Final = tuple(dict.fromkeys((*ESTIMATED, WORST_YEAR, *CONCLUSION_METRICS)))
+SWEPT: Final = tuple(dict.fromkeys((*ESTIMATED, WORST_YEAR, *MEASURED_METRICS)))
 """The metrics that ``--metric`` accepts by name."""
 
 
@@ -123,11 +133,18 @@ def to_display(value: Interval, metric: Metric) -> Interval:
     return value.scaled(100) if metric.total == SPLIT_BRAIN_RISK else value
 
 
+def name_briefly(metric: Metric) -> str:
+    """Return a metric's name in a sweep's table, conclusion and figure."""
+    if metric.name == metric.number:
+        return metric.title
+    return _SHORT_NAMES.get(metric) or metric.name.removeprefix("the ") or metric.word
+
+
 def name_with_unit(metric: Metric, unit: str) -> str:
     """Return the heading of a column or an axis, in two lines."""
     if metric.name == metric.number:
         return metric.title
-    name = _SHORT_NAMES.get(metric) or metric.name.removeprefix("the ") or metric.word
+    name = name_briefly(metric)
     period = " a year" if metric.total.number.endswith("_per_year") else ""
     if metric.store:
         suffix = f", {unit}{period}" if unit else period
@@ -139,23 +156,34 @@ def name_with_unit(metric: Metric, unit: str) -> str:
     return f"{name},\n{unit}{period}" if unit else f"{name}\n{period.strip()}".rstrip()
 
 
-def define_metrics(sweep: SweptPoints, metrics: Sequence[Metric]) -> list[str]:
+def define_metrics(
+    sweep: SweptPoints, metrics: Sequence[Metric], *, brief: bool = False
+) -> list[str]:
     """Return a sentence on each of the metrics whose name does not explain it."""
     point = sweep.summaries[0]
     host = sweep.outages.host if sweep.outages else ""
     limit = format_seconds(point.long_split_brain_s)
     definitions = {
-        DETECTION_TIME: "Detection time: from a master's failure until its failover begins.",
+        DETECTION_TIME: (
+            "Detection time: from a master's failure until its failover begins; the mean of "
+            "all stores' true failovers in which users wait for that."
+        ),
         FAILOVER_OUTAGE: f"Outage per failover: the median when the master's host {host} dies.",
-        SPLIT_BRAIN: "Split brain: two masters accept writes.",
-        SPLIT_BRAIN_RISK: f"Risk: the chance that a {point.period} has a split brain over {limit}.",
+        SPLIT_BRAIN_RISK: f"Risk: a split brain of over {limit} in a {point.period}.",
     }
+    if brief:
+        definitions[DETECTION_TIME] = "Detection time: the mean of true failovers with a wait."
+
     totals = dict.fromkeys(metric.total for metric in metrics)
-    if sweep.outages:
-        points = [summary.design for summary in sweep.summaries]
-        if warning := sweep.outages.describe_slow_trials(points):
-            definitions[FAILOVER_OUTAGE] += f" {warning}"
     return [definitions[metric] for metric in totals if metric in definitions]
+
+
+def describe_slow_trials(sweep: SweptPoints) -> list[str]:
+    """Return a warning if the median outage per failover hides much longer ones."""
+    if sweep.outages is None:
+        return []
+    warning = sweep.outages.describe_slow_trials([point.design for point in sweep.summaries])
+    return [warning] if warning else []
 
 
 def read_sweep_points(result: StudyResult) -> list[DesignSummary]:

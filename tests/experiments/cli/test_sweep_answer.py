@@ -4,6 +4,8 @@ from __future__ import annotations
 
 import json
 import re
+from contextlib import nullcontext
+from dataclasses import replace
 from pathlib import Path
 from xml.etree import ElementTree
 
@@ -13,7 +15,15 @@ import sengu
 from sengu.experiments.annual import estimator
 from sengu.experiments.api import studies
 from sengu.experiments.api.display import render_text
+from sengu.experiments.api.progress import Progress
 from sengu.experiments.cli import main
+from sengu.experiments.results.metrics import DOWNTIME
+from sengu.experiments.results.statistics.interval import Interval
+from sengu.experiments.spec.provenance import find_provenance, load_shipped_profile
+from sengu.experiments.study.analysis.sweep_conclusion import conclude
+from sengu.experiments.study.analysis.sweep_judging import judge_sweep
+from sengu.experiments.study.plan import StudyPoint
+from tests.support.given_sweeps import given_sweep
 
 TITLE = "$5 <b>shop</b> a_b $x^2$"
 ALONE = {
@@ -63,14 +73,13 @@ def test_the_figure_has_the_numbers_of_the_table(capsys: pytest.CaptureFixture[s
     assert (now - fast, slow - now) == (1, 18)
     assert re.search(r"1min +-1\.0 +[^(]", differences)
     assert re.search(r"20min +\+18 \(!\)", differences)
-    assert f"From boot=120s to 20min, downtime rises from {now} min to {slow} min" in " ".join(
-        screen.split()
-    )
+    assert f"boot=20min is worse than 120s: downtime from {now} to {slow} min." in screen
     cells = re.findall(r"(?m)^  \w+ +(\d+ min(?: \*)?)", screen)
     assert cells == [f"{fast} min", f"{now} min", f"{slow} min *"]
     assert len(screen.splitlines()) <= 18
     labels = {f"{minutes} min" for minutes in rows.values()}
-    assert {*labels, "(current)", f"Design: {TITLE}"} <= {*read_texts("boot.svg")}
+    assert {*labels, "(current)"} <= {*read_texts("boot.svg")}
+    assert f"Design: {TITLE}." in " ".join(read_texts("boot.svg"))
 
 
 def test_the_first_value_replaces_a_missing_current_one(capsys: pytest.CaptureFixture[str]) -> None:
@@ -84,13 +93,13 @@ def test_the_first_value_replaces_a_missing_current_one(capsys: pytest.CaptureFi
     assert {"yes", "no", "(current)"} <= {*read_texts("two.svg")}
 
 
-def test_a_profile_has_a_current_value_and_a_title_reads_from_left_to_right() -> None:
-    """If this fails, a title says "rises" above a falling line."""
+def test_a_profile_has_a_current_value() -> None:
+    """If this fails, a rate is compared with the first value, and not with the profile's own."""
     vary = {"profile.faults.power.mtbf": ["180d", "1y"]}
     sweep = sengu.sweep(ALONE, POWER, vary, settings=["hosts.a.boot=1min"], workers=1)
-    assert sweep.conclusion.startswith("From power.mtbf=1y to 180d, downtime rises")
+    assert sweep.conclusion.startswith("power.mtbf=180d is worse than 1y: downtime from 1")
     title = " ".join(sweep.figure().figure.axes[0].get_title("left").split())
-    assert re.fullmatch("Downtime falls by .*51 % as the MTBF of power goes from 180d to 1y", title)
+    assert title == "Reducing the MTBF of power to 180d raises downtime and lost writes"
 
 
 def test_a_timer_shows_the_outage_per_failover() -> None:
@@ -101,13 +110,53 @@ def test_a_timer_shows_the_outage_per_failover() -> None:
     sweep = sengu.sweep(SHOP, power, vary, workers=1)
     fast, slow = sweep.frame["failover_outage_s"]
     assert 5 < fast < 10 and slow - fast == pytest.approx(25, abs=1)
-    assert (
-        f"the median outage per failover falls from {slow:.1f} s to {fast:.1f} s"
-        in sweep.conclusion
-    )
+    assert f"outage per failover from {slow:.2g} to {fast:.2g} s" in sweep.conclusion
     assert sweep.conclusion.endswith("downtime changes by under 1 %.")
     labels = [ax.get_ylabel() for ax in sweep._draw().figure.axes]
-    assert labels == ["downtime,\nminutes a year", "median outage per\nfailover, seconds"]
+    assert labels == ["Downtime, minutes a year", "Outage per failover, seconds"]
+
+
+PAUSE = {"fault": "hang", "on": ["b"], "mtbf": "100y", "mttr": "1s"}
+CRASH = {"fault": "down", "on": ["a"], "mttr": "5min"}
+
+
+@pytest.mark.parametrize(
+    ("faults", "caveat"),
+    [
+        ({"crash": CRASH | {"mtbf": "1y"}}, "no pause or partition to punish faster detection"),
+        ({"crash": CRASH | {"mtbf": "1y"}, "pause": PAUSE}, "under a minute of weighted harm"),
+        ({"crash": CRASH | {"on": ["a", "b"], "mtbf": "20d"}, "pause": PAUSE}, None),
+    ],
+)
+def test_a_best_value_has_the_first_caveat_that_applies(faults, caveat) -> None:
+    """If this fails, the shortest timer is recommended under a profile that cannot punish it."""
+    vary = {"sentinel.shop.down-after-milliseconds": ["5s", "30s"]}
+    conclusion = sengu.sweep(SHOP, {"faults": faults}, vary, workers=1).conclusion
+    assert conclusion.startswith("down-after-milliseconds=5s is best.")
+    assert len(re.findall("Caution|The gain", conclusion)) == bool(caveat)
+    assert (caveat or "") in conclusion
+
+
+def test_a_gain_from_guessed_rates_is_called_so() -> None:
+    """If this fails, a recommendation hides that it rests on a rate that nobody has measured."""
+    shipped = load_shipped_profile("evidence-2026").faults
+    guesses = [name for name, fault in shipped.items() if find_provenance(name, fault).is_guess]
+    inputs = StudyPoint(
+        "", sengu.design("deck-redis").spec, "", load_shipped_profile("evidence-2026")
+    )
+    sourced = next(name for name in shipped if name not in guesses)
+
+    def conclude_with(guessed_min: float) -> str:
+        sweep = given_sweep(["x=1", "x=2"], {DOWNTIME: [20, 10]}, settings=["x"])
+        parts = {guesses[0]: guessed_min, sourced: 20 - guessed_min}
+        for summary, minutes in zip(sweep.summaries, (parts, {sourced: 10}), strict=True):
+            for cause, amount in minutes.items():
+                summary.unserved_minutes_by_cause[cause] = Interval(amount, 0, 30, "", 9, 99)
+        sweep = replace(sweep, inputs=dict.fromkeys(["x=1", "x=2"], inputs))
+        return " ".join(conclude(judge_sweep(sweep)))
+
+    assert conclude_with(6).endswith(f"comes mostly from guessed rates: {guesses[0]}.")
+    assert "guessed" not in conclude_with(4)
 
 
 def test_a_value_that_prevents_the_failover_is_shown() -> None:
@@ -115,7 +164,7 @@ def test_a_value_that_prevents_the_failover_is_shown() -> None:
     sweep = sengu.sweep(SHOP, POWER, {"sentinel.shop.quorum": [2, 3]}, workers=1)
     assert sweep.frame["failover_outage_s"].isna().tolist() == [False, True]
     assert sweep.conclusion.startswith("quorum=2 (current) is best.")
-    assert "With quorum=3, no failover restores service within 30 min when a dies." in str(sweep)
+    assert sweep.conclusion.endswith("no failover within 30 min when a dies.")
     assert "over 30 min" in render_text(sweep.details())
 
 
@@ -154,3 +203,34 @@ def test_a_bad_option_is_refused_before_any_work(
     for words in commands:
         assert main([*words, *options]) == 2
         assert message in capsys.readouterr().err
+
+
+@pytest.mark.parametrize(
+    ("values", "workers", "is_side_by_side"), [(3, 8, False), (4, 8, True), (2, 2, True)]
+)
+def test_enough_values_are_estimated_side_by_side(
+    values: int, workers: int, is_side_by_side: bool, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    """If this fails, many cores wait for one value, or a sweep exceeds --workers."""
+    calls = []
+
+    def map_here(count, dask, *, long, on_progress):
+        calls.append((count, long))
+        return nullcontext(map)
+
+    monkeypatch.setattr(studies, "worker_map", map_here)
+    monkeypatch.setattr(studies, "read_workers", lambda count: count)
+    monkeypatch.setattr(studies, "measure_failover_outages", lambda *_: None)
+    boots = [f"{minutes}min" for minutes in range(1, values + 1)]
+    sengu.sweep(ALONE, POWER, {"hosts.a.boot": boots}, workers=workers)
+    assert calls == [(workers, is_side_by_side)]
+
+
+def test_each_value_is_shown_when_it_is_final(monkeypatch: pytest.MonkeyPatch) -> None:
+    """If this fails, a terminal shows only a progress bar, or means that the table contradicts."""
+    shown = []
+    monkeypatch.setattr(Progress, "show", lambda _, render: shown.append(str(render())))
+    sweep = sengu.sweep(ALONE, POWER, {"hosts.a.boot": ["1min", "20min"]}, workers=1)
+    assert [text.count("downtime") for text in shown] == [1, 2]
+    for name, minutes in sweep.downtime.items():
+        assert f"{name}: downtime {DOWNTIME.format(minutes.estimate)}, split" in shown[-1]

@@ -41,8 +41,11 @@ from sengu.experiments.results.statistics.interval import KNOWN_LONGEST, Interva
 from sengu.experiments.results.summary import DesignSummary
 from sengu.experiments.results.tables import table_from_rows
 from sengu.experiments.study.analysis.sweep import swept_values
+from sengu.experiments.study.analysis.sweep_judging import judge_sweep
+from sengu.experiments.study.analysis.sweep_record import SweepRecord
 from sengu.experiments.study.analysis.verdict import SignTestCounts, Verdict
 from tests.support.figure_texts import read_headings, require_readable
+from tests.support.given_sweeps import given_sweep
 from tests.support.given_years import plot_years
 from tests.support.parameters import slow_unless
 from tests.support.single_faults import make_outcome
@@ -176,15 +179,11 @@ def sensitivity() -> pd.DataFrame:
     return pd.DataFrame(rows, columns=columns).assign(metric="unserved_minutes_per_year")
 
 
-def sweep() -> list[DesignSummary]:
+def sweep() -> SweepRecord:
     """Return a 2 x 2 sweep in which one point has no downtime."""
-    values = {("1s", "1"): 40.0, ("1s", "2"): 20.0, ("30s", "1"): 10.0, ("30s", "2"): 0.0}
-    rows = [
-        (f"down-after={d}, quorum={q}", "unserved_minutes_per_year", value, value * 0.9,
-         value * 1.1 or 3.3, 99 if value else 0)
-        for (d, q), value in values.items()
-    ]  # fmt: skip
-    return metrics(*rows)
+    names = [f"down-after={d}, quorum={q}" for d in ("1s", "30s") for q in "12"]
+    points = given_sweep(names, {DOWNTIME: [40.0, 20.0, 10.0, 0.0]}, current={"quorum": "2"})
+    return judge_sweep(points)
 
 
 def steps() -> pd.DataFrame:
@@ -252,7 +251,7 @@ FIGURES: dict[str, Callable[[Axes], Axes]] = {
     "waterfall": lambda ax: plot_waterfall(stages(), ax, sample="100 years, seed 7"),
     "steps": lambda ax: plot_waterfall(stages().query("design == 'auto'"), ax, sample="seed 7"),
     "tornado": lambda ax: plot_tornado(sensitivity(), ax, sample="seed 7"),
-    "heat": lambda ax: plot_heat(sweep(), ax, title="Downtime falls", seed=7),
+    "heat": lambda ax: plot_heat(sweep(), ax, DOWNTIME, title="Downtime falls", sample="seed 7"),
     "pareto": lambda ax: plot_pareto(
         metrics(
             *make_harm_summaries("a", 10, 100),
@@ -446,11 +445,12 @@ def test_heat_map_has_one_cell_for_each_point_and_unseen_is_not_zero() -> None:
     image = plot.ax.images[0].get_array()
     assert np.ma.filled(image, -1.0).tolist() == [[40.0, 10.0], [20.0, -1.0]]
     assert [t.get_text() for t in plot.ax.get_xticklabels()] == ["1s", "30s"]
-    assert [t.get_text() for t in plot.ax.get_yticklabels()] == ["1", "2"]
-    assert (plot.ax.get_xlabel(), plot.ax.get_ylabel()) == ("down-after", "quorum")
-    assert "none seen" in plot.words and "at most 3.3 min" in plot.words
-    with pytest.raises(NotDrawable, match="two parameters"):
-        drawn(lambda ax: plot_heat(metrics(*make_harm_summaries("deck", 1.0, 1.0)), ax, title=""))
+    assert [t.get_text() for t in plot.ax.get_yticklabels()] == ["1", "2\n(current)"]
+    assert (plot.ax.get_xlabel(), plot.ax.get_ylabel()) == (
+        "down-after",
+        "Downtime, minutes a year. Rows: quorum",
+    )
+    assert "none seen" in plot.words and "(at most 4 min)" in plot.words
 
 
 def test_parameters_are_parsed_from_a_point_name() -> None:

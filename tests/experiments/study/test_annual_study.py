@@ -53,7 +53,7 @@ def words(result) -> str:
 def test_a_sweep_finds_the_cost_of_a_quorum_of_all() -> None:
     """A hundred years would show no significant effect of a setting that prevents failover."""
     sweep = sengu.sweep(SHOP, CRASHES, {QUORUM: [2, 3]}, workers=1)
-    assert "downtime rises from" in sweep.conclusion
+    assert "Worse: downtime from" in sweep.conclusion
     assert "incidents for each row" in render_text(sweep.details())
     for kind in ("curve", "ccdf", "nines", "waterfall", "pareto"):
         assert sweep.figure(kind).figure.axes
@@ -294,4 +294,4 @@ def test_a_small_difference_is_significant_everywhere_or_nowhere() -> None:
     text = words(sengu.run(designs, rates, workers=1).compare())
     assert "120s has less downtime than 270s, by 5 s a year" in text
     assert "270s has 5 s more downtime a year than 120s" in text
-    assert "differs significantly between" not in text
+    assert "differs clearly between" not in text

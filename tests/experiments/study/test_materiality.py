@@ -40,7 +40,7 @@ def test_the_board_and_fixes_count_the_bad_year():
 
 @pytest.mark.parametrize(
     ("boot", "title"),
-    [("10min", "is best: from 2min to 10min, downtime rises by"), ("3min", "Only a small")],
+    [("10min", "to 10min raises downtime by 13 %"), ("3min", "Downtime by ")],
 )
 def test_a_sweep_does_not_deny_a_significant_effect(boot, title):
     """A plot would be titled "No significant effect" where `compare` finds one."""

@@ -63,7 +63,7 @@ def test_a_reopened_sweep_equals_the_new_one(method, request, tmp_path) -> None:
     """A reopened sweep would forget its current value, its threshold and its outages."""
     new = request.getfixturevalue(method)
     reopened = sengu.open_study(new.directory)
-    assert "From down-after-milliseconds=30s to 5s" in new.conclusion
+    assert "outage per failover from 32 to 8 s" in new.conclusion
     assert reopened.conclusion == new.conclusion
     assert str(reopened) == str(new)
     assert "failover_outage_s" in new.frame
@@ -185,7 +185,7 @@ def test_a_changed_design_is_not_captioned_as_the_original(tmp_path) -> None:
     rates = {"profile.faults.alone.mtbf": ["1y", "2y"]}
     sengu.sweep(changed, PROFILE, rates, years=1, settings=["hosts.a.boot=9s"], out=tmp_path)
     texts = [text.get_text() for text in sengu.open_study(tmp_path).figure().figure.axes[0].texts]
-    assert "Design: eager (Shop, with quorum=1, boot=9s)" in texts
+    assert "Design: eager (Shop, with quorum=1, boot=9s)." in " ".join(texts)
 
 
 def test_all_tables_of_a_sweep_can_be_joined(by_model) -> None:

@@ -1,6 +1,7 @@
 """`by_store`, and the metrics of one data store in sweeps and curves."""
 
 import json
+import re
 
 import pytest
 from pandas.testing import assert_frame_equal
@@ -66,7 +67,7 @@ def test_a_setting_changes_only_the_risk_of_its_store(by_model) -> None:
         risks.loc[3, "cache"] == 0 < risks.loc[2, "cache"] < by_model.frame["split_brain_risk"][0]
     )
     assert risks.loc[3, "carts"] == pytest.approx(by_model.frame["split_brain_risk"][1])
-    assert "split-brain risk in cache falls" in by_model.conclusion
+    assert re.search("Better: [^:]*split-brain risk in cache from", by_model.conclusion)
     assert "carts" not in by_model.conclusion
     before, after = by_model.json()
     assert (
@@ -77,7 +78,7 @@ def test_a_setting_changes_only_the_risk_of_its_store(by_model) -> None:
     for ax, store in zip(by_model.figure(metric=RISKS).figure.axes, risks, strict=True):
         (curve,) = (line for line in ax.lines if line.get_gid() == "curve")
         assert list(curve.get_ydata()) == pytest.approx(list(100 * risks[store]))
-        assert ax.get_ylabel() == f"split-brain risk\nin {store}, %"
+        assert ax.get_ylabel() == f"Split-brain risk in {store}, %"
 
 
 def test_whole_years_pair_the_years_of_one_store(by_years) -> None:

@@ -14,6 +14,7 @@ import pytest
 
 import sengu
 from sengu.experiments.api.display import render_text
+from sengu.experiments.figures.picture import new_figure
 from sengu.experiments.figures.sweep_title import compose_title
 from sengu.experiments.results.metrics import DOWNTIME, SPLIT_BRAIN, SPLIT_BRAIN_RISK
 from sengu.experiments.results.statistics.interval import Interval
@@ -21,11 +22,11 @@ from sengu.experiments.results.statistics.means import mean
 from sengu.experiments.results.summary import DesignSummary
 from sengu.experiments.study.analysis.paired_comparison import PAIRED_BY
 from sengu.experiments.study.analysis.sweep_changes import SweptPoints
-from sengu.experiments.study.analysis.sweep_conclusion import (
-    conclude,
-)
+from sengu.experiments.study.analysis.sweep_conclusion import conclude
+from sengu.experiments.study.analysis.sweep_judging import judge_sweep
 from sengu.experiments.study.failover_outages import FailoverOutages
 from sengu.sim.clock import YEAR_S
+from tests.support.figure_texts import read_headings
 from tests.support.given_years import given_years
 
 PINGS = "mysqlfailover.monitor.pings"
@@ -70,10 +71,14 @@ def title_of(sweep: SweptPoints, metrics: Sequence[Any], axis: str = "") -> str:
     return compose_title(sweep, metrics, {"x": "x", "y": "y"}, axis).text
 
 
+def conclude_on(sweep: SweptPoints) -> list[str]:
+    return conclude(judge_sweep(sweep))
+
+
 def conclusion(
     downtimes: Sequence[float], split_brains: Sequence[float], needed: int | None = None
-) -> str:
-    return conclude(build_sweep(downtimes, split_brains, needed)).text
+) -> list[str]:
+    return conclude_on(build_sweep(downtimes, split_brains, needed))
 
 
 @pytest.mark.parametrize(
@@ -81,107 +86,166 @@ def conclusion(
     [
         (
             [15, 20, 60],
-            ["1 to 3, downtime rises"],
-            "Downtime rises 4-fold as the x goes from 1 to 3",
+            [
+                "x=3 is worse than 2: downtime from 20 to 60 min.",
+                "x=1 is better than 2: downtime from 20 to 15 min.",
+            ],
+            "Increasing the x to 3 raises downtime 3-fold",
+        ),
+        (
+            [20, 20, 40, 60],
+            [
+                "x=3 and 4 are worse than 2. With 4: downtime from 20 to 60 min.",
+                "x=1 is not clearly different from 2.",
+            ],
+            "Increasing the x to 4 raises downtime 3-fold",
         ),
         (
             [5, 20, 25],
-            ["1 to 3, downtime rises"],
-            "Downtime rises 5-fold as the x goes from 1 to 3",
-        ),
-        (
-            [20, 20, 15, 60],
-            ["2 to 4, downtime rises", "2 to 3, downtime falls"],
-            "Downtime rises 3-fold as the x goes from 2 to 4; from 2 to 3, downtime falls by 25 %",
-        ),
-        (
-            [20, 20, 60],
-            ["2 to 3, downtime rises"],
-            "Downtime rises 3-fold as the x goes from 2 to 3",
+            [
+                "x=1 is better than 2: downtime from 20 to 5 min.",
+                "x=3 is worse than 2: downtime from 20 to 25 min.",
+            ],
+            "Reducing the x to 1 cuts downtime by 75 %",
         ),
     ],
 )
-def test_an_improvement_is_named_beside_a_cost(
-    downtimes: list[int], sentences: list[str], title: str
-) -> None:
-    """If this fails, the value with the largest effect hides the one that helps."""
+def test_a_rate_has_only_effects(downtimes, sentences, title) -> None:
+    """If this fails, the value with the largest effect hides the others, or a rate is "best"."""
     sweep = replace(build_sweep(downtimes, [5] * len(downtimes)), current={"x": "2"})
-    assert re.findall(r"From x=(.*?) from", conclude(sweep).text) == sentences
+    assert conclude_on(sweep) == sentences
     assert title_of(sweep, [DOWNTIME]) == title
 
 
 @pytest.mark.parametrize(
-    ("downtimes", "split_brains", "verdict", "step"),
+    ("downtimes", "split_brains", "opening", "title"),
     [
-        ([1, 3, 15], [400, 10, 5], "A trade-off; x=2 does the least harm", "3 to 2"),
-        ([9, 2, 15], [5, 5, 5], "x=2 is best", "3 to 2"),
-        ([9, 20, 2], [5, 5, 5], "x=3 (current) is best", "3 to 2"),
-        ([2, 2.01, 15], [5, 5, 5], "x=1 and 2 are tied for the least harm", "3 to 1"),
+        (
+            [1, 3, 15],
+            [400, 10, 5],
+            [
+                "x=2 is a trade-off, with the least weighted harm.",
+                "  Better: downtime from 15 to 3 min.",
+                "  Worse: split brain from 5 to 10 s.",
+            ],
+            "Reducing the x to 2 cuts downtime, but raises split brain",
+        ),
+        (
+            [1, 3, 15],
+            [400, 5, 5],
+            ["x=2 has the least weighted harm.", "  Better: downtime from 15 to 3 min."],
+            "Reducing the x to 2 cuts downtime by 80 %",
+        ),
+        (
+            [9, 2, 15],
+            [5, 5, 5],
+            ["x=2 is best.", "  Better: downtime from 15 to 2 min."],
+            "Reducing the x to 2 cuts downtime by 87 %",
+        ),
+        (
+            [9, 20, 2],
+            [5, 5, 5],
+            [
+                "x=3 (current) is best.",
+                "x=1 and 2 are worse than 3. With 2: downtime from 2 to 20 min.",
+            ],
+            "Reducing the x to 2 raises downtime 10-fold",
+        ),
+        (
+            [2, 2.01, 15],
+            [5, 5, 5],
+            ["x=1 and 2 are tied for the least annual harm. With 1:"],
+            "Reducing the x to 1 cuts downtime by 87 %",
+        ),
     ],
 )
-def test_a_setting_has_a_best_value(downtimes, split_brains, verdict, step) -> None:
-    """If this fails, the conclusion or the title names the most extreme value, not the best."""
-    rate = replace(build_sweep(downtimes, split_brains), current={"x": "3"})
-    setting = replace(rate, settings=["x"])
-    text = conclude(setting).text
-    assert text.startswith(f"{verdict}. From x={step}, downtime")
-    assert ("Weights:" in text) == ("trade-off" in verdict)
-    title = title_of(setting, [DOWNTIME, SPLIT_BRAIN])
-    assert title.startswith(f"x {verdict.partition('=')[2]}: from {step}, downtime")
-    assert conclude(rate).text.startswith("From x=")
+def test_a_setting_has_a_best_value(downtimes, split_brains, opening, title) -> None:
+    """If this fails, the most extreme value is named for the best, or a trade-off has no cost."""
+    sweep = replace(build_sweep(downtimes, split_brains), current={"x": "3"}, settings=["x"])
+    paragraphs = conclude_on(sweep)
+    assert paragraphs[: len(opening)] == opening
+    assert paragraphs[-1].startswith("Weights:") == ("weighted" in opening[0])
+    assert title_of(sweep, [DOWNTIME, SPLIT_BRAIN]) == title
 
 
 def test_a_value_without_a_failover_is_never_simply_best() -> None:
     """If this fails, a slide recommends a quorum that leaves a dead host to an operator."""
     outages = FailoverOutages("a", {"x=1": np.full(30, 7.0)})
     sweep = replace(build_sweep([9, 2], [5, 5]), settings=["x"], outages=outages)
-    assert conclude(sweep).text.startswith("A trade-off; x=2 does the least harm.")
-    assert "but does not fail over" in title_of(sweep, [DOWNTIME])
+    assert conclude_on(sweep) == [
+        "x=2 is a trade-off, with the least annual harm.",
+        "  Better: downtime from 9 to 2 min.",
+        "  Worse: no failover within 30 min when a dies.",
+    ]
+    assert (
+        title_of(sweep, [DOWNTIME])
+        == "Increasing the x to 2 cuts downtime, but stops automatic failover"
+    )
+
+
+GRID = ["x=1, y=1", "x=2, y=1", "x=1, y=2", "x=2, y=2"]
 
 
 @pytest.mark.parametrize("depends", [False, True])
 def test_the_larger_of_two_effects_comes_first(depends: bool) -> None:
     """If this fails, the order of --vary hides the main result, or a best value's condition."""
-    names = ["x=1, y=1", "x=2, y=1", "x=1, y=2", "x=2, y=2"]
-    sweep = build_sweep([60, 45, 5, 9 if depends else 3], [5] * 4, names=names)
+    sweep = build_sweep([60, 45, 5, 9 if depends else 3], [5] * 4, names=GRID)
     sweep = replace(sweep, current={"x": "1"}, settings=["x", "y"])
-    larger, smaller = conclude(sweep).paragraphs
-    assert larger.startswith("y=2 is best.")
-    assert smaller.startswith("x=2 is best (with y=1).")
-    assert smaller.endswith("depends on y: with 2, x=1 (current) is best.") == depends
-    title = compose_title(sweep, [DOWNTIME], {"x": "Quorum", "y": "Crew"})
-    assert re.match(r"Crew 2 is best: .*\. Quorum 2 is best \(Crew: 1\)", title.text)
-    assert title.points == set(names[:3])
+    dependence = [
+        "But with y=2, x=2 raises downtime from 5 to 9 min.",
+        "With y=2 instead, x=1 (current) is best.",
+    ]
+    assert conclude_on(sweep) == [
+        "y=2 is best (with x=1).",
+        "  Better: downtime from 60 to 5 min.",
+        "x=2 is best (with y=1).",
+        "  Better: downtime from 60 to 45 min.",
+        *(dependence if depends else ()),
+    ]
 
 
-def test_a_title_does_not_span_a_minimum() -> None:
-    """If this fails, a title compares the two ends, and hides that both are worse."""
-    sweep = replace(build_sweep([40, 20, 60], [100, 400, 800]), current={"x": "2"})
-    title = title_of(sweep, [DOWNTIME, SPLIT_BRAIN])
-    assert re.match("Downtime falls .* from 1 to 2; from 2 to 3, downtime rises 3-fold", title)
+@pytest.mark.parametrize(
+    ("downtimes", "title"),
+    [
+        ([60, 45, 5, 3], "Increasing the x to 2 cuts downtime"),
+        ([60, 45, 5, 9], "Increasing the y to 2 cuts downtime"),
+        ([60, 5, 5, 60], "Downtime by x"),
+    ],
+)
+def test_a_title_holds_on_every_line(downtimes, title) -> None:
+    """If this fails, a title says "cuts" above a line that rises."""
+    assert title_of(build_sweep(downtimes, [5] * 4, names=GRID), [DOWNTIME], "x") == title
 
 
-def test_a_trade_off_names_both_sides() -> None:
+def test_a_title_with_one_side_of_a_trade_off_has_the_other_below_it() -> None:
+    """If this fails, a slide of the downtime alone sells a value that adds split brain."""
+    title = compose_title(build_sweep([20, 10], [5, 500]), [DOWNTIME], {"x": "x"})
+    assert title.text == "Increasing the x to 2 cuts downtime by 50 %"
+    assert title.condition == "Compared with 1. But it raises split brain."
+
+
+def test_gains_and_costs_are_both_named() -> None:
     """If this fails, a reader picks the value that lowers one harm and never sees the other."""
-    assert conclusion([10, 20, 30], [900, 500, 100]) == (
-        "From x=1 to 3, split brain falls from 15.0 min to 1.7 min a year, but downtime rises "
-        "from 10.0 min to 30.0 min a year."
-    )
+    assert conclusion([10, 20, 30], [900, 500, 100]) == [
+        "x=2 and 3 have gains and costs against 1. With 3:",
+        "  Better: split brain from 15 to 1.7 min.",
+        "  Worse: downtime from 10 to 30 min.",
+    ]
 
 
 def test_close_levels_have_enough_digits() -> None:
     """If this fails, a conclusion says that downtime rises from 16 min to 16 min."""
-    assert "rises from 15.5 min to 16.4 min" in conclusion([15.5, 16.4], [5, 5])
+    assert "downtime from 15.5 to 16.4 min" in conclusion([15.5, 16.4], [5, 5])[0]
 
 
 def test_a_minimum_in_the_middle_is_found() -> None:
     """If this fails, equal ends would hide the best value."""
-    assert conclusion([30, 10, 30], [5, 5, 5]).startswith("From x=1 to 2, downtime falls")
+    assert conclusion([30, 10, 30], [5, 5, 5])[0].startswith("x=2 is better than 1")
 
 
 def test_noise_gives_no_conclusion() -> None:
     """If this fails, the lowest of several equal points would be quoted as a finding."""
-    assert conclusion([30, 30.3, 29.8], [5, 5.05, 5]) == ""
+    assert conclusion([30, 30.3, 29.8], [5, 5.05, 5]) == []
 
 
 def test_a_bound_for_one_parameter_holds_the_others_constant() -> None:
@@ -211,14 +275,14 @@ def test_a_trivial_change_gives_no_conclusion() -> None:
     """If this fails, paired years make 5 %, or half a second a year, significant; nobody would act
     on it.
     """
-    assert conclusion([30, 30, 30, 30, 30, 31.5], [0.1, 0.1, 0.1, 0.1, 0.1, 0.6]) == ""
+    assert conclusion([30, 30, 30, 30, 30, 31.5], [0.1, 0.1, 0.1, 0.1, 0.1, 0.6]) == []
 
 
 def test_a_paired_effect_is_reported_without_unreliable_means() -> None:
     """If this fails, an effect in every year is denied, or "too few years" is quoted as a mean."""
-    assert conclusion([10, 20, 30], [5, 5, 5], needed=200) == (
-        "From x=1 to 3, downtime rises in 40 of 40 paired years."
-    )
+    assert conclusion([10, 20, 30], [5, 5, 5], needed=200) == [
+        "x=2 and 3 are worse than 1. With 3: downtime higher in 40 of 40 paired years."
+    ]
 
 
 def test_an_effect_in_every_year_outweighs_the_allowance_for_unseen_outages() -> None:
@@ -239,9 +303,10 @@ def test_an_effect_in_every_year_outweighs_the_allowance_for_unseen_outages() ->
     ]
     runs = pd.DataFrame(rows, columns=[*PAIRED_BY, DOWNTIME.column])
     sweep = SweptPoints(given_years(runs, summaries), summaries)
-    assert conclude(sweep).text.endswith("a year (in 20 of 20 paired years).")
-    title = title_of(sweep, [DOWNTIME])
-    assert title == "Downtime rises 3-fold as the x goes from 1s to 30s"
+    assert conclude_on(sweep) == [
+        "x=30s is worse than 1s: downtime from 1.5 to 5 min (in 20 of 20 paired years)."
+    ]
+    assert title_of(sweep, [DOWNTIME]) == "Increasing the x to 30s raises downtime 3.3-fold"
 
 
 def wide_interval(estimate: float) -> Interval:
@@ -267,8 +332,8 @@ def test_detection_time_follows_the_retries(pings: sengu.Results) -> None:
         # At least one round of retries; at most the sleep, two rounds, and twice 3 s.
         round_s = row["pings"] * row["ping-wait"]
         assert round_s < row["estimate"] < 15 + 2 * round_s + 6
-    assert "From pings=3 to 1, " in pings.conclusion
-    assert "detection time falls" in words(pings)
+    assert re.search(r"outage per failover from [\d.]+ to", pings.conclusion)
+    assert "detection time" not in words(pings).lower()
     assert words(pings).count("Conclusion:") == 1
 
 
@@ -279,7 +344,7 @@ def test_a_curve_has_one_line_per_value_of_the_second_parameter(pings: sengu.Res
     frame = pings.overview().frame
     slow = frame[(frame["metric"] == "detection_time_s") & (frame["ping-wait"] == 3)]
     (ax,) = pings.figure("curve", metric="detection-time").figure.axes
-    assert ax.get_ylabel() == "detection time,\nseconds"
+    assert ax.get_ylabel() == "Detection time, seconds"
     lines = [line for line in ax.lines if line.get_gid() == "curve"]
     assert [line.get_label() for line in lines] == [
         f"mysqlfailover ping wait: {value}" for value in ("1s", "3s (current)")
@@ -288,9 +353,17 @@ def test_a_curve_has_one_line_per_value_of_the_second_parameter(pings: sengu.Res
     bars = [[*line.get_ydata()] for line in ax.lines if line.get_gid() == "interval"]
     assert bars[3:] == slow[["low", "high"]].to_numpy().tolist()
     turned = pings.figure("curve", metric="pages_per_year,downtime", by="ping-wait").figure
-    upper, lower = turned.axes
-    assert lower.get_xlabel() == "mysqlfailover ping wait"
-    assert upper.get_position().y0 > lower.get_position().y1
+    left, right = turned.axes
+    assert left.get_xlabel() == right.get_xlabel() == "mysqlfailover ping wait"
+    assert left.get_position().x1 < right.get_position().x0
+
+
+def test_own_axes_or_labels_keep_the_single_panel(pings: sengu.Results) -> None:
+    """If this fails, a released call gets a second panel that it has no room or label for."""
+    assert len(pings.figure().figure.axes) == 2
+    assert read_headings(pings.figure(ylabel="lost").figure) == ["lost"]
+    (heading,) = read_headings(pings.figure(ax=new_figure()[1]).figure)
+    assert heading.startswith("Downtime")
 
 
 def test_title_and_axis_labels_can_be_replaced(pings: sengu.Results) -> None:
@@ -344,10 +417,12 @@ def test_run_and_sweep_report_the_load() -> None:
     assert "80 % of capacity" in words(results)
     with pytest.raises(ValueError, match="needs a sweep"):
         results.figure("curve")
+    with pytest.raises(ValueError, match="two parameters"):
+        results.figure("heat")
     vary = {ORDER: ["by-name", "shuffled"]}
     swept = sengu.sweep("deck-names", "no-faults", vary, years=20, horizon="1min", workers=1)
     assert "Load on the instances of foo-app" in render_text(swept.details())
-    assert "the busiest instance's share falls from 100 % to" in words(swept)
+    assert "busiest instance's share from 100 to" in words(swept)
 
 
 @pytest.mark.parametrize("leaves", ["no", "yes"])

@@ -1,0 +1,129 @@
+"""The numbers of one metric, as a sweep's table, conclusion and figure all write them.
+
+A time is "8.5 min" or "106 min", never "509 s" or "1 h 45 min", so that a reader can compare the
+values of a column at a glance.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from typing import TYPE_CHECKING, Final, NamedTuple
+
+from sengu.experiments.results.formatting import format_percent, format_seconds, short_number
+from sengu.experiments.results.metrics import SPLIT_BRAIN_RISK, Metric
+
+if TYPE_CHECKING:
+    from sengu.experiments.results.statistics.interval import Interval
+
+NONE_SEEN: Final = "none seen"
+
+_UNITS_S: Final = {"h": 3600.0, "min": 60.0, "s": 1.0}
+
+_MINUTES_FROM_S: Final = 90.0
+_HOURS_FROM_S: Final = 1000 * 60.0
+"""Heuristic: the largest time of a metric from which each unit is used."""
+
+
+class Amount(NamedTuple):
+    """A rounded number, and its unit if it has one."""
+
+    number: str
+    unit: str = ""
+
+    def __str__(self) -> str:
+        return f"{self.number} {self.unit}".rstrip()
+
+
+class AmountFormat(NamedTuple):
+    """The unit and the significant digits for all values of a metric.
+
+    A time of less than one such unit is written in a smaller one.
+    """
+
+    metric: Metric
+    unit: str
+    digits: int = 2
+
+    @classmethod
+    def fit(cls, metric: Metric, values: Iterable[float]) -> AmountFormat:
+        """Return the format whose unit suits the largest value."""
+        if metric.total == SPLIT_BRAIN_RISK:
+            return cls(metric, "%")
+        if metric.unit_s is None:
+            return cls(metric, metric.unit.strip())
+
+        largest_s = metric.unit_s * max(values, default=0.0)
+        if largest_s >= _HOURS_FROM_S:
+            return cls(metric, "h")
+        return cls(metric, "min" if largest_s >= _MINUTES_FROM_S else "s")
+
+    def distinguish(self, pairs: Iterable[tuple[float, float]]) -> AmountFormat:
+        """Return the format with a further digit, if the two values of a pair would look alike."""
+        if any(self.round(first) == self.round(second) for first, second in pairs):
+            return self._replace(digits=self.digits + 1)
+        return self
+
+    @property
+    def factor(self) -> float:
+        """The factor that converts the metric's values to the unit."""
+        if self.metric.total == SPLIT_BRAIN_RISK:
+            return 100.0
+        if self.metric.unit_s is None:
+            return 1.0
+        return self.metric.unit_s / _UNITS_S[self.unit]
+
+    def round(self, value: float) -> Amount:
+        """Round a value of the metric."""
+        if self.metric.unit_s is not None and value > 0:
+            return self._round_time(value * self.metric.unit_s)
+        if self.metric.total == SPLIT_BRAIN_RISK and value > 0.99:
+            return Amount(*format_percent(value).split(" "))
+        return Amount(short_number(self.factor * value, self.digits), self.unit)
+
+    def _round_time(self, seconds: float) -> Amount:
+        if seconds < 1:
+            return Amount(*format_seconds(seconds).split(" "))
+
+        unit = next(name for name, unit_s in _UNITS_S.items() if self._suits(unit_s, seconds))
+        number = seconds / _UNITS_S[unit]
+        digits = max(self.digits, 3) if number >= 100 else self.digits
+        return Amount(short_number(number, digits), unit)
+
+    def _suits(self, unit_s: float, seconds: float) -> bool:
+        return unit_s <= min(seconds, _UNITS_S[self.unit])
+
+    def estimate(self, value: Interval) -> Amount:
+        """Round an estimate, or say why there is none: ``none seen``, ``too few years``."""
+        if value.needed is not None:
+            return Amount(f"too few {value.period}s")
+        if self.metric.total == SPLIT_BRAIN_RISK:
+            is_seen = bool(value.events)
+        else:
+            is_seen = bool(value.estimate)
+        return self.round(value.estimate) if is_seen else Amount(NONE_SEEN)
+
+    def bounds(self, value: Interval) -> str:
+        """Write a confidence interval, without the unit if that is the estimate's; may be empty."""
+        if value.needed is not None:
+            return f"about {value.needed:,} needed"
+        estimate = self.estimate(value)
+        if estimate.number == NONE_SEEN:
+            return self._bound_unseen(value)
+        if value.low is None or value.high is None:
+            return value.ci(self._write, brief=True)
+
+        low = self.round(value.low)
+        high = self.round(value.high)
+        if low == high:
+            return ""
+        if low.unit == high.unit == estimate.unit:
+            return f"{low.number} to {high.number}"
+        return value.ci(self._write, brief=True)
+
+    def _bound_unseen(self, value: Interval) -> str:
+        if value.p_any_high is not None and self.metric.total != SPLIT_BRAIN_RISK:
+            return value.never_seen(self._write)
+        return f"at most {self.round(value.high)}" if value.high else ""
+
+    def _write(self, value: float) -> str:
+        return str(self.round(value))

@@ -1,0 +1,157 @@
+"""Decide what a sweep shows: compare the points along each parameter, and rank its values."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from typing import TYPE_CHECKING
+
+from sengu.experiments.results.metrics import WORST_YEAR, Metric
+from sengu.experiments.study.analysis.best_value import Ranked, rank_values
+from sengu.experiments.study.analysis.sweep import swept_values
+from sengu.experiments.study.analysis.sweep_caveats import find_caveat
+from sengu.experiments.study.analysis.sweep_metrics import FAILOVER_OUTAGE, SIDE_METRICS
+from sengu.experiments.study.analysis.sweep_record import (
+    FOUR_HARMS,
+    BestValues,
+    Direction,
+    Line,
+    Pair,
+    Shift,
+    SweepPoint,
+    SweepRecord,
+)
+
+if TYPE_CHECKING:
+    from sengu.experiments.results.summary import DesignSummary
+    from sengu.experiments.study.analysis.sweep_changes import Change, SweptPoints
+
+_Points = Mapping[str, SweepPoint]
+"""The points of a sweep, by name."""
+
+
+def judge_sweep(sweep: SweptPoints, asked: Sequence[Metric] = ()) -> SweepRecord:
+    """Return the record of a sweep, for the usual metrics and the ``asked`` ones."""
+    groups = {name: sweep.list_lines(name) for name in sweep.names}
+    rankings = {
+        name: [rank_values(sweep, line) if name in sweep.settings else None for line in lines]
+        for name, lines in groups.items()
+    }
+
+    metrics = list(dict.fromkeys((*FOUR_HARMS, *asked, *SIDE_METRICS)))
+    is_by_bad_year = any(
+        ranked and ranked.needs_bad_year for of_lines in rankings.values() for ranked in of_lines
+    )
+    if is_by_bad_year and WORST_YEAR not in metrics:
+        metrics.append(WORST_YEAR)
+
+    points = {each.design: _read_point(sweep, each, metrics) for each in sweep.summaries}
+    lines = {
+        name: [
+            _build_line(sweep, points, name, line, ranked, metrics)
+            for line, ranked in zip(groups[name], rankings[name], strict=True)
+        ]
+        for name in sweep.names
+    }
+
+    reference = sweep.find_reference(sweep.summaries)
+    marks = _compare_with(sweep, points, reference, sweep.summaries, metrics)
+    return SweepRecord(
+        points=list(points.values()),
+        current=sweep.current,
+        reference=points[reference.design],
+        marks={pair.end: pair for pair in marks},
+        lines=lines,
+        metrics=metrics,
+        asked=asked,
+        dead_host=sweep.outages.host if sweep.outages else "",
+    )
+
+
+def _read_point(
+    sweep: SweptPoints, summary: DesignSummary, metrics: Sequence[Metric]
+) -> SweepPoint:
+    estimates = {metric: summary.estimate(metric.number) for metric in metrics}
+    return SweepPoint(
+        name=summary.design,
+        values=swept_values(summary.design),
+        estimates={metric: value for metric, value in estimates.items() if value is not None},
+        stays_down=sweep.stays_down(summary),
+    )
+
+
+def _build_line(
+    sweep: SweptPoints,
+    points: _Points,
+    parameter: str,
+    summaries: Sequence[DesignSummary],
+    ranked: Ranked | None,
+    metrics: Sequence[Metric],
+) -> Line:
+    on_line = [points[summary.design] for summary in summaries]
+    reference = sweep.find_reference(summaries)
+
+    best = None
+    if ranked is not None:
+        best_points = [points[summary.design] for summary in ranked.best]
+        caveat = find_caveat(sweep, parameter, on_line, best_points, points[reference.design])
+        best = BestValues(points=best_points, is_weighted=ranked.is_weighted, caveat=caveat)
+
+    return Line(
+        parameter=parameter,
+        points=on_line,
+        reference=points[reference.design],
+        pairs=_compare_with(sweep, points, reference, summaries, metrics),
+        best=best,
+    )
+
+
+def _compare_with(
+    sweep: SweptPoints,
+    points: _Points,
+    reference: DesignSummary,
+    summaries: Sequence[DesignSummary],
+    metrics: Sequence[Metric],
+) -> list[Pair]:
+    """Return the pair from the reference to each of the other summaries."""
+    start = points[reference.design]
+    pairs = []
+    for summary in summaries:
+        if summary is reference:
+            continue
+
+        end = points[summary.design]
+        shifts = {}
+        for metric in metrics:
+            if metric == FAILOVER_OUTAGE and start.stays_down != end.stays_down:
+                # A failover that never completes is a cost, even if the profile rarely needs one.
+                shifts[metric] = Shift(metric, "higher" if end.stays_down else "lower")
+            elif change := sweep.compare(metric, reference, summary):
+                shifts[metric] = _judge_change(change, has_model=bool(sweep.estimates.totals))
+        pairs.append(Pair(start=start, end=end, shifts=shifts))
+    return pairs
+
+
+def _judge_change(change: Change, *, has_model: bool) -> Shift:
+    before = change.before.estimate
+    after = change.after.estimate
+    amount = abs(after - before)
+
+    direction: Direction = "unclear"
+    if change.matters:
+        direction = "higher" if after > before else "lower"
+
+    # The intervals of whole years allow for outages that never occurred, and bound nothing useful.
+    max_share = None
+    low = change.difference.low
+    high = change.difference.high
+    if has_model and before > 0 and low is not None and high is not None:
+        max_share = max(-low, high, amount) / before
+
+    return Shift(
+        metric=change.metric,
+        direction=direction,
+        amount=amount,
+        share=amount / max(before, after) if amount else 0.0,
+        max_share=max_share,
+        years=change.years,
+    )

@@ -1,0 +1,89 @@
+"""A sweep's curve is legible for any number, length and script of values."""
+
+import pytest
+
+from sengu.experiments.figures.curve import CurveText, plot_curve
+from sengu.experiments.figures.picture import new_figure
+from sengu.experiments.figures.size import SIZES
+from sengu.experiments.figures.sweep_title import render_title
+from sengu.experiments.results.metrics import DOWNTIME, SPLIT_BRAIN_RISK
+from sengu.experiments.study.analysis.sweep_judging import judge_sweep
+from sengu.experiments.study.analysis.sweep_record import choose_default_metrics
+from tests.support.figure_texts import read_headings, read_texts, read_title, require_readable
+from tests.support.given_sweeps import given_sweep
+
+WORDS = {"x": "Sentinel quorum", "y": "check interval", "z": "東京の監視間隔"}
+GRID = [f"x={x}, y={y}" for x in "123" for y in ("5s", "30s")]
+EIGHT = ["1s", "2s", "3s", "5s", "10s", "30s", "2min", "10min"]
+LONG = ["east-primary-database", "west-secondary-database", "[a, b, c, d, e, f]", "none"]
+
+CASES = {
+    "two values": (["x=2", "x=3"], [12, 21], [0.12, 0]),
+    "eight values": ([f"x={x}" for x in EIGHT], [50, 30, 22, 20, 21, 24, 40, 106], [0.3] * 8),
+    "thirty values": ([f"x={x}" for x in range(1, 31)], [*range(10, 40)], [0.1] * 30),
+    "two settings": (GRID, [40, 22, 38, 21, 27, 27], [0.26, 0.26, 0.25, 0.25, 0, 0]),
+    "five lines": ([f"x={x}, y={y}" for x in "12" for y in range(5)], [*range(5, 15)], [0] * 10),
+    "no effect": (["x=1", "x=2", "x=3"], [20, 20, 20], [0.1, 0.1, 0.1]),
+    "nothing seen": (["x=1", "x=2"], [0, 0], [0, 0]),
+    "long names": ([f"x={x}" for x in LONG], [5, 900, 30, 0.2], [0.1, 0.5, 0.996, 0]),
+    "japanese": ([f"z={z}" for z in ("東京", "大阪", "札幌データセンター")], [5, 9, 30], [0.1] * 3),
+}
+
+
+def draw(case, size="slide", staying_down=()):
+    names, minutes, risks = CASES[case]
+    means = {DOWNTIME: minutes, SPLIT_BRAIN_RISK: risks}
+    current = {"x": "5s" if case == "eight values" else "2", "y": "30s"}
+    record = judge_sweep(given_sweep(names, means, staying_down=staying_down, current=current))
+
+    metrics = choose_default_metrics(record)
+    parameter = record.parameters[0]
+    title = render_title(record, metrics, WORDS, parameter)
+    text = CurveText(title.text, title.condition, WORDS, named_points=title.points)
+    figure, ax = new_figure(SIZES[size])
+    plot_curve(record, ax, metrics, parameter, text)
+    return figure
+
+
+@pytest.mark.filterwarnings("ignore:.*(font|Glyph)")
+@pytest.mark.parametrize("size", SIZES)
+@pytest.mark.parametrize("case", CASES)
+def test_no_text_overlaps_or_leaves_the_figure(case, size):
+    """A figure would have to be edited before it goes into a review."""
+    figure = draw(case, size, staying_down=["x=3"])
+    require_readable(figure, size)
+    assert "\n" not in figure.axes[0].get_title("left")
+
+
+def test_downtime_and_risk_stand_side_by_side_with_the_numbers_of_the_table():
+    """A slide would lack the risk, or recommend a value that never fails over."""
+    figure = draw("two values", staying_down=["x=3"])
+
+    assert read_title(figure) == (
+        "Sentinel quorum 3 cuts split-brain risk, but stops automatic failover"
+    )
+    assert read_headings(figure) == ["Downtime, minutes a year", "Split-brain risk, %"]
+    labels = {"12 min", "21 min", "12 %", "none seen", "2 (current)", "3 no failover"}
+    assert labels <= set(read_texts(figure))
+
+
+def test_a_value_stands_beside_its_point():
+    """A label above a wide interval would be read as the interval's end."""
+    ax = draw("eight values").axes[0]
+    (label,) = (text for text in ax.texts if text.get_text() == "106 min")
+    box = label.get_window_extent().transformed(ax.transData.inverted())
+    assert box.y0 - 8 < 106 < box.y1 + 8
+
+
+def test_separate_lines_are_labelled_directly_and_many_get_a_legend():
+    """A reader would look up two lines in a legend, or find five without a name."""
+    two = draw("two settings")
+    assert two.axes[0].get_legend() is None
+    assert {"check interval: 5s", "check interval: 30s (current)"} <= set(read_texts(two))
+    assert len(draw("five lines").axes[0].get_legend().get_texts()) == 5
+
+
+def test_a_point_without_a_failover_is_labelled_if_its_tick_cannot_be():
+    """A failover that never completes on only one line would go unnoticed."""
+    texts = read_texts(draw("two settings", staying_down=["x=1, y=5s"]))
+    assert "40 min, no failover" in texts

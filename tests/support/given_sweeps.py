@@ -1,0 +1,53 @@
+"""A sweep whose estimates a test specifies, without a simulation."""
+
+from math import hypot
+
+import numpy as np
+
+from sengu.experiments.results.statistics.interval import Interval
+from sengu.experiments.results.summary import DesignSummary
+from sengu.experiments.study.analysis.sweep_changes import SweptPoints
+from sengu.experiments.study.analysis.sweep_metrics import FAILOVER_OUTAGE
+from sengu.experiments.study.failover_outages import FailoverOutages
+
+
+class GivenEstimates:
+    """Normal estimates, whose differences have half the error of independent ones."""
+
+    totals = True
+    has_few_years = False
+
+    def __init__(self, summaries):
+        self.summaries = {summary.point: summary for summary in summaries}
+
+    def estimate(self, point, metric):
+        return self.summaries[point].estimate(metric.number)
+
+    def difference(self, metric, first, second, confidence=0.95):
+        one = self.estimate(first, metric)
+        other = self.estimate(second, metric)
+        if one is None or other is None:
+            return None
+        gap = one.estimate - other.estimate
+        error = hypot(one.high - one.estimate, other.high - other.estimate) / 2
+        return Interval(gap, gap - error, gap + error, "", 100, 100)
+
+    def paired_years(self, points, metric):
+        return None
+
+
+def given_sweep(names, means, *, error=0.1, staying_down=(), **options):
+    """Return a sweep with a list of means for each metric; ``error`` is their relative error."""
+    recovering = {name: np.full(30, 7.0) for name in names if name not in staying_down}
+    outages = FailoverOutages("a", recovering)
+
+    summaries = []
+    for index, name in enumerate(names):
+        numbers = {FAILOVER_OUTAGE.number: outages.median(name)} if name in recovering else {}
+        for metric, values in means.items():
+            value = values[index]
+            high = value * (1 + error) or (max(values) or 0.1) * error
+            events = 100 if value else 0
+            numbers[metric.number] = Interval(value, value * (1 - error), high, "", 100, events)
+        summaries.append(DesignSummary(name, "p", 100, 0, 100.0, "year", 100, numbers))
+    return SweptPoints(GivenEstimates(summaries), summaries, outages=outages, **options)
