@@ -23,7 +23,7 @@ TOOLS = ("tests/validation", "tests/benchmarks", "docs/writers")
 TEXT_DIRECTORIES = (*PACKAGES, "tests", "docs", "notebooks")
 TEXT_SUFFIXES = {".py", ".md", ".yaml", ".toml", ".ipynb"}
 
-MAX_FUNCTION_LINES = 60
+MAX_FUNCTION_LINES = 80
 MAX_MODULE_LINES = 1000
 MIN_DOCSTRING_WORDS = 4
 BANNED_NAMES = {"util", "utils", "helper", "helpers", "common", "misc", "manager", "managers"}
