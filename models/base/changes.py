@@ -8,7 +8,7 @@ A candidate is only a guess. Commands simulate it before they recommend it.
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
+from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
 from itertools import count, cycle
 from typing import TYPE_CHECKING, Any, Final
 
@@ -205,62 +205,160 @@ def _find_busy_hosts(design: DesignSpec) -> set[str]:
 def propose_voter_move(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
     """Propose moving a voter to another site, if the loss of one site would break the quorum.
 
-    A host that runs only a voter is moved. Otherwise one voter moves to a new host.
+    A host that runs only voters is moved whole. Any voter can move to an existing host, and one on
+    a busy host also to a new host.
     """
     groups: dict[tuple[str | int, ...], list[PlacedProgram]] = {}
     for program in programs_of(design, system):
         groups.setdefault(program.place[:-1], []).append(program)
     busy_hosts = _find_busy_hosts(design)
-    for place, group in groups.items():
-        count_by_site = Counter(design.hosts[program.host].site for program in group)
-        site, site_count = count_by_site.most_common(1)[0]
+
+    for group in groups.values():
+        hosts = [voter.host for voter in group]
+        count_by_site = Counter(design.hosts[host].site for host in hosts)
+        site = _find_fatal_site(design, hosts)
         # After a move, one of two equal sites would still have half of the votes.
-        is_tied = len(count_by_site) == 2 and 2 * site_count == len(group)
-        if 2 * (len(group) - site_count) > len(group) or len(group) < 3 or is_tied:
+        is_tied = [*count_by_site.values()] == [len(group) / 2] * 2
+        if site is None or len(group) < 3 or is_tied:
             continue
-        at_fullest_site = [program for program in group if design.hosts[program.host].site == site]
-        free = [name for name in design.sites if name not in count_by_site] or [
-            unused_site_name(design)
-        ]
-        idle = [program for program in at_fullest_site if program.host not in busy_hosts]
-        for program in idle[:1]:
-            for other in (*free[:1], *(used for used in count_by_site if used != site)):
-                text = f"Put {program.host} {describe_location(design, other)}"
-                yield ProposedChange(
-                    text,
-                    (move_host(program.host, other),),
-                    "down_s",
-                    (site,),
-                    labels=(f"a moved {system.singular}",),
-                    changes_topology=True,
-                    adds_site=other not in design.sites,
-                )
+
+        at_site = [voter for voter in group if design.hosts[voter.host].site == site]
+        idle = [voter for voter in at_site if voter.host not in busy_hosts]
+        free_sites = (name for name in design.sites if name not in count_by_site)
+        free_site = next(free_sites, unused_site_name(design))
+        other_sites = [name for name in count_by_site if name != site]
+
+        if idle:
+            for target in (free_site, *other_sites):
+                yield _move_voter_host(design, idle[0], target)
+        if targets := _choose_voter_targets(design, group):
+            yield _move_voters(design, group, targets)
         if not idle:
-            host, setting = new_host(free[0])
-            moved = at_fullest_site[-1]
-            text = f"Put the {system.singular} of {moved.host} on a new host"
-            settings = (setting, _format_move_setting(place, group, moved, host))
-            location = describe_location(design, free[0])
-            yield ProposedChange(
-                f"{text} {location}",
-                settings,
-                "down_s",
-                (site,),
-                labels=(f"a moved {system.singular}",),
-                changes_topology=True,
-                new_hosts=(host,),
-                adds_site=free[0] not in design.sites,
-            )
+            yield _move_voter_to_new_host(design, group, at_site[-1], free_site)
 
 
-def _format_move_setting(
-    place: tuple[str | int, ...], group: list[PlacedProgram], moved: PlacedProgram, host: str
-) -> str:
-    """Return the setting that moves a voter to another host."""
-    path = ".".join(map(str, place))
-    if isinstance(moved.place[-1], str):
-        return f"{path}.{moved.place[-1]}={host}"
-    return _format_list_setting(path, (host if voter is moved else voter.host for voter in group))
+def _find_fatal_site(design: DesignSpec, voter_hosts: Sequence[str]) -> str | None:
+    """Return the site without which some voters have no majority, if there is one."""
+    count_by_site = Counter(design.hosts[host].site for host in voter_hosts)
+    site, voters = count_by_site.most_common(1)[0]
+    return site if 2 * voters >= len(voter_hosts) else None
+
+
+def _choose_voter_targets(
+    design: DesignSpec, group: Sequence[PlacedProgram]
+) -> dict[PlacedProgram, str]:
+    """Return an existing host for each voter that must move, so that no site's loss is fatal.
+
+    If the sites are too few for that, one voter moves, and the majority may follow it. Voters in
+    pods stay, since a scheduler places them.
+    """
+    targets: dict[PlacedProgram, str] = {}
+    hosts = [voter.host for voter in group]
+    if any(design.hosts[host].pod for host in hosts):
+        return targets
+
+    while site := _find_fatal_site(design, hosts):
+        staying = [voter for voter in group if voter not in targets]
+        movable = [voter for voter in staying if design.hosts[voter.host].site == site]
+        host = _choose_voter_host(design, group[0].system, hosts, site)
+        if host is None or not movable:
+            return dict([*targets.items()][:1])
+
+        voter = max(reversed(movable), key=lambda voter: hosts.count(voter.host))
+        targets[voter] = host
+        hosts[group.index(voter)] = host
+    return targets
+
+
+def _choose_voter_host(
+    design: DesignSpec, system: System, voter_hosts: Sequence[str], avoided_site: str
+) -> str | None:
+    """Return a host without a voter of a group, at the site with the fewest; the least busy first.
+
+    A voter that stores data gets only a host that runs no other data store and no application.
+    """
+    programs = [program for program in design.programs() if program.text]
+    load = Counter(program.host for program in programs)
+    votes = Counter(design.hosts[host].site for host in voter_hosts)
+    busy_hosts = _find_busy_hosts(design)
+    application_hosts = {
+        host
+        for application in design.applications.values()
+        for host in application.instances.values()
+    }
+
+    excluded = {*voter_hosts, *design.assumed_hosts}
+    if system.stores_data:
+        excluded |= busy_hosts
+        excluded |= {program.host for program in programs if program.system.stores_data}
+    spare = [
+        name
+        for name, host in design.hosts.items()
+        if name not in excluded and host.site != avoided_site and not host.pod
+    ]
+
+    def rank(host: str) -> tuple[object, ...]:
+        spec = design.hosts[host]
+        is_busy = host in busy_hosts
+        return votes[spec.site], is_busy, spec.busy, host in application_hosts, load[host], host
+
+    return min(spare, key=rank, default=None)
+
+
+def _move_voter_host(design: DesignSpec, voter: PlacedProgram, site: str) -> ProposedChange:
+    return ProposedChange(
+        f"Put {voter.host} {describe_location(design, site)}",
+        (move_host(voter.host, site),),
+        struck=(design.hosts[voter.host].site,),
+        labels=(f"a moved {voter.system.singular}",),
+        changes_topology=True,
+        adds_site=site not in design.sites,
+    )
+
+
+def _move_voters(
+    design: DesignSpec, group: Sequence[PlacedProgram], targets: Mapping[PlacedProgram, str]
+) -> ProposedChange:
+    """Return the change that moves some voters of a group to existing hosts."""
+    first = next(iter(targets))
+    name = first.system.singular
+    moves = [f"the {name} of {voter.host} on {host}" for voter, host in targets.items()]
+    return ProposedChange(
+        f"Put {', and '.join(moves)}",
+        _format_move_settings(group, targets),
+        struck=(design.hosts[first.host].site,),
+        labels=(f"a moved {name}" if len(targets) == 1 else f"moved {first.system.plural}",),
+        changes_topology=True,
+    )
+
+
+def _move_voter_to_new_host(
+    design: DesignSpec, group: Sequence[PlacedProgram], voter: PlacedProgram, site: str
+) -> ProposedChange:
+    host, host_setting = new_host(site)
+    name = voter.system.singular
+    return ProposedChange(
+        f"Put the {name} of {voter.host} on a new host {describe_location(design, site)}",
+        (host_setting, *_format_move_settings(group, {voter: host})),
+        struck=(design.hosts[voter.host].site,),
+        labels=(f"a moved {name}",),
+        changes_topology=True,
+        new_hosts=(host,),
+        adds_site=site not in design.sites,
+    )
+
+
+def _format_move_settings(
+    group: Sequence[PlacedProgram], targets: Mapping[PlacedProgram, str]
+) -> tuple[str, ...]:
+    """Return the settings that move some voters of a group to other hosts."""
+    *parent, key = group[0].place
+    path = ".".join(map(str, parent))
+    if isinstance(key, str):
+        return tuple(
+            f"{path}.{voter.place[-1]}={quote_name(host)}" for voter, host in targets.items()
+        )
+    return (_format_list_setting(path, (targets.get(voter, voter.host) for voter in group)),)
 
 
 def propose_more_voters(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
@@ -340,7 +438,7 @@ def propose_replica(design: DesignSpec, system: System) -> Iterator[ProposedChan
             continue
         sites = [site for site in design.sites if site not in used] or [unused_site_name(design)]
         for site in (*sites, *(design.hosts[host].site for host in replicas if len(replicas) == 1)):
-            host, location, host_settings = _choose_replica_host(design, site)
+            host, location, host_settings = _choose_replica_host(design, name, site)
             text = f"Add a {kind} of {name} {location}"
             added = _format_list_setting(f"{path}.{replicas_key}", (*replicas, host))
             yield ProposedChange(
@@ -480,15 +578,26 @@ def propose_fewer_replicas(design: DesignSpec, system: System) -> Iterator[Propo
             )
 
 
-def _choose_replica_host(design: DesignSpec, site: str) -> tuple[str, str, tuple[str, ...]]:
-    """Choose a host for a new replica at a site: one that runs only voters, or else a new one.
+def _choose_replica_host(
+    design: DesignSpec, store: str, site: str
+) -> tuple[str, str, tuple[str, ...]]:
+    """Choose a host for a new replica of a store at a site: a witness, or else a new one.
 
+    A witness runs only voters, or else also the failover managers of other stores.
     Returns the host's name, a description of its location, and the settings that add the host.
     """
     busy_hosts = _find_busy_hosts(design)
-    for host, spec in design.hosts.items():
-        if spec.site == site and host not in busy_hosts:
-            return host, f"on {host}", ()
+    unsuitable = {
+        program.host
+        for program in design.programs()
+        if program.text and not is_voter(program.system) and program.watches in ("", store)
+    }
+    at_site = (host for host, spec in design.hosts.items() if spec.site == site)
+    witnesses = [host for host in at_site if host not in unsuitable]
+    if witnesses:
+        host = min(witnesses, key=lambda host: host in busy_hosts)
+        return host, f"on {host}", ()
+
     host, setting = new_host(site)
     if host in busy_hosts:  # An earlier change has added it.
         host, setting = f"{host}-2", setting.replace(host, f"{host}-2", 1)

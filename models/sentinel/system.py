@@ -35,13 +35,20 @@ def propose_majority_quorum(design: DesignSpec, system: System) -> Iterator[Prop
 
 
 def propose_separate_hosts(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
-    """Propose a spare or else a new host for a Sentinel that shares its host with a second one."""
+    """Propose a spare or else a new host for a Sentinel that shares its host with a second one.
+
+    It goes to a site without a Sentinel if possible, or else stays at its own.
+    """
     for name, group in design.sentinel.items():
         hosts = [*group.processes.values()]
         sharing = [key for key, host in group.processes.items() if hosts.count(host) > 1]
         for key in sharing[-1:]:
-            host, setting = new_host(design.hosts[group.processes[key]].site)
-            spare = next(iter(list_spare_hosts(design, hosts)), None)
+            site = design.hosts[group.processes[key]].site
+            host, setting = new_host(site)
+            other_sites = {design.hosts[each].site for each in hosts} - {site}
+            spares = list_spare_hosts(design, hosts)
+            spares.sort(key=lambda spare: design.hosts[spare].site in other_sites)
+            spare = next(iter(spares), None)
             move = f"sentinel.{name}.processes.{key}={quote_name(spare or host)}"
             text = f"Move one Sentinel of {name} from {group.processes[key]}"
             yield ProposedChange(
