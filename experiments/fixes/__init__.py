@@ -3,18 +3,20 @@
 1. Draw a small sample of the incidents of the design's annual estimate.
 2. Rank the candidate changes on it, and take the cheapest of the best.
 3. Check that *step* against all single faults, for its costs. Repeat from 2 on the changed design.
-4. Confirm all steps with one annual estimate. Only its figures are printed. If a harm rises, try
+4. Add a step for each error of `sengu check` that a free and harmless change removes.
+5. Confirm all steps with one annual estimate. Only its figures are printed. If a harm rises, try
    one more step, on a sample of that year.
-5. Search separately for the fix of each finding that no step reduces.
-6. Examine the final design for what can still go wrong.
+6. Search separately for the fix of each finding that no step reduces.
+7. Examine the final design for what can still go wrong.
 
-plan.py              runs all of this; search.py: the loop of 2 and 3
+plan.py              runs all of this; search.py: 2 to 4
 incident_sample.py   the sample, and its replay in a changed design
 ranking.py           successive halving
 steps.py             one step, with its costs and its example
 changed_design.py    simulates a change on top of earlier ones
 costs.py             replays the costs of a step after later steps
-credit.py            the step that reduces a finding
+errors.py            the errors of `sengu check`, and their fixes; error_line.py: in words
+credit.py            the steps that reduce a finding; rises.py: the annual harms that they raise
 residual.py          what remains after all steps; unlisted.py: new hosts that never fail
 
 candidates.py        the changes to try; options.py: those of single options

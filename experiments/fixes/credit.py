@@ -1,54 +1,166 @@
-"""Credit a step with a finding: the step whose trials reduce its harm most."""
+"""Credit steps with a finding: whether they reduce it, and which of them do.
+
+For a finding with a rate, the annual estimates without and with all steps decide the first
+question, and the ranking's sample the second. Trials help only where those are too imprecise.
+Any other finding is judged by its trials.
+"""
 
 from __future__ import annotations
 
 from collections.abc import Sequence
+from itertools import pairwise
+from typing import TYPE_CHECKING, Final, Literal, NamedTuple
 
-from sengu.experiments.annual.estimate import YearlyTotal
 from sengu.experiments.fixes.attribution import MIN_EFFECT
+from sengu.experiments.fixes.rises import select_causes
 from sengu.experiments.fixes.screening import reduces, replay_worst
-from sengu.experiments.fmea.annual_effect import AnnualEffect
-from sengu.experiments.fmea.changes import measure_trials
-from sengu.experiments.fmea.evaluator import FixEvaluator, Settings
-from sengu.experiments.fmea.findings import Finding
-from sengu.experiments.fmea.harm_groups import ANNUAL_HARMS, MAJOR_SHARE
+from sengu.experiments.fmea.changes import ENOUGH, measure_alike
+from sengu.experiments.fmea.harm_groups import ANNUAL_HARMS, HarmGroup, group_incidents
+from sengu.experiments.study.analysis.materiality import WEIGHTS_S
+
+if TYPE_CHECKING:
+    from sengu.experiments.annual.estimate import YearlyTotal
+    from sengu.experiments.fixes.incident_sample import IncidentSample
+    from sengu.experiments.fmea.annual_effect import AnnualEffect
+    from sengu.experiments.fmea.evaluator import FixEvaluator, Settings
+    from sengu.experiments.fmea.findings import Finding
+
+_LARGE_SHARE: Final = 0.2
+"""Heuristic: a step is credited with a finding if it has this share of the gain of all steps."""
+
+Trend = Literal["falls", "seems to fall", "persists", "unknown"]
+"""What two annual estimates show of a harm. If it only seems to fall, that may be chance."""
 
 
-def find_reducing_step(
+class Credit(NamedTuple):
+    """What the steps do to one finding. Without either flag, the evidence is too imprecise.
+
+    Attributes:
+        is_reduced: they reduce its harm.
+        persists: its harm is shown to remain.
+        steps: the numbers of the steps with a large part of the gain, if those are known.
+    """
+
+    is_reduced: bool = False
+    persists: bool = False
+    steps: tuple[int, ...] = ()
+
+
+def credit_steps(
     finding: Finding,
     evaluator: FixEvaluator,
     stages: Sequence[Settings],
     effect: AnnualEffect | None,
-) -> int:
-    """Return the number of a step, or 0. ``stages`` are the overrides after each step."""
+    sample: IncidentSample | None,
+) -> Credit:
+    """Judge some steps by one finding. ``stages`` are the overrides after each step."""
+    if finding.annual is None or effect is None:
+        return _credit_by_trials(finding, evaluator, stages)
+
+    harm = finding.annual.group.harm
+    groups = [group for group in finding.annual.groups if group.harm == harm]
+    trend = judge_groups(groups, effect)
+    if trend == "seems to fall" and reduces(finding, evaluator, stages[-1]):
+        trend = "falls"
+    if trend != "falls":
+        return Credit(persists=trend == "persists")
+
+    if len(stages) == 1:
+        return Credit(is_reduced=True, steps=(1,))
+    steps = select_steps(_measure_sample(groups, sample, stages)) if sample else ()
+    if not steps:
+        steps = select_steps(_measure_worst(finding, evaluator, stages))
+    return Credit(is_reduced=True, steps=steps)
+
+
+def judge_groups(groups: Sequence[HarmGroup], effect: AnnualEffect) -> Trend:
+    """Judge the steps by some incidents of the unchanged design, which do the same harm.
+
+    Such incidents must cost less afterwards. So must their faults on all targets together, since a
+    step may only move the harm to another host.
+    """
+    harm = ANNUAL_HARMS[groups[0].harm]
+    amount = sum(group.amount for group in groups)
+    least_gain = MIN_EFFECT * amount
+    own_gain = amount - _measure_remainder(groups, effect.after)
+
+    part = select_causes(effect, {group.source.cause for group in groups})
+    gain = part.after.reduction(harm, part.before)
+    if min(gain.estimate, own_gain) >= least_gain:
+        return "falls" if gain.is_significantly_positive else "seems to fall"
+
+    # The gain of the same faults' other incidents says nothing about these.
+    other_gain = max(0.0, gain.estimate - own_gain)
+    may_halve = gain.high is None or gain.high - other_gain >= ENOUGH * amount
+    return "persists" if own_gain < least_gain and not may_halve else "unknown"
+
+
+def _measure_remainder(groups: Sequence[HarmGroup], year: YearlyTotal) -> float:
+    """Return another year's harm from the same faults and targets, at the same severity."""
+    own = {(group.family, target) for group in groups for target in group.targets}
+    remainder = 0.0
+    for group in group_incidents(year):
+        shared = [target for target in group.targets if (group.family, target) in own]
+        remainder += group.amount * len(shared) / len(group.targets)
+    return remainder
+
+
+def select_steps(amounts: Sequence[float]) -> tuple[int, ...]:
+    """Return the steps with a large gain, given a harm before the first step and after each.
+
+    A gain does not count if a later step takes it back, or if an earlier step has added that harm.
+    """
+    levels = [min(amounts[0], max(amounts[index:])) for index in range(len(amounts))]
+    total_gain = levels[0] - levels[-1]
+    if total_gain <= MIN_EFFECT * levels[0]:
+        return ()
+
+    gains = [before - after for before, after in pairwise(levels)]
+    least_gain = min(_LARGE_SHARE * total_gain, max(gains))
+    return tuple(number for number, gain in enumerate(gains, 1) if gain >= least_gain)
+
+
+def _measure_sample(
+    groups: Sequence[HarmGroup], sample: IncidentSample, stages: Sequence[Settings]
+) -> list[float]:
+    """Return the harm of the sample's incidents of some groups, before and after each step."""
+    sources = {f"{group.source.cause} {target}" for group in groups for target in group.targets}
+    numbers = [number for number, case in enumerate(sample.cases) if case.first.source in sources]
+    column = [*WEIGHTS_S].index(ANNUAL_HARMS[groups[0].harm])
+    return [
+        float(sample.measure(settings, base, numbers)[:, column].sum())
+        for base, settings in pairwise(((), (), *stages))
+    ]
+
+
+def _measure_worst(
+    finding: Finding, evaluator: FixEvaluator, stages: Sequence[Settings]
+) -> list[float]:
+    """Return the harm of a finding's worst trial, before and after each step.
+
+    It is 0 if a step has removed the fault's target.
+    """
+    outcomes = [replay_worst(finding, evaluator, settings) for settings in ((), *stages)]
+    amounts = iter(measure_alike(finding.harm, *filter(None, outcomes)))
+    return [next(amounts)[0] if outcome else 0.0 for outcome in outcomes]
+
+
+def _credit_by_trials(
+    finding: Finding, evaluator: FixEvaluator, stages: Sequence[Settings]
+) -> Credit:
+    """Credit the step that reduces a finding's trials most, or that includes its own fix."""
     for number, settings in enumerate(stages, 1):
         if _includes_fix(settings, finding) and reduces(finding, evaluator, settings):
-            return number
-    if _persists(finding, effect) or not reduces(finding, evaluator, stages[-1]):
-        return 0
-    amounts = [_measure_worst(finding, evaluator, settings) for settings in ((), *stages)]
-    numbers = sorted(range(1, len(amounts)), key=lambda n: amounts[n] - amounts[n - 1])
-    return next(number for number in numbers if reduces(finding, evaluator, stages[number - 1]))
+            return Credit(is_reduced=True, steps=(number,))
+
+    amounts = _measure_worst(finding, evaluator, stages)
+    if not reduces(finding, evaluator, stages[-1]):
+        return Credit(persists=amounts[-1] >= (1 - MIN_EFFECT) * amounts[0])
+
+    by_gain = sorted(range(1, len(amounts)), key=lambda n: amounts[n] - amounts[n - 1])
+    number = next(n for n in by_gain if reduces(finding, evaluator, stages[n - 1]))
+    return Credit(is_reduced=True, steps=(number,))
 
 
 def _includes_fix(settings: Settings, finding: Finding) -> bool:
     return finding.remedy is not None and {*finding.remedy.change.settings} <= {*settings}
-
-
-def _measure_worst(finding: Finding, evaluator: FixEvaluator, settings: Settings) -> float:
-    trial = replay_worst(finding, evaluator, settings)
-    return measure_trials(finding.harm, trial)[0] if trial else 0.0
-
-
-def _persists(finding: Finding, effect: AnnualEffect | None) -> bool:
-    """Return whether a major finding's fault costs as much a year, whatever its trial shows."""
-    annual = finding.annual
-    if annual is None or effect is None or annual.share_of(annual.group.harm) < MAJOR_SHARE:
-        return False
-    harm = annual.group.harm
-
-    def measure(year: YearlyTotal) -> float:
-        faults = (fault for fault in year.faults if fault.source.cause in annual.group.causes)
-        return year.restrict_to(faults).mean_of(ANNUAL_HARMS[harm])
-
-    return measure(effect.before) - measure(effect.after) < MIN_EFFECT * annual.amounts[harm]

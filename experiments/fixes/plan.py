@@ -11,17 +11,20 @@ from sengu.experiments.api.progress import show_phase
 from sengu.experiments.fixes.candidates import undoes
 from sengu.experiments.fixes.changed_design import ChangedEvaluator
 from sengu.experiments.fixes.costs import mark_dependencies
-from sengu.experiments.fixes.credit import find_reducing_step
+from sengu.experiments.fixes.credit import Credit, credit_steps
+from sengu.experiments.fixes.errors import RemainingError, count_errors, list_remaining_errors
 from sengu.experiments.fixes.incident_sample import IncidentSample
 from sengu.experiments.fixes.ranking import NEARLY
 from sengu.experiments.fixes.remedies import add_fixes, evaluate
 from sengu.experiments.fixes.residual import Residual, find_residual
-from sengu.experiments.fixes.screening import reduces
-from sengu.experiments.fixes.search import MAX_STEPS, Steps, StepSearch
+from sengu.experiments.fixes.screening import reduces, replay_worst
+from sengu.experiments.fixes.search import MAX_STEPS, Steps, StepSearch, search_finding
 from sengu.experiments.fixes.steps import PlanStep, check_step
+from sengu.experiments.fixes.tiebreakers import find_witness_move
 from sengu.experiments.fmea.annual_effect import AnnualEffect, weigh_year
 from sengu.experiments.fmea.evaluator import FixEvaluator, Scenario, Settings
 from sengu.experiments.fmea.findings import SHOWN, Finding
+from sengu.experiments.fmea.remedy import Remedy
 from sengu.experiments.fmea.weaknesses import measure_severity
 from sengu.experiments.study.analysis.materiality import ANNUAL_SHARE
 from sengu.models.base.changes import combine
@@ -36,17 +39,28 @@ class Plan:
         steps: each is made on top of those before it.
         effect: the annual estimates without and with all steps; None until they are confirmed.
         findings: the first findings. One that no step reduces may have a fix of its own.
-        reduced_by: the number of the step that reduces a finding, by its number; both from 1.
+        credits: what the steps do to each finding, by its number from 1.
         residual: what can still go wrong after all steps; None until they are confirmed.
         further_flaw: a flaw that is not among ``findings``, with its fix; see `fix_worst_flaw`.
+        errors: the errors of `sengu check` if there is no step; otherwise ``residual`` has them.
     """
 
     steps: Steps = ()
     effect: AnnualEffect | None = None
     findings: Sequence[Finding] = ()
-    reduced_by: Mapping[int, int] = field(default_factory=dict)
+    credits: Mapping[int, Credit] = field(default_factory=dict)
     residual: Residual | None = None
     further_flaw: Finding | None = None
+    errors: tuple[RemainingError, ...] = ()
+
+    @property
+    def reduced_by(self) -> dict[int, int]:
+        """For each finding that the steps reduce, the number of the last step that it needs."""
+        return {
+            finding: max(credit.steps, default=len(self.steps))
+            for finding, credit in self.credits.items()
+            if credit.is_reduced
+        }
 
     @property
     def settings(self) -> Settings:
@@ -77,22 +91,36 @@ def plan_changes(
     If no step is found on the year's incidents, the fixes of single findings become the steps.
     Otherwise, they are searched for only ``with_others``.
     """
+    has_flaw = any(finding.is_flaw for finding in findings)
+    sample = None
+    if year and (has_flaw or count_errors(evaluator.design.spec)):
+        with show_phase("sample of incidents"):
+            sample = IncidentSample(evaluator, year)
+
     plan = Plan()
-    if year and any(finding.is_flaw for finding in findings):
-        plan = _rank_steps(evaluator, findings, year, on_plan)
+    if year and sample and has_flaw:
+        plan = _rank_steps(evaluator, findings, year, sample, on_plan)
         on_plan(plan)
         plan = _repair(evaluator, plan, findings)
         on_plan(plan)
-    plan = _match_findings(evaluator, plan, findings[:SHOWN])
+
+    plan = _match_findings(evaluator, plan, findings[:SHOWN], sample)
     if with_others or not plan.steps:
         plan = _fix_others(evaluator, plan)
+
     fixed = plan.findings
     if year and not plan.steps:
         on_plan(plan)
-        plan = _confirm(evaluator, _join_fixes(evaluator, fixed))
-    plan = _match_findings(evaluator, plan, fixed)  # A finding's own fix may be among the steps.
+        search = StepSearch(evaluator, sample, findings) if sample else None
+        plan = _confirm(evaluator, _join_fixes(evaluator, fixed), search, least=0)
+
+    # A finding's own fix may be among the steps.
+    plan = _match_findings(evaluator, plan, fixed, sample)
     fixed = [_confirm_fix(evaluator, _drop_contradiction(each, plan)) for each in plan.findings]
-    return _add_residual(evaluator, replace(plan, findings=fixed))
+    plan = replace(plan, findings=fixed)
+    if year and not plan.steps:
+        return replace(plan, errors=list_remaining_errors(evaluator, ()))
+    return _add_residual(evaluator, plan)
 
 
 def fix_worst_flaw(evaluator: FixEvaluator, plan: Plan, findings: Sequence[Finding]) -> Plan:
@@ -114,13 +142,21 @@ def attach_fixes(evaluator: FixEvaluator, plan: Plan) -> Iterator[Finding]:
     """Yield the findings of a plan; the fix of one that a step reduces includes earlier steps."""
     for number, finding in enumerate(plan.findings, 1):
         if count := plan.reduced_by.get(number):
-            remedy = evaluate(finding, plan.merge(count), evaluator)
+            remedy = _evaluate_steps(finding, plan.merge(count), evaluator)
             annual = estimate_effect(evaluator, remedy.change.settings)
             is_rated = any(evaluator.rates.covers(each.mode.fault) for each in finding.outcomes)
             remedy = remedy._replace(annual=annual, is_unrated=not (finding.annual or is_rated))
             yield finding._replace(remedy=remedy, is_searched=True)
         else:
             yield finding
+
+
+def _evaluate_steps(finding: Finding, change: ProposedChange, evaluator: FixEvaluator) -> Remedy:
+    """Return some steps as the fix of a finding, whose example they may have made impossible."""
+    if replay_worst(finding, evaluator, change.settings):
+        return evaluate(finding, change, evaluator)
+    step = check_step(ChangedEvaluator(evaluator, ()), change, [])
+    return step.remedy._replace(result="this example no longer applies")
 
 
 def estimate_effect(evaluator: FixEvaluator, settings: Settings) -> AnnualEffect:
@@ -133,6 +169,7 @@ def _rank_steps(
     evaluator: FixEvaluator,
     findings: Sequence[Finding],
     year: YearlyTotal,
+    sample: IncidentSample,
     on_plan: Callable[[Plan], object],
 ) -> Plan:
     """Return the steps of the first choice, or of the other branch if that is much better."""
@@ -142,9 +179,9 @@ def _rank_steps(
         on_plan(Plan(steps))
 
     with show_phase("changes") as set_share:
-        search = StepSearch(evaluator, IncidentSample(evaluator, year), findings, on_step)
+        search = StepSearch(evaluator, sample, findings, on_step)
         steps = search.extend()
-    plan = _confirm(evaluator, steps)
+    plan = _confirm(evaluator, steps, search)
     if (fork := search.fork) is None:
         return plan
     # The first choice stands if its gain since the fork is nearly that of the other branch.
@@ -154,7 +191,7 @@ def _rank_steps(
         return plan
     with show_phase("alternative changes") as set_share:
         steps = search.follow(fork)
-    other = _confirm(evaluator, steps, least=len(fork.steps) + 1)
+    other = _confirm(evaluator, steps, search, least=len(fork.steps) + 1)
     return _choose_branch(plan, other, limit_s)
 
 
@@ -182,18 +219,36 @@ def _repair(evaluator: FixEvaluator, plan: Plan, findings: Sequence[Finding]) ->
 
 
 def _is_worth_making(steps: Sequence[PlanStep], effect: AnnualEffect) -> bool:
-    hosts = sum(step.remedy.added_hosts for step in steps)
+    """The fixes of errors need no gain, as long as no harm rises."""
+    ranked = [step for step in steps if not step.fixed_rules]
+    if not ranked:
+        return not effect.losses
+    hosts = sum(step.remedy.added_hosts for step in ranked)
     return effect.net_gain_s > 0 and not effect.find_objection(hosts)
 
 
-def _confirm(evaluator: FixEvaluator, steps: Steps, least: int = 1) -> Plan:
+def _confirm(
+    evaluator: FixEvaluator, steps: Steps, search: StepSearch | None = None, least: int = 1
+) -> Plan:
     """Estimate a year with some steps, and drop the last until they are worth making together."""
-    while len(steps) >= least:
-        effect = estimate_effect(evaluator, steps[-1].settings)
-        if _is_worth_making(steps, effect):
-            return Plan(steps, effect)
-        steps = steps[:-1]
+    for attempt in _list_attempts(steps, search, least):
+        effect = estimate_effect(evaluator, attempt[-1].settings)
+        if _is_worth_making(attempt, effect):
+            return Plan(attempt, effect)
     return Plan()
+
+
+def _list_attempts(steps: Steps, search: StepSearch | None, least: int) -> Iterator[Steps]:
+    """Yield ever fewer of some steps: first with the fixes of the errors that they leave."""
+    for count in range(len(steps), least - 1, -1):
+        first_steps = steps[:count]
+        if search:
+            with show_phase("fixes of errors"):
+                completed = search.fix_errors(first_steps)
+            if len(completed) > count:
+                yield completed
+        if first_steps:
+            yield first_steps
 
 
 def _add_residual(evaluator: FixEvaluator, plan: Plan) -> Plan:
@@ -201,21 +256,27 @@ def _add_residual(evaluator: FixEvaluator, plan: Plan) -> Plan:
         return plan
     with show_phase("remaining faults"):
         steps = tuple(mark_dependencies(evaluator, plan.steps))
-        return replace(plan, steps=steps, residual=find_residual(evaluator, steps))
+        return replace(plan, steps=steps, residual=find_residual(evaluator, steps, plan.effect))
 
 
-def _match_findings(evaluator: FixEvaluator, plan: Plan, findings: Sequence[Finding]) -> Plan:
-    """Add some findings to a plan. Those that a step reduces need no fix of their own."""
-    matched = [*findings]
-    reduced_by = {}
+def _match_findings(
+    evaluator: FixEvaluator,
+    plan: Plan,
+    findings: Sequence[Finding],
+    sample: IncidentSample | None = None,
+) -> Plan:
+    """Add some findings to a plan. Those that its steps reduce need no fix of their own."""
     stages = [step.settings for step in plan.steps]
+    matched = [*findings]
+    credits = {}
     for index, finding in enumerate(findings):
         if not (stages and finding.reason):
             continue
-        if number := find_reducing_step(finding, evaluator, stages, plan.effect):
-            reduced_by[index + 1] = number
+        credit = credit_steps(finding, evaluator, stages, plan.effect, sample)
+        credits[index + 1] = credit
+        if credit.is_reduced:
             matched[index] = finding._replace(remedy=None, rejected=None)
-    return replace(plan, findings=matched, reduced_by=reduced_by)
+    return replace(plan, findings=matched, credits=credits)
 
 
 def _fix_others(evaluator: FixEvaluator, plan: Plan) -> Plan:
@@ -232,15 +293,32 @@ def _join_fixes(evaluator: FixEvaluator, findings: Sequence[Finding]) -> Steps:
     """Return the fixes of findings with an annual cost as steps, as far as they are compatible."""
     steps: Steps = ()
     for finding in findings:
-        settings = steps[-1].settings if steps else ()
-        if finding.annual and finding.remedy and not undoes(finding.remedy.change, settings):
-            change = finding.remedy.change
-            changed = ChangedEvaluator(evaluator, settings)
-            if changed.add(change.settings) != settings and changed.build(
-                Scenario(change.settings)
-            ):
-                steps = (*steps, check_step(changed, change, [finding]))
+        if finding.annual and finding.remedy:
+            steps = _add_fix(evaluator, steps, finding, finding.remedy.change)
     return steps
+
+
+def _add_fix(
+    evaluator: FixEvaluator, steps: Steps, finding: Finding, change: ProposedChange
+) -> Steps:
+    """Add a finding's fix to some steps. Before it buys a host at a third site, a witness moves."""
+    settings = steps[-1].settings if steps else ()
+    changed = ChangedEvaluator(evaluator, settings)
+    is_new = changed.add(change.settings) != settings
+    if not is_new or undoes(change, settings) or not changed.build(Scenario(change.settings)):
+        return steps
+
+    if move := find_witness_move(changed, change):
+        steps = (*steps, check_step(changed, move, [finding]))
+        changed = ChangedEvaluator(evaluator, steps[-1].settings)
+
+    # The fix was found without that site, whose hosts it can now use.
+    has_new_site = len(changed.design.spec.sites) > len(evaluator.design.spec.sites)
+    if has_new_site and change.adds_site and change.new_hosts:
+        fixes = search_finding(finding, changed)
+        compatible = [fix for fix in fixes if not undoes(fix, changed.settings)]
+        return (*steps, *(check_step(changed, fix, [finding]) for fix in compatible))
+    return (*steps, check_step(changed, change, [finding]))
 
 
 def _confirm_fix(evaluator: FixEvaluator, finding: Finding) -> Finding:

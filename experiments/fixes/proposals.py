@@ -10,6 +10,7 @@ from string import ascii_uppercase
 from typing import TYPE_CHECKING, Final, NamedTuple
 
 from sengu.experiments.api.annual_table import HEADLINE
+from sengu.experiments.fixes.error_line import describe_errors
 from sengu.experiments.fmea.evaluator import Settings, list_costs
 from sengu.experiments.fmea.harm_groups import ANNUAL_HARMS
 from sengu.experiments.spec.draft_location import DRAFT_NAME
@@ -36,6 +37,7 @@ class Proposal(NamedTuple):
         findings: the numbers of the findings that it reduces.
         completed_by: see `PlanStep`.
         harm: the name of the harm that falls most in the example of a step.
+        fixed_rules: see `PlanStep`.
     """
 
     label: str
@@ -45,6 +47,7 @@ class Proposal(NamedTuple):
     findings: tuple[int, ...] = ()
     completed_by: int = 0
     harm: str = ""
+    fixed_rules: tuple[str, ...] = ()
 
     @property
     def name(self) -> str:
@@ -53,17 +56,21 @@ class Proposal(NamedTuple):
 
     @property
     def title(self) -> str:
-        """The change as an instruction, with the findings that it reduces."""
+        """The change as an instruction, with the findings and the errors that it addresses."""
+        purposes = []
+        if self.findings:
+            noun = "finding" if len(self.findings) == 1 else "findings"
+            purposes.append(f"{noun} {join_words([*map(str, self.findings)])}")
+        if self.fixed_rules:
+            purposes.append(f"fixes {join_words(self.fixed_rules)}")
+
         text = self.remedy.change.text
-        if not self.findings:
-            return f"{text}."
-        noun = "finding" if len(self.findings) == 1 else "findings"
-        return f"{text} ({noun} {join_words([*map(str, self.findings)])})."
+        return f"{text} ({'; '.join(purposes)})." if purposes else f"{text}."
 
     @property
     def brief_title(self) -> str:
-        """The `title` for a screen without examples. If it names no finding, it names a harm."""
-        if self.findings or not self.harm:
+        """The `title` for a screen without examples. If it names no purpose, it names a harm."""
+        if self.findings or self.fixed_rules or not self.harm:
             return self.title
         return f"{self.remedy.change.text} (against {self.harm})."
 
@@ -115,9 +122,10 @@ def describe_steps(plan: Plan) -> list[Proposal]:
             remedy=step.remedy,
             settings=step.settings,
             results=tuple(_describe_step(step, plan.steps[: number - 1])),
-            findings=tuple(finding for finding, by in plan.reduced_by.items() if by == number),
+            findings=tuple(key for key, credit in plan.credits.items() if number in credit.steps),
             completed_by=step.completed_by,
             harm=HEADLINE[ANNUAL_HARMS[step.example.before.harm]] if step.example else "",
+            fixed_rules=step.fixed_rules,
         )
         for number, step in enumerate(plan.steps, 1)
     ]
@@ -157,21 +165,33 @@ def describe_separate_fixes(plan: Plan) -> list[Proposal]:
 
 
 def describe_unfixed(plan: Plan, *, with_reasons: bool = False) -> Iterator[str]:
-    """Yield a sentence on the flaws for which the search has found no change worth making."""
+    """Yield sentences on the flaws that no single step and no separate fix is credited with."""
+    joint = [key for key, credit in plan.credits.items() if credit.is_reduced and not credit.steps]
+    if joint:
+        yield f"Together, the steps reduce finding {join_words([*map(str, joint)])}."
+
     advice = {
-        str(number): finding.advice
+        number: finding.advice
         for number, finding in enumerate(plan.findings, 1)
         if finding.reason and not (finding.remedy or finding.inherent or number in plan.reduced_by)
     }
-    numbers = join_words([*advice], "or")
+    numbers = join_words([*map(str, advice)], "or")
     if with_reasons:
         yield from (f"Fix for finding {number}: {text}" for number, text in advice.items())
     elif advice and plan.steps and not any(finding.is_searched for finding in plan.findings):
-        yield f"No step reduces finding {numbers}; --all searches for separate fixes."
+        is_certain = all(credit.persists for key, credit in plan.credits.items() if key in advice)
+        verb = "reduces" if is_certain else "clearly reduces"
+        yield f"No step {verb} finding {numbers}; --all searches for separate fixes."
     elif advice:
         has_changes = plan.steps or any(finding.remedy for finding in plan.findings)
         change = "further change" if has_changes else "change"
         yield f"No {change} worth making was found for finding {numbers}; sengu improve tries more."
+
+
+def describe_unchanged_errors(plan: Plan, *, with_titles: bool = True) -> Iterator[str]:
+    """Yield a sentence on what the errors of a design need, if it has some and gets no step."""
+    if plan.errors:
+        yield describe_errors(plan.errors, with_titles=with_titles)
 
 
 def format_command(plan: Plan, design: Design, arguments: Sequence[str]) -> str:

@@ -33,7 +33,7 @@ from sengu.experiments.fixes.screening import (
     select_helpful,
 )
 from sengu.experiments.fmea.annual_effect import describe_gain, is_negligible
-from sengu.experiments.fmea.changes import is_reduced, is_serious, measure_trials
+from sengu.experiments.fmea.changes import is_reduced, is_serious, measure_alike
 from sengu.experiments.fmea.clauses import describe_fault
 from sengu.experiments.fmea.evaluator import FixEvaluator, Regression, Scenario
 from sengu.experiments.fmea.findings import AnnualShare, Finding, describe_harm, weaknesses_of
@@ -264,8 +264,8 @@ class RemedySearch:
         """The gain is the share of the annual cost that the change saves in the trials."""
         finding = self._finding
         harm = TARGETED_HARMS[finding.harm][0]
-        old = fmean(measure_trials(finding.harm, finding.outcome))
-        new = fmean(measure_trials(finding.harm, _replay(finding, remedy.change, self._evaluator)))
+        after = _replay(finding, remedy.change, self._evaluator)
+        old, new = map(fmean, measure_alike(finding.harm, finding.outcome, after))
         share = max(0.0, 1 - new / old)
         gain_s = share * cost.weighted_s
         if finding.inherent and is_negligible(harm, gain_s):

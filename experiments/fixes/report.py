@@ -12,6 +12,7 @@ from sengu.experiments.fixes.proposals import (
     Proposal,
     describe_separate_fixes,
     describe_steps,
+    describe_unchanged_errors,
     describe_unfixed,
 )
 from sengu.experiments.fmea.annual_effect import AnnualEffect
@@ -30,7 +31,7 @@ def format_changes(
     """Yield the steps, the year with all of them, their ``command``, and any separate fixes.
 
     ``everything`` adds the notes, and the lines for the real programs. ``brief`` omits what
-    the findings and the remaining costs say.
+    the errors, the findings and the remaining costs say.
     """
     if plan.steps:
         yield ""
@@ -43,7 +44,8 @@ def format_changes(
         else:
             yield "No annual estimate has confirmed these changes."
         if plan.residual:
-            yield from map(wrap_item, plan.residual.describe(everything=everything))
+            sentences = plan.residual.describe(everything=everything, with_titles=not brief)
+            yield from map(wrap_item, sentences)
         if command:
             yield Verbatim(f"To try them: {command}")
     if fixes := describe_separate_fixes(plan):
@@ -53,6 +55,7 @@ def format_changes(
         )
         yield from _format_proposals(fixes, everything=everything)
     yield from map(wrap_item, describe_unfixed(plan, with_reasons=everything))
+    yield from map(wrap_item, describe_unchanged_errors(plan, with_titles=not brief))
 
 
 def _format_proposals(

@@ -7,9 +7,13 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 from itertools import islice
+from math import inf
 from typing import TYPE_CHECKING, Final, NamedTuple
 
 from sengu.experiments.fixes.costs import replay_cost
+from sengu.experiments.fixes.error_line import describe_errors
+from sengu.experiments.fixes.errors import RemainingError, list_remaining_errors
+from sengu.experiments.fixes.rises import AnnualRise, find_rises
 from sengu.experiments.fixes.unlisted import UnlistedTargets, find_unlisted
 from sengu.experiments.fmea.evaluator import (
     BASELINE,
@@ -19,15 +23,17 @@ from sengu.experiments.fmea.evaluator import (
     Settings,
     find_regression,
 )
+from sengu.experiments.fmea.failure_modes import QUICK_RESTART
+from sengu.experiments.fmea.harm_groups import ANNUAL_HARMS
 from sengu.experiments.fmea.placements import INITIAL, Placement, reached_placements
 from sengu.experiments.fmea.rates import FaultRates
-from sengu.experiments.fmea.violations import list_violations
 from sengu.experiments.fmea.weaknesses import MAX_PLACEMENTS
 from sengu.experiments.fmea.wording import fault_row
 from sengu.experiments.spec.phrases import join_first, join_words, pluralise
 
 if TYPE_CHECKING:
     from sengu.experiments.fixes.steps import PlanStep
+    from sengu.experiments.fmea.annual_effect import AnnualEffect
     from sengu.experiments.fmea.failure_modes import FailureMode
     from sengu.experiments.fmea.fault import Fault
     from sengu.experiments.fmea.survey import FaultOutcome
@@ -37,9 +43,12 @@ _SHOWN_COSTS: Final = 2
 _SHOWN_LOSSES: Final = 4
 """Heuristic: further ones are only counted."""
 
+_QUICK_RESTART_S: Final = 1.0
+"""The delay of the restarts in `quick_restarts`."""
+
 
 class RemainingLoss(NamedTuple):
-    """The loss of a host or site that is not survived, with the master in some placement."""
+    """The loss of a host or site, with the master in some placement."""
 
     fault: Fault
     placement: Placement
@@ -51,12 +60,35 @@ class RemainingLoss(NamedTuple):
         return f"{self.fault.target} ({condition})" if condition else self.fault.target
 
 
+class LossTrials(NamedTuple):
+    """The loss of a host or site, and its trials in the final design."""
+
+    loss: RemainingLoss
+    outcome: FaultOutcome
+
+    @property
+    def wait(self) -> str:
+        """The median wait and the loss, as a clause."""
+        row = fault_row(self.outcome)
+        if any(trial.failover_s is not None for trial in self.outcome.trials):
+            return f"a failover from {self.loss.text} takes {row.down.text}"
+        return f"{row.affected_users} wait {row.down.text} without {self.loss.text}"
+
+
 class RemainingCost(NamedTuple):
-    """A fault that a step makes worse, with its trials in the final design."""
+    """A fault that a step makes worse, with its trials in the final design.
+
+    ``sources`` are the faults of the profile that include it.
+    """
 
     step: int
     regression: Regression
     has_rate: bool
+    sources: tuple[str, ...] = ()
+
+    def is_part_of(self, rise: AnnualRise) -> bool:
+        """Return whether an annual rise includes this cost."""
+        return rise.cause in self.sources and rise.harm == ANNUAL_HARMS.get(self.regression.harm)
 
     @property
     def text(self) -> str:
@@ -74,28 +106,39 @@ class Residual(NamedTuple):
     """The residual risk after all steps.
 
     Attributes:
-        errors: the errors of `sengu check`, each with the name of its rule.
+        errors: the errors of `sengu check`, each with what it needs.
         fatal: the losses that the design does not survive, except that of its only site.
         costs: the most serious first. Annual figures omit those without a rate.
         unlisted: the new parts that never fail in the annual figures.
         has_sites: the design has several sites.
         trade_off: the `PlanStep.annual_cost` of the last step, as a sentence; or empty.
+        rises: the annual harms of single faults that the steps raise, the greatest rise first.
+        slowest: a loss that it survives only slowly; that of a host, if there is one.
     """
 
-    errors: tuple[str, ...]
+    errors: tuple[RemainingError, ...]
     fatal: tuple[RemainingLoss, ...]
     costs: tuple[RemainingCost, ...]
     unlisted: UnlistedTargets
     has_sites: bool
     trade_off: str = ""
+    rises: tuple[AnnualRise, ...] = ()
+    slowest: LossTrials | None = None
 
     @property
     def survival(self) -> str:
-        """The losses that the design survives, as a sentence."""
-        if not self.fatal:
-            return (
-                f"Then it survives the loss of any {'host or site' if self.has_sites else 'host'}."
-            )
+        """The losses that the design survives, and a slow recovery, as a sentence."""
+        if self.fatal:
+            clause = self._describe_fatal_losses()
+            link = ";"
+        else:
+            clause = f"survives the loss of any {'host or site' if self.has_sites else 'host'}"
+            link = ", but"
+        if self.slowest:
+            clause += f"{link} {self.slowest.wait}"
+        return f"Then it {clause}."
+
+    def _describe_fatal_losses(self) -> str:
         # A condition at the end of the list would seem to apply to all of it.
         losses = sorted(self.fatal, key=lambda loss: loss.placement == INITIAL)
         names = [loss.text for loss in losses]
@@ -103,39 +146,55 @@ class Residual(NamedTuple):
         if len(names) > _SHOWN_LOSSES:
             targets = join_first([loss.text for loss in self.fatal])
         if all(loss.fault.sort == "site" for loss in self.fatal):
-            return f"Then it survives the loss of any host, but not of {targets}."
-        return f"Then it does not survive the loss of {targets}."
+            return f"survives the loss of any host, but not of {targets}"
+        return f"does not survive the loss of {targets}"
 
-    def describe(self, *, everything: bool = False, details: str = "--all") -> Iterator[str]:
+    def describe(
+        self, *, everything: bool = False, details: str = "--all", with_titles: bool = True
+    ) -> Iterator[str]:
         """Yield the sentences that follow the annual figures.
 
         By default they have only the main costs, and refer to ``details`` for the others.
+        ``with_titles`` is for a reader who has not seen the errors of the unchanged design.
         """
         if self.unlisted.targets:
             yield self.unlisted.text
         if self.trade_off:
             yield self.trade_off
         yield self.survival
-        for error in self.errors:
-            yield f"Remaining error: {error}"
-        shown = self.costs if everything else self._select_main_costs()
-        for cost in shown:
+        if self.errors:
+            yield describe_errors(self.errors, with_titles=with_titles)
+
+        rises = self.rises if everything else self.rises[:_SHOWN_COSTS]
+        for rise in rises:
+            yield rise.text
+
+        # An annual rise stands for the trials of its fault.
+        others = [cost for cost in self.costs if not any(map(cost.is_part_of, rises))]
+        costs = self.costs if everything else _select_main_costs(others, shown=len(rises))
+        for cost in costs:
             yield f"Remaining cost of step {cost.step}: {cost.text}."
-        if hidden := len(self.costs) - len(shown):
+
+        if not everything and (hidden := self._count_hidden(rises, costs)):
             yield f"The steps make {pluralise(hidden, 'more fault')} worse; see {details}."
 
-    def _select_main_costs(self) -> Sequence[RemainingCost]:
-        """Return the worst cost, and the next if it is serious and has another step or harm."""
-        main: dict[object, RemainingCost] = {}
-        for cost in self.costs:
-            if cost.regression.is_serious or not main:
-                main.setdefault((cost.step, cost.regression.harm), cost)
-        return [*main.values()][:_SHOWN_COSTS]
+    def _count_hidden(self, rises: Sequence[AnnualRise], costs: Sequence[RemainingCost]) -> int:
+        """Return the number of faults that get worse, apart from some that are shown."""
+        hidden_rises = [
+            rise for rise in self.rises[len(rises) :] if not any(c.is_part_of(rise) for c in costs)
+        ]
+        hidden_costs = [
+            cost
+            for cost in self.costs
+            if cost not in costs and not any(map(cost.is_part_of, (*rises, *hidden_rises)))
+        ]
+        hidden_causes = {rise.cause for rise in hidden_rises}
+        return len(hidden_causes) + len(hidden_costs)
 
     def to_json(self) -> dict[str, object]:
         """Convert to JSON data."""
         return {
-            "errors": [*self.errors],
+            "errors": [remaining.error.text for remaining in self.errors],
             "fatal_losses": [
                 {"fault": loss.fault.name, "masters": loss.placement.moves} for loss in self.fatal
             ],
@@ -148,42 +207,74 @@ class Residual(NamedTuple):
                 }
                 for cost in self.costs
             ],
+            "rises": [rise.to_json() for rise in self.rises],
             "trade_off": self.trade_off,
             "unlisted_targets": [*self.unlisted.targets],
         }
 
 
-def find_residual(evaluator: FixEvaluator, steps: Sequence[PlanStep]) -> Residual:
-    """Examine the design after one or more steps."""
+def _select_main_costs(costs: Sequence[RemainingCost], shown: int) -> list[RemainingCost]:
+    """Return the costs to print after some that are ``shown``, one for each step and harm.
+
+    A minor cost is printed only if it is the first. The worst serious one is never left out.
+    """
+    main: dict[object, RemainingCost] = {}
+    for cost in costs:
+        if cost.regression.is_serious or not (main or shown):
+            main.setdefault((cost.step, cost.regression.harm), cost)
+    return [*main.values()][: max(1, _SHOWN_COSTS - shown)]
+
+
+def find_residual(
+    evaluator: FixEvaluator, steps: Sequence[PlanStep], effect: AnnualEffect | None = None
+) -> Residual:
+    """Examine the design after one or more steps, whose annual ``effect`` may be known."""
     settings = steps[-1].settings
     design = evaluator.require(Scenario(settings))
     costs = _find_costs(evaluator, steps)
+    losses = _try_losses(evaluator, settings, costs)
     annual_cost = steps[-1].annual_cost
     return Residual(
-        errors=_list_errors(design),
-        fatal=_find_fatal_losses(evaluator, settings, costs),
+        errors=list_remaining_errors(evaluator, settings),
+        fatal=_select_fatal(losses),
         costs=costs,
         unlisted=find_unlisted(evaluator.design.spec, design, evaluator.profile),
         has_sites=len(design.sites) > 1,
         trade_off=annual_cost and f"Cost of step {len(steps)}: per year, {annual_cost}.",
+        rises=find_rises(effect) if effect else (),
+        slowest=_select_slowest(losses),
     )
-
-
-def _list_errors(design: DesignSpec) -> tuple[str, ...]:
-    rules = (violation.rule for violation in list_violations(design))
-    errors = (f"{rule.title} [{rule.name}]" for rule in rules if rule.level == "error")
-    return tuple(dict.fromkeys(errors))
 
 
 def _find_costs(evaluator: FixEvaluator, steps: Sequence[PlanStep]) -> tuple[RemainingCost, ...]:
     """Return the costs that the later steps leave, each under the last step that has it."""
     settings = steps[-1].settings
-    rates = FaultRates(evaluator.require(Scenario(settings)), evaluator.profile)
+    design = evaluator.require(Scenario(settings))
+    rates = FaultRates(design, evaluator.profile)
     costs: dict[FailureMode, RemainingCost] = {}
     for number, step in reversed([*enumerate(steps, 1)]):
         for cost in _replay_costs(evaluator, step, settings, rates):
-            costs.setdefault(cost.mode, RemainingCost(number, cost, rates.covers(cost.mode.fault)))
+            fault = _find_rated_fault(cost.mode.fault, design)
+            remaining = RemainingCost(
+                step=number,
+                regression=cost,
+                has_rate=rates.covers(fault),
+                sources=tuple(rates.list_sources(fault)),
+            )
+            costs.setdefault(cost.mode, remaining)
     return tuple(sorted(costs.values(), key=lambda cost: cost.regression.priority))
+
+
+def _find_rated_fault(fault: Fault, design: DesignSpec) -> Fault:
+    """Return a fault as a profile rates it: with a quick supervisor, a quick restart is a crash."""
+    if fault.kind != QUICK_RESTART:
+        return fault
+
+    server = next(each for each in design.programs() if (each.process, each.host) == fault.names)
+    blocks = {place: block for place, _, block in design.blocks()}
+    delay = getattr(blocks.get(server.place[:2]), "restart", None)
+    is_quick = getattr(delay, "mean_s", inf) <= _QUICK_RESTART_S
+    return fault._replace(kind="kill") if is_quick else fault
 
 
 def _replay_costs(
@@ -202,9 +293,9 @@ def _replay_costs(
             yield remaining
 
 
-def _find_fatal_losses(
+def _try_losses(
     evaluator: FixEvaluator, settings: Settings, costs: Sequence[RemainingCost]
-) -> tuple[RemainingLoss, ...]:
+) -> list[LossTrials]:
     """Lose each host and site, with the masters as designed and where failovers leave them."""
     trials: list[tuple[Placement, FaultOutcome]] = []
     placements = [INITIAL]
@@ -215,12 +306,33 @@ def _find_fatal_losses(
     trials += [(cost.regression.placement, cost.regression.outcome) for cost in costs]
 
     design = evaluator.require(Scenario(settings))
+    return [
+        LossTrials(RemainingLoss(outcome.mode.fault, placement), outcome)
+        for placement, outcome in trials
+        if _should_survive(design, outcome.mode.fault)
+    ]
+
+
+def _select_fatal(losses: Sequence[LossTrials]) -> tuple[RemainingLoss, ...]:
+    """Return each fatal loss once, with the first placement in which it is fatal."""
     fatal: dict[Fault, RemainingLoss] = {}
-    for placement, outcome in trials:
-        fault = outcome.mode.fault
-        if _should_survive(design, fault) and fault_row(outcome).is_lasting:
-            fatal.setdefault(fault, RemainingLoss(fault, placement))
+    for loss, outcome in losses:
+        if fault_row(outcome).is_lasting:
+            fatal.setdefault(loss.fault, loss)
     return tuple(fatal.values())
+
+
+def _select_slowest(losses: Sequence[LossTrials]) -> LossTrials | None:
+    """Return a slow loss that is never fatal: if possible of a host, and with no master moved."""
+
+    def rank(trials: LossTrials) -> tuple[object, ...]:
+        loss = trials.loss
+        return loss.fault.sort == "host", loss.placement == INITIAL, fault_row(trials.outcome).down
+
+    fatal = {loss.fault for loss in _select_fatal(losses)}
+    survived = (each for each in losses if each.loss.fault not in fatal)
+    slow = [each for each in survived if fault_row(each.outcome).is_slow]
+    return max(slow, key=rank, default=None)
 
 
 def _should_survive(design: DesignSpec, fault: Fault) -> bool:

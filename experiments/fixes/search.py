@@ -2,29 +2,33 @@
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Callable, Iterator, Sequence
 from functools import partial
 from itertools import islice
 from typing import Final, NamedTuple
 
-from sengu.experiments.fixes.candidates import add_joint_changes, candidate_fixes
+from sengu.experiments.annual.harm import NEGLIGIBLE
+from sengu.experiments.fixes.candidates import add_joint_changes, candidate_fixes, undoes
 from sengu.experiments.fixes.changed_design import ChangedEvaluator
+from sengu.experiments.fixes.errors import CheckError, ErrorFix, adds_error, list_error_fixes
 from sengu.experiments.fixes.incident_sample import IncidentSample
 from sengu.experiments.fixes.ranking import NEARLY, Finalist, Ineffective, Race
 from sengu.experiments.fixes.remedies import RemedySearch, list_new_losses
 from sengu.experiments.fixes.steps import PlanStep, check_step
-from sengu.experiments.fixes.tiebreakers import give_votes, omit_monitors
+from sengu.experiments.fixes.tiebreakers import find_witness_move, give_votes, omit_monitors
 from sengu.experiments.fmea.annual_effect import HOST_GAIN_S
 from sengu.experiments.fmea.changes import is_reduced
 from sengu.experiments.fmea.evaluator import FixEvaluator, Scenario
 from sengu.experiments.fmea.findings import SHOWN, Finding
 from sengu.experiments.simulation.trials.quiet_minute import splits_without_faults
+from sengu.experiments.study.analysis.materiality import ANNUAL_SHARE, WEIGHTS_S, Margin
 from sengu.models.base.system import ProposedChange
 
 MAX_STEPS: Final = 4
 
 _MAX_CHECKS: Final = 3
-"""Heuristic: the winners of one race that may fail the check of the single faults."""
+"""Heuristic: the winners of one race, or the fixes of one error, that may fail their checks."""
 
 Steps = tuple[PlanStep, ...]
 
@@ -58,7 +62,7 @@ class StepSearch:
         self._findings = findings
         self._on_step = on_step
         self._ineffective: Ineffective = set()
-        self._unsearched = [each for each in findings[:SHOWN] if each.reason and each.is_flaw]
+        self._unsearched = _select_searchable(findings)
         self._compounds: list[ProposedChange] = []
         self.fork: Fork | None = None
 
@@ -80,8 +84,44 @@ class StepSearch:
         race = Race(self._sample, evaluator, self._ineffective)
         if not race.can_gain:
             return None
-        race.enter(change for change in self._list_candidates(evaluator) if not change.adds_site)
+        local = (change for change in self._list_candidates(evaluator) if not change.adds_site)
+        race.enter(change for change in local if not adds_error(evaluator, change))
         return self._check_winners(race, evaluator)
+
+    def fix_errors(self, steps: Steps) -> Steps:
+        """Add a step for each error of `sengu check` that a free and harmless change removes.
+
+        Such a step needs no gain, and may exceed `MAX_STEPS`.
+        """
+        failures = Counter[CheckError]()
+        while step := self._find_error_step(steps, failures):
+            steps = (*steps, step)
+        return steps
+
+    def _find_error_step(self, steps: Steps, failures: Counter[CheckError]) -> PlanStep | None:
+        evaluator = self._apply(steps)
+        for fix in list_error_fixes(evaluator):
+            is_given_up = all(failures[error] >= _MAX_CHECKS for error in fix.errors)
+            if is_given_up or not fix.is_free or undoes(fix.change, evaluator.settings):
+                continue
+            if step := self._check_error_fix(evaluator, fix):
+                return step
+            failures.update(fix.errors)
+        return None
+
+    def _check_error_fix(self, evaluator: ChangedEvaluator, fix: ErrorFix) -> PlanStep | None:
+        """Return the fix as a step, unless it raises a harm or has an unacceptable cost."""
+        settings = evaluator.add(fix.change.settings)
+        before_s = self._sample.measure(evaluator.settings).sum(axis=0)
+        after_s = self._sample.measure(settings, evaluator.settings).sum(axis=0)
+        if any(map(_rises_materially, WEIGHTS_S, before_s, after_s)):
+            return None
+
+        step = check_step(evaluator, fix.change, self._findings)
+        if not self._is_acceptable(step, gain_s=float(before_s.sum() - after_s.sum())):
+            return None
+        rules = dict.fromkeys(error.rule for error in fix.errors)
+        return step._replace(fixed_rules=tuple(rules))
 
     def _apply(self, steps: Steps) -> ChangedEvaluator:
         return ChangedEvaluator(self._evaluator, steps[-1].settings if steps else ())
@@ -112,7 +152,12 @@ class StepSearch:
         """Return the step to a new site. Monitors stay if moving them adds losses for little gain.
 
         The race cannot see those losses, since its incidents have no fault of the new site.
+        A witness that can move there goes first; a later step can then use it as a host.
         """
+        if move := find_witness_move(evaluator, best.change):
+            self._unsearched = _select_searchable(self._findings)
+            best = best._replace(change=move)
+
         step = check_step(evaluator, best.change, self._findings)
         losses = list_new_losses(step.remedy)
         votes = omit_monitors(evaluator, best.change) if losses else None
@@ -166,12 +211,22 @@ class StepSearch:
         for finding in [*self._unsearched]:
             if finding.annual and finding.annual.weighted_s > 2 * gain_s:
                 self._unsearched.remove(finding)
-                changes += _search_finding(finding, evaluator)
+                changes += search_finding(finding, evaluator)
         self._compounds += changes
         return changes
 
 
-def _search_finding(finding: Finding, evaluator: ChangedEvaluator) -> Iterator[ProposedChange]:
+def _select_searchable(findings: Sequence[Finding]) -> list[Finding]:
+    return [finding for finding in findings[:SHOWN] if finding.reason and finding.is_flaw]
+
+
+def _rises_materially(harm: str, before_s: float, after_s: float) -> bool:
+    """Return whether a weighted annual harm rises by enough to matter."""
+    margin = Margin(ANNUAL_SHARE, WEIGHTS_S[harm] * NEGLIGIBLE[harm])
+    return after_s > before_s and margin.is_exceeded(after_s - before_s, after_s)
+
+
+def search_finding(finding: Finding, evaluator: ChangedEvaluator) -> Iterator[ProposedChange]:
     """Yield the first fix of a finding, unless the steps so far have reduced it."""
     outcome = evaluator.replay_one(Scenario((), finding.placement), finding.outcome.mode)
     if (

@@ -9,7 +9,7 @@ from sengu.experiments.api.annual_table import HEADLINE
 from sengu.experiments.api.prices import list_paid_hosts
 from sengu.experiments.fixes.changed_design import ChangedEvaluator
 from sengu.experiments.fixes.screening import list_moves, list_regressions, replay_worst
-from sengu.experiments.fmea.changes import measure_trials
+from sengu.experiments.fmea.changes import measure_alike
 from sengu.experiments.fmea.evaluator import BASELINE, FixEvaluator, Scenario, Settings
 from sengu.experiments.fmea.findings import SHOWN, Finding, describe_harm
 from sengu.experiments.fmea.harm_groups import ANNUAL_HARMS
@@ -53,6 +53,7 @@ class PlanStep(NamedTuple):
         example: None if neither a finding nor a single fault shows the gain.
         completed_by: the number of a later step that removes its most serious cost; or 0.
         annual_cost: for a step against a harm that the others raise, what rises in turn; a clause.
+        fixed_rules: for a step against errors of `sengu check`, the names of their rules.
     """
 
     remedy: Remedy
@@ -60,6 +61,7 @@ class PlanStep(NamedTuple):
     example: Example | None
     completed_by: int = 0
     annual_cost: str = ""
+    fixed_rules: tuple[str, ...] = ()
 
 
 def check_step(
@@ -103,8 +105,7 @@ class _Trial(NamedTuple):
 
     def measure_gain_s(self, harm: HarmKind) -> float:
         """Return the weighted reduction of a harm; 0 unless a reader would see it."""
-        (old,) = measure_trials(harm, self.before)
-        (new,) = measure_trials(harm, self.after)
+        (old,), (new,) = measure_alike(harm, self.before, self.after)
         looks_equal = _format_harm(self.before, harm) == _format_harm(self.after, harm)
         if looks_equal or abs(old - new) < _CLEAR_SHARE * old:
             return 0.0

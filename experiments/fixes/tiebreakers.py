@@ -58,6 +58,20 @@ def lacks_vote(evaluator: FixEvaluator, change: ProposedChange) -> bool:
     return len(changed.sites) > 2 and _count_majorities(changed) > 0
 
 
+def find_witness_move(evaluator: FixEvaluator, change: ProposedChange) -> ProposedChange | None:
+    """Return the move of a witness that should replace a valid change's host at a third site.
+
+    There is none if the change buys no such host, or already gives that site a vote.
+    """
+    design = evaluator.design.spec
+    if not (change.new_hosts and lacks_vote(evaluator, change)) or _gains_vote(evaluator, change):
+        return None
+
+    moves = give_votes(evaluator, proposed_changes(design))
+    free_moves = (move for move in moves if not move.new_hosts and _gains_vote(evaluator, move))
+    return next(free_moves, None)
+
+
 def plan_third_site(evaluator: FixEvaluator, site: str) -> ProposedChange | None:
     """Return one change for all majorities at one site, and for the monitors at the lost ``site``.
 

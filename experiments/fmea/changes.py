@@ -115,7 +115,7 @@ class Change(NamedTuple):
     def _is_mostly_longer(self) -> bool:
         if self.before is None or self.now is None:
             return True
-        old, new = (measure_trials("outage", outcome) for outcome in (self.before, self.now))
+        old, new = measure_alike("outage", self.before, self.now)
         longer = [late - early > NOTABLE_S.amount for early, late in zip(old, new, strict=False)]
         return fmean(longer) > 0.5
 
@@ -220,7 +220,7 @@ def is_reduced(before: FaultOutcome, after: FaultOutcome, harm: HarmKind) -> boo
             return True  # Each data store needs its own change.
         if old.writes_lost > FEW_WRITES and new.writes_lost > ENOUGH * old.writes_lost:
             return False
-    earlier, now = measure_trials(harm, before), measure_trials(harm, after)
+    earlier, now = measure_alike(harm, before, after)
     share = ENOUGH_FOR_DELAY if harm == "outage" and old.worst.is_brief else ENOUGH
     return fmean(now) <= share * fmean(earlier) and max(now) <= max(earlier)
 
@@ -237,12 +237,26 @@ def _ends_split_of_one_store(before: FaultOutcome, after: FaultOutcome) -> bool:
     )
 
 
-def measure_trials(harm: HarmKind, outcome: FaultOutcome) -> list[float]:
-    """Return a harm in each trial; an outage is weighted by the share of users affected."""
-    return [
-        trial.amount_of(harm) * (trial.unserved.share if harm == "outage" else 1.0)
-        for trial in outcome.trials
-    ]
+def measure_alike(harm: HarmKind, *outcomes: FaultOutcome) -> list[list[float]]:
+    """Return a harm in each trial of some outcomes, so that they can be compared.
+
+    An outage is weighted by the share of users affected. Durations that the end of a trial has cut
+    off differ only in when they began, so each counts as the longest of them.
+    """
+    trials = [trial for outcome in outcomes for trial in outcome.trials]
+    cut_off = [trial.amount_of(harm) for trial in trials if _is_cut_off(trial, harm)]
+
+    def measure(trial: Consequences) -> float:
+        amount = max(cut_off) if _is_cut_off(trial, harm) else trial.amount_of(harm)
+        return amount * trial.unserved.share if harm == "outage" else amount
+
+    return [[*map(measure, outcome.trials)] for outcome in outcomes]
+
+
+def _is_cut_off(trial: Consequences, harm: HarmKind) -> bool:
+    """Return whether an outage or a split brain waits for an operator at the end of a trial."""
+    endings = {"outage": trial.serving, "split brain": trial.one_master}
+    return endings.get(harm) == "by a person" and not trial.mended
 
 
 def _compare_durations(old: OutageDuration, new: OutageDuration) -> int:

@@ -76,6 +76,10 @@ class FaultRates:
         origins = self._origins.get(fault)
         return max(origins, key=lambda origin: origin.per_year).name if origins else ""
 
+    def list_sources(self, fault: Fault) -> list[str]:
+        """Return the profile's faults that contribute to a rate."""
+        return [origin.name for origin in self._origins.get(fault, ())]
+
     def per_year(self, fault: Fault) -> float:
         """Return the rate of a fault; a pause or a partition counts from one minute on."""
         return self._per_year.get(fault, 0.0)

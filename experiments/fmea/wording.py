@@ -64,6 +64,9 @@ class OutageDuration(NamedTuple):
 
 LONG: Final = OutageDuration(SOME_TIME, LONG_S)
 
+SLOW: Final = OutageDuration(SOME_TIME, 300.0)
+"""Heuristic: a longer failover is slow. Its cause is stated, and a table colours it."""
+
 _MIN_REPORTED_S: Final = {NO_TIME: math.inf, SOME_TIME: 0.5, REPAIR: 60.0}
 """Heuristic: a shorter time is not reported."""
 
@@ -119,6 +122,11 @@ class FaultRow(NamedTuple):
     def is_lasting(self) -> bool:
         """Whether the harm lasts until the fault is repaired or an operator acts."""
         return self.returns in LASTING_RETURNS
+
+    @property
+    def is_slow(self) -> bool:
+        """Whether the median outage ends by itself, but only after more than `SLOW`."""
+        return self.down.is_brief and self.down > SLOW
 
     @property
     def requires_operator(self) -> bool:

@@ -34,6 +34,7 @@ from sengu.experiments.figures.palette import css_variables
 from sengu.experiments.fixes.proposals import (
     describe_separate_fixes,
     describe_steps,
+    describe_unchanged_errors,
     describe_unfixed,
     format_command,
 )
@@ -59,6 +60,7 @@ _HELPERS: Final = {
     "verdict": verdict,
     "list_own_options": list_own_options,
     "describe_layout": describe_layout,
+    "describe_unchanged_errors": describe_unchanged_errors,
     "describe_unfixed": describe_unfixed,
     "list_change_rows": list_change_rows,
     "draw": draw,

@@ -71,8 +71,11 @@ def test_an_error_and_a_fatal_loss_are_printed(evaluator):
     plan = Plan(steps, residual=find_residual(evaluator, steps))
     assert " ".join(render_text(format_changes(plan)).split()).endswith(
         "Then it survives the loss of any host, but not of west (while b is master). "
-        "Remaining error: Sentinel: no failover once west is lost [majority-at-one-site]"
+        "Remaining error: “Sentinel: no failover once west is lost” [majority-at-one-site] "
+        "needs a third site."
     )
+    errors = plan.residual.to_json()["errors"]
+    assert errors == ["Sentinel: no failover once west is lost [majority-at-one-site]"]
     losses = plan.residual.to_json()["fatal_losses"]
     assert losses == [{"fault": "down west", "masters": {"shop": "b"}}]
 

@@ -1,0 +1,57 @@
+"""Describe the errors that the recommended steps leave, and what each needs, in one sentence."""
+
+from __future__ import annotations
+
+from collections import Counter, defaultdict
+from collections.abc import Sequence
+from typing import Final
+
+from sengu.experiments.fixes.errors import RemainingError
+from sengu.experiments.spec.phrases import join_words, pluralise
+
+_NEXT_SITE: Final = {1: "a second site", 2: "a third site"}
+
+
+def describe_errors(errors: Sequence[RemainingError], *, with_titles: bool) -> str:
+    """Return the sentence for one or more errors; those with the same need share a clause.
+
+    A reader who has seen the errors of the unchanged design needs no titles, except of new ones.
+    """
+    by_need = defaultdict[str, list[RemainingError]](list)
+    for remaining in errors:
+        by_need[_describe_need(remaining)].append(remaining)
+
+    clauses = []
+    for need, alike in by_need.items():
+        counts = Counter(_name_error(each, with_title=with_titles) for each in alike)
+        names = [name + _format_repeats(count) for name, count in counts.items()]
+        verb = "needs" if len(names) == 1 else "need"
+        clauses.append(f"{join_words(names)} {verb} {need}")
+
+    label = "Remaining error" if len(errors) == 1 else "Remaining errors"
+    return f"{label}: {'; '.join(clauses)}."
+
+
+def _name_error(remaining: RemainingError, *, with_title: bool) -> str:
+    rule, title = remaining.error
+    if remaining.is_new:
+        return f"“{title}” [{rule}], which the steps add,"
+    return f"“{title}” [{rule}]" if with_title else rule
+
+
+def _format_repeats(count: int) -> str:
+    return {1: "", 2: " (twice)"}.get(count, f" ({count} times)")
+
+
+def _describe_need(remaining: RemainingError) -> str:
+    if remaining.fix is None:
+        return "an edit that sengu check describes"
+
+    change = remaining.fix.change
+    if change.adds_site:
+        return _NEXT_SITE.get(remaining.sites, "another site")
+    if change.new_hosts:
+        return pluralise(len(change.new_hosts), "more host")
+
+    drawback = "would undo a step" if remaining.undoes_step else "does other harm"
+    return f"“{change.text}”, which {drawback}"

@@ -1,0 +1,184 @@
+"""What the steps reduce and raise comes from the annual estimates, by fault."""
+
+from dataclasses import replace
+
+import pytest
+
+from sengu.experiments.annual.estimate import YearlyTotal
+from sengu.experiments.annual.sources import IncidentSource
+from sengu.experiments.api.designs import parse_design
+from sengu.experiments.fixes import credit
+from sengu.experiments.fixes.credit import Credit, judge_groups, select_steps
+from sengu.experiments.fixes.plan import Plan
+from sengu.experiments.fixes.proposals import describe_steps, describe_unfixed
+from sengu.experiments.fixes.residual import (
+    LossTrials,
+    RemainingCost,
+    RemainingLoss,
+    Residual,
+    _find_rated_fault,
+    _select_slowest,
+)
+from sengu.experiments.fixes.rises import find_rises
+from sengu.experiments.fixes.steps import PlanStep
+from sengu.experiments.fixes.unlisted import UnlistedTargets
+from sengu.experiments.fmea.annual_effect import AnnualEffect
+from sengu.experiments.fmea.changes import is_reduced, measure_alike
+from sengu.experiments.fmea.consequences import Consequences
+from sengu.experiments.fmea.evaluator import Regression
+from sengu.experiments.fmea.failure_modes import QUICK_RESTART
+from sengu.experiments.fmea.fault import Fault
+from sengu.experiments.fmea.findings import Finding
+from sengu.experiments.fmea.harm_groups import HarmGroup
+from sengu.experiments.fmea.placements import INITIAL
+from sengu.experiments.fmea.remedy import Remedy
+from sengu.models.base.system import ProposedChange
+from tests.support.single_faults import make_outcome, year_with
+
+NOTHING_LEFT = Residual((), (), (), UnlistedTargets(), has_sites=True)
+STEPS = tuple(PlanStep(Remedy(ProposedChange(text, ()), ""), (), None) for text in "ABC")
+
+
+def year_of(noise=1, **down_s):
+    """Return an estimate with the downtime of each cause, known to ``noise`` percent."""
+    faults = []
+    for cause, seconds in down_s.items():
+        (fault,) = year_with(down_s=seconds).faults
+        source = IncidentSource(cause, "a", 1.0)
+        faults.append(fault._replace(source=source, errors=noise * fault.errors))
+    return YearlyTotal(tuple(faults), sample_size=1000)
+
+
+def pauses(down_s, target="a", *, is_severe=True):
+    source = IncidentSource("pause", target, 1.0)
+    return HarmGroup(source, "outage", is_severe, down_s, (), (target,))
+
+
+def wait(seconds, serving="by itself", failover_s=None):
+    return Consequences(seconds, 0, 0, serving, "never gone", "by itself", failover_s=failover_s)
+
+
+@pytest.mark.parametrize(
+    ("after", "groups_after", "expected"),
+    [
+        (year_of(pause=100, crash=900), [pauses(40)], "falls"),
+        (year_of(pause=100), [pauses(40, is_severe=False)], "falls"),
+        (year_of(pause=100, noise=500), [pauses(40)], "seems to fall"),
+        (year_of(pause=1000), [pauses(400)], "persists"),
+        (year_of(pause=400), [pauses(400)], "persists"),
+        (year_of(pause=1000, noise=30), [pauses(400)], "unknown"),
+        (year_of(pause=1000), [pauses(400, "b")], "unknown"),
+    ],
+    ids=["less", "shorter", "noisy", "same", "other incidents", "same but noisy", "moved"],
+)
+def test_a_finding_is_judged_by_its_own_fault(monkeypatch, after, groups_after, expected):
+    """A step would get credit for another finding's gain, or be denied its own."""
+    monkeypatch.setattr(credit, "group_incidents", lambda year: groups_after)
+    effect = AnnualEffect(year_of(pause=1000, crash=100), after)
+    assert judge_groups([pauses(400)], effect) == expected
+
+
+@pytest.mark.parametrize(
+    ("amounts", "expected"),
+    [
+        ([1200, 400, 400, 0], (1, 3)),
+        ([1200, 1100, 60, 60], (2,)),
+        ([600, 1000, 2], (2,)),
+        ([100, 10, 100, 10], (3,)),
+        ([100, 300, 100], ()),
+        ([0, 0, 0], ()),
+    ],
+)
+def test_every_step_with_a_lasting_large_gain_is_credited(amounts, expected):
+    """A user would skip one of two steps that a finding needs, or take one that gains nothing."""
+    assert select_steps(amounts) == expected
+
+
+def test_a_finding_has_one_step_in_json():
+    """`fixes[].set` would lack a step that the finding needs."""
+    credits = {1: Credit(is_reduced=True, steps=(1, 2)), 2: Credit(is_reduced=True)}
+    plan = Plan(STEPS, credits=credits)
+    assert plan.reduced_by == {1: 2, 2: 3}
+    titles = [step.title for step in describe_steps(plan)]
+    assert titles == ["A (finding 1).", "B (finding 1).", "C."]
+    assert [*describe_unfixed(plan)] == ["Together, the steps reduce finding 2."]
+
+
+@pytest.mark.parametrize(("persists", "words"), [(True, "reduces"), (False, "clearly reduces")])
+def test_a_denial_needs_evidence(persists, words):
+    """An imprecise estimate would pass for proof that no step helps."""
+    finding = Finding("outage", "", "", "a cause", make_outcome("down a", wait(90)))
+    plan = Plan(STEPS, findings=[finding], credits={1: Credit(persists=persists)})
+    (text,) = describe_unfixed(plan)
+    assert text.startswith(f"No step {words} finding 1;")
+
+
+def test_outages_that_a_trial_cuts_off_are_equal():
+    """609 s against 607 s would deny a gain, although both outages last until an operator acts."""
+    before = make_outcome("hang a", *[wait(607, "by a person")] * 4)
+    after = make_outcome("hang a", wait(609, "by a person"), *[wait(20)] * 3)
+    assert is_reduced(before, after, "outage")
+
+    later = make_outcome("hang a", *[wait(250, "by a person")] * 4)
+    assert not is_reduced(before, later, "outage")
+
+    ended = make_outcome("hang a", replace(wait(250, "by a person"), mended=True))
+    assert measure_alike("outage", before, ended)[1] == [250]
+
+
+def test_a_rise_is_found_although_the_total_falls():
+    """A step would turn a harmless crash into an outage, and only its gain would be printed."""
+    before = year_of(pause=400, crash=8, cut=100, stall=1)
+    after = year_of(pause=40, crash=84, cut=101, stall=3, reboot=30)
+    assert [rise.text for rise in find_rises(AnnualEffect(before, after))] == [
+        "The steps raise the downtime due to crash from 8 s to 84 s a year.",
+        "The steps raise the downtime due to reboot from none to 30 s a year.",
+    ]
+
+
+def test_a_rise_replaces_the_trials_of_its_fault():
+    """One cost would be printed twice, or a rise would hide a cost that has no rate."""
+
+    def cost_of(fault, *sources):
+        outcome = make_outcome(fault, wait(600, "by a person"))
+        regression = Regression(outcome, INITIAL, fault, "it is down", True, "outage", False)
+        return RemainingCost(1, regression, has_rate=bool(sources), sources=sources)
+
+    rises = find_rises(AnnualEffect(year_of(crash=8), year_of(crash=84)))
+    costs = cost_of("kill mysql@a", "crash"), cost_of("hang a"), cost_of("hang b")
+    residual = NOTHING_LEFT._replace(rises=rises, costs=costs)
+    assert [*residual.describe()][1:] == [
+        "The steps raise the downtime due to crash from 8 s to 84 s a year.",
+        "Remaining cost of step 1: when hang a (no rate), it is down.",
+        "The steps make 1 more fault worse; see --all.",
+    ]
+    assert len(residual.to_json()["costs"]) == 3
+
+
+@pytest.mark.parametrize(
+    ("restart", "kind"), [("100ms", "kill"), ("1s", "kill"), ("30s", QUICK_RESTART)]
+)
+def test_a_quick_restart_has_the_rate_of_a_supervised_crash(restart, kind):
+    """The cost of every other crash would be called a bad moment with no rate."""
+    design = parse_design(
+        f"hosts: [a, b]\nredis: {{kv: {{master: a, replicas: [b], restart: {restart}}}}}\n"
+        "applications: {web: [a]}"
+    )
+    fault = Fault(QUICK_RESTART, "process", ("redis", "a"))
+    assert _find_rated_fault(fault, design.spec).kind == kind
+
+
+@pytest.mark.parametrize(
+    ("trial", "ending"),
+    [
+        (wait(1320, failover_s=1300), "site, but a failover from db1 takes 22 min."),
+        (wait(1320), "site, but users wait 22 min without db1."),
+        (wait(240, failover_s=200), "site."),
+    ],
+)
+def test_a_slow_failover_qualifies_the_survival(trial, ending):
+    """A design would be said to survive a loss, and its users would wait 22 minutes."""
+    outcome = make_outcome("down db1", trial)
+    slowest = _select_slowest([LossTrials(RemainingLoss(outcome.mode.fault, INITIAL), outcome)])
+    survival = NOTHING_LEFT._replace(slowest=slowest).survival
+    assert survival == f"Then it survives the loss of any host or {ending}"

@@ -1,0 +1,141 @@
+"""The advice uses the hosts that a design has, before it buys one."""
+
+from collections import Counter
+
+import pytest
+
+import sengu
+from sengu.experiments.api.designs import Design, parse_design
+from sengu.experiments.commands.faults.answer import analyse_design
+from sengu.experiments.fixes.candidates import proposed_changes
+from sengu.experiments.fixes.errors import count_errors
+from sengu.experiments.fixes.plan import _join_fixes, plan_changes
+from sengu.experiments.fixes.remedies import add_fixes
+from sengu.experiments.fixes.tiebreakers import find_witness_move
+from sengu.experiments.fmea.evaluator import FixEvaluator
+from sengu.models.base.changes import is_voter
+
+ZONES = "hosts: {x: [x1, x2, x3], y: [y1, y2, y3], z: [z1]}\n"
+REDIS = "redis: {kv: [x1, y1]}\napplications: {web: [x2, x3, y2, z1]}\n"
+WITNESS = parse_design("""
+hosts: {a: east, b: west, c: west, w: east}
+redis: {shop: [a, b]}
+sentinel: {shop: [a, b, c]}
+applications: {web: [w]}
+""")
+ISOLATIONS = {
+    "isolation": {"fault": "isolate", "on": ["a", "b"], "mtbf": "2y", "mttr": "1h"},
+    "outage": {"fault": "down", "on": "sites", "mtbf": "10y", "mttr": "3h"},
+}
+
+
+def list_voter_moves(design):
+    """Return the proposals that put a voter on another host that exists."""
+    changes = proposed_changes(design.spec)
+    return [each for each in changes if each.text.startswith("Put the") and not each.new_hosts]
+
+
+@pytest.mark.parametrize(
+    ("voters", "setting"),
+    [
+        ("sentinel: {kv: [x1, x2, z1]}", "sentinel.kv.processes.s2=y3"),
+        ("sentinel: {kv: [x1, y1, z1]}\nconsul: [x1, x2, z1]", "consul.servers=[x1, y3, z1]"),
+        ("sentinel: {kv: [x1, y1, z1]}\nconsul: [x1, x2, y1]", "consul.servers=[x1, z1, y1]"),
+        ("sentinel: {kv: [x1, y1, z1]}\nconsul: [x1, x2, x3]", "consul.servers=[x1, z1, y3]"),
+        (
+            "sentinel: {kv: [x1, y1, z1]}\nconsul: [x1, x2, x3, y1, z1]",
+            "consul.servers=[x1, x2, y3, y1, z1]",
+        ),
+    ],
+    ids=["sentinel", "idle target", "busy target", "two moves", "five voters"],
+)
+def test_a_voter_moves_from_a_busy_host_to_an_existing_one(voters, setting):
+    """A user would buy a host for an error that one edit cures."""
+    design = parse_design(ZONES + REDIS + voters)
+    (move,) = list_voter_moves(design)
+    assert move.settings == (setting,)
+    assert count_errors(design.spec)
+    assert not count_errors(Design.of(design, move.settings).spec)
+
+
+@pytest.mark.parametrize(
+    "text",
+    [
+        "hosts: {a: east, b: west, c: west}\nredis: {kv: [a, b]}\nsentinel: {kv: [a, b, c]}",
+        "hosts: {a: east, b: west, c: west}\nredis: {kv: [a, b]}\nconsul: [a, b, c]",
+        "hosts: {x: [a, c, d], y: [b, e], z: [f]}\nredis: {kv: [a, b]}\nconsul: [a, b, c, d, e]",
+    ],
+)
+def test_no_host_gets_two_voters_of_one_group(text):
+    """The loss of that host would take two votes."""
+    design = parse_design(f"{text}\napplications: {{web: [a]}}")
+    for change in proposed_changes(design.spec):
+        programs = Design.of(design, change.settings).spec.programs()
+        voters = (each for each in programs if each.text and is_voter(each.system))
+        assert max(Counter((each.system, each.host) for each in voters).values()) == 1, change.text
+
+
+def test_data_stays_off_the_hosts_of_applications():
+    """A database would be recommended for a web server."""
+    text = "hosts: {x: [d1, d2], y: [d3], z: [web1, spare]}\ngalera: {db: [d1, d2, d3]}\n"
+    (move,) = list_voter_moves(parse_design(text + "applications: {web: [web1]}"))
+    assert move.settings == ("galera.db.members=[d1, spare, d3]",)
+    assert not list_voter_moves(parse_design(text + "applications: {web: [web1, spare]}"))
+
+
+def test_a_replica_uses_a_witness_that_monitors_another_store():
+    """A user would buy a host beside one that only decides failovers."""
+    design = parse_design("""
+        hosts: {x: [kv1, db1], y: [kv2, db2], z: [web1, tools]}
+        redis: {kv: [kv1, kv2]}
+        sentinel: {kv: [kv1, kv2, tools]}
+        mysql: {db: [db1, db2]}
+        mysqlfailover: {monitor: tools}
+        applications: {web: [web1]}
+    """)
+    texts = {change.text for change in proposed_changes(design.spec)}
+    assert "Add a replica of kv on tools" in texts
+    assert "Add a slave of db on a new host at z" in texts
+
+
+def test_a_sentinel_that_shares_a_host_stays_at_its_site():
+    """The fix of one error would move the majority to the master's site."""
+    design = parse_design("""
+        hosts: {east: [a, spare1], west: [b, spare2]}
+        redis: {kv: [a, b]}
+        sentinel: {kv: {processes: {s1: a, s2: b, s3: b}}}
+        applications: {web: [a, b]}
+    """)
+    texts = {change.text for change in proposed_changes(design.spec)}
+    assert "Move one Sentinel of kv from b to spare2" in texts
+
+
+def test_a_witness_replaces_a_new_host_at_a_third_site():
+    """A user would buy a host at a site to which the witness moves anyway."""
+    evaluator = FixEvaluator(WITNESS, map)
+    changes = {change.text: change for change in proposed_changes(WITNESS.spec)}
+    replica = changes["Add a replica of shop on a new host at a third site"]
+    move = changes["Put c at a third site"]
+    assert find_witness_move(evaluator, replica) == move
+    assert find_witness_move(evaluator, move) is None
+
+    busy = FixEvaluator(Design.of(WITNESS, ["applications.web.instances=[w, c]"]), map)
+    assert find_witness_move(busy, replica) is None
+
+
+@pytest.mark.slow
+def test_the_witness_moves_before_its_replica():
+    """The plan would buy a host at a third site, and then move the witness there."""
+    profile = sengu.profile({"faults": ISOLATIONS}).spec
+    faults = analyse_design(WITNESS, trials=1, workers=1, profile=profile)
+    evaluator = faults._evaluator
+    findings = faults._analysis.findings
+    ranked = plan_changes(evaluator, findings, faults._year, with_others=False).steps
+    splits = [finding for finding in findings if finding.harm == "split brain"]
+    joined = _join_fixes(evaluator, [*add_fixes(splits[:1], evaluator)])
+
+    for steps in (ranked, joined):
+        texts = [step.remedy.change.text for step in steps]
+        replica = next(text for text in texts if text.endswith("add a replica of shop on c"))
+        assert texts.index("Put c at a third site") < texts.index(replica)
+        assert "new-third-site" not in Design.of(WITNESS, steps[-1].settings).spec.hosts
