@@ -106,6 +106,8 @@ class AmountFormat(NamedTuple):
         """Write a confidence interval, without the unit if that is the estimate's; may be empty."""
         if value.needed is not None:
             return f"about {value.needed:,} needed"
+        if value.low is None and value.high is None:
+            return f"too few {value.period}s"
         estimate = self.estimate(value)
         if estimate.number == NONE_SEEN:
             return self._bound_unseen(value)

@@ -72,6 +72,8 @@ def _has_transient_faults(inputs: StudyPoint) -> bool:
 
 def _is_lowest(parameter: str, best: Sequence[SweepPoint], rival: SweepPoint) -> bool:
     """Return whether the best values are numbers or durations below the rival's."""
+    if parameter.endswith("version"):
+        return False  # Version 7.0 is newer than "2015".
     numbers = parse_numeric_values([point.values[parameter] for point in (rival, *best)])
     return numbers is not None and max(numbers[1:]) < numbers[0]
 

@@ -182,12 +182,12 @@ def _describe_group(
     sides = {
         label: _abridge(record, extreme, shifts) for label, shifts in _split_sides(extreme).items()
     }
-    if len(sides) == 1:
-        (shifts,) = sides.values()
-        yield f"{sentence}: {_describe_shifts(record, extreme, shifts)}."
-    else:
+    if extreme.gains and extreme.costs:
         yield f"{sentence}:"
         yield from _list_sides(record, extreme, sides)
+    else:
+        shifts = [shift for side in sides.values() for shift in side]
+        yield f"{sentence}: {_describe_shifts(record, extreme, shifts)}."
 
 
 def _abridge(record: SweepRecord, pair: Pair, shifts: Sequence[Shift]) -> Sequence[Shift]:

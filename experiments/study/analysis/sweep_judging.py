@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
+from dataclasses import replace
 from typing import TYPE_CHECKING
 
 from sengu.experiments.results.metrics import WORST_YEAR, Metric
@@ -70,11 +71,20 @@ def judge_sweep(sweep: SweptPoints, asked: Sequence[Metric] = ()) -> SweepRecord
 def _read_point(
     sweep: SweptPoints, summary: DesignSummary, metrics: Sequence[Metric]
 ) -> SweepPoint:
-    estimates = {metric: summary.estimate(metric.number) for metric in metrics}
+    estimates = {}
+    for metric in metrics:
+        value = summary.estimate(metric.number)
+        if value is None:
+            continue
+        if summary.is_undersampled(metric.total.number):
+            # Its interval covers only the causes that occurred.
+            value = replace(value, low=None, high=None, thin=True, p_any_high=None)
+        estimates[metric] = value
+
     return SweepPoint(
         name=summary.design,
         values=swept_values(summary.design),
-        estimates={metric: value for metric, value in estimates.items() if value is not None},
+        estimates=estimates,
         stays_down=sweep.stays_down(summary),
     )
 

@@ -14,6 +14,7 @@ import pytest
 
 import sengu
 from sengu.experiments.api.display import render_text
+from sengu.experiments.commands.sweep.main_table import format_main_table
 from sengu.experiments.figures.picture import new_figure
 from sengu.experiments.figures.sweep_title import compose_title
 from sengu.experiments.results.metrics import DOWNTIME, SPLIT_BRAIN, SPLIT_BRAIN_RISK
@@ -241,6 +242,15 @@ def test_close_levels_have_enough_digits() -> None:
 def test_a_minimum_in_the_middle_is_found() -> None:
     """If this fails, equal ends would hide the best value."""
     assert conclusion([30, 10, 30], [5, 5, 5])[0].startswith("x=2 is better than 1")
+
+
+def test_a_mean_that_may_lack_a_rare_cause_has_no_interval() -> None:
+    """If this fails, a century without a rare fault shows a narrow interval far below the truth."""
+    sweep = build_sweep([10, 20], [25, 50])
+    summaries = [replace(each, too_few_for_stores="rare causes") for each in sweep.summaries]
+    sweep = replace(sweep, summaries=summaries)
+    table = render_text(format_main_table(judge_sweep(sweep), sweep))
+    assert "25 s, rough" in table and table.count("(too few years)") == 2
 
 
 def test_noise_gives_no_conclusion() -> None:
