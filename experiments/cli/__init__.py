@@ -30,13 +30,24 @@ from sengu.experiments.cli.errors import (
 from sengu.experiments.simulation.recording.garbage import collect_between_runs
 
 PANELS: Final[Mapping[str, Sequence[str]]] = {
+    "Get started": ("demo", "design", FILES, "list", "show"),
     "Core": ("check", "faults", "inject", "run", "compare", "sweep", "plot", "review"),
-    "Get started": ("design", FILES, "demo", "list", "show"),
+}
+"""The groups of commands that ``sengu --help`` describes, in order."""
+
+OTHER_COMMANDS: Final[Mapping[str, Sequence[str]]] = {
     "Change a design": ("improve", "tune", "sensitivity", "board", "plan"),
     "Analyse real outages": ("explain", "learn"),
-    "Inspect stored results (--out)": ("resume", "incidents", "replay", "shrink"),
+    "Inspect stored results": ("resume", "incidents", "replay", "shrink"),
+    "Advanced": ("adjust", "schema", "validate"),
 }
-"""The command groups of ``sengu --help``, in order. Other commands appear only in its epilog."""
+"""The groups of commands that it only names."""
+
+
+def _list_other_commands() -> str:
+    """Return the end of the help, in Markdown."""
+    groups = [f"* {group}: `{'`, `'.join(names)}`" for group, names in OTHER_COMMANDS.items()]
+    return "\n\n".join(["More commands, each with its own `--help`:", *groups])
 
 
 def application(only: str = "") -> typer.Typer:
@@ -46,7 +57,7 @@ def application(only: str = "") -> typer.Typer:
         cls=CommandGroup,
         rich_markup_mode="markdown",
         context_settings={"help_option_names": ["--help", "-h"]},
-        epilog="Advanced commands: `adjust`, `schema`, `validate`. Each has its own `--help`.",
+        epilog=_list_other_commands(),
     )
     app.callback()(sengu)
     selected = [question for question in questions.QUESTIONS if question.name == only]
@@ -58,8 +69,9 @@ def application(only: str = "") -> typer.Typer:
         command.cls = Command
         command.rich_help_panel = panels.get(str(command.name))
         command.hidden = command.name not in panels
-    order = [*panels, *(command.name for command in app.registered_commands)]
-    app.registered_commands.sort(key=lambda command: order.index(command.name))
+
+    order = [*panels, *(name for names in OTHER_COMMANDS.values() for name in names)]
+    app.registered_commands.sort(key=lambda command: order.index(str(command.name)))
     return app
 
 

@@ -144,7 +144,10 @@ class CommandGroup(TyperGroup):
 
     def shell_complete(self, ctx: Any, incomplete: str) -> Any:
         """Complete command names; if none matches, the shell falls back to file names."""
-        return [item for item in super().shell_complete(ctx, incomplete) if item.value != FILES]
+        # Only the help hides some commands, and completing a word never prints it.
+        for name, command in self.commands.items():
+            command.hidden = name == FILES
+        return super().shell_complete(ctx, incomplete)
 
     def invoke(self, ctx: Any) -> Any:
         """Run the command, and report a terminating signal in one line."""

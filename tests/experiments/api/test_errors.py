@@ -11,7 +11,7 @@ import typer
 
 import sengu
 from sengu.experiments.api.argument_types import Output
-from sengu.experiments.cli import PANELS, application, main
+from sengu.experiments.cli import application, main
 from sengu.experiments.cli.errors import report_error
 from sengu.experiments.cli.questions import QUESTIONS
 
@@ -63,13 +63,17 @@ def test_outputs_are_declared_as_their_help_describes_them() -> None:
         assert files == {*question.outputs}, question.name
 
 
-def test_help_lists_every_command_with_core_commands_first() -> None:
+def test_help_names_every_command_and_begins_with_the_first_steps(
+    capsys: pytest.CaptureFixture[str],
+) -> None:
     """If this fails, a new command would be hidden, or a newcomer would begin with the rare
     ones.
     """
-    listed = [name for names in PANELS.values() for name in names]
-    assert {question.name for question in QUESTIONS} - {*listed} == {"adjust"}
-    assert " ".join(listed[:8]) == "check faults inject run compare sweep plot review"
+    assert main(["--help"]) == 0
+    text = capsys.readouterr().out
+    commands = vars(typer.main.get_command(application()))["commands"]
+    assert set(commands) <= set(re.findall(r"[\w.]+", text))
+    assert text.index("Get started") < text.index("Core") < text.index("More commands")
 
 
 def test_help_shows_no_python_syntax(capsys: pytest.CaptureFixture[str]) -> None:

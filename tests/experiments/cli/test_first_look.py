@@ -230,6 +230,7 @@ def test_milliseconds_need_no_unit_where_the_key_has_it(
     [
         ("sengu re", {"resume", "review", "replay"}),
         ("sengu run patroni-3", {"patroni-3-hosts", "patroni-3-sites"}),
+        ("sengu re", {"review", "resume", "replay"}),
         ("sengu faults mi", {"mine.yaml"}),
         ("sengu run a --profile cloud-2", {"cloud-2015", "cloud-2026"}),
     ],
