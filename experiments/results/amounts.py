@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Iterable
 from typing import TYPE_CHECKING, Final, NamedTuple
 
-from sengu.experiments.results.formatting import format_percent, format_seconds, short_number
+from sengu.experiments.results.formatting import format_seconds, short_number
 from sengu.experiments.results.metrics import SPLIT_BRAIN_RISK, Metric
 
 if TYPE_CHECKING:
@@ -77,7 +77,10 @@ class AmountFormat(NamedTuple):
         if self.metric.unit_s is not None and value > 0:
             return self._round_time(value * self.metric.unit_s)
         if self.metric.total == SPLIT_BRAIN_RISK and value > 0.99:
-            return Amount(*format_percent(value).split(" "))
+            # "100 %" would claim certainty.
+            return Amount(
+                f"{100 * value:.1f}".removesuffix(".0") if value < 0.9995 else "over 99.9", "%"
+            )
         return Amount(short_number(self.factor * value, self.digits), self.unit)
 
     def _round_time(self, seconds: float) -> Amount:

@@ -96,14 +96,16 @@ def _label_row(record: SweepRecord, point: SweepPoint) -> str:
 
 def _format_cell(record: SweepRecord, point: SweepPoint, amounts: AmountFormat) -> str:
     """Format an estimate above its confidence interval."""
-    text = _format_estimate(record, point, amounts)
+    text = _format_estimate(record, point, amounts, "{}, rough")
     value = point.estimates.get(amounts.metric)
     if value is not None and has_intervals(record) and (bounds := amounts.bounds(value)):
         text += f"\n({bounds})"
     return text
 
 
-def _format_estimate(record: SweepRecord, point: SweepPoint, amounts: AmountFormat) -> str:
+def _format_estimate(
+    record: SweepRecord, point: SweepPoint, amounts: AmountFormat, if_rough: str
+) -> str:
     """Format an estimate, with a mark if it differs clearly from the reference's."""
     metric = amounts.metric
     value = point.estimates.get(metric)
@@ -112,7 +114,7 @@ def _format_estimate(record: SweepRecord, point: SweepPoint, amounts: AmountForm
     else:
         text = str(amounts.estimate(value))
         if value.is_rough and text != NONE_SEEN:
-            text += ", rough"
+            text = if_rough.format(text)
     return f"{text} *" if record.is_marked(point, metric) else text
 
 
@@ -120,7 +122,7 @@ def _format_side_line(record: SweepRecord, metric: Metric) -> str:
     """List a metric's values in the order of the table's rows."""
     amounts = record.format_of(metric)
     groups = [
-        ", ".join(_format_estimate(record, point, amounts) for point in points)
+        ", ".join(_format_estimate(record, point, amounts, "roughly {}") for point in points)
         for points in _nest(record).values()
     ]
 

@@ -15,7 +15,11 @@ from sengu.experiments.results.statistics.interval import Interval
         (SPLIT_BRAIN, [4.3, 75], ["4.3 s", "75 s"]),
         (DOWNTIME, [106.2, 32.4, 0.5], ["106 min", "32 min", "30 s"]),
         (DOWNTIME, [1800, 45], ["30 h", "45 min"]),
-        (SPLIT_BRAIN_RISK, [0.996, 0.59, 0.0078], ["99.6 %", "59 %", "0.78 %"]),
+        (
+            SPLIT_BRAIN_RISK,
+            [0.9999, 0.9956, 0.59, 0.0078],
+            ["over 99.9 %", "99.6 %", "59 %", "0.78 %"],
+        ),
         (WRITES_LOST, [27_300, 0.05], ["27,000", "0.05"]),
     ],
 )
