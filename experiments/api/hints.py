@@ -15,6 +15,7 @@ _HINT: Final = re.compile(
     |(?<![\w-])(?:
         (?P<settings>--set\s+{_WORD}(?:\s+--set\s+{_WORD})*)
         |--(?P<valued>profile|until)[ ](?P<value>{_WORD})
+        |--seed[ ](?P<seed>\d+)
         |--(?P<argument>years|incidents|find|budget|depth|threshold)(?![\w-])
         |--(?:json|all)(?![\w-])
     )""",
@@ -36,6 +37,8 @@ def _reword(hint: re.Match[str]) -> str:
         owner = "profile" if settings[0].startswith("profile.") else "design"
         pairs = (setting.removeprefix("profile.").partition("=")[::2] for setting in settings)
         return owner + "".join(f".set({_quote(path)}, {_quote(value)})" for path, value in pairs)
+    if hint["seed"]:
+        return f"seed={hint['seed']}"
     if hint["valued"]:
         return f"{hint['valued']}={_quote(*shlex.split(hint['value']))}"
     return f"{hint['argument']}=" if hint["argument"] else ".json()"

@@ -20,6 +20,7 @@ from sengu.experiments.api.designs import Design, Profile, get_display_title
 from sengu.experiments.api.display import Verbatim
 from sengu.experiments.api.progress import is_command_line, show_progress
 from sengu.experiments.commands.inject.milestones import list_columns, outcome
+from sengu.experiments.commands.inject.other_seeds import describe_other_seeds, run_other_seeds
 from sengu.experiments.commands.inject.remarks import list_remarks
 from sengu.experiments.commands.inject.report import TrialReport
 from sengu.experiments.commands.inject.tables import (
@@ -250,9 +251,16 @@ class Trials(Answer):
     def _report(self) -> TrialReport:
         return TrialReport(self._configs[0])
 
+    @cached_property
+    def _other_seeds(self) -> str:
+        """A sentence on how other seeds end, if a single trial is not like all of them."""
+        if len(self.rows) > 1:
+            return ""
+        return describe_other_seeds(self.rows[0], run_other_seeds(self._configs[0]))
+
     def parts(self) -> Iterable[Table | str]:
         table = build_main_table(self.rows, self._title)
-        impact = describe_user_impact(self.rows)
+        impact = f"{describe_user_impact(self.rows)}\n{self._other_seeds}".rstrip()
         return [impact, table] if table.row_count else [impact]
 
     def printed(self) -> Iterable[Table | str]:
@@ -271,7 +279,8 @@ class Trials(Answer):
 
     def _describe_trial(self, *, complete: bool) -> list[str]:
         lines = self._report.format_events(complete=complete)
-        return [f"{self._report.summary()}\n", Verbatim("\n".join(lines))]
+        summary = f"{self._report.summary()}\n{self._other_seeds}".rstrip()
+        return [f"{summary}\n", Verbatim("\n".join(lines))]
 
     def json(self) -> object:
         """Return the rows or, for a single trial, its events and outcome."""

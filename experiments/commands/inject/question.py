@@ -57,9 +57,10 @@ def inject(
 ) -> Trials:
     """Inject faults at given times, and show what happens second by second.
 
-    Nothing else fails. With ``--repeat``, each trial injects these faults with different timer
-    phases. The output is then the median and worst downtime, and the time of each milestone, such
-    as detection, promotion and the first write on the new master.
+    Nothing else fails. For a single trial, the text also says if other seeds end differently.
+    With ``--repeat``, each trial injects these faults with different timer phases. The output is
+    then the median and worst downtime, and the time of each milestone, such as detection, promotion
+    and the first write on the new master.
 
     Args:
         design: a name from ``sengu list``, or a YAML file.

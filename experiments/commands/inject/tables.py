@@ -69,10 +69,24 @@ def columns(rows: Sequence[Milestones]) -> list[str]:
 
 def describe_user_impact(rows: Sequence[Milestones]) -> str:
     """Describe the downtime, and the split brains whose duration the trials cut short."""
+    if len(rows) == 1:
+        return _describe_single_trial(rows[0])
+
     downtime = _describe_downtime(rows)
     if lasting := sum("split_brain_at_end" in row for row in rows):
         return f"{downtime} A split brain outlasted {lasting} of {len(rows)} trials."
     return downtime
+
+
+def _describe_single_trial(row: Milestones) -> str:
+    sentences = ["Users were never down."]
+    if downtime_s := float(row["unserved_s"]):
+        sentences = [f"Users were down for {format_elapsed(downtime_s)}."]
+    if "unserved_at_end" in row:
+        sentences.append("They were still down at the end of the trial.")
+    if "split_brain_at_end" in row:
+        sentences.append("A split brain outlasted the trial.")
+    return " ".join(sentences)
 
 
 def _describe_downtime(rows: Sequence[Milestones]) -> str:
