@@ -156,5 +156,6 @@ LOOSE_END_RULES: Final = (
     name_not_published.name,
     replicas_pass_the_check.name,
     no_client_uses_it.name,
+    "site-spelled-twice",
 )
 """The rules whose fixes, for a design, are written in the design's own keys."""

@@ -26,7 +26,8 @@ _UNKNOWN: Final = "${unknown}"
 _MAIN_OPTIONS: Final = ("node_name", "data_dir", "server", "retry_join", "bind_addr")
 _UNREAD_FLAGS: Final = re.compile(r" (?:\$|--?hcl\b)")
 _PROGRAM_DIRECTORY: Final = re.compile(
-    r".*\.d|consul|dnsmasq|NetworkManager|etc|opt|usr|local|conf|configs?|files|templates"
+    r".*\.d|consul|consul-template|dnsmasq|NetworkManager|systemd|system|etc|opt|usr|local|lib"
+    r"|conf|configs?|files|templates"
 )
 """Heuristic: the directories that separate the files of one host, rather than two hosts."""
 

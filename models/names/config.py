@@ -19,13 +19,19 @@ from sengu.models.base.files.programs import ConfiguredProgram
 from sengu.models.base.files.sourced import ASSUMED, PLACED, Sourced, as_name
 from sengu.models.base.files.values import read_int
 from sengu.models.consul.config import CONSUL_SCRIPTS
-from sengu.models.consul_template.config import CONSUL_TEMPLATE_FILES, HOSTS_TEMPLATES
+from sengu.models.consul_template.config import (
+    CONSUL_TEMPLATE_FILES,
+    HOSTS_TEMPLATES,
+    list_inline_loops,
+)
 from sengu.models.dnsmasq.config import DNSMASQ_FILES
 from sengu.models.mysqlfailover.config import MYSQLFAILOVER_FILES
 from sengu.models.names.config_forwarding import find_mismatches
+from sengu.models.names.config_name_servers import SoleServer
 from sengu.models.sentinel.config import SENTINEL_FILES
 
 if TYPE_CHECKING:
+    from sengu.models.assembly.configs.deployment import Deployment
     from sengu.models.assembly.configs.draft import Draft
 
 _WAIT: Final = Options("consul_template.WaitSpec")
@@ -56,6 +62,7 @@ class PublishedName(NamedTuple):
 
 def _add(draft: Draft) -> None:
     """Add the names of masters and services, and the programs that distribute them."""
+    _report_unsimulated_paths(draft)
     if "consul" not in draft.blocks:
         return
     if mismatch := next(find_mismatches(draft), None):
@@ -84,6 +91,38 @@ def _add(draft: Draft) -> None:
         draft.blocks["names"] = _build_names_block(draft)
     else:
         _report_extended_ttls(draft)
+
+
+def list_unhealthy_loops(deployment: Deployment) -> list[Directive]:
+    """Return the loops of hosts templates that give a service's name to critical instances too."""
+    loops = [line for config in deployment.of(HOSTS_TEMPLATES) for line in config.root.inside]
+    for config in deployment.of(CONSUL_TEMPLATE_FILES):
+        loops += list_inline_loops(config.root)
+
+    critical = {"any", "critical"}
+    return [loop for loop in loops if critical.intersection(loop.text("filter").split(","))]
+
+
+def _report_unsimulated_paths(draft: Draft) -> None:
+    """Report where the files differ from a simulated client: a local agent, and healthy servers."""
+    first_by_target: dict[str, SoleServer] = {}
+    for server in draft.deployment.name_servers.sole_servers:
+        first_by_target.setdefault(server.host or server.address, server)
+
+    clusters = (group.hosts for group in draft.groups_of("consul") if len(group.hosts) > 1)
+    consul_servers = {host for hosts in clusters for host in hosts}
+    for target, server in first_by_target.items():
+        place = draft.place(server.line)
+        if server.host:
+            draft.decisive.append(f"that clients reach Consul without {target}, despite {place}")
+        elif as_name(draft.machines.name(target)) in consul_servers:
+            draft.decisive.append(f"that only the host {target} itself uses {place}")
+        else:
+            draft.guesses.append(f"that {target} ({place}) is local or never fails")
+
+    for loop in list_unhealthy_loops(draft.deployment)[:1]:
+        place = draft.place(loop)
+        draft.decisive.append(f"that the hosts file lists only healthy servers, despite {place}")
 
 
 def _report_extended_ttls(draft: Draft) -> None:

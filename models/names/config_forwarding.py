@@ -39,7 +39,7 @@ def find_mismatches(inventory: Inventory) -> Iterator[Mismatch]:
     for location, resolver in inventory.deployment.lookups.resolvers.items():
         by_domain: dict[str, list[Mismatch | None]] = {}
         for forwarder in resolver.forwarders:
-            if forwarder.address and _is_meant_for_consul(forwarder, listeners):
+            if forwarder.address and is_meant_for_consul(forwarder, listeners):
                 results = by_domain.setdefault(forwarder.domain, [])
                 results.append(_find_mismatch(forwarder, location, listeners))
         failing = [results[0] for results in by_domain.values() if results[0] and all(results)]
@@ -84,7 +84,8 @@ def _is_within(name: str, domain: str) -> bool:
     return f".{name.lstrip('*.')}".endswith(f".{domain.lstrip('*.')}")
 
 
-def _is_meant_for_consul(forwarder: Forwarder, listeners: Sequence[DnsListener]) -> bool:
+def is_meant_for_consul(forwarder: Forwarder, listeners: Sequence[DnsListener]) -> bool:
+    """Return whether a server is listed for Consul's domain, or has the port of an agent."""
     domains = {"consul"}.union(*(listener.domains for listener in listeners))
     if any(_is_within(forwarder.domain, domain) for domain in domains):
         return True

@@ -59,6 +59,12 @@ class HostResolver:
     addresses: list[Record] = field(default_factory=list)
     forwarders: list[Forwarder] = field(default_factory=list)
 
+    def add_dnsmasq_file(self, root: Directive) -> None:
+        """Add the answers and the servers in a file of dnsmasq."""
+        self.records += list_host_records(root)
+        self.addresses += list_domain_addresses(root)
+        self.forwarders += list_forwarders(root)
+
     def find_records(self, name: str) -> list[Record]:
         """Return the fixed answers for a name. A hosts file overrides ``address`` (dnsmasq(8))."""
         if entries := [entry for entry in self.hosts if entry.name == name]:
@@ -100,9 +106,7 @@ class Lookups:
             self._add_hosts_file(config)
         for config in inventory.deployment.of(DNSMASQ_FILES):
             resolver = self.resolvers.setdefault(locate_file(inventory, config), HostResolver())
-            resolver.records += list_host_records(config.root)
-            resolver.addresses += list_domain_addresses(config.root)
-            resolver.forwarders += list_forwarders(config.root)
+            resolver.add_dnsmasq_file(config.root)
 
     def _add_hosts_file(self, config: Config) -> None:
         location = locate_file(self._inventory, config)
@@ -135,20 +139,21 @@ class Lookups:
         return locations
 
     @cached_property
-    def _client_hosts(self) -> set[str]:
+    def client_hosts(self) -> set[str]:
+        """The locations of all connections."""
         return {host for hosts in self.client_locations.values() for host in hosts}
 
     @cached_property
-    def _hosts(self) -> set[str]:
+    def hosts(self) -> set[str]:
         """The locations that are single hosts. A lone directory may hold the files of all hosts."""
         deployment = self._inventory.deployment
         copies = (config for config in deployment.configs if deployment.host_in(config.name))
         copied_hosts = {locate_file(self._inventory, config) for config in copies}
-        several = (hosts for hosts in (copied_hosts, self._client_hosts) if len(hosts) > 1)
+        several = (hosts for hosts in (copied_hosts, self.client_hosts) if len(hosts) > 1)
         return {*self._inventory.hosts}.union(*several)
 
     def _may_be_same_host(self, first: str, other: str) -> bool:
-        return first == other or not {first, other} <= self._hosts
+        return first == other or not {first, other} <= self.hosts
 
     def resolve(self, client: Mark, name: str) -> list[NamePin]:
         """Return the pins that may answer the connection at ``client``; none if Consul does."""
@@ -185,6 +190,6 @@ class Lookups:
         upstream = {machines.name(server.address) for server in forwarders if server.port == "53"}
         for location, resolver in self.resolvers.items():
             has_dnsmasq = resolver.records or resolver.addresses or resolver.forwarders
-            may_be_central = has_dnsmasq and not forwarders and location not in self._client_hosts
+            may_be_central = has_dnsmasq and not forwarders and location not in self.client_hosts
             if may_be_central or location in upstream or self._may_be_same_host(client, location):
                 yield resolver

@@ -170,6 +170,7 @@ ROLE_CHECK = (
     'service {{ name = "shop" check {{ script = "redis-cli role | grep -q master{}" {} }} }}'
 )
 PING_CHECK = 'service { name = "shop" check { script = "redis-cli ping" } }'
+CONSUL_CLIENT = '{"data_dir": "/c", "retry_join": ["192.0.2.11", "192.0.2.12", "192.0.2.13"]}'
 DEREGISTERS = 'deregister_critical_service_after = "{}"'
 
 CASES = {
@@ -725,6 +726,26 @@ CASES = {
         files(consul='{"data_dir": "/c"}', dnsmasq="server=/consul/127.0.0.1"),
         "server=/consul/127.0.0.1, but Consul serves DNS on port 8600",
         files(consul='{"data_dir": "/c"}', dnsmasq="server=/consul/127.0.0.1#8600"),
+    ),
+    "single-name-server": Case(
+        files(consul=CONSUL_CLIENT, dnsmasq="server=/consul/192.0.2.11#8600"),
+        "dnsmasq leads only to 192.0.2.11",
+        files(consul=CONSUL_CLIENT, dnsmasq="server=/consul/127.0.0.1#8600"),
+    ),
+    "consul-among-other-resolvers": Case(
+        files(consul=CONSUL_CLIENT, dnsmasq="server=127.0.0.1#8600\nserver=192.0.2.53"),
+        "dnsmasq asks 127.0.0.1#8600 or 192.0.2.53 for the same names",
+        files(consul=CONSUL_CLIENT, dnsmasq="server=/consul/127.0.0.1#8600\nserver=192.0.2.53"),
+    ),
+    "local-overrides-forwarder": Case(
+        files(dnsmasq="server=/consul/127.0.0.1#8600\nlocal=/consul/"),
+        "local=/consul/ beside server=/consul/127.0.0.1#8600",
+        files(dnsmasq="server=/consul/127.0.0.1#8600\nlocal=/lan/"),
+    ),
+    "template-lists-critical": Case(
+        files(template='{{range service "shop" "any"}}{{.Address}} shop\n{{end}}'),
+        'service shop: the filter "any" admits critical instances',
+        files(template='{{range service "shop" "passing"}}{{.Address}} shop\n{{end}}'),
     ),
     "replicas-pass-the-check": Case(
         files(

@@ -38,6 +38,7 @@ from sengu.models.assembly.configs.reading import (
 )
 from sengu.models.assembly.configs.related_files import (
     attach_scripts,
+    find_unneeded_resolver_files,
     list_used_scripts,
     note_unread_dns_options,
 )
@@ -250,7 +251,19 @@ def _read_listed_files(file_set: FileSet, listed: dict[str, bool]) -> None:
         if config.instance
         or not (config.program.images and config.name in inputs and config.name.endswith(".sh"))
     ]
+    _skip_unneeded_resolver_files(file_set)
     _relate_files(file_set, [*listed], inputs)
+
+
+def _skip_unneeded_resolver_files(file_set: FileSet) -> None:
+    """Leave out the hosts' lists of name servers, which are read only for Consul's names."""
+    unneeded = find_unneeded_resolver_files(file_set.configs)
+    file_set.configs = [config for config in file_set.configs if config not in unneeded]
+
+    unread = {config.name for config in unneeded if not config.instance}
+    unread -= {config.name for config in file_set.configs}
+    reason = f"{UNKNOWN}; {SUPPORTED}"
+    file_set.skipped += (ForeignFileError(file, 0, 0, reason) for file in sorted(unread))
 
 
 def _relate_files(file_set: FileSet, files: Sequence[str], inputs: set[str]) -> None:

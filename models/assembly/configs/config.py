@@ -42,6 +42,8 @@ class Instance:
         uncertain, guesses: the assumptions made while reading its files; see `Inventory`.
         inventory: the first file of its Ansible inventory (an inventory may span several files).
         extra_hosts: the names that Compose adds to the container's hosts file.
+        written_to: the names of the Ansible host that gets a file, if the file selects a name
+            server or an agent. Such a program is no part of the design, so it has no ``hosts``.
     """
 
     mark: Mark
@@ -54,6 +56,7 @@ class Instance:
     guesses: tuple[str, ...] = ()
     inventory: str = ""
     extra_hosts: tuple[str, ...] = ()
+    written_to: tuple[str, ...] = ()
 
 
 @dataclass(frozen=True)

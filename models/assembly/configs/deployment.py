@@ -21,11 +21,13 @@ from sengu.models.assembly.configs.programs import PROGRAMS, STORES, SYSTEMD
 from sengu.models.assembly.configs.units import apply_unit_options, find_started_program
 from sengu.models.base.files.addresses import Address
 from sengu.models.base.files.directives import Directive
+from sengu.models.base.files.errors import Mark
 from sengu.models.base.files.gaps import Gap, is_within
 from sengu.models.base.files.hosts import host_in_path
 from sengu.models.base.files.placeholders import is_placeholder
 from sengu.models.base.files.programs import ConfiguredProgram
 from sengu.models.names.config_lookups import Lookups
+from sengu.models.names.config_name_servers import NameServers
 
 _SKIPPED_FILE: Final = re.compile(
     r"(?:.*: not read|left out): (?P<file>\S+)"
@@ -53,6 +55,7 @@ class Deployment:
         gaps: the parts of the input that were skipped or guessed.
         positions: the position of each file among the arguments.
         is_design: whether the configurations were generated from a design.
+        site_marks: where that design first names each site. Only one of its deployments has them.
     """
 
     configs: Sequence[Config]
@@ -67,6 +70,7 @@ class Deployment:
     gaps: Sequence[Gap] = ()
     positions: Mapping[str, int] = field(default_factory=dict)
     is_design: bool = False
+    site_marks: Mapping[str, Mark] = field(default_factory=dict)
 
     @property
     def configs_as_given(self) -> Sequence[Config]:
@@ -190,6 +194,11 @@ class Deployment:
     def lookups(self) -> Lookups:
         """The name resolution of each client, for both the rules and the draft."""
         return Lookups(self.inventory)
+
+    @cached_property
+    def name_servers(self) -> NameServers:
+        """How the clients' hosts reach Consul, for both the rules and the draft."""
+        return NameServers(self.inventory)
 
     def older(self, program: str, than: str) -> bool | None:
         """Return whether a program is older than a version; None if its version is unknown."""

@@ -29,13 +29,16 @@ def design_to_deployments(design: DesignSpec, find: Locator) -> Iterator[Deploym
     """Convert a design to one deployment per data store, plus one for all other programs."""
     files = DesignFileBuilder(design, find)
     sites = {name: host.site for name, host in design.hosts.items()}
+    first_hosts = {site: name for name, site in reversed(sites.items())}
+    site_marks = {site: find(("hosts", name, "site")) for site, name in first_hosts.items()}
     stores = (*design.redis, *design.redis_cluster, *design.postgresql, *design.mysql)
     for store in (*stores, *design.group_replication, *design.galera, ""):
         configs = [config for program in PROGRAMS for config in program.written(files, store)]
         versions = {}
         if redis := design.redis.get(store) or design.redis_cluster.get(store):
             versions["redis"] = REDIS_RELEASES.release(redis.version)
-        yield Deployment(configs, sites, versions, is_design=True)
+        marks = {} if store else site_marks
+        yield Deployment(configs, sites, versions, is_design=True, site_marks=marks)
 
 
 @dataclass(frozen=True)

@@ -29,6 +29,11 @@ from sengu.models.mysql_router.config import ROUTER_FILES
 from sengu.models.mysqlfailover.config import MYSQLFAILOVER_FILES
 from sengu.models.names.config import NAME_FILES
 from sengu.models.names.config_hosts import HOSTS
+from sengu.models.names.config_resolver_files import (
+    RESOLV_CONF,
+    RESOLVED_FILES,
+    detect_resolver_file,
+)
 from sengu.models.orchestrator.config import ORCHESTRATOR_FILES
 from sengu.models.patroni.config import PATRONI_FILES
 from sengu.models.postgresql.config import POSTGRESQL_FILES
@@ -77,6 +82,8 @@ PROGRAMS: Final = (
     DNSMASQ_FILES,
     ETCD_FILES,
     HOSTS,
+    RESOLV_CONF,
+    RESOLVED_FILES,
     KUBECTL,
     MANIFESTS,
     PGBOUNCER,
@@ -163,6 +170,8 @@ def program_of(text: str, name: str) -> ConfiguredProgram | None:
     if _IMPORT.search(text) or name.endswith(_SOURCE_FILES):
         in_code = (APPLICATION_FILES, TOPOLOGY_FILES)  # MySQL Shell runs JavaScript and Python
         return next((program for program in in_code if program.signature.search(text)), None)
+    if not is_yaml(name) and (resolver := detect_resolver_file(text, name)):
+        return resolver
     likely = [program for program in PROGRAMS if program.in_yaml or not is_yaml(name)]
     scores = {program: _count_words(program.signature, text) for program in likely}
     if scores.get(SENTINEL_FILES):

@@ -13,6 +13,7 @@ from sengu.models.assembly.configs.text import read_text_or_empty
 from sengu.models.base.files.local_scripts import command_words, read_local_script, script_name
 from sengu.models.consul.config import CONSUL_FILES
 from sengu.models.dnsmasq.config import DNSMASQ_FILES
+from sengu.models.names.config_resolver_files import RESOLV_CONF, RESOLVED_FILES
 
 _DNS_OPTION: Final = re.compile(
     r"""(?m)^[^#\n]*?(?:(?<![\w-])--?(?:client|dns-port|(?:alt-)?domain)[= ]"""
@@ -33,6 +34,20 @@ def list_used_scripts(config: Config) -> Iterator[str]:
     """Yield the normalised path of each script that is read for a configuration."""
     for command in config.program.scripts(config.root):
         yield os.path.normpath(read_local_script(command, config.scripts)[0])
+
+
+def find_unneeded_resolver_files(configs: Sequence[Config]) -> list[Config]:
+    """Return the files of glibc's resolver and systemd-resolved, unless another mentions Consul."""
+    programs = (RESOLV_CONF, RESOLVED_FILES)
+    resolver_files = [config for config in configs if config.program in programs]
+    if not resolver_files:
+        return []
+
+    for config in (config for config in configs if config.program not in programs):
+        words = (word for line in config.root.everywhere() for word in line.words)
+        if config.program is CONSUL_FILES or any("consul" in word for word in words):
+            return []
+    return resolver_files
 
 
 def note_unread_dns_options(configs: list[Config], files: Sequence[str]) -> list[Config]:

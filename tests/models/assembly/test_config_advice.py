@@ -15,6 +15,7 @@ from sengu.models.application import config as connections
 from sengu.models.application import path_rules
 from sengu.models.application import rules as applications
 from sengu.models.assembly.configs import lint
+from sengu.models.assembly.configs.rules import sites
 from sengu.models.base.files.findings import Breach
 from sengu.models.cloudnative_pg import rules as cloudnative_pg
 from sengu.models.kubernetes import rules as kubernetes
@@ -30,6 +31,7 @@ ELSEWHERE = {applications.__name__, connections.__name__, cloudnative_pg.__name_
 ELSEWHERE |= {kubernetes.__name__, vip_manager.__name__, path_rules.__name__, pod_rules.__name__}
 """What these write goes to clients of a database, or to an operator, whose own examples have it."""
 ELSEWHERE.add(lint.__name__)  # it recommends a value that another server already has
+ELSEWHERE.add(sites.__name__)  # no real program reads the name of a site
 UNTRIED = {name for name, trial in TRIALS.items() if trial.tried == NO_PROGRAM}
 TRIED_ON_CLIENTS = {
     "no-socket-timeout",

@@ -250,6 +250,11 @@ NOT_SIMULATED = {
     "Sentinels know the master, and need no names": {
         *("hostname-may-vanish", "hostname-blocks-failover", "sentinel-monitors-replica")
     },
+    "each client asks its own agent, which lists healthy instances": {
+        *("single-name-server", "consul-among-other-resolvers"),
+        *("local-overrides-forwarder", "template-lists-critical"),
+    },
+    "each name is a site of its own": {"site-spelled-twice"},
     "clients of Galera never change the same row": {"several-nodes-written"},
     "replication by position is left out": {"failover-needs-gtids"},
     "full copies are left out": {"copy-stops-the-donor"},

@@ -106,7 +106,8 @@ _SETTING = re.compile(r"(\s*(?!listen|requirepass)[\w.-]+[ :=]+)[^\s{}:,]+")
 
 def test_every_rule_is_tried() -> None:
     """If this fails, a rule could be added that never fires, or always does."""
-    assert {rule.name for rule in RULES} == {*CASES}
+    without_files = {"site-spelled-twice"}  # see test_site_names.py
+    assert {rule.name for rule in RULES} == {*CASES, *without_files}
 
 
 WARNINGS = {

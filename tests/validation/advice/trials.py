@@ -9,6 +9,7 @@ from tests.validation.advice import (
     haproxy_trials,
     keepalived_trials,
     mysql_trials,
+    name_server_trials,
     patroni_trials,
     redis_trials,
 )
@@ -20,5 +21,6 @@ TRIALS: Final[Mapping[str, Trial]] = {
     **haproxy_trials.TRIALS,
     **mysql_trials.TRIALS,
     **keepalived_trials.TRIALS,
+    **name_server_trials.TRIALS,
 }
 """The trials by rule name. If a rule has several, a comma and the variant follow the name."""

@@ -21,14 +21,17 @@ from sengu.models.assembly.configs.processes import (
 from sengu.models.assembly.configs.programs import SYSTEMD
 from sengu.models.assembly.configs.repository import is_false_match
 from sengu.models.assembly.configs.scripts import read_docker_runs
+from sengu.models.assembly.configs.units import find_started_program
 from sengu.models.base.files.containers import Container
 from sengu.models.base.files.directives import Directive
 from sengu.models.base.files.errors import SpecError
 from sengu.models.base.files.hosts import is_generic_host
 from sengu.models.base.files.shell.files import Span, Text, join_lines
 from sengu.models.base.files.shell.utilities import Command
+from sengu.models.consul_template.config import CONSUL_TEMPLATE_FILES
 from sengu.models.haproxy.config import HAPROXY_FILES
 from sengu.models.mysql.config import MYSQL_FILES
+from sengu.models.names.config_resolver_files import RESOLVER_FILES
 from sengu.models.patroni.config import PATRONI_FILES
 from sengu.models.proxysql.config import ADMIN_SQL, PROXYSQL_FILES
 
@@ -194,12 +197,20 @@ def _assign_host(config: Config, host: Host, instance: Instance, on_host: list[C
     ):
         return config
     if config.program.block in ("", "applications") and not config.program.store:
-        return replace(config, instance=Instance(config.root.mark))
+        written_to = host.names if _selects_consul_agent(config) else ()
+        return replace(config, instance=Instance(config.root.mark, written_to=written_to))
     files = (config.name, *(line.mark.source for line in config.root.everywhere()))
     instance = replace(
         instance, files=(*dict.fromkeys(files),), release=(declared or instance).release
     )
     return replace(config, hosts=host.names, instance=instance)
+
+
+def _selects_consul_agent(config: Config) -> bool:
+    """Return whether a file decides how its host reaches Consul."""
+    if config.program is SYSTEMD:
+        return find_started_program(config.root) == "consul-template"
+    return config.program in (*RESOLVER_FILES, CONSUL_TEMPLATE_FILES)
 
 
 def _parse_files(host: Host, parse: Parser) -> Iterator[Config]:

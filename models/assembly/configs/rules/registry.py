@@ -9,7 +9,13 @@ from pkgutil import iter_modules
 from types import ModuleType
 from typing import Final
 
-from sengu.models.assembly.configs.rules import majorities, patroni_members, systemd
+from sengu.models.assembly.configs.rules import (
+    majorities,
+    name_servers,
+    patroni_members,
+    sites,
+    systemd,
+)
 from sengu.models.assembly.systems import SYSTEMS
 from sengu.models.base.files.findings import Rule
 
@@ -25,7 +31,7 @@ def _system_modules() -> Iterator[ModuleType]:
 
 FILE_RULES: Final[tuple[Rule, ...]] = tuple(
     value
-    for file in (patroni_members, majorities, systemd, *_system_modules())
+    for file in (patroni_members, majorities, sites, name_servers, systemd, *_system_modules())
     for value in vars(file).values()
     if isinstance(value, Rule)
 )
