@@ -323,7 +323,7 @@ CONSUL_FILES: Final = ConfiguredProgram(
     name_pattern(
         "datacenter|data_dir|bootstrap_expect|retry_join|start_join|node_name|services?"
         "|checks?|client_addr|bind_addr|advertise_addr|raft_protocol|performance|encrypt"
-        "|bootstrap|server(?!=[/\\d])|dns_config|ui|ui_dir|ui_config|leave_on_terminate"
+        "|bootstrap|server(?!=[/\\d]| *= */)|dns_config|ui|ui_dir|ui_config|leave_on_terminate"
     ),
     images="consul(?!.?templ)",
     from_command=_read_command,

@@ -102,7 +102,7 @@ DNSMASQ_FILES: Final = ConfiguredProgram(
         r"^[ \t]*(no-hosts|addn-hosts|hostsdir|no-resolv|resolv-file|no-poll|strict-order"
         r"|all-servers|domain-needed|bogus-priv|cache-size|local-ttl|neg-ttl|max-ttl|no-negcache"
         r"|bind-interfaces|bind-dynamic|expand-hosts|listen-address|no-dhcp-interface|dhcp-range)"
-        r"[ \t]*(?==|$)|^[ \t]*((?:rev-)?server)=(?=/|\d+\.\d)"
+        r"[ \t]*(?==|$)|^[ \t]*((?:rev-)?server)(?==/|=\d+\.\d| *= */[\w.-]+/\d+\.\d)"
         r"|^[ \t]*(host-record|min-cache-ttl)[ \t]*="
         r"|^[ \t]*(address)[ \t]*=[ \t]*(?:/[\w.*#-]+)+/(?=[\d$#{:]|[ \t]*$)",
         re.MULTILINE,

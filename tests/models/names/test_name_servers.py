@@ -79,6 +79,7 @@ def read(directory: Path, files: dict[str, str]) -> tuple[set[str], bool]:
         {MASQ: forward(N1)},
         {MASQ: forward(N2)} | AGENT,
         {MASQ: forward("n1")},
+        {MASQ: f"server = /consul/{N1}#8600\n"},
         {MASQ: forward(N1, N1) + f"server={OFFICE}\n"},
         {MASQ: f"no-resolv\nserver={N1}#8600\n"},
         {MASQ: forward("127.0.0.1") + f"server=/service.consul/{N1}#8600\n"},

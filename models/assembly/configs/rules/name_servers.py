@@ -100,7 +100,7 @@ def _format(server: Forwarder, separator: str) -> str:
 
 @rule(
     "warning",
-    "From dnsmasq 2.92, a domain without a server is never forwarded",
+    "From dnsmasq 2.92, local= overrides the server for Consul's domain",
     happens="Up to 2.91, the line that names a server wins. After an upgrade, dnsmasq itself "
     "answers that Consul's names do not exist.",
     source="https://github.com/imp/dnsmasq/commit/e86d53c438571e24d0491d03d553f48a262def91",
