@@ -223,7 +223,7 @@ class Design(Loaded[DesignSpec]):
     @property
     def short_yaml(self) -> str:
         """The YAML that was read, with the changes made by `set`; comments and order are kept."""
-        from sengu.experiments.spec.rewriting import apply_settings, format_document
+        from sengu.experiments.spec.rewriting.editing import apply_settings, format_document
 
         text = self.text if self._document.has_lines else format_document(self._document.root())
         return apply_settings(text, self._changes) if self._changes else text

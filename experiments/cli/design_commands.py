@@ -4,9 +4,7 @@ from __future__ import annotations
 
 import os
 import textwrap
-from collections.abc import Iterator, Mapping, Sequence
-from contextlib import suppress
-from dataclasses import replace
+from collections.abc import Iterator, Mapping
 from pathlib import Path
 from typing import TYPE_CHECKING, Annotated
 
@@ -14,6 +12,7 @@ import typer
 
 from sengu.experiments.cli import output
 from sengu.experiments.cli.completion import complete_design
+from sengu.experiments.cli.edited_file import edit_design, print_file, relocate
 from sengu.experiments.cli.errors import UsageError
 from sengu.experiments.cli.options import Overrides, Profile, refuse_repeated_paths
 from sengu.experiments.cli.output import show_json, use_utf_8_if_redirected
@@ -126,12 +125,12 @@ def show(
         raise UsageError("--set profile.KEY=VALUE requires --profile")
     document = find("design", design)
     spec, completed = read_spec(document.root(), DesignSpec, for_design, folder=document.folder)
-    lines = _format_short(document, for_design) if short else []
-    if not lines:
-        lines += _format_design(document.name, spec, assumption_comments(completed.assumptions))
-    if profile:
-        lines += _format_profile(*load_profile(profile, for_profile), spec)
-    typer.echo("\n".join(lines))
+    appendix = [*_format_profile(*load_profile(profile, for_profile), spec)] if profile else []
+    if short and (edited := edit_design(document, for_design)) is not None:
+        print_file(document, edited, appendix)
+        return
+    lines = _format_design(document.name, spec, assumption_comments(completed.assumptions))
+    typer.echo("\n".join([*lines, *appendix]))
 
 
 def _show_profile(word: str, document: Document, *, short: bool) -> None:
@@ -140,36 +139,14 @@ def _show_profile(word: str, document: Document, *, short: bool) -> None:
     from sengu.experiments.commands.check.documents import describe_document
     from sengu.models.base.files.errors import SpecError
 
-    text = _relocate(document.text, document.folder) if short else document.text
-    typer.echo(text.rstrip("\n"))
+    if short:
+        print_file(document, relocate(document.text, document.folder))
+    else:
+        typer.echo(document.text.rstrip("\n"))
     try:
         describe_document(word)
     except SpecError as error:
         print_note(f"warning: this profile is invalid:\n{error}")
-
-
-def _format_short(document: Document, overrides: Sequence[str]) -> list[str]:
-    """Return the lines of the edited file; none if it would not read back as the same design."""
-    from sengu.experiments.api.designs import Design
-    from sengu.experiments.cli.reporting import print_note
-    from sengu.models.base.files.errors import SpecError
-
-    design = Design(document, overrides)
-    with suppress(SpecError):
-        text = _relocate(design.short_yaml, document.folder)
-        if Design(replace(document, text=text)).spec == design.spec:
-            return text.splitlines()
-    print_note("note: these edits do not fit the file's short forms, so every value is printed")
-    return []
-
-
-def _relocate(text: str, folder: Path | None) -> str:
-    """Make the paths in a file of another directory absolute, so that a copy works here too."""
-    from sengu.experiments.spec.rewriting import anchor_paths
-
-    if folder is None or folder.resolve() == Path.cwd():
-        return text
-    return anchor_paths(text, folder.resolve())
 
 
 def _format_study(directory: Path, profile: str) -> Iterator[str]:

@@ -52,6 +52,11 @@ def expand_ranges(document: MappingNode, model: type[StrictModel]) -> MappingNod
     return _RangeExpander().expand_mapping(document, (model,))
 
 
+def expand_node_ranges(node: Node, shape: Shape) -> Node:
+    """Like `expand_ranges`, for one value of a document."""
+    return _RangeExpander().node(node, shape)
+
+
 class _RangeExpander:
     """A range expander with a size limit, since a short range can produce millions of names."""
 

@@ -6,7 +6,7 @@ original text. Defaults are filled in later; see ``assumptions.py``.
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from typing import Final
 
 from sengu.experiments.spec.assumptions import REQUIRED
@@ -44,15 +44,21 @@ _PRIORITY: Final = 100
 
 def expand_short_forms(document: MappingNode, model: type[StrictModel]) -> MappingNode:
     """Return the document with all short forms expanded."""
-    unnamed = {"applications": "app"}
+    redis_names: Iterable[str] = ()
     if "redis" in document.entries:
-        # Unnamed Sentinels take the name of the Redis that they monitor.
-        redis = _expand(
-            document.entries["redis"].node, child_shape((model,), "redis"), ("redis",), {}
-        )
-        names = redis.entries if isinstance(redis, MappingNode) else {}
-        unnamed["sentinel"] = next(iter(names), "redis")
-    return _expand_entries(document, (model,), (), unnamed)
+        shape = child_shape((model,), "redis")
+        redis = expand_node(document.entries["redis"].node, shape, ("redis",), {})
+        redis_names = redis.entries if isinstance(redis, MappingNode) else ()
+    return _expand_entries(document, (model,), (), name_unnamed_blocks(redis_names))
+
+
+def name_unnamed_blocks(redis_names: Iterable[str]) -> dict[str, str]:
+    """Return the name of an unnamed block, for the tables in which it is not the table's own."""
+    unnamed = {"applications": "app"}
+    # Unnamed Sentinels take the name of the Redis that they monitor.
+    if name := next(iter(redis_names), ""):
+        unnamed["sentinel"] = name
+    return unnamed
 
 
 def is_mean(spelling: str, key: str, value: Node) -> bool:
@@ -75,14 +81,17 @@ def _expand_entries(
         if key in entries:
             first = format_value(recall_spelling(entries[key].mark, key))
             raise entry.mark.error(f"{first} is named twice, here as {format_value(spelling)}")
-        expanded = _expand(entry.node, child_shape(shape, key), (*path, key), unnamed)
+        expanded = expand_node(entry.node, child_shape(shape, key), (*path, key), unnamed)
         if is_mean(spelling, key, expanded):
             expanded = exponential(expanded)
         entries[key] = Entry(record_spelling(entry.mark, key, spelling), expanded)
     return MappingNode(entries, node.mark)
 
 
-def _expand(node: Node, shape: Shape, path: tuple[str, ...], unnamed: Mapping[str, str]) -> Node:
+def expand_node(
+    node: Node, shape: Shape, path: tuple[str, ...], unnamed: Mapping[str, str]
+) -> Node:
+    """Expand the short forms of the value at ``path``; see `name_unnamed_blocks`."""
     if isinstance(node, ScalarNode) and isinstance(node.value, str):
         blocks = spec_classes(child_shape(shape, "any")) if is_table(shape) else ()
         if (
@@ -92,7 +101,7 @@ def _expand(node: Node, shape: Shape, path: tuple[str, ...], unnamed: Mapping[st
         ):
             node = ListNode((node,), node.mark)
     if is_table(shape):
-        if _is_unnamed(node, shape):
+        if is_unnamed(node, shape):
             node = _make_mapping([unnamed.get(path[-1], path[-1])], [node], node)
         node = _expand_table(node, shape, path)
     elif models := spec_classes(shape):
@@ -100,7 +109,7 @@ def _expand(node: Node, shape: Shape, path: tuple[str, ...], unnamed: Mapping[st
     return _expand_entries(node, shape, path, unnamed) if isinstance(node, MappingNode) else node
 
 
-def _is_unnamed(node: Node, shape: Shape) -> bool:
+def is_unnamed(node: Node, shape: Shape) -> bool:
     """Return whether a single block is given in place of a table of blocks: `redis: [a, b]`.
 
     For blocks that need only a name, such as hosts, a list is a list of names instead.

@@ -32,7 +32,7 @@ from sengu.experiments.commands.board.simulator import OutdatedError
 from sengu.experiments.commands.board.state import BoardState
 from sengu.experiments.figures.palette import css_variables
 from sengu.experiments.spec.catalogue import is_path, split_overrides
-from sengu.experiments.spec.rewriting import apply_settings
+from sengu.experiments.spec.rewriting.editing import apply_settings
 from sengu.experiments.study.interruption import raise_on_termination
 from sengu.models.base.files.contents import MAX_BYTES
 from sengu.models.base.files.errors import SpecError

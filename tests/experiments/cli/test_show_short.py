@@ -1,5 +1,6 @@
 """``sengu show --short`` saves the user's own file, with only the requested edits."""
 
+import codecs
 import shlex
 from pathlib import Path
 
@@ -73,3 +74,31 @@ def test_the_pasted_command_repeats_the_files_and_options(save, capsys) -> None:
     assert drafting == f"sengu design {shlex.join(inputs)} > my-design.yaml"
     assert save(drafting).splitlines()[0] == save(editing).splitlines()[0]
     assert sengu.design("improved.yaml").spec != sengu.design("my-design.yaml").spec
+
+
+@pytest.mark.parametrize("mark", [b"", codecs.BOM_UTF8])
+@pytest.mark.parametrize("end", ["", "\r\n", "\r\n\r\n"])
+def test_the_bytes_of_a_file_stay(mark, end, tmp_path, capsysbinary) -> None:
+    """If this fails, a file from Windows would differ from its copy in every line."""
+    lines = SHOP.format(hosts="hosts: {a: east, b: west, c: west}  # é").rstrip("\n")
+    design = mark + (lines.replace("\n", "\r\n") + end).encode()
+    profile = mark + f"# Ours\r\nextends:   clean-lab{end}".encode()
+    (tmp_path / "shop.yaml").write_bytes(design)
+    (tmp_path / "rates.yaml").write_bytes(profile)
+
+    assert main(["show", str(tmp_path / "shop.yaml"), "--short", "--set=hosts.c.site=north"]) == 0
+    assert capsysbinary.readouterr().out == design.replace(b"c: west", b"c: north")
+    assert main(["show", str(tmp_path / "rates.yaml"), "--short"]) == 0
+    assert capsysbinary.readouterr().out == profile
+
+
+def test_a_removed_comment_is_named(tmp_path, capsys) -> None:
+    """If this fails, a comment would vanish from the user's file without a word."""
+    file = tmp_path / "shop.yaml"
+    file.write_text(SHOP.format(hosts="hosts:\n  east: [a]  # old\n  west: [b, c]  # new"))
+
+    assert main(["show", str(file), "--short", "--set=hosts.a.site=west"]) == 0
+
+    printed = capsys.readouterr()
+    assert "hosts:\n  west: [b, c, a]  # new\n" in printed.out
+    assert printed.err == "sengu: note: the edits remove this comment: # old\n"
