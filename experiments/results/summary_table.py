@@ -145,10 +145,10 @@ def _table_rows(summaries: Sequence[DesignSummary]) -> Iterator[list[str]]:
         times = [summary.seconds_by_class.get(name) for summary in summaries]
         if name == "good":  # nearly the whole year, so rare causes hardly change it
             times = [mean and replace(mean, needed=None) for mean in times]
-        cells = [number_cell(mean, number=format_seconds) for mean in times]
         if name == "split-brain":
-            cells = _list_cells(summaries, SPLIT_BRAIN.number, times)
-        yield [f"  {name}", *cells]
+            yield [f"  {name}", *_list_cells(summaries, SPLIT_BRAIN.number, times)]
+        else:
+            yield [f"  {name}", *(number_cell(mean, number=format_seconds) for mean in times)]
 
 
 def metric_by_store(
