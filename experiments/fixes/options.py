@@ -16,6 +16,7 @@ from sengu.models.base.spec.blocks import iter_blocks
 from sengu.models.base.spec.cache import cache_per_design
 from sengu.models.base.spec.quantities import file_key
 from sengu.models.base.system import ProposedChange
+from sengu.models.consul.spec import DEREGISTER_SCRIPT, REGISTER_SCRIPT
 from sengu.sim.clock import NS_PER_S, format_duration, parse_duration
 
 if TYPE_CHECKING:
@@ -27,6 +28,9 @@ SHORT_TIMER_NS: Final = 5 * NS_PER_S
 
 _YES_NO: Final = {True: "yes", False: "no"}
 _SWITCHES: Final[Mapping[str, object]] = {"yes": True, "no": False}
+
+_MODELLED_SCRIPTS: Final = (DEREGISTER_SCRIPT, REGISTER_SCRIPT)
+"""The hooks that sengu adds to publish a name. They stand for scripts that have other names."""
 
 Options = Mapping[str, object]
 """New values for some keys of one block."""
@@ -106,7 +110,7 @@ class OptionBlock(NamedTuple):
             # A block is absent; the default of any other option depends on the version.
             kinds = get_args(type(self.spec).model_fields[name].annotation)
             return f"no {key}" if any(hasattr(kind, "model_fields") for kind in kinds) else key
-        if not isinstance(value, int | str):
+        if not isinstance(value, int | str) or value in _MODELLED_SCRIPTS:
             return ""
         parent = f"{self.path.rpartition('.')[2]}." if key in ("min", "max") else ""
         return f"{parent}{key}: {self._format(name)}"

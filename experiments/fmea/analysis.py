@@ -1,8 +1,8 @@
 """The findings of a design, chosen and ranked by what they cost in an average year.
 
 A finding is the annual incidents of one fault that have the same severity, cause and data store,
-with their share and frequency. A trial supplies its example and its cause. Of several faults with
-the same cause, only the costliest is a finding. So are two overlapping faults with a major share.
+with their share and frequency. A trial supplies its example and its cause. Faults with the same
+cause are one finding, which the costliest leads. Two overlapping faults with a major share are one.
 Weaknesses that the estimate does not contain follow, without a frequency.
 """
 
@@ -30,7 +30,7 @@ from sengu.experiments.fmea.harm_groups import (
     is_negligible,
 )
 from sengu.experiments.fmea.pair_examples import find_pair_example
-from sengu.experiments.fmea.ranking import covers, rank_findings
+from sengu.experiments.fmea.ranking import covers, explains, rank_findings
 from sengu.experiments.fmea.rates import RARE_PER_YEAR, FaultRates
 from sengu.experiments.fmea.verdict import DesignVerdict, design_verdict
 from sengu.experiments.fmea.weaknesses import explain_inherent, list_weaknesses, survey_placements
@@ -66,11 +66,15 @@ class Analysis(NamedTuple):
 
 
 class _Explanation(NamedTuple):
-    """Some annual incidents, a trial that reproduces one of them, and the finding of both."""
+    """Some annual incidents, a trial that reproduces one of them, and the finding of both.
+
+    ``repeats`` are the incidents of other faults with the same cause.
+    """
 
     annual: AnnualShare
     example: Example
     finding: Finding
+    repeats: tuple[AnnualShare, ...] = ()
 
     @property
     def priority(self) -> tuple[bool, bool]:
@@ -111,7 +115,7 @@ def analyse(
     if year:
         evaluator.reuse_baseline(year)
         explanations = _explain_groups(year, groups, loss, evaluator, on_progress)
-        rated = _remove_repeats(explanations, evaluator)
+        rated = _merge_causes(explanations, evaluator)
     verdict = design_verdict(design.spec, outcomes, weaknesses, rated, design.deployment)
     findings = rank_findings(weaknesses, rated, loss.finding if loss else None)
     rates = FaultRates(design.spec, evaluator.profile)
@@ -144,7 +148,7 @@ def _explain_groups(
             yield _explain(AnnualShare(group, totals), example, evaluator)
 
 
-def _remove_repeats(explanations: Iterable[_Explanation], evaluator: FixEvaluator) -> list[Finding]:
+def _merge_causes(explanations: Iterable[_Explanation], evaluator: FixEvaluator) -> list[Finding]:
     """Return a finding for each distinct cause."""
     distinct: list[_Explanation] = []
     for explanation in _merge_targets(explanations, evaluator):
@@ -156,7 +160,7 @@ def _remove_repeats(explanations: Iterable[_Explanation], evaluator: FixEvaluato
             confirmed = _replay_all_seeds(explanation, evaluator)
             if not _absorb(distinct, confirmed, evaluator):
                 distinct.append(confirmed)
-    return [explanation.finding for explanation in distinct]
+    return [each.finding._replace(repeats=each.repeats) for each in distinct]
 
 
 def _is_notable(annual: AnnualShare) -> bool:
@@ -204,7 +208,8 @@ def _merge_targets(
 
 def _identify(explanation: _Explanation, design: DesignSpec) -> tuple[object, ...]:
     """Return a key that is equal for the same fault, severity, cause and data stores."""
-    annual, _, finding = explanation
+    annual = explanation.annual
+    finding = explanation.finding
     if not finding.reason:
         return annual.group.family, annual.group.targets
     return annual.group.family, finding.root_cause, _name_stores(finding, design)
@@ -221,27 +226,44 @@ def _join(first: _Explanation, second: _Explanation, evaluator: FixEvaluator) ->
     if second.priority > first.priority:
         first, second = second, first
     annual = first.annual._replace(others=(*first.annual.others, *second.annual.groups))
-    return _explain(annual, first.example, evaluator)
+    joined = _explain(annual, first.example, evaluator)
+    return joined._replace(repeats=(*first.repeats, *second.repeats))
 
 
 def _absorb(distinct: list[_Explanation], new: _Explanation, evaluator: FixEvaluator) -> bool:
-    """Return whether ``new`` only repeats a known cause, and add it to one of the same fault.
-
-    The largest source of a harm is no repetition, and neither is a notable harm to another store.
-    """
+    """Add ``new`` to a known explanation with the same cause; return whether there is one."""
     design = evaluator.design.spec
-    alike = [known for known in distinct if covers(known.finding, new.finding)]
     for index, known in enumerate(distinct):
         is_same = _identify(known, design) == _identify(new, design) or _loses(known, new)
         if is_same and covers(known.finding, new.finding):
             distinct[index] = _join(known, new, evaluator)
             return True
-    if new.example.is_required:
+
+    index_of_cause = _find_repeated(distinct, new, design)
+    if index_of_cause is None:
         return False
-    if not (alike and any(new.annual.group.harm in known.annual.amounts for known in distinct)):
-        return False
-    stores = {store for known in alike for store in _name_stores(known.finding, design)}
-    return _name_stores(new.finding, design) <= stores or not _is_notable(new.annual)
+    known = distinct[index_of_cause]
+    distinct[index_of_cause] = known._replace(repeats=(*known.repeats, new.annual))
+    return True
+
+
+def _find_repeated(
+    distinct: Sequence[_Explanation], new: _Explanation, design: DesignSpec
+) -> int | None:
+    """Return the index of the explanation whose cause another fault repeats, if there is one.
+
+    Two overlapping faults are no repetition, and neither is a notable harm to another store.
+    """
+    if new.finding.is_pair:
+        return None
+
+    is_alike = explains if new.example.is_required else covers
+    alike = [index for index, known in enumerate(distinct) if is_alike(known.finding, new.finding)]
+    stores = _name_stores(new.finding, design)
+    for index in alike:
+        if stores <= _name_stores(distinct[index].finding, design):
+            return index
+    return alike[0] if alike and not _is_notable(new.annual) else None
 
 
 def _loses(split: _Explanation, loss: _Explanation) -> bool:
@@ -256,10 +278,10 @@ def _loses(split: _Explanation, loss: _Explanation) -> bool:
 
 
 def _replay_all_seeds(explanation: _Explanation, evaluator: FixEvaluator) -> _Explanation:
-    annual, example, _ = explanation
+    example = explanation.example
     mode = example.outcome.mode
     outcome = evaluator.replay(Scenario((), example.placement), [mode])[mode]
-    return _explain(annual, example._replace(outcome=outcome), evaluator)
+    return _explain(explanation.annual, example._replace(outcome=outcome), evaluator)
 
 
 def _explain(annual: AnnualShare, example: Example, evaluator: FixEvaluator) -> _Explanation:

@@ -14,6 +14,7 @@ from sengu.experiments.results.formatting import format_seconds, short_number
 from sengu.experiments.spec.phrases import join_first, join_words
 from sengu.models.assembly.faults.kinds import POD_KINDS
 from sengu.models.base.spec.host_ranges import compress_names
+from sengu.models.base.stores.cause import NO_CAUSE
 
 if TYPE_CHECKING:
     from sengu.experiments.fmea.fault import Fault
@@ -226,6 +227,17 @@ def describe_outage(outcome: FaultOutcome) -> str:
     lasting = sum(trial.serving in LASTING_RETURNS for trial in outcome.trials)
     trials = f", in {lasting} of {len(outcome.trials)} trials" if row.down.is_brief else ""
     return f"{users} {describe_relapse(outcome)}{_duration(row.worst, outcome)}{trials}"
+
+
+def explain_slow_failover(outcome: FaultOutcome) -> str:
+    """Return the cause of the median outage in a few words; empty unless that one is slow."""
+    if not fault_row(outcome).is_slow:
+        return ""
+
+    waits = [trial for trial in outcome.trials if trial.serving not in LASTING_RETURNS]
+    median_s = fault_row(outcome).down.seconds
+    typical = min(waits or outcome.trials, key=lambda trial: abs(trial.unserved_s - median_s))
+    return typical.reasons.get("outage", NO_CAUSE).summary
 
 
 def describe_relapse(outcome: FaultOutcome) -> str:

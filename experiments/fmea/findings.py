@@ -5,7 +5,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator, Mapping, Sequence
 from math import isfinite
 from typing import TYPE_CHECKING, Final, NamedTuple
 
@@ -21,7 +21,7 @@ from sengu.experiments.fmea.clauses import (
 from sengu.experiments.fmea.evaluator import QUICK
 from sengu.experiments.fmea.failure_modes import STOP_ALL
 from sengu.experiments.fmea.harm_groups import ANNUAL_HARMS, HarmGroup
-from sengu.experiments.fmea.placements import INITIAL, Placement
+from sengu.experiments.fmea.placements import INITIAL, UNTIL_MOVED, Placement
 from sengu.experiments.fmea.wording import LONG, fault_row
 from sengu.experiments.results.formatting import format_rate, format_seconds
 from sengu.experiments.spec.phrases import capitalise_first, join_words, lowercase_first
@@ -102,10 +102,7 @@ class AnnualShare(NamedTuple):
     @property
     def amounts(self) -> dict[HarmKind, float]:
         """Its harms in a year, in seconds or writes."""
-        amounts: dict[HarmKind, float] = {}
-        for group in self.groups:
-            amounts[group.harm] = amounts.get(group.harm, 0.0) + group.amount
-        return amounts
+        return _sum_amounts(self.groups)
 
     @property
     def per_year(self) -> float:
@@ -146,18 +143,35 @@ class AnnualShare(NamedTuple):
     @property
     def share(self) -> str:
         """Its share of the figure for each of its harms: ``62 % of the downtime``."""
-        return join_words([*map(self._describe_share, self.amounts)])
+        return describe_shares([self])
 
     @property
     def text(self) -> str:
         """The share and the amount of its main harm."""
         harm = self.group.harm
         amount = formatter_for(ANNUAL_HARMS[harm])(self.amounts[harm])
-        return f"{self._describe_share(harm)}, {amount} a year"
+        return f"{_describe_share(harm, self.share_of(harm))}, {amount} a year"
 
-    def _describe_share(self, harm: HarmKind) -> str:
-        percent = round(100 * self.share_of(harm)) or "under 1"
-        return f"{percent} % of the {HEADLINE[ANNUAL_HARMS[harm]]}"
+
+def _sum_amounts(groups: Sequence[HarmGroup]) -> dict[HarmKind, float]:
+    amounts: dict[HarmKind, float] = {}
+    for group in groups:
+        amounts[group.harm] = amounts.get(group.harm, 0.0) + group.amount
+    return amounts
+
+
+def describe_shares(shares: Sequence[AnnualShare]) -> str:
+    """Return the combined share of each harm: ``62 % of the downtime``."""
+    combined: dict[HarmKind, float] = {}
+    for share in shares:
+        for harm in share.amounts:
+            combined[harm] = min(1.0, combined.get(harm, 0.0) + share.share_of(harm))
+    return join_words([_describe_share(harm, share) for harm, share in combined.items()])
+
+
+def _describe_share(harm: HarmKind, share: float) -> str:
+    percent = round(100 * share) or "under 1"
+    return f"{percent} % of the {HEADLINE[ANNUAL_HARMS[harm]]}"
 
 
 class Finding(NamedTuple):
@@ -169,7 +183,7 @@ class Finding(NamedTuple):
         effect: what users see, as a clause.
         reason: the mechanism, with only those suspected options that are shown to matter.
         outcome: the trials of the fault in ``when``; ``others``: those of the table's other faults.
-        annual: its part of the annual figures; None if they do not contain it.
+        annual: the part of the annual figures that its main fault has; None if they lack it.
         assumed: the fault affects only hosts that sengu has assumed.
         remedy: None if no fix was tried, or none is worth making.
         rejected: the best change that helps against the fault, if none is worth making.
@@ -180,6 +194,8 @@ class Finding(NamedTuple):
         inherent: why a sound design has this weakness; empty if it is a flaw.
         is_searched: changes were tried against it.
         part_of: the profile's fault that includes it, if its own share is not known.
+        repeats: the parts of the annual figures of further faults with the same cause.
+        fatal_loss: a loss of a host or site that the design does not survive, for this cause.
     """
 
     harm: HarmKind
@@ -199,6 +215,38 @@ class Finding(NamedTuple):
     inherent: str = ""
     is_searched: bool = False
     part_of: str = ""
+    repeats: tuple[AnnualShare, ...] = ()
+    fatal_loss: Finding | None = None
+
+    @property
+    def shares(self) -> tuple[AnnualShare, ...]:
+        """The part of the annual figures of each of its faults, the main one first."""
+        return (self.annual, *self.repeats) if self.annual else ()
+
+    @property
+    def groups(self) -> tuple[HarmGroup, ...]:
+        """The annual incidents of all its faults; each group has one source and one harm."""
+        return tuple(group for share in self.shares for group in share.groups)
+
+    @property
+    def amounts(self) -> dict[HarmKind, float]:
+        """The annual harms of all its faults, in seconds or writes; empty without a rate."""
+        return _sum_amounts(self.groups)
+
+    @property
+    def weighted_s(self) -> float:
+        """The annual harm of all its faults, as seconds of downtime."""
+        return sum(share.weighted_s for share in self.shares)
+
+    @property
+    def other_faults(self) -> dict[str, list[AnnualShare]]:
+        """The `repeats` by the name of their fault in the profile, the costliest first."""
+        by_fault: dict[str, list[AnnualShare]] = {}
+        for share in sorted(self.repeats, key=lambda share: -share.weighted_s):
+            name = share.group.source.cause
+            label = f"other cases of {name}" if name in self.sources else name
+            by_fault.setdefault(label, []).append(share)
+        return by_fault
 
     @property
     def cause(self) -> str:
@@ -246,10 +294,18 @@ class Finding(NamedTuple):
 
     @property
     def details(self) -> list[tuple[str, str]]:
-        """The example and the causes from its trial, as pairs of a label and a text."""
+        """The example, the causes and the further faults, as pairs of a label and a text."""
+        details = self.explanations
         if self.annual and self.reason:
-            return [self._describe_example(self.annual), *self.explanations]
-        return self.explanations
+            details.insert(0, self._describe_example(self.annual))
+
+        others = [f"{name} ({describe_shares(each)})" for name, each in self.other_faults.items()]
+        if others:
+            details.append(("Same cause", f"{join_words(others)}."))
+
+        if self.fatal_loss and not self.has_example_of(self.fatal_loss):
+            details.append(("Not survived", lowercase_first(self.fatal_loss.title)))
+        return details
 
     @property
     def origin(self) -> str:
@@ -258,7 +314,7 @@ class Finding(NamedTuple):
 
     @property
     def explanations(self) -> list[tuple[str, str]]:
-        """The `details` without the example."""
+        """The causes among the `details`."""
         *details, (label, cause) = self._list_causes()
         if self.inherent:
             reason = "" if self.annual or self.inherent in self.cause else f": {self.inherent}"
@@ -316,7 +372,15 @@ class Finding(NamedTuple):
         Unless that is one named option, a master that restarts needs a different safeguard from one
         that was only unreachable.
         """
-        cause = self.outcome.reason_of(self.harm)
+        return self._identify(self.outcome.reason_of(self.harm))
+
+    @property
+    def root_causes(self) -> set[tuple[object, ...]]:
+        """The `root_cause`, and the same key for the cause of each data store that it names."""
+        factors = self.outcome.reason_of(self.harm).factors
+        return {self.root_cause, *(self._identify(cause) for store, cause in factors if store)}
+
+    def _identify(self, cause: Cause) -> tuple[object, ...]:
         is_total = "client-partition" in cause.kinds and not fault_row(self.outcome).share
         root = cause if self.harm == "outage" and not is_total else cause.root
         is_restart = "restarted-master" in cause.kinds and not root.option
@@ -479,6 +543,8 @@ def describe_harm(
     if moves := placement.moves:
         stores = [f"of {store} to {host}" for store, host in moves.items()]
         where = join_words(stores) if outcome.several_stores else f"to {placement.host}"
+        if placement.is_temporary:
+            where += f" and {UNTIL_MOVED}"
         when = f"After a failover {where}, {lowercase_first(when)}"
     # Configuration files that name no host still describe their data store.
     servers = {program.host for program in design.programs() if program.system.stores_data}

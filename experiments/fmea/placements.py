@@ -1,7 +1,8 @@
 """Master placements: where a store's master runs after earlier failovers.
 
 Most managers do not fail back, so a design spends much of its life with the master on another host
-than its file says. A placement is simulated as the design with that host as its initial master.
+than its file says. A placement is simulated as the design with that host as its initial master,
+and with the operator's steps done: the old master is a replica, and Sentinels have been moved.
 """
 
 from __future__ import annotations
@@ -17,15 +18,21 @@ if TYPE_CHECKING:
     from sengu.models.assembly.design.design import DesignSpec
 
 
+UNTIL_MOVED: Final = "until a Sentinel is moved"
+"""How long a temporary placement lasts."""
+
+
 class Placement(NamedTuple):
     """A store whose master has moved to another host; both are empty for the design as written.
 
-    ``others`` has the same pair for each further store whose master has moved.
+    ``others`` has the same pair for each further store whose master has moved. The placement
+    ``is_temporary`` between the failover and the operator's move of a Sentinel.
     """
 
     store: str = ""
     host: str = ""
     others: tuple[tuple[str, str], ...] = ()
+    is_temporary: bool = False
 
     @property
     def moves(self) -> dict[str, str]:
@@ -35,15 +42,29 @@ class Placement(NamedTuple):
     @property
     def condition(self) -> str:
         """The moved masters as a suffix, such as `` while b is master``; it may be empty."""
-        hosts = [*dict.fromkeys(self.moves.values())]
+        hosts = self._list_hosts()
         if not hosts:
             return ""
         return f" while {join_words(hosts)} {'is master' if len(hosts) == 1 else 'are masters'}"
 
+    @property
+    def premise(self) -> str:
+        """The moved masters as a phrase, such as ``with b as master``; it may be empty."""
+        hosts = self._list_hosts()
+        return f"with {join_words(hosts)} as master" if hosts else ""
+
+    def _list_hosts(self) -> list[str]:
+        return [*dict.fromkeys(self.moves.values())]
+
     def settings(self, design: DesignSpec) -> tuple[str, ...]:
         """Return the overrides that give a design this placement; empty if there are none."""
         moves = [_move_master(design, *move) for move in self.moves.items()]
-        return tuple(setting for move in moves for setting in move) if all(moves) else ()
+        if not all(moves):
+            return ()
+
+        if not self.is_temporary:
+            moves += [_move_sentinels(design, *move) for move in self.moves.items()]
+        return tuple(setting for move in moves for setting in move)
 
     def share_in(self, design: DesignSpec, shares: Mapping[tuple[str, ...], float]) -> float:
         """Return this placement's share of the time, from that of each set of master addresses."""
@@ -120,6 +141,28 @@ def _move_master(design: DesignSpec, store: str, host: str) -> list[str]:
                     settings.append(f"mysqlfailover.{key}.slaves={others}")
         return [*settings, *_move_addresses(design, store, master, host)]
     return []
+
+
+def _move_sentinels(design: DesignSpec, store: str, master: str) -> list[str]:
+    """Return the override that moves Sentinels off a new master's host, as `SentinelMover` does.
+
+    Without SENTINEL RESET, the older Sentinels still count the stopped one. No override can express
+    that, but the new Sentinel does not know it, and can still lead a failover.
+    """
+    move = design.operator.move_sentinels if design.operator else None
+    if move is None or store not in design.sentinel:
+        return []
+
+    hosts = dict(design.sentinel[store].processes)
+    on_master = [process for process, host in hosts.items() if host == master]
+    excess = len(on_master) - len(hosts) // 2
+    if excess <= 0:
+        return []
+
+    target = next(host for host in design.redis[store].hosts if host != master)
+    hosts |= dict.fromkeys(on_master[:excess], target)
+    entries = (f"{quote_name(process)}: {quote_name(host)}" for process, host in hosts.items())
+    return [f"sentinel.{store}.processes={{{', '.join(entries)}}}"]
 
 
 def _move_addresses(design: DesignSpec, store: str, old: str, new: str) -> Iterator[str]:

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
-from operator import itemgetter
+from operator import attrgetter, itemgetter
 
 from sengu.experiments.fmea.findings import SHOWN, Finding
 from sengu.experiments.fmea.harm_groups import ANNUAL_HARMS, is_negligible
@@ -20,18 +20,20 @@ def rank_findings(
 ) -> list[Finding]:
     """Return one finding for each root cause: the costliest first, then those without a rate.
 
+    A finding's cost is that of all its faults.
+
     As far as there is room, the first `SHOWN` include the ``worst_loss`` of a host or site, a flaw,
     and the largest source of each harm that matters. A limit with a small part of the annual harm
     gives its place among them to any flaw. A few dozen lost writes a year come last, and only if
     they are a flaw.
     """
-    least_s = ANNUAL_SHARE * sum(map(_weigh, rated))
+    least_s = ANNUAL_SHARE * sum(finding.weighted_s for finding in rated)
 
     def is_minor(finding: Finding) -> bool:
-        return not (finding.is_flaw or (finding.annual and _weigh(finding) >= least_s))
+        return not (finding.is_flaw or (finding.annual and finding.weighted_s >= least_s))
 
     ranked = [finding for finding in rated if finding.is_flaw or not _is_trivial(finding)]
-    ranked.sort(key=_weigh, reverse=True)
+    ranked.sort(key=attrgetter("weighted_s"), reverse=True)
     _add_weaknesses(ranked, weaknesses)
     required = [_add_loss(ranked, worst_loss)] if worst_loss else []
     ranked.sort(key=lambda finding: (finding.assumed, _is_trivial(finding), is_minor(finding)))
@@ -56,7 +58,14 @@ def covers(known: Finding, weakness: Finding) -> bool:
     if is_lossier and weakness.annual and weakness.annual.group.harm == "lost writes":
         return False
     is_as_bad = known.is_flaw >= weakness.is_flaw
-    return bool(known.reason) and known.root_cause == weakness.root_cause and is_as_bad
+    return bool(known.reason) and weakness.root_cause in known.root_causes and is_as_bad
+
+
+def explains(known: Finding, loss: Finding) -> bool:
+    """Return whether a finding states every cause of a fatal loss, for one of its data stores."""
+    has_causes = loss.reason.mechanisms <= known.reason.mechanisms
+    has_store = not loss.stores or not loss.stores.isdisjoint(known.stores)
+    return covers(known, loss) and has_causes and has_store
 
 
 def _add_weaknesses(ranked: list[Finding], weaknesses: Sequence[Finding]) -> None:
@@ -70,14 +79,18 @@ def _add_weaknesses(ranked: list[Finding], weaknesses: Sequence[Finding]) -> Non
 
 
 def _add_loss(ranked: list[Finding], loss: Finding) -> Finding:
-    """Return the finding with the example of a loss; if there is none, add it."""
-    for known in ranked:
-        if known.annual and known.has_example_of(loss):
-            return known
+    """Add a fatal loss to the finding that explains it, or else as a finding; return that one."""
+    for is_same in (Finding.has_example_of, explains):
+        for index, known in enumerate(ranked):
+            if known.annual and is_same(known, loss):
+                ranked[index] = known._replace(fatal_loss=loss)
+                return ranked[index]
+
     for index, known in enumerate(ranked):
         if not known.annual and covers(known, loss):
             ranked[index] = _add_faults(loss, known) if known.placement == loss.placement else loss
             return ranked[index]
+
     ranked.append(loss)
     return loss
 
@@ -93,26 +106,21 @@ def _list_main_sources(
     """Yield the largest finding of each harm that matters, after that harm's weighted amount."""
     for harm, name in ANNUAL_HARMS.items():
         amounts = [
-            (WEIGHTS_S[name] * annual.amounts[harm], finding)
+            (WEIGHTS_S[name] * finding.amounts[harm], finding)
             for finding in findings
-            if (annual := finding.annual) and harm in annual.amounts
+            if (annual := finding.annual) and harm in finding.amounts
             if harm == "outage" or not is_negligible(harm, annual.totals)
         ]
         if not amounts:
             continue
         amount_s, largest = max(amounts, key=itemgetter(0))
-        is_costly = largest.is_flaw or _weigh(largest) >= least_s
+        is_costly = largest.is_flaw or largest.weighted_s >= least_s
         if harm != "lost writes" or (is_costly and not _is_trivial(largest)):
             yield amount_s, largest
 
 
 def _is_trivial(finding: Finding) -> bool:
     """Return whether a finding is about a few dozen lost writes a year."""
-    annual = finding.annual
-    if annual is None or finding.loses_all_data or [*annual.amounts] != ["lost writes"]:
+    if finding.loses_all_data or [*finding.amounts] != ["lost writes"]:
         return False
-    return annual.amounts["lost writes"] < NOTEWORTHY["writes_lost"]
-
-
-def _weigh(finding: Finding) -> float:
-    return finding.annual.weighted_s if finding.annual else 0.0
+    return finding.amounts["lost writes"] < NOTEWORTHY["writes_lost"]

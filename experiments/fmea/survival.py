@@ -7,9 +7,10 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import TYPE_CHECKING, Final, NamedTuple
 
 from sengu.experiments.api.annual_table import MAX_STORES
-from sengu.experiments.fmea.clauses import hosts_of_masters
+from sengu.experiments.fmea.clauses import explain_slow_failover, hosts_of_masters
 from sengu.experiments.fmea.failure_modes import QUICK_RESTART, STOP_ALL, UPGRADE
-from sengu.experiments.fmea.placements import INITIAL
+from sengu.experiments.fmea.fault import lose_host
+from sengu.experiments.fmea.placements import INITIAL, UNTIL_MOVED, Placement
 from sengu.experiments.fmea.verdict_table import MAX_NAMED
 from sengu.experiments.fmea.weaknesses import measure_severity
 from sengu.experiments.fmea.wording import NO_HARM, SOME_TIME, FaultRow, fault_row
@@ -111,18 +112,26 @@ def describe_survival(design: DesignSpec, fatal: FatalLosses, flaws: Sequence[Fi
     return " ".join(sentences)
 
 
-def describe_failovers(design: DesignSpec, rows: Mapping[str, FaultRow]) -> str:
-    """State the median outage after the loss of a master's host; empty if none ends by itself."""
+def describe_failovers(design: DesignSpec, outcomes: Iterable[FaultOutcome]) -> str:
+    """State the median outage after the loss of a master's host; empty if none ends by itself.
+
+    A slow failover has its cause, unless a slower one has the same.
+    """
     masters = hosts_of_masters(design)
-    waits = {
-        host: rows[host].down for host in masters if rows.get(host, NO_HARM).down.ends == SOME_TIME
-    }
-    if not waits:
+    by_fault = {outcome.mode.fault: outcome for outcome in outcomes}
+    deaths = {host: by_fault[lose_host(host)] for host in masters if lose_host(host) in by_fault}
+    waits = {host: fault_row(death).down for host, death in deaths.items()}
+    replaced = [host for host, wait in waits.items() if wait.ends == SOME_TIME]
+    if not replaced:
         return ""
-    longest = sorted(waits, key=waits.__getitem__, reverse=True)[:MAX_STORES]
-    if len(masters) == 1:
-        return f"A failover typically takes {waits[longest[0]].text}."
-    times = [f"{waits[host].text} from {host}" for host in longest]
+
+    times = []
+    causes = {""}
+    for host in sorted(replaced, key=waits.__getitem__, reverse=True)[:MAX_STORES]:
+        time = waits[host].text if len(masters) == 1 else f"{waits[host].text} from {host}"
+        cause = explain_slow_failover(deaths[host])
+        times.append(time if cause in causes else f"{time} ({cause})")
+        causes.add(cause)
     return f"A failover typically takes {join_words(times)}."
 
 
@@ -131,25 +140,35 @@ def _name_losses(design: DesignSpec, fatal: FatalLosses, flaws: Sequence[Finding
     sizes = Counter(host.site for host in design.hosts.values())
     sites = [site for site in fatal.sites if 1 < sizes[site] < len(design.hosts)]
     by_condition: dict[str, list[str]] = {"": []}
+    temporary = set()
     for target in (*fatal.hosts, *sites):
-        condition = "" if target in fatal.always else _describe_condition(target, flaws)
+        placement = INITIAL if target in fatal.always else _find_fatal_placement(target, flaws)
+        condition = " after a failover" if placement is None else placement.condition
         by_condition.setdefault(condition, []).append(target)
+        if placement is not None and placement.is_temporary:
+            temporary.add(target)
+
+    def name_targets(targets: Sequence[str]) -> list[str]:
+        hosts = [each for each in targets if each not in sites]
+        named_sites = [f"site {each}" for each in targets if each in sites]
+        return [*compress_names(hosts, min_length=MAX_NAMED), *named_sites]
+
     clauses = []
     for condition, targets in by_condition.items():
-        names = compress_names(
-            [each for each in targets if each not in sites], min_length=MAX_NAMED
-        )
-        names += [f"site {each}" for each in targets if each in sites]
+        names = name_targets([each for each in targets if each not in temporary])
+        if passing := name_targets([each for each in targets if each in temporary]):
+            names.append(f"{join_words(passing, 'or')} ({UNTIL_MOVED})")
         if names:
             clauses.append(_list_some(names, 2 * MAX_NAMED, "others") + condition)
     return ", or of ".join(clauses)
 
 
-def _describe_condition(target: str, flaws: Sequence[Finding]) -> str:
-    for flaw in flaws:
+def _find_fatal_placement(target: str, flaws: Sequence[Finding]) -> Placement | None:
+    """Return where the masters are if a loss is fatal; a temporary placement comes last."""
+    for flaw in sorted(flaws, key=lambda each: each.placement.is_temporary):
         if select_losses(flaw.outcomes).get(target, NO_HARM).is_lasting:
-            return flaw.placement.condition
-    return " after a failover"
+            return flaw.placement
+    return None
 
 
 def _name_other_faults(flaws: Sequence[Finding]) -> list[str]:

@@ -93,7 +93,7 @@ def design_verdict(
             text += " But much of its harm comes from two faults at once."
     else:
         text = f"{_qualify_survival(design, survives, fatal)} {caveat}".rstrip()
-    failover = "" if _is_inconclusive(design) else describe_failovers(design, rows)
+    failover = "" if _is_inconclusive(design) else describe_failovers(design, outcomes)
     return DesignVerdict(text, table, fatal, is_sound, cases[0] if flaws else None, failover)
 
 

@@ -6,7 +6,12 @@ from collections import defaultdict
 from collections.abc import Iterator, Mapping, Sequence
 from typing import TYPE_CHECKING, Final, NamedTuple
 
-from sengu.experiments.fmea.clauses import build_clause, describe_fault, hosts_of_masters
+from sengu.experiments.fmea.clauses import (
+    build_clause,
+    describe_fault,
+    explain_slow_failover,
+    hosts_of_masters,
+)
 from sengu.experiments.fmea.failure_modes import REPAIRED_NS
 from sengu.experiments.fmea.harm_cells import (
     UNPROTECTED,
@@ -15,7 +20,7 @@ from sengu.experiments.fmea.harm_cells import (
     list_lost_writes,
     list_split_brains,
 )
-from sengu.experiments.fmea.placements import INITIAL, Placement
+from sengu.experiments.fmea.placements import INITIAL, UNTIL_MOVED, Placement
 from sengu.experiments.fmea.wording import fault_row
 from sengu.experiments.results.formatting import format_seconds
 from sengu.experiments.results.number_table import compact_table
@@ -51,6 +56,10 @@ class VerdictRow(NamedTuple):
             "\n".join(list_split_brains(self.outcome)) or "-",
             "\n".join(list_lost_writes(self.outcome)) or "-",
         )
+
+    def add_remark(self, remark: str) -> VerdictRow:
+        """Return the row with one more remark."""
+        return self._replace(remark=f"{self.remark}; {remark}" if self.remark else remark)
 
 
 class VerdictTable(NamedTuple):
@@ -127,11 +136,11 @@ def _select_masters(design: DesignSpec, losses: Sequence[FaultOutcome]) -> list[
     deaths = [loss for loss in losses if loss.mode.fault.host in hosts]
     deaths.sort(key=lambda death: (fault_row(death).is_lasting, death.down_worst_s), reverse=True)
     count = max(MAX_NAMED, sum(fault_row(death).is_lasting for death in deaths))
-    rows = [VerdictRow("", death) for death in deaths[:count]]
+    rows = [VerdictRow("", death, remark=_remark_on_delay(death)) for death in deaths[:count]]
     if omitted := deaths[count:]:
         longest = max(fault_row(death).worst for death in omitted).text or "0 s"
         remark = f"other hosts with a master ({len(omitted)}): an outage of up to {longest}"
-        rows[-1] = rows[-1]._replace(remark=remark)
+        rows[-1] = rows[-1].add_remark(remark)
     return rows
 
 
@@ -150,10 +159,15 @@ def _select_fatal_losses(
 
 
 def _list_moved(weaknesses: Sequence[Finding]) -> Iterator[VerdictRow]:
-    """Yield the faults that are worse after a failover, the most severe first."""
-    for finding in weaknesses:
+    """Yield the faults that are worse after a failover, the most severe lasting state first."""
+    for finding in sorted(weaknesses, key=lambda each: each.placement.is_temporary):
         if finding.placement != INITIAL:
             yield from (VerdictRow("", each, finding.placement) for each in finding.outcomes)
+
+
+def _remark_on_delay(death: FaultOutcome) -> str:
+    cause = explain_slow_failover(death)
+    return f"slow: {cause}" if cause else ""
 
 
 def _remark_on(case: Finding) -> str:
@@ -219,5 +233,7 @@ def _label_faults(
 def _label_placements(label: str, placed: Mapping[Placement, VerdictRow]) -> Iterator[VerdictRow]:
     prefix = " " if INITIAL in placed else label
     for placement, row in placed.items():
-        hosts = [*dict.fromkeys(placement.moves.values())]
-        yield row._replace(label=f"{prefix} with {join_words(hosts)} as master" if hosts else label)
+        placed_row = row._replace(
+            label=f"{prefix} {placement.premise}" if placement.moves else label
+        )
+        yield placed_row.add_remark(f"only {UNTIL_MOVED}") if placement.is_temporary else placed_row

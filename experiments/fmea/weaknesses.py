@@ -19,6 +19,7 @@ from sengu.experiments.fmea.wording import LONG, PERSON, SOME_TIME, OutageDurati
 from sengu.experiments.study.analysis.materiality import MANY_WRITES
 
 if TYPE_CHECKING:
+    from sengu.experiments.fmea.failure_modes import FailureMode
     from sengu.experiments.fmea.survey import FaultOutcome
     from sengu.experiments.spec.profile import ProfileSpec
     from sengu.models.assembly.design.design import DesignSpec
@@ -37,7 +38,8 @@ Tables = Mapping[Placement, Sequence["FaultOutcome"]]
 def survey_placements(evaluator: FixEvaluator) -> Tables:
     """Return the weaknesses of each other master placement that failovers lead to.
 
-    A host that is interchangeable with one already examined is skipped.
+    A host that is interchangeable with one already examined is skipped. If an operator moves a
+    Sentinel after the failover, the time until then is a temporary placement.
     """
     design, screen = evaluator.design.spec, evaluator.seeds[:1]
     deaths = [evaluator.faults(BASELINE)[lose_host(host)] for host in hosts_of_masters(design)]
@@ -61,7 +63,28 @@ def survey_placements(evaluator: FixEvaluator) -> Tables:
         initial = evaluator.replay(BASELINE, weak)
         if worse := [mode for mode in weak if worsened_harm(initial.get(mode), screened[mode])]:
             tables[placement] = [*evaluator.replay(scenario, worse).values()]
+
+        temporary = placement._replace(is_temporary=True)
+        if temporary.settings(design) != placement.settings(design):
+            survived = [mode for mode in screened if mode not in weak]
+            tables[temporary] = _survey_temporary(evaluator, temporary, survived)
     return tables
+
+
+def _survey_temporary(
+    evaluator: FixEvaluator, placement: Placement, survived: Iterable[FailureMode]
+) -> list[FaultOutcome]:
+    """Return the losses of the new master that are fatal only before the operator's steps."""
+    design = evaluator.design.spec
+    scenario = Scenario((), placement)
+    losses = [
+        mode
+        for mode in survived
+        if mode.fault.is_loss and placement.host in mode.fault.list_hosts(design)
+    ]
+    screened = evaluator.replay(scenario, losses, evaluator.seeds[:1])
+    fatal = [mode for mode, outcome in screened.items() if fault_row(outcome).is_lasting]
+    return [*evaluator.replay(scenario, fatal).values()]
 
 
 def list_weaknesses(

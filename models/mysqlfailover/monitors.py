@@ -107,7 +107,10 @@ class FailoverMonitors(ManagerOf[MySqlStore]):
             tool.master.process.host.running for tool in self.programs
         ):
             return NO_CAUSE
-        return Cause("its query to an unresponsive host blocks until TCP times out")
+        return Cause(
+            "its query to an unresponsive host blocks until TCP times out",
+            brief="mysqlfailover waits for a TCP timeout",
+        )
 
     @property
     def detection_ns(self) -> int:

@@ -1,11 +1,16 @@
-"""The table of single faults on the review page; only lasting impacts are coloured."""
+"""The table of single faults on the review page; it colours lasting and slow recoveries."""
 
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 from typing import TYPE_CHECKING, Final, NamedTuple
 
-from sengu.experiments.fmea.clauses import SLOW_RECOVERY_S, build_clause, hosts_of_masters
+from sengu.experiments.fmea.clauses import (
+    SLOW_RECOVERY_S,
+    build_clause,
+    explain_slow_failover,
+    hosts_of_masters,
+)
 from sengu.experiments.fmea.fault import lose_host, lose_site
 from sengu.experiments.fmea.rates import FaultRates
 from sengu.experiments.fmea.table import group_equal_outcomes
@@ -57,7 +62,7 @@ def build_fault_rows(review: Review, name: str, limit: int | None = None) -> Ite
         yield [
             Cell(_describe_group(group, design)),
             _build_rate_cell(group, rates),
-            Cell(outage, "" if row.worst.is_brief else "down"),
+            Cell(outage, _colour_outage(row), explain_slow_failover(group[0])),
             Cell(
                 row.two_masters.text + row.stores_suffix,
                 "" if row.two_masters.is_brief else "split",
@@ -68,16 +73,21 @@ def build_fault_rows(review: Review, name: str, limit: int | None = None) -> Ite
 
 
 def build_verdict_rows(table: VerdictTable) -> Iterator[list[Cell]]:
-    """Yield the rows of a verdict's table, with the lasting harms in colour."""
+    """Yield the rows of a verdict's table, with the lasting and the slow ones in colour."""
     for row in table.rows:
         harms = fault_row(row.outcome)
         outage, split_brain, lost = row.cells
         yield [
             Cell(row.label, "detail" if row.label.startswith(" ") else "", row.remark),
-            Cell(outage, "" if harms.worst.is_brief else "down"),
+            Cell(outage, _colour_outage(harms)),
             Cell(split_brain, "" if harms.two_masters.is_brief else "split"),
             Cell(lost),
         ]
+
+
+def _colour_outage(row: FaultRow) -> str:
+    """Return the CSS class of an outage: that of a lasting or a slow one, or none."""
+    return "down" if row.is_slow or not row.worst.is_brief else ""
 
 
 def _build_row(outcome: FaultOutcome) -> FaultRow:

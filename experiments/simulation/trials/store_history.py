@@ -208,7 +208,8 @@ def _describe_split(manager: Manager, states: Sequence[_StoreState], settled: _S
     if old in promotion.hung:
         text = promotes + " while {} hangs, {} resumes as a master, and {}"
         return Cause(text, (new, old, old, gap))
-    if old in onset.restarted and old not in promotion.accepting:
+    # A server may restart before the failover is complete, or after it.
+    if old in onset.restarted and not (onset.is_partitioned and old in promotion.accepting):
         text = promotes + ", {} restarts as a master, and {}"
         return Cause(text, (new, old, gap), "restarted-master")
     condition = "is unreachable" if onset.is_partitioned else "is still a master"

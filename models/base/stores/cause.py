@@ -42,6 +42,7 @@ class Cause(NamedTuple):
         hint: the words for ``option``, if they are not just its name.
         factors: if the harm has several independent causes, all of them. The other attributes
             then describe the main one.
+        brief: the mechanism in a few words, if the template is long or needs its context.
     """
 
     template: str = ""
@@ -51,6 +52,7 @@ class Cause(NamedTuple):
     option: str = ""
     hint: str = ""
     factors: tuple[Factor, ...] = ()
+    brief: str = ""
 
     def __bool__(self) -> bool:
         return bool(self.template)
@@ -59,6 +61,11 @@ class Cause(NamedTuple):
     def text(self) -> str:
         """The cause as a clause, with each suspected option in parentheses."""
         return self.describe({})
+
+    @property
+    def summary(self) -> str:
+        """The main cause as a short clause, without any option."""
+        return self.root.brief or self._replace(factors=()).keep_options().text
 
     def describe(self, settings: Settings) -> str:
         """Return `text`, with some more settings in its final parentheses."""
@@ -108,6 +115,11 @@ class Cause(NamedTuple):
     def mechanism(self) -> tuple[str, ...]:
         """A key that is equal for causes that differ only in their hosts and counts."""
         return tuple(part.template for part in self.walk())
+
+    @property
+    def mechanisms(self) -> set[tuple[str, ...]]:
+        """The `mechanism` of the cause, and of each of its factors."""
+        return {self.mechanism, *(factor.cause.mechanism for factor in self.factors)}
 
     @property
     def kinds(self) -> set[CauseKind]:

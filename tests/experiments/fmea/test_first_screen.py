@@ -1,10 +1,14 @@
 """The verdict, the sources, the findings and the timeline name the same faults and programs."""
 
+import re
+
 import pytest
 
 import sengu
 from sengu.experiments.annual.sources import IncidentSource
-from sengu.experiments.api.designs import parse_design
+from sengu.experiments.api.designs import Design, parse_design
+from sengu.experiments.commands.look.brief_findings import format_by_fault
+from sengu.experiments.commands.review.fault_table import build_verdict_rows
 from sengu.experiments.figures.timeline import MAX_ROWS
 from sengu.experiments.figures.timeline_layout import select_lanes
 from sengu.experiments.fmea.analysis import analyse, find_weaknesses
@@ -13,6 +17,7 @@ from sengu.experiments.fmea.findings import SHOWN, AnnualShare, build_finding
 from sengu.experiments.fmea.harm_groups import HarmGroup
 from sengu.experiments.fmea.ranking import rank_findings
 from sengu.experiments.fmea.source_table import list_share_rows
+from sengu.experiments.fmea.verdict import design_verdict
 from sengu.experiments.fmea.weaknesses import list_weaknesses
 from sengu.experiments.fmea.worst_loss import find_worst_loss
 from sengu.experiments.simulation.timeline.timeline import record_timeline
@@ -67,6 +72,63 @@ def test_the_worst_fatal_loss_is_shown_with_all_its_causes():
     )
     assert shown[2].heading.endswith("(part of zone).")
     assert ("zone", "-") in list_share_rows(year_with(down_s=60), shown)
+
+
+def show(findings):
+    return " ".join(" ".join(format_by_fault(findings)).split())
+
+
+def test_a_fatal_loss_says_its_outcome_beside_its_share():
+    """The loss of a site that nobody survives would read as 1 % of some harm."""
+    weaknesses = list_weaknesses(TICKETS.spec, HOST_CRASHES, survey(TICKETS, "down az-a"))
+    loss = find_worst_loss(TICKETS.spec, HOST_CRASHES, weaknesses, []).finding
+    screen = show(rank_findings(weaknesses, [rate("down az-a", "outage", 100)], loss)[:1])
+    assert "1. Nobody can write until it is repaired: 100 % of the downtime. Cause" in screen
+
+
+def test_a_fatal_loss_joins_the_finding_that_has_its_cause():
+    """Two of the three findings would have the same cause, or the loss would not be mentioned."""
+    weaknesses = list_weaknesses(TICKETS.spec, HOST_CRASHES, survey(TICKETS, "down db-a"))
+    loss = find_worst_loss(TICKETS.spec, HOST_CRASHES, weaknesses, []).finding
+    ranked = rank_findings(weaknesses, [rate("kill mysql@db-a", "split brain", 900)], loss)
+    assert [finding.harm for finding in ranked].count("split brain") == 1
+    assert "After the loss of host db-a, two masters run until an operator acts." in show(ranked)
+    assert ranked[0].details[-1][0] == "Not survived"
+
+
+def test_a_loss_that_leaves_users_down_is_an_outage():
+    """A split brain after the repair would hide that Consul has no leader meanwhile."""
+    design = Design.of(
+        TICKETS,
+        [
+            "mysqlfailover.monitor.host=db-c",
+            "consul.dns-config.service-ttl=120s",
+            "applications.shop.stores.sessions.resolver=consul",
+        ],
+    )
+    weaknesses = list_weaknesses(design.spec, HOST_CRASHES, survey(design, "down az-a"))
+    assert {"outage", "split brain"} <= {each.harm for each in weaknesses if each.is_lasting}
+    loss = find_worst_loss(design.spec, HOST_CRASHES, weaknesses, []).finding
+    assert loss.harm == "outage" and "Consul" in loss.cause
+
+
+def test_only_a_slow_failover_has_its_cause_and_a_colour():
+    """The most alarming number of the screen would be unexplained, and look normal on the page."""
+    design = Design.of(TICKETS, ["mysqlfailover.monitor.host=db-c"])
+    verdict = design_verdict(design.spec, survey(design, "down db-a", "down cache-a"), [])
+    assert re.fullmatch(
+        r"A failover typically takes \d+ min from db-a \(mysqlfailover waits for a TCP timeout\) "
+        r"and \d+ s from cache-a\.",
+        verdict.failover,
+    )
+    cells = {
+        label.text: (outage.colour, label.note)
+        for label, outage, *_ in build_verdict_rows(verdict.table)
+    }
+    assert cells == {
+        "host db-a (orders) dies": ("down", "slow: mysqlfailover waits for a TCP timeout"),
+        "host cache-a (sessions) dies": ("", ""),
+    }
 
 
 @pytest.mark.parametrize(("writes", "place"), [(22, -1), (2200, 0)])

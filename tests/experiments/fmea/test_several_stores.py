@@ -6,13 +6,13 @@ import pytest
 
 import sengu
 from sengu.experiments.api.designs import Design, parse_design
-from sengu.experiments.fixes.candidates import proposed_changes
+from sengu.experiments.fixes.candidates import list_stores_of, proposed_changes
 from sengu.experiments.fixes.proposals import Proposal
 from sengu.experiments.fixes.remedies import RemedySearch, verify_cause
 from sengu.experiments.fixes.screening import propose_tiebreakers
 from sengu.experiments.fmea.evaluator import FixEvaluator, Scenario
 from sengu.experiments.fmea.fault import Fault, lose_site
-from sengu.experiments.fmea.findings import NO_FIX, SHOWN, build_finding
+from sengu.experiments.fmea.findings import NO_FIX, SHOWN, BlamedOption, build_finding
 from sengu.experiments.fmea.rates import FaultRates
 from sengu.experiments.fmea.remedy import Remedy
 from sengu.experiments.fmea.weaknesses import explain_inherent
@@ -221,9 +221,13 @@ def test_a_printed_rate_says_what_it_counts():
 
 
 def test_a_blamed_option_stands_with_its_own_store():
-    """A hook of mysqlfailover would be named as a cause of Redis's split brain."""
+    """An option would be blamed for another store, or a script that the user did not write."""
     design = Design.of(ROOT / "notebooks/baseline.yaml")
     finding = verify_cause(find(design, "cut east-west", "split brain"), FixEvaluator(design, map))
-    causes = dict(finding.details)
+    assert "nothing fences the old master" in finding.cause and ".sh" not in finding.cause
+
+    fencing = "mysqlfailover.monitor.exec-before=power-off-old-master"
+    hook = BlamedOption("exec-before", "no exec-before", list_stores_of(design.spec, fencing))
+    causes = dict(finding._replace(blamed=(hook,)).details)
     assert "exec-before" in causes["Cause for db"]
     assert "exec-before" not in causes["Cause for cache"]
