@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Generator
+from collections.abc import Callable, Generator, Iterator
 from typing import Final, NamedTuple
 
 import numpy as np
@@ -323,6 +323,14 @@ class Cell:
         """The expected cost of doubling the sample, in kernel events."""
         costs = sum(point.outcome.cost for point in self.points)
         return costs or FIRST_SIZE * self.probe.cost
+
+    def list_incidents(self) -> Iterator[Incident]:
+        """Yield the incident of each point; it has at-boot faults only if they are the source."""
+        for point in self.points:
+            injection, _ = self._sequence.select(self.source, point.place)
+            if point.outcome.boot_faults and not self.source.follows:
+                injection = injection.without_boot_faults()
+            yield Incident(self.stratum.setup, self.stratum.subjects, point.history, injection)
 
     def measure_world_effect(self, per_year: float) -> WorldEffect:
         """Return how much the saved worlds decide the headline harms, at a rate of the fault."""

@@ -11,7 +11,7 @@ from sengu.experiments.annual.cache_keys import make_table_key
 from sengu.experiments.annual.distribution import DrawnYears
 from sengu.experiments.annual.estimate import YearlyFault, YearlyTotal, rank_by_harm
 from sengu.experiments.annual.harm import DOWN
-from sengu.experiments.annual.incidents import NotIntegrable, release_worlds
+from sengu.experiments.annual.incidents import Incident, NotIntegrable, release_worlds
 from sengu.experiments.annual.integration import Effort, Integration
 from sengu.experiments.annual.model import AnnualModel
 from sengu.experiments.annual.setup import Setup
@@ -110,6 +110,25 @@ def build_tables(
         return [tables[_list_rates(sources)] for sources in rates]
     finally:
         release_worlds()
+
+
+def recall_incidents(
+    design: DesignSpec,
+    profile: ProfileSpec,
+    sources: list[IncidentSource],
+    seed: int,
+    map_over: MapInOrder = map,
+) -> tuple[YearlyTotal, list[Incident | None]]:
+    """Return the full estimate of a design, and the incident of each of its rows.
+
+    A table holds only the harms, so this repeats its sampling. The outcomes are usually remembered.
+    """
+    try:
+        integration = Integration(design, profile, sources, seed, map_over)
+        integration.run(FULL, lambda share: None)
+    finally:
+        release_worlds()
+    return summarise_table(integration.table(), sources, seed), integration.list_incidents()
 
 
 def count_faults(sources: Sequence[IncidentSource]) -> float:

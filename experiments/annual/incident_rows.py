@@ -24,6 +24,7 @@ class IncidentRow(NamedTuple):
         lasts_s: the duration of the fault; None if the source has no distribution for it.
         masters: the addresses of the masters before it; None if they are unknown.
         spared: the exposed hosts that it did not affect; None if they are unknown.
+        number: its index among the rows of the annual model; None for a row of whole years.
     """
 
     source: IncidentSource
@@ -32,6 +33,7 @@ class IncidentRow(NamedTuple):
     lasts_s: float | None
     masters: tuple[str, ...] | None = None
     spared: tuple[str, ...] | None = None
+    number: int | None = None
 
 
 class FaultPair(NamedTuple):
@@ -49,17 +51,17 @@ class FaultPair(NamedTuple):
 def list_incident_rows(years: DrawnYears) -> Iterator[IncidentRow]:
     """Yield the incidents of the annual model, without the corrections for overlaps."""
     model = years.model
-    rows = zip(model.frequencies.tolist(), model.harms, strict=True)
+    rows = enumerate(zip(model.frequencies.tolist(), model.harms, strict=True))
     for cell in model.table.cells:
         source = model.sources[cell.source]
         sequence = PointSequence(years.seed, *cell.key)
         masters = find_masters(model.table, cell.state)
-        for index, (per_year, harm) in zip(cell.indices.tolist(), rows, strict=False):
+        for index, (number, (per_year, harm)) in zip(cell.indices.tolist(), rows, strict=False):
             injection, _ = sequence.select(source, index)
             lasts_s = None
             if source.duration is not None and injection.quantile is not None:
                 lasts_s = source.duration.value_at(injection.quantile)
-            yield IncidentRow(source, per_year, harm, lasts_s, masters, injection.spared)
+            yield IncidentRow(source, per_year, harm, lasts_s, masters, injection.spared, number)
 
 
 def list_pairs(years: DrawnYears) -> Iterator[FaultPair]:
@@ -68,9 +70,10 @@ def list_pairs(years: DrawnYears) -> Iterator[FaultPair]:
     details = model.table.pair_details
     singles = sum(cell.size for cell in model.table.cells)
     for index, (first, second) in enumerate(model.table.overlaps.sources.tolist()):
-        if (per_year := float(model.frequencies[singles + index])) <= 0:
+        number = singles + index
+        if (per_year := float(model.frequencies[number])) <= 0:
             continue
-        row = IncidentRow(model.sources[first], per_year, model.harms[singles + index], None)
+        row = IncidentRow(model.sources[first], per_year, model.harms[number], None, number=number)
         if details is None:
             yield FaultPair(row, model.sources[second])
             continue

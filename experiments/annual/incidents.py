@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Callable
 from functools import partial
 from typing import Final, NamedTuple
 
@@ -186,6 +187,19 @@ def simulate(incident: Incident) -> Outcome:
     Raises NotIntegrable if the design does not recover from a single fault. The harm of a pair
     counts for at most `_SETTLING_NS` after its faults: whole years would be too few to meet it.
     """
+    return _run_incident(incident)
+
+
+@exclusive
+def observe(incident: Incident, on_start: Callable[[DrivenWorld], object]) -> Outcome:
+    """Simulate an incident again, in a world of its own; ``on_start`` may add meters to that."""
+    history = incident.history._replace(is_shared=False)
+    return _run_incident(incident._replace(history=history), on_start)
+
+
+def _run_incident(
+    incident: Incident, on_start: Callable[[DrivenWorld], object] = lambda run: None
+) -> Outcome:
     placement = _place(incident)
     collect_after_trial()
     stage = _find_stage(incident.setup, incident.history, is_weighted=placement is not None)
@@ -203,6 +217,7 @@ def simulate(incident: Incident) -> Outcome:
     start_ns = run.kernel.now
     events_before = _count_events(run)
     meter = IncidentMeter(run)
+    on_start(run)
 
     armed: Armed = {}
     if not incident.omits_first:

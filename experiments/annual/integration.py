@@ -36,7 +36,7 @@ from sengu.experiments.annual.harm import (
     Floats,
     harm_names,
 )
-from sengu.experiments.annual.incidents import NotIntegrable
+from sengu.experiments.annual.incidents import Incident, NotIntegrable
 from sengu.experiments.annual.joint import JointStrata
 from sengu.experiments.annual.model import HIDDEN_STATE_ERROR, AnnualModel, pool_rates
 from sengu.experiments.annual.overlaps import Overlaps
@@ -257,6 +257,12 @@ class Integration:
             joint=self._joint.number(starts),
             pair_details=details,
         )
+
+    def list_incidents(self) -> list[Incident | None]:
+        """Return the incident of each row of `table`: the single faults, and then the pairs."""
+        singles = [incident for cell in self._cells() for incident in cell.list_incidents()]
+        pair_cells = self._overlaps.cells if self._overlaps else []
+        return [*singles, *(pair.incident for cell in pair_cells for _, pair in cell.pairs)]
 
     def _solve(self) -> AnnualModel:
         return AnnualModel(self.table(), self.sources)

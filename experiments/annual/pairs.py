@@ -57,6 +57,7 @@ class Pair(NamedTuple):
         weight: its occurrences for each first fault, if the second source has a rate of 1 a year.
         excess: the joint harm minus the harm of each fault alone.
         cost: the work of simulating it, in kernel events.
+        incident: both faults; None if no second fault was possible.
     """
 
     opening: Opening
@@ -66,6 +67,7 @@ class Pair(NamedTuple):
     cost: int
     times_s: tuple[float, float, float] = (0.0, 0.0, 0.0)
     rivals: float = 0.0
+    incident: Incident | None = None
 
 
 class PairSampler:
@@ -108,6 +110,7 @@ class PairSampler:
             cost=alone.cost + cost,
             times_s=(alone.active_s, delay_s, second_s),
             rivals=self._count_rivals(first, number, delay_s, excess),
+            incident=both,
         )
 
     def _measure_pair(

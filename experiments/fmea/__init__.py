@@ -11,6 +11,7 @@ analysis.py          explains the annual figures by findings; findings.py: one f
 ranking.py           orders the findings; worst_loss.py: the fatal loss that is always among them
 harm_groups.py       the annual incidents by source and harm; examples.py: a trial for each group
 pair_examples.py     a trial for each group of overlapping faults
+incident_causes.py   the cause of a group that no trial reproduces, from the estimate's own incident
 weaknesses.py        the findings of the table, whatever their rates
 survival.py          the single faults that a design does not survive
 verdict.py           what the design survives, and its worst fault; violations.py: its rules

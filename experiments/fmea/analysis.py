@@ -1,8 +1,9 @@
 """The findings of a design, chosen and ranked by what they cost in an average year.
 
 A finding is the annual incidents of one fault that have the same severity, cause and data store,
-with their share and frequency. A trial supplies its example and its cause. Faults with the same
-cause are one finding, which the costliest leads. Two overlapping faults with a major share are one.
+with their share and frequency. A trial supplies its example and its cause. If none shows the harm,
+a replay of the estimate's own incident gives the cause. Faults with the same cause are one finding,
+which the costliest leads. Two overlapping faults with a major share are a finding too.
 Weaknesses that the estimate does not contain follow, without a frequency.
 """
 
@@ -29,8 +30,9 @@ from sengu.experiments.fmea.harm_groups import (
     group_incidents,
     is_negligible,
 )
+from sengu.experiments.fmea.incident_causes import IncidentCauses
 from sengu.experiments.fmea.pair_examples import find_pair_example
-from sengu.experiments.fmea.ranking import covers, explains, rank_findings
+from sengu.experiments.fmea.ranking import covers, explains, is_example_for, rank_findings
 from sengu.experiments.fmea.rates import RARE_PER_YEAR, FaultRates
 from sengu.experiments.fmea.verdict import DesignVerdict, design_verdict
 from sengu.experiments.fmea.weaknesses import explain_inherent, list_weaknesses, survey_placements
@@ -77,9 +79,9 @@ class _Explanation(NamedTuple):
     repeats: tuple[AnnualShare, ...] = ()
 
     @property
-    def priority(self) -> tuple[bool, bool]:
+    def priority(self) -> tuple[bool, bool, bool]:
         """A sort key that is greater for the example to keep."""
-        return self.example.is_required, self.finding.is_flaw
+        return self.example.is_required, self.example.shows_harm, self.finding.is_flaw
 
 
 def find_weaknesses(evaluator: FixEvaluator, outcomes: Sequence[FaultOutcome]) -> list[Finding]:
@@ -114,7 +116,8 @@ def analyse(
     rated = []
     if year:
         evaluator.reuse_baseline(year)
-        explanations = _explain_groups(year, groups, loss, evaluator, on_progress)
+        explanations = [*_explain_groups(year, groups, loss, evaluator, on_progress)]
+        explanations = _replay_incidents(explanations, year, evaluator)
         rated = _merge_causes(explanations, evaluator)
     verdict = design_verdict(design.spec, outcomes, weaknesses, rated, design.deployment)
     findings = rank_findings(weaknesses, rated, loss.finding if loss else None)
@@ -148,24 +151,53 @@ def _explain_groups(
             yield _explain(AnnualShare(group, totals), example, evaluator)
 
 
+def _replay_incidents(
+    explanations: Sequence[_Explanation], year: YearlyTotal, evaluator: FixEvaluator
+) -> list[_Explanation]:
+    """Take the causes that no trial shows from the estimate, if their harm is notable."""
+    unexplained = [each.annual for each in explanations if not each.finding.reason]
+    harms = {annual.group.harm for annual in unexplained}
+    notable = {harm for harm in harms if _is_notable(unexplained, harm)}
+    causes = IncidentCauses(year, evaluator)
+
+    completed = []
+    for explanation in explanations:
+        group = explanation.annual.group
+        if explanation.finding.reason or group.harm not in notable:
+            completed.append(explanation)
+        else:
+            example = explanation.example._replace(incident=causes.explain(group))
+            completed.append(_explain(explanation.annual, example, evaluator))
+    return completed
+
+
 def _merge_causes(explanations: Iterable[_Explanation], evaluator: FixEvaluator) -> list[Finding]:
     """Return a finding for each distinct cause."""
     distinct: list[_Explanation] = []
     for explanation in _merge_targets(explanations, evaluator):
+        if explanation.finding.known_cause and _absorb(distinct, explanation, evaluator):
+            continue
         if not explanation.finding.reason:
-            if _is_notable(explanation.annual):
-                distinct.append(explanation)
-        elif not _absorb(distinct, explanation, evaluator):
-            # One seed has shown a new cause. The worst of all seeds may still have a known one.
-            confirmed = _replay_all_seeds(explanation, evaluator)
-            if not _absorb(distinct, confirmed, evaluator):
-                distinct.append(confirmed)
-    return [each.finding._replace(repeats=each.repeats) for each in distinct]
+            distinct.append(explanation)
+            continue
+
+        # One seed has shown a new cause. The worst of all seeds may still have a known one.
+        confirmed = _replay_all_seeds(explanation, evaluator)
+        if not _absorb(distinct, confirmed, evaluator):
+            distinct.append(confirmed)
+
+    findings = []
+    for each in distinct:
+        finding = each.finding._replace(repeats=each.repeats)
+        if finding.reason or _is_notable(finding.shares, each.annual.group.harm):
+            findings.append(finding)
+    return findings
 
 
-def _is_notable(annual: AnnualShare) -> bool:
-    harm = annual.group.harm
-    return annual.share_of(harm) >= ANNUAL_SHARE and not is_negligible(harm, annual.totals)
+def _is_notable(shares: Sequence[AnnualShare], harm: HarmKind) -> bool:
+    """Return whether some incidents together are a notable part of a harm that matters."""
+    combined = sum(share.share_of(harm) for share in shares)
+    return combined >= ANNUAL_SHARE and not is_negligible(harm, shares[0].totals)
 
 
 def _select_groups(
@@ -210,7 +242,7 @@ def _identify(explanation: _Explanation, design: DesignSpec) -> tuple[object, ..
     """Return a key that is equal for the same fault, severity, cause and data stores."""
     annual = explanation.annual
     finding = explanation.finding
-    if not finding.reason:
+    if not finding.known_cause:
         return annual.group.family, annual.group.targets
     return annual.group.family, finding.root_cause, _name_stores(finding, design)
 
@@ -242,8 +274,13 @@ def _absorb(distinct: list[_Explanation], new: _Explanation, evaluator: FixEvalu
     index_of_cause = _find_repeated(distinct, new, design)
     if index_of_cause is None:
         return False
+
     known = distinct[index_of_cause]
-    distinct[index_of_cause] = known._replace(repeats=(*known.repeats, new.annual))
+    repeats = (*known.repeats, new.annual)
+    if known.finding.incident and is_example_for(known.finding, new.finding):
+        example = _replay_all_seeds(new, evaluator).example
+        known = _explain(known.annual, example, evaluator)
+    distinct[index_of_cause] = known._replace(repeats=repeats)
     return True
 
 
@@ -263,7 +300,8 @@ def _find_repeated(
     for index in alike:
         if stores <= _name_stores(distinct[index].finding, design):
             return index
-    return alike[0] if alike and not _is_notable(new.annual) else None
+    is_notable = _is_notable([new.annual], new.annual.group.harm)
+    return alike[0] if alike and not is_notable else None
 
 
 def _loses(split: _Explanation, loss: _Explanation) -> bool:
@@ -317,16 +355,19 @@ def _describe_source(
 def _describe_group(annual: AnnualShare, example: Example, evaluator: FixEvaluator) -> Finding:
     """Return a group as a finding, with the effect and the cause of its example."""
     design = evaluator.design.spec
-    outcome, placement, shows_harm, _ = example
+    outcome = example.outcome
+    placement = example.placement
     group = annual.group
     harm = group.harm
     mode = outcome.mode
-    if not shows_harm:
+    if not example.shows_harm:
         mean = formatter_for(ANNUAL_HARMS[harm])(group.amount / group.per_year)
         return describe_harm(outcome, harm, design, placement)._replace(
             when=f"When {' and then '.join(map(cause_label, group.causes))} occurs",
             effect=_MEAN_EFFECTS[harm].format(mean),
+            harm=example.incident.harm if example.incident else harm,
             reason=NO_CAUSE,
+            incident=example.incident,
             annual=annual,
         )
     if harm == "lost writes" and is_lost_by_split_brain(outcome):

@@ -25,6 +25,7 @@ from sengu.sim.clock import NS_PER_S, from_seconds
 if TYPE_CHECKING:
     from sengu.experiments.annual.estimate import YearlyTotal
     from sengu.experiments.annual.incident_rows import IncidentRow
+    from sengu.experiments.fmea.incident_causes import IncidentCause
     from sengu.experiments.fmea.survey import FaultOutcome
     from sengu.experiments.spec.profile import FaultSpec
 
@@ -42,13 +43,15 @@ ATTENDED_NS: Final = from_seconds(3600)
 class Example(NamedTuple):
     """A trial of a group's fault; unless it ``shows_harm``, it explains nothing.
 
-    If it ``is_required``, another finding with the same cause does not replace it.
+    If it ``is_required``, only a finding that states all its causes replaces it. ``incident`` is
+    the cause in the annual estimate's own incident, for a trial that does not show the harm.
     """
 
     outcome: FaultOutcome
     placement: Placement
     shows_harm: bool
     is_required: bool = False
+    incident: IncidentCause | None = None
 
 
 class _Attempt(NamedTuple):

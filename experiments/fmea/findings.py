@@ -30,6 +30,7 @@ from sengu.sim.clock import to_seconds
 
 if TYPE_CHECKING:
     from sengu.experiments.fmea.fault import Fault
+    from sengu.experiments.fmea.incident_causes import IncidentCause
     from sengu.experiments.fmea.remedy import Remedy
     from sengu.experiments.fmea.survey import FaultOutcome
     from sengu.experiments.simulation.trials.causes import HarmKind
@@ -40,9 +41,7 @@ if TYPE_CHECKING:
 SHOWN: Final = QUICK.findings
 """The number of findings that are printed by default, and for which changes are tried."""
 
-NOT_REPRODUCED: Final = "unknown, since no trial of one fault does this harm"
-
-PAIR_NOT_REPRODUCED: Final = "unknown, since no trial of the two faults does this harm"
+NOT_IDENTIFIED: Final = "not identified"
 
 NO_FIX: Final = "A short search found none; sengu improve tries more changes."
 
@@ -181,7 +180,8 @@ class Finding(NamedTuple):
         harm: split brain, lost writes, outage or lost redundancy.
         when: the fault or chain, such as "When the master's host (a) dies".
         effect: what users see, as a clause.
-        reason: the mechanism, with only those suspected options that are shown to matter.
+        reason: the mechanism, with only those suspected options that are shown to matter. It is
+            empty unless the trials of ``outcome`` show the harm.
         outcome: the trials of the fault in ``when``; ``others``: those of the table's other faults.
         annual: the part of the annual figures that its main fault has; None if they lack it.
         assumed: the fault affects only hosts that sengu has assumed.
@@ -196,6 +196,7 @@ class Finding(NamedTuple):
         part_of: the profile's fault that includes it, if its own share is not known.
         repeats: the parts of the annual figures of further faults with the same cause.
         fatal_loss: a loss of a host or site that the design does not survive, for this cause.
+        incident: the cause in an incident of the annual estimate, if no trial shows the harm.
     """
 
     harm: HarmKind
@@ -217,6 +218,12 @@ class Finding(NamedTuple):
     part_of: str = ""
     repeats: tuple[AnnualShare, ...] = ()
     fatal_loss: Finding | None = None
+    incident: IncidentCause | None = None
+
+    @property
+    def known_cause(self) -> Cause:
+        """The mechanism, from its trials or else from an incident; empty if not identified."""
+        return self.incident.cause.keep_options() if self.incident else self.reason
 
     @property
     def shares(self) -> tuple[AnnualShare, ...]:
@@ -251,9 +258,7 @@ class Finding(NamedTuple):
     @property
     def cause(self) -> str:
         """The mechanism in words. It is printed after a label, since it may begin in lower case."""
-        if not self.reason:
-            return f"{PAIR_NOT_REPRODUCED if self.is_pair else NOT_REPRODUCED}."
-        return f"{self.reason.describe(self._list_settings())}."
+        return f"{self.known_cause.describe(self._list_settings()) or NOT_IDENTIFIED}."
 
     def _list_settings(self) -> dict[str, tuple[str, ...]]:
         """Return the blamed options that the cause does not name itself, each with its stores."""
@@ -267,7 +272,7 @@ class Finding(NamedTuple):
 
     def _list_causes(self) -> Iterator[tuple[str, str]]:
         """Yield a label and a sentence for each blocked data store, and each further blocker."""
-        factors = self.reason.describe_factors(self._list_settings())
+        factors = self.known_cause.describe_factors(self._list_settings())
         for number, (stores, text) in enumerate(factors):
             if stores and self.outcome.several_stores:
                 yield f"Cause for {stores}", f"{text}."
@@ -275,7 +280,9 @@ class Finding(NamedTuple):
                 yield "Also" if number else "Cause", f"{text}."
         if not factors:
             harmed = [*self.outcome.trial_of(self.harm).stores_of(self.harm)]
-            is_specific = self.reason and self.harm != "lost redundancy" and len(harmed) == 1
+            if self.incident:
+                harmed = [*self.incident.stores]
+            is_specific = self.known_cause and self.harm != "lost redundancy" and len(harmed) == 1
             is_named = is_specific and self.outcome.several_stores
             yield f"Cause for {harmed[0]}" if is_named else "Cause", self.cause
 
@@ -349,7 +356,7 @@ class Finding(NamedTuple):
         if self.rejected:
             return f"None is worth making. The best change, {self.rejected.rejection}."
         if not self.reason:
-            return "None was tried, since the cause is unknown."
+            return "None was tried, since sengu has no example to try it on."
         if not self.is_searched:
             return NOT_SEARCHED
         is_hang = (self.harm, self.fault.kind, self.fault.sort) == ("outage", "hang", "process")
@@ -372,13 +379,18 @@ class Finding(NamedTuple):
         Unless that is one named option, a master that restarts needs a different safeguard from one
         that was only unreachable.
         """
-        return self._identify(self.outcome.reason_of(self.harm))
+        return self._identify(self._unverified_cause)
 
     @property
     def root_causes(self) -> set[tuple[object, ...]]:
         """The `root_cause`, and the same key for the cause of each data store that it names."""
-        factors = self.outcome.reason_of(self.harm).factors
+        factors = self._unverified_cause.factors
         return {self.root_cause, *(self._identify(cause) for store, cause in factors if store)}
+
+    @property
+    def _unverified_cause(self) -> Cause:
+        """The cause with all the options that the model suspects."""
+        return self.incident.cause if self.incident else self.outcome.reason_of(self.harm)
 
     def _identify(self, cause: Cause) -> tuple[object, ...]:
         is_total = "client-partition" in cause.kinds and not fault_row(self.outcome).share
@@ -463,6 +475,8 @@ class Finding(NamedTuple):
     @property
     def stores(self) -> set[str]:
         """The data stores that take part in the harm; empty if none does."""
+        if self.incident:
+            return set(self.incident.stores)
         return {store for trial in self.outcome.trials for store in trial.stores_of(self.harm)}
 
 

@@ -57,13 +57,15 @@ def covers(known: Finding, weakness: Finding) -> bool:
     is_lossier = known.outcome.writes_lost < MANY_WRITES <= weakness.outcome.writes_lost
     if is_lossier and weakness.annual and weakness.annual.group.harm == "lost writes":
         return False
+    if known.incident and weakness.is_flaw and weakness.reason:
+        return is_example_for(known, weakness)  # Otherwise no fix could be tried for the weakness.
     is_as_bad = known.is_flaw >= weakness.is_flaw
-    return bool(known.reason) and weakness.root_cause in known.root_causes and is_as_bad
+    return bool(known.known_cause) and weakness.root_cause in known.root_causes and is_as_bad
 
 
 def explains(known: Finding, loss: Finding) -> bool:
     """Return whether a finding states every cause of a fatal loss, for one of its data stores."""
-    has_causes = loss.reason.mechanisms <= known.reason.mechanisms
+    has_causes = loss.reason.mechanisms <= known.known_cause.mechanisms
     has_store = not loss.stores or not loss.stores.isdisjoint(known.stores)
     return covers(known, loss) and has_causes and has_store
 
@@ -74,8 +76,19 @@ def _add_weaknesses(ranked: list[Finding], weaknesses: Sequence[Finding]) -> Non
         index = next((n for n, known in enumerate(ranked) if covers(known, weakness)), None)
         if index is None:
             ranked.append(weakness)
+        elif ranked[index].incident and is_example_for(ranked[index], weakness):
+            known = ranked[index]
+            ranked[index] = weakness._replace(annual=known.annual, repeats=known.repeats)
         elif ranked[index].annual:
             ranked[index] = _add_faults(ranked[index], weakness)
+
+
+def is_example_for(known: Finding, flaw: Finding) -> bool:
+    """Return whether a flaw's trials show a finding's very cause, and so can serve to try fixes."""
+    is_same_cause = flaw.reason.mechanisms == known.known_cause.mechanisms
+    return (
+        flaw.is_flaw and flaw.harm == known.harm and is_same_cause and flaw.stores == known.stores
+    )
 
 
 def _add_loss(ranked: list[Finding], loss: Finding) -> Finding:

@@ -68,7 +68,7 @@ def design_verdict(
     neither it nor its ``files`` break a rule of `sengu check`, and sengu invented no part of it.
     The ``rated`` findings of the annual estimate matter only if the table shows no flaw.
     """
-    has_pair = any(finding.is_pair and finding.reason for finding in rated)
+    has_pair = any(finding.is_pair and finding.known_cause for finding in rated)
     rated = [finding for finding in rated if not finding.is_pair]
     rows = select_losses(outcomes)
     fatal = find_fatal_losses(design, rows, weaknesses)
@@ -83,8 +83,7 @@ def design_verdict(
         caveat = "It can lose all data."
     elif not flaws:
         caveat = _describe_violation(design, files) or _describe_doubt(design)
-        if not caveat and any(finding.is_flaw for finding in rated):
-            caveat = "But it has a long outage or split brain of unknown cause."
+        caveat = caveat or _describe_annual_flaw(rated)
     is_sound = not (flaws or caveat or is_fragile)
     survives = describe_survival(design, fatal, flaws)
     if is_sound:
@@ -95,6 +94,15 @@ def design_verdict(
         text = f"{_qualify_survival(design, survives, fatal)} {caveat}".rstrip()
     failover = "" if _is_inconclusive(design) else describe_failovers(design, outcomes)
     return DesignVerdict(text, table, fatal, is_sound, cases[0] if flaws else None, failover)
+
+
+def _describe_annual_flaw(rated: Sequence[Finding]) -> str:
+    """Name the costliest severe harm of the annual estimate; empty if there is none."""
+    shares = [finding.annual for finding in rated if finding.annual and finding.is_flaw]
+    if not shares:
+        return ""
+    worst = max(shares, key=lambda share: share.weighted_s)
+    return f"But it can have {worst.group.noun} ({worst.group.source.cause})."
 
 
 def _is_inconclusive(design: DesignSpec) -> bool:

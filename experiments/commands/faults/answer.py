@@ -579,6 +579,7 @@ class Faults(Rows):
         if (
             not self._has_pairs
             and (findings := self._analysis.findings)
+            and findings[0].reason
             and not findings[0].is_pair
         ):
             yield Verbatim(f"Replay 1: {finding_command(findings[0], self._called)}")

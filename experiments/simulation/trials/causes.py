@@ -13,7 +13,7 @@ from itertools import starmap
 from operator import attrgetter
 from typing import Final, Literal, NamedTuple, TypeVar
 
-from sengu.experiments.simulation.trials.harm import measure_store
+from sengu.experiments.simulation.trials.harm import Harm, measure_store
 from sengu.experiments.simulation.trials.rejoining import describe_absent_servers
 from sengu.experiments.simulation.trials.stale_names import (
     describe_halted_agent,
@@ -114,8 +114,7 @@ class CauseRecorder:
             kernel, "faults/cause/outage", self._diagnose_outage, None
         )
         self._stores = {
-            name: StoreHistory(self._world, manager)
-            for name, manager in self._world.managers.items()
+            name: StoreHistory(trial, manager) for name, manager in self._world.managers.items()
         }
 
     def causes(self, trial: Trial) -> dict[HarmKind, Cause]:
@@ -146,6 +145,13 @@ class CauseRecorder:
         }
         return tuple(sorted(filter(None, stores)))
 
+    @property
+    def split_stores(self) -> tuple[str, ...]:
+        """The data stores that had a split brain; valid after `causes`."""
+        return tuple(
+            name for name, store in self._stores.items() if store.find_longest_split().cause
+        )
+
     def failover_s(self, trial: Trial, store: str = "") -> float | None:
         """Return the time from the first fault until a replica accepted writes, if one did.
 
@@ -159,6 +165,17 @@ class CauseRecorder:
             if start_ns > trial.fault_ns
         ]
         return to_seconds(min(starts) - trial.fault_ns) if starts else None
+
+    def measure_stores(self, trial: Trial) -> list[Harm]:
+        """Return the harm to each data store or shard since the recording began."""
+        return [
+            measure_store(trial, manager, self._stores[name].earlier_losses)
+            for name, manager in self._world.managers.items()
+        ]
+
+    def _first_master(self, manager: Manager) -> Server:
+        """Return the master of a store when the recording began."""
+        return self._stores[manager.store.name].first_master
 
     # Outage ------------------------------------------------------------------------------------
 
@@ -208,7 +225,8 @@ class CauseRecorder:
 
     def _resolve(self, cause: _OutageCause, trial: Trial) -> Cause:
         failover_s = self.failover_s(trial, cause.store)
-        repair_ns = max(fault.at_ns + (fault.lasts_ns or 0) for fault in trial.config.faults)
+        ends_ns = (fault.at_ns + (fault.lasts_ns or 0) for fault in trial.config.faults)
+        repair_ns = max(ends_ns, default=0)
         lasts_ns = repair_ns - trial.config.first_fault_ns
         # A failover after the repair of a long fault does not explain the wait.
         if failover_s is not None and not _LONG_NS <= lasts_ns <= failover_s * NS_PER_S:
@@ -219,9 +237,10 @@ class CauseRecorder:
         if cause.without_failover:
             return cause.without_failover
         manager = self._world.managers[cause.store]
-        if _describe_read_only_successor(manager):
+        first = self._first_master(manager)
+        if _describe_read_only_successor(manager, first):
             return cause.with_failover
-        host = _host(manager.store.first_master)
+        host = _host(first)
         if cause.is_hang:
             return Cause(f"{manager.title} does not detect that the master on {{}} hangs", (host,))
         targets = {fault.target.rpartition("@")[2] for fault in trial.config.faults}
@@ -277,15 +296,16 @@ class CauseRecorder:
         lasting, passing = self._diagnose_store(blocker, manager)
         if lasting and (note := manager.minority_note):
             lasting = Cause("{}, and {}", (lasting, note))
-        master = manager.store.first_master.process
+        master = self._first_master(manager).process
         return _OutageCause(
             lasting, passing, manager.store.name, master.alive and not master.running
         )
 
     def _diagnose_store(self, blocker: Blocker, manager: Manager) -> tuple[Cause, Cause]:
         """Return two causes of a store's outage: without a later failover, and with one."""
-        stage, first = blocker.stage, manager.store.first_master
-        if cause := _describe_read_only_successor(manager):
+        stage = blocker.stage
+        first = self._first_master(manager)
+        if cause := _describe_read_only_successor(manager, first):
             return cause, cause
         if causes := _describe_stalled_disk(manager):
             return causes
@@ -348,7 +368,7 @@ class CauseRecorder:
                 return self._describe_misrouting(blocker)
             text = f"the master on {{}} refuses logins, and {manager.title} does not replace it"
             return Cause(text, (_host(masters[0]),), "undetected")
-        if blocker.stage == "stuck" and pool.reached_server is not manager.store.first_master:
+        if blocker.stage == "stuck" and pool.reached_server is not self._first_master(manager):
             return Cause("clients connect to a read-only replica, and keep those connections")
         successors = (master for master in masters if not manager.is_superseded(master))
         if blocker.stage == "false-alarm" and {*successors} & {*pool.resolution.servers}:
@@ -394,7 +414,7 @@ class CauseRecorder:
                 if not (server.process.running and route(_host(server)).open)
             ]
 
-        first = manager.store.first_master
+        first = self._first_master(manager)
         masters = [
             server
             for server in servers
@@ -507,7 +527,7 @@ class CauseRecorder:
 
         The worst shard of a cluster stands for it.
         """
-        harms = [measure_store(trial, manager) for manager in self._world.managers.values()]
+        harms = self.measure_stores(trial)
         harms.sort(key=attrgetter("is_total", "lost"), reverse=True)
         causes: dict[str, Cause] = {}
         for harm in harms:
@@ -522,13 +542,13 @@ class CauseRecorder:
         return main._replace(factors=tuple(starmap(Factor, causes.items())))
 
 
-def _describe_read_only_successor(manager: Manager) -> Cause:
+def _describe_read_only_successor(manager: Manager, first_master: Server) -> Cause:
     """Report that a promoted server still rejects writes, if one does."""
     store = manager.store
     if any(not manager.is_superseded(server) for server in store.writable_masters):
         return NO_CAUSE
     for server in store.servers.values():
-        is_promoted = server.is_master and server is not store.first_master
+        is_promoted = server.is_master and server is not first_master
         if is_promoted and server.process.running and server.read_only:
             text = f"{manager.title} promotes {{}}, but leaves it read-only"
             return Cause(text, (_host(server),)).suspecting(server.refusal[1])

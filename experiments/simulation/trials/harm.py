@@ -57,6 +57,16 @@ class Harm(NamedTuple):
         }
 
 
+class Losses(NamedTuple):
+    """The acknowledged writes that a data store has lost so far, and its total losses."""
+
+    writes: float = 0.0
+    total: int = 0
+
+
+_NO_LOSSES: Final = Losses()
+
+
 def harm_of(trial: Trial) -> list[Harm]:
     """Return the harm to each data store in a finished trial; a cluster counts as one store."""
     managers, design = trial.world.managers, trial.config.design
@@ -80,8 +90,8 @@ def _merge_shards(name: str, parts: Sequence[Harm]) -> Harm:
     )
 
 
-def measure_store(trial: Trial, manager: Manager) -> Harm:
-    """Return the harm to one data store or shard in a finished trial."""
+def measure_store(trial: Trial, manager: Manager, earlier: Losses = _NO_LOSSES) -> Harm:
+    """Return the harm to one data store or shard in a finished trial, less ``earlier`` losses."""
     store = manager.store
     masters = [server for server in store.writable_masters if not manager.is_superseded(server)]
     divergent = _divergent_writes(store) if store.writable_masters and len(masters) != 1 else {}
@@ -95,9 +105,9 @@ def measure_store(trial: Trial, manager: Manager) -> Harm:
     stranded = divergent or (store.stranded_writes(survivors) if survivors else {})
     surviving = (max(divergent.values()), min(divergent.values())) if divergent else (0.0, 0.0)
     already_counted = store.master_is_authoritative or not (store.writable_masters or masters)
+    lost = store.lost_writes - earlier.writes
     min_lost, max_lost = (
-        store.lost_writes + (0.0 if already_counted else sum(stranded.values()) - count)
-        for count in surviving
+        lost + (0.0 if already_counted else sum(stranded.values()) - count) for count in surviving
     )
     acked = sum(
         trial.servers[address].count_acked(trial.start_ns, trial.end_ns)
@@ -125,7 +135,7 @@ def measure_store(trial: Trial, manager: Manager) -> Harm:
         min(max_lost, acked),
         only_on,
         where,
-        is_total=store.total_losses > 0,
+        is_total=store.total_losses > earlier.total,
     )
 
 

@@ -6,9 +6,8 @@ from collections.abc import Sequence
 from itertools import groupby
 from typing import Final, NamedTuple
 
-from sengu.experiments.simulation.trials.harm import Harm
+from sengu.experiments.simulation.trials.harm import Harm, Losses
 from sengu.experiments.simulation.trials.trial import Trial
-from sengu.experiments.simulation.world.world import World
 from sengu.models.base.network.server import Server
 from sengu.models.base.stores.cause import NO_CAUSE, Cause
 from sengu.models.base.stores.failover import Manager
@@ -59,12 +58,33 @@ class _Replication(NamedTuple):
 
 
 class StoreHistory:
-    """Records the masters and the replication of a data store, or of one shard."""
+    """Records the masters and the replication of a data store, or of one shard.
 
-    def __init__(self, world: World, manager: Manager) -> None:
+    The world may have had other incidents, so all counts are relative to the start of the record.
+
+    Attributes:
+        first_master: the master at that time.
+        earlier_losses: what the store had lost by then.
+    """
+
+    def __init__(self, trial: Trial, manager: Manager) -> None:
+        world = trial.world
+        store = manager.store
         self._network = world.network
         self._manager = manager
-        self._store = manager.store
+        self._store = store
+
+        self.first_master: Server = store.first_master
+        if store.writable_masters and store.first_master not in store.writable_masters:
+            self.first_master = store.writable_masters[0]
+        self.earlier_losses = Losses(writes=store.lost_writes, total=store.total_losses)
+        self._incarnations = {
+            address: max(1, server.process.incarnation) for address, server in store.servers.items()
+        }
+        self._written_ns = trial.recorder.written.totals_ns.get(True, 0)
+        self._earlier_failback = manager.failback_cause
+        self._earlier_promotion = store.stale_promotion
+
         path = f"faults/cause/{self._store.name}"
         states = StateMeter(world.kernel, path, self._read_state, _StoreState())
         replication = StateMeter(
@@ -99,15 +119,15 @@ class StoreHistory:
         """Return why the store has lost writes in a finished trial."""
         if harm.is_total:
             return self._describe_total_loss()
-        if cause := self._manager.failback_cause:
-            return cause
-        if has_failed_over and self._store.writable_masters == (self._store.first_master,):
+        if self._manager.failback_cause and not self._earlier_failback:
+            return self._manager.failback_cause
+        if has_failed_over and self._store.writable_masters == (self.first_master,):
             return Cause(
                 "the old master becomes master again, but lacks the writes of its successor"
             )
         split = self.find_longest_split().cause
-        is_written = split and trial.recorder.written.totals_ns.get(True)
-        if stale := self._store.stale_promotion or self._describe_stale_promotion(trial):
+        is_written = split and trial.recorder.written.totals_ns.get(True, 0) > self._written_ns
+        if stale := self._describe_stale_promotion(trial):
             return Cause("{}; {}", (stale, split)) if is_written else stale
         alone_ns = sum(end - start for state, start, end in self._replication if state.is_alone)
         was_alone = alone_ns > NS_PER_S
@@ -140,6 +160,11 @@ class StoreHistory:
 
     def _describe_stale_promotion(self, trial: Trial) -> Cause:
         """Report the promotion of a replica that was already stale when the last fault began."""
+        # Each promotion of a broken replica records a new cause, even if its words are the same.
+        cause = self._store.stale_promotion
+        if cause and cause is not self._earlier_promotion:
+            return cause
+
         starts_ns = (trial.start_ns + fault.at_ns for fault in trial.config.faults)
         last_fault_ns = max(starts_ns, default=0)
         missed_ns: dict[str, int] = {}
@@ -163,7 +188,7 @@ class StoreHistory:
         return _StoreState(accepting, hung, self._read_split() if len(accepting) > 1 else None)
 
     def _read_split(self) -> _SplitBrain:
-        first = self._store.first_master
+        first = self.first_master
         old, *_, new = sorted(
             self._store.writable_masters,
             key=lambda server: (not self._manager.is_superseded(server), server is not first),
@@ -172,9 +197,12 @@ class StoreHistory:
             old=_host(old),
             new=_host(new),
             is_partitioned=not self._network.route(_host(old), _host(new)).open,
-            restarted=tuple(_host(each) for each in (old, new) if each.process.incarnation > 1),
+            restarted=tuple(_host(each) for each in (old, new) if self._has_restarted(each)),
             fencing_gap=self._manager.fencing_gap,
         )
+
+    def _has_restarted(self, server: Server) -> bool:
+        return server.process.incarnation > self._incarnations[server.address]
 
     def _read_replication(self) -> _Replication:
         store = self._store
@@ -185,7 +213,7 @@ class StoreHistory:
         return _Replication(
             masters=tuple(map(_host, replicas)),
             behind=tuple(_host(each) for each in store.servers.values() if each not in current),
-            is_alone=replicas.get(store.first_master) == [],
+            is_alone=replicas.get(self.first_master) == [],
         )
 
 

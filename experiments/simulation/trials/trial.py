@@ -229,16 +229,21 @@ def build_idle_trial(config: TrialConfig, *attach: Attach) -> Trial:
     world, recorder = build_run(run, traced=True)
     kernel = world.kernel
     rest_ns = kernel.stream("inject", "rest").between(0, REST_NS)
-    servers = {
-        address: ServerMeter(kernel, server, world.service.pools[name])
-        for name, store in world.stores.items()
-        for address, server in store.servers.items()
-    }
+    servers = attach_server_meters(world)
     trial = Trial(config, world, recorder, servers, rest_ns, recorder.classes.record_intervals())
     _trace_calls(world)
     for hook in attach:
         hook(trial)
     return trial
+
+
+def attach_server_meters(world: World) -> dict[str, ServerMeter]:
+    """Start a meter for each data server, and return them by address."""
+    return {
+        address: ServerMeter(world.kernel, server, world.service.pools[name])
+        for name, store in world.stores.items()
+        for address, server in store.servers.items()
+    }
 
 
 def _trace_calls(world: World) -> None:

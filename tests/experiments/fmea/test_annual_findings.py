@@ -15,6 +15,7 @@ from sengu.experiments.annual.incident_rows import list_incident_rows
 from sengu.experiments.annual.incidents import NotIntegrable
 from sengu.experiments.annual.sources import IncidentSource
 from sengu.experiments.api.designs import Design, parse_design
+from sengu.experiments.commands.look.brief_findings import format_by_fault
 from sengu.experiments.fixes.remedies import find_remedy
 from sengu.experiments.fmea.clauses import hosts_of_masters
 from sengu.experiments.fmea.evaluator import FixEvaluator
@@ -73,8 +74,8 @@ def test_the_costliest_source_leads_with_its_share_and_frequency():
         assert explained_s == pytest.approx(year.mean_of("down_s"), rel=0.01)
 
 
-def test_faults_with_one_cause_are_not_added_up():
-    """A finding would name one fault, and give it the share and the frequency of several."""
+def test_faults_with_one_cause_are_one_finding_with_a_share_for_each():
+    """A fault would be hidden, or another would get the share and the frequency of several."""
     profile = profile_of(crash=("down", ["w"], "1y", "3h"), power=("down", ["w"], "1y", "1h"))
     (finding,) = (each for each in analyse_under(LONE, profile)[0].findings if each.annual)
     assert finding.annual.share_of("outage") == pytest.approx(3 / (3 + 1), abs=0.005)
@@ -82,7 +83,25 @@ def test_faults_with_one_cause_are_not_added_up():
     assert finding.details == [
         ("Example, lasting 30 min", "users are down until it is repaired."),
         ("Cause", "no instance of web is running."),
+        ("Same cause", "power (25 % of the downtime)."),
     ]
+    assert [group.source.cause for group in finding.groups] == ["crash", "power"]
+    assert "100 % of the downtime (with power)." in " ".join(format_by_fault([finding]))
+
+
+def test_findings_are_ranked_by_the_share_of_all_their_faults():
+    """The main cause would come second, because several faults share it."""
+    profile = profile_of(
+        crash=("down", ["w"], "1y", "3h"),
+        power=("down", ["w"], "1y", "3h"),
+        stall=("hang", ["a"], "1y", "4h"),
+    )
+    analysis, year = analyse_under(LONE, profile)
+    first, second = analysis.findings[:2]
+    assert first.cause == "no instance of web is running."
+    assert first.annual.share_of("outage") < second.annual.share_of("outage")
+    means_s = [fault.mean_of("down_s") for fault in year.faults if fault.source.target == "w"]
+    assert first.amounts["outage"] == pytest.approx(sum(means_s), rel=0.01)
 
 
 def test_a_finding_names_all_hosts_that_it_stands_for():
@@ -251,14 +270,15 @@ applications: {web: {instances: [web1], stores: {cache: {resolver: system}}}}
     assert first.annual.share_of("outage") > 0.9
 
 
-def test_a_harm_that_no_trial_shows_gets_a_share_but_no_cause():
+def test_a_harm_that_no_trial_shows_gets_a_share_but_no_example():
     """Planned work would be missing from the findings, or be explained by another fault."""
     work = {"on": "hosts", "every": "30d"}
     profile = sengu.profile({"title": "Patches", "planned": {"patch-day": work}, "people": PEOPLE})
     analysis, _ = analyse_under(LONE, profile.spec)
     first = next(finding for finding in analysis.findings[:3] if finding.annual)
     assert first.title.startswith("When patch-day occurs, users are down for ")
-    assert first.cause.startswith("unknown") and first.annual.share_of("outage") > 0.9
+    assert not first.reason and first.cause != "not identified."
+    assert sum(each.annual.share_of("outage") for each in analysis.findings if each.incident) > 0.9
     assert "more finding" in " ".join(format_findings(analysis.findings))
 
 

@@ -28,6 +28,7 @@ from tests.support.generated_profiles import generate_profile
 from tests.support.single_faults import analyse_under
 from tests.support.store_causes import list_false_causes
 from tests.validation.campaign.cases import Case, Disagreement, Figures
+from tests.validation.campaign.negations import check_negations, count_unidentified
 from tests.validation.campaign.paired import choose_alternative
 
 if TYPE_CHECKING:
@@ -35,6 +36,7 @@ if TYPE_CHECKING:
     from sengu.experiments.fmea.analysis import Analysis
     from sengu.experiments.fmea.findings import Finding
     from sengu.experiments.fmea.survey import FaultOutcome
+    from sengu.experiments.simulation.trials.causes import HarmKind
 
 _MAJOR: Final = 0.4
 """A finding with this share of the downtime must have a counterpart in a renamed design."""
@@ -46,6 +48,8 @@ def check_findings(case: Case) -> Figures:
     if case.seed % 2:
         profile = sengu.profile(generate_profile(case.seed, case.document))
     analysis, year = analyse_under(design, profile.spec)
+    unidentified = count_unidentified(analysis, year)
+    negations = check_negations(analysis, design)
     _check_main_sources(analysis, year)
     _check_shares(analysis, year)
     check_screen(analysis, year)
@@ -66,11 +70,11 @@ def check_findings(case: Case) -> Figures:
             if re.search("lost|loses its writes", finding.effect) and not harms["lost writes"]:
                 raise Disagreement("an example loses no writes", f"{command}: {finding.effect}")
     _check_renamed(case, profile, analysis)
-    unexplained = sum(not finding.reason for finding in analysis.findings[:SHOWN])
     several = sum(bool(finding.reason.factors) for finding in analysis.findings)
     return {
         "findings": len(rated),
-        "unexplained": unexplained,
+        "unexplained": unidentified,
+        "negations": negations,
         "several causes": several,
         "pairs": sum(finding.is_pair for finding in rated),
     }
@@ -80,7 +84,7 @@ def check_screen(analysis: Analysis, year: YearlyTotal) -> None:
     """Check that the verdict, the table of sources and the printed findings agree."""
     shown = analysis.findings[:SHOWN]
     fatal = [row.label for row in analysis.verdict.table.rows if _is_fatal_loss(row.outcome)]
-    if fatal and not any(each.reason and _is_fatal_loss(each.outcome) for each in shown):
+    if fatal and not any(map(_states_fatal_loss, shown)):
         raise Disagreement("no fatal loss is a finding", str(fatal))
     labels, amounts = split_by_source([year], findings=shown)
     for finding in shown:
@@ -90,6 +94,11 @@ def check_screen(analysis: Analysis, year: YearlyTotal) -> None:
     for harm, (column,) in amounts.items():
         if sum(column) >= NOTEWORTHY[harm] and labels[np.argmax(column)] == OTHERS:
             raise Disagreement("the other faults are the largest source", harm)
+
+
+def _states_fatal_loss(finding: Finding) -> bool:
+    loss = finding.fatal_loss or finding
+    return bool(loss.reason) and _is_fatal_loss(loss.outcome)
 
 
 def _is_fatal_loss(outcome: FaultOutcome) -> bool:
@@ -110,7 +119,6 @@ def _check_main_sources(analysis: Analysis, year: YearlyTotal) -> None:
 
     If all three harms matter, a fatal loss may take the place of one.
     """
-    shown = [finding.annual for finding in analysis.findings[:SHOWN] if finding.annual]
     total_s = sum(weight * year.mean_of(name) for name, weight in WEIGHTS_S.items())
     explained = []
     missing = []
@@ -123,19 +131,28 @@ def _check_main_sources(analysis: Analysis, year: YearlyTotal) -> None:
         if harm == "lost writes" and (is_small or means[largest] < NOTEWORTHY[name]):
             continue
         named = (
-            sum(means[f"{annual.group.source.cause} {target}"] for target in annual.targets)
-            for annual in shown
-            if annual.share_of(harm)
+            sum(means[source] for source in _list_sources(finding, harm))
+            for finding in analysis.findings[:SHOWN]
         )
         # The share of overlaps can decide a close race.
         if max(named, default=0.0) < 0.8 * means[largest]:
             missing.append((name, largest))
         else:
             explained.append(name)
-    has_loss = any(_is_fatal_loss(each.outcome) for each in analysis.findings[:SHOWN])
+    has_loss = any(map(_states_fatal_loss, analysis.findings[:SHOWN]))
     if missing and not (has_loss and len(explained) == SHOWN - 1):
         name, largest = missing[0]
         raise Disagreement(f"the largest source of {name} is not shown", largest)
+
+
+def _list_sources(finding: Finding, harm: HarmKind) -> set[str]:
+    """Return the names of a finding's faults that do a harm, each with its target."""
+    return {
+        f"{share.group.source.cause} {target}"
+        for share in finding.shares
+        if share.share_of(harm)
+        for target in share.targets
+    }
 
 
 def _check_shares(analysis: Analysis, year: YearlyTotal) -> None:
@@ -144,10 +161,13 @@ def _check_shares(analysis: Analysis, year: YearlyTotal) -> None:
         total = sum(int(cell.split()[0]) for cell in cells if cell[0].isdigit())
         if abs(total - 100) > 0.5 * len(cells):  # Each share is rounded by itself.
             raise Disagreement("the shares do not add up", f"{heading}: {cells}")
+    counted: set[int] = set()
     for finding in analysis.findings:
-        if finding.annual:
-            for group in finding.annual.groups:
-                _check_group(group, year, finding.heading)
+        for group in finding.groups:
+            _check_group(group, year, finding.heading)
+            if id(group) in counted:
+                raise Disagreement("some incidents are counted twice", finding.heading)
+            counted.add(id(group))
 
 
 def _check_group(group: HarmGroup, year: YearlyTotal, heading: str) -> None:
@@ -208,7 +228,7 @@ def _check_renamed(case: Case, profile: sengu.Profile, analysis: Analysis) -> No
     design = sengu.parse_design(rename(to_yaml(case.document)))
     renamed, _ = analyse_under(design, profile.spec.model_copy(update={"faults": faults}))
     for own, other in ((analysis, renamed), (renamed, analysis)):
-        causes = {finding.root_cause for finding in other.findings}
+        causes = {cause for finding in other.findings for cause in finding.root_causes}
         for finding in _list_major(own):
             if finding.root_cause not in causes:
                 raise Disagreement("a finding depends on names", f"{finding.title} {finding.cause}")

@@ -1,0 +1,80 @@
+"""A trial "after a failover" starts from the state that the design reaches."""
+
+from __future__ import annotations
+
+from collections import Counter
+
+import pytest
+
+from sengu.experiments.api.designs import Design, parse_design
+from sengu.experiments.fmea import placements
+from sengu.experiments.fmea.analysis import analyse, find_weaknesses
+from sengu.experiments.fmea.evaluator import FixEvaluator
+from sengu.experiments.fmea.placements import Placement
+from sengu.experiments.simulation.trials.trial import TrialConfig, parse_script, run_trial
+from sengu.sim.clock import NS_PER_S
+from tests.support.single_faults import HOST_CRASHES, survey
+from tests.validation.campaign.cases import Disagreement
+from tests.validation.campaign.negations import check_negations
+
+pytestmark = pytest.mark.usefixtures("few_trials")
+
+MOVED = parse_design("""
+hosts: [a, b, w1, w2]
+redis: {shop: [a, b]}
+sentinel: {shop: {quorum: 2, down-after-milliseconds: 5s, processes: {s1: a, s2: b, s3: b}}}
+applications: {web: [w1, w2]}
+operator: {move-sentinels: {after: 1h, reset: yes}}
+""")
+
+
+def analyse_losses(design):
+    outcomes = survey(design, "down a", "down b", "down w1", "down w2")
+    evaluator = FixEvaluator(design, map, outcomes, profile=HOST_CRASHES)
+    return analyse(evaluator, outcomes, find_weaknesses(evaluator, outcomes), None)
+
+
+@pytest.mark.parametrize(
+    "processes",
+    [
+        "{s1: a, s2: b, s3: b}",
+        "{s1: a, s2: b, s3: b, s4: b, s5: b}",
+        "{s1: w1, s2: b, s3: b}",
+        "[a, b, w1]",
+    ],
+)
+def test_the_sentinels_are_where_the_operator_leaves_them(processes):
+    """Findings after a failover would describe a state that the annual figures do not have."""
+    design = Design.of(MOVED, [f"sentinel.shop.processes={processes}"])
+    script = parse_script(design.spec, ("down a at 60s for 5min",))
+    world = run_trial(TrialConfig(design.spec, script, 86_400 * NS_PER_S)).world
+    reached = Counter(each.process.host.name for each in world.managers["shop"].group.members)
+
+    placed = Design.of(design, Placement("shop", "b").settings(design.spec)).spec
+    assert Counter(placed.sentinel["shop"].processes.values()) == reached
+
+
+@pytest.mark.parametrize("reset", ["yes", "no"])
+def test_a_weakness_until_the_move_is_temporary(reset):
+    """A loss would be called fatal for good, although an operator cures that in an hour."""
+    design = Design.of(MOVED, [f"operator.move-sentinels.reset={reset}"])
+    analysis = analyse_losses(design)
+    assert "loss of b (until a Sentinel is moved) while b is master." in analysis.verdict.text
+    (finding,) = (each for each in analysis.findings if "Sentinels is left" in each.cause)
+    assert finding.when.startswith("After a failover to b and until a Sentinel is moved, when ")
+    assert check_negations(analysis, design)
+
+
+def test_without_a_move_the_weakness_stays():
+    """A weakness would be called temporary, although nothing ends it."""
+    design = Design.of(MOVED, ["operator.move-sentinels=null"])
+    analysis = analyse_losses(design)
+    assert "loss of b while b is master." in analysis.verdict.text
+    assert check_negations(analysis, design)
+
+
+def test_the_campaign_notices_a_skipped_step(monkeypatch):
+    """The campaign would pass while the verdict is false."""
+    monkeypatch.setattr(placements, "_move_sentinels", lambda design, store, master: [])
+    with pytest.raises(Disagreement, match="a loss is survived"):
+        check_negations(analyse_losses(MOVED), MOVED)
