@@ -58,7 +58,7 @@ def credit_steps(
         return _credit_by_trials(finding, evaluator, stages)
 
     harm = finding.annual.group.harm
-    groups = [group for group in finding.annual.groups if group.harm == harm]
+    groups = [group for group in finding.groups if group.harm == harm]
     trend = judge_groups(groups, effect)
     if trend == "seems to fall" and reduces(finding, evaluator, stages[-1]):
         trend = "falls"
