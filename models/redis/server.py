@@ -39,6 +39,9 @@ class RedisServer(ReplicatedData):
     replication offset for its data: as a master, from its dump, or from a resync.
     ``rolled_back_ns`` is when its data set, or one that it copied, was last emptied or rolled back
     to a dump that nothing refreshes; -1 if never.
+
+    ``saved_role`` and ``saved_master`` are what its next start reads. CONFIG REWRITE updates them
+    unless ``forgets_role`` is set. ``assigned_role`` is the role of its last REPLICAOF command.
     """
 
     drops_clients: ClassVar[bool] = True
@@ -56,6 +59,8 @@ class RedisServer(ReplicatedData):
     fenced: bool = state(False)
     stopping: bool = state(False)
     resets: int = state(0)
+    forgets_role: bool = hidden(False)
+    assigned_role: Role = hidden("master")
     saved_role: Role = hidden("master")
     saved_master: RedisServer | None = hidden(None)
     saved_head: Head = hidden(EMPTY)
@@ -183,7 +188,10 @@ class RedisServer(ReplicatedData):
         self._on_role_changed()
 
     def _on_role_changed(self) -> None:
-        self.saved_role, self.saved_master = self.role, self.master
+        self.assigned_role = self.role
+        if not self.forgets_role:
+            self.saved_role, self.saved_master = self.role, self.master
+
         self.disconnections += self.drops_clients
         self.resets += 1
         self.notify_role_listeners()

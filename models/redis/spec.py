@@ -162,12 +162,21 @@ class RedisGroupSpec(RedisSpec):
     failover, the Sentinels point this name to the new master, as with `client-reconfig-script` in
     sentinel.conf.
     """
+    forgets_role: Literal["none", "master", "replicas", "all"] = "none"
+    """The servers that return to their initial role at each restart, whatever failovers there were.
+    That happens if `--replicaof` is in the start command, or if redis.conf is missing, read-only or
+    written anew at each start.
+    """
     restart: SupervisorDelay = None
 
     @property
     def hosts(self) -> tuple[str, ...]:
         """The hosts of the servers, sorted."""
         return tuple(sorted((self.master, *self.replicas)))
+
+    def forgets(self, *, is_master: bool) -> bool:
+        """Return whether the initial master, or else an initial replica, forgets its role."""
+        return self.forgets_role in ("all", "master" if is_master else "replicas")
 
     def server_on(self, host: str) -> RedisSpec:
         """Return the options of the server on this host."""

@@ -76,7 +76,9 @@ class RedisStore(BranchingStore[RedisServer]):
     def _connect_servers(self) -> None:
         links = tuple(self.links.values())
         for server in self.servers.values():
-            if server is not self.first_master:
+            is_master = server is self.first_master
+            server.forgets_role = self.spec.forgets(is_master=is_master)
+            if not is_master:
                 server.saved_role, server.saved_master = "slave", self.first_master
             server.group = tuple(self.servers.values())
             self.track_good_replicas(server, links)
@@ -89,9 +91,9 @@ class RedisStore(BranchingStore[RedisServer]):
         return [link.server for link in links if link.is_receiving and link.server.master is master]
 
     def was_promoted(self, address: str) -> bool:
-        """Return whether a server is alive and configured as a master."""
+        """Return whether a server is a live master, and not only by forgetting its demotion."""
         server = self.servers[address]
-        return server.process.alive and server.saved_role == "master"
+        return server.process.alive and server.is_master and server.assigned_role == "master"
 
     def get_role_on(self, host: str) -> Role:
         """Return the result of ``redis-cli info | grep role`` on a host."""
