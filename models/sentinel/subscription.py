@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from functools import partial
 from typing import TYPE_CHECKING, Final, NamedTuple
 
 from sengu.models.base.hosts.process import Process
@@ -36,7 +37,10 @@ class Subscription(Entity):
 
     def resolve(self) -> Resolution:
         """Return the master that the client connects to."""
-        resolution = self.sentinels.ask(self.client.host.name, self.preferred)
+        return self._ask(self.preferred)
+
+    def _ask(self, first: Sentinel | None) -> Resolution:
+        resolution = self.sentinels.ask(self.client.host.name, first)
         is_announced = any(server.address == self.master for server in resolution.servers)
         return resolution._replace(is_announced=is_announced)
 
@@ -50,19 +54,41 @@ class Subscription(Entity):
 class SubscriptionToOne(Subscription):
     """go-redis: it listens to one Sentinel, and takes another only if a lookup fails.
 
+    It asks all Sentinels at once, and keeps the first to reply.
+
     Source: ``MasterAddr``, ``setSentinel`` and ``listen`` in ``sentinel.go`` of go-redis 9.22.
     """
 
     def __init__(self, sentinels: Sentinels, client: Process) -> None:
         super().__init__(sentinels, client)
-        self.preferred = sentinels.programs[0]
+        self.preferred = min(sentinels.programs, key=self._rank)
 
     def resolve(self) -> Resolution:
         """Return the master that the client connects to."""
-        return super().resolve()._replace(on_lookup=self._choose_sentinel)
+        return self._ask(self._find_sentinel())._replace(on_lookup=self._choose_sentinel)
 
     def _choose_sentinel(self) -> None:
-        self.preferred = self.sentinels.find_answering(self.client.host.name, self.preferred)
+        self.preferred = self._find_sentinel()
+
+    def _find_sentinel(self) -> Sentinel | None:
+        """Return the client's Sentinel if it answers, or else the nearest one that does."""
+        answers = partial(self.sentinels.answers, host=self.client.host.name)
+        if self.preferred is not None and answers(self.preferred):
+            return self.preferred
+        return min(filter(answers, self.sentinels.programs), key=self._rank, default=None)
+
+    def _rank(self, sentinel: Sentinel) -> tuple[int, bool, bool]:
+        """Return the sort key of a Sentinel: its round-trip time, then the role of its host.
+
+        Among equally near ones the real choice is a race. The model takes the worst case, a
+        Sentinel that can be cut off together with the initial master, or else with a replica.
+        """
+        host = sentinel.process.host.name
+        route = self.sentinels.network.route(self.client.host.name, host)
+        round_trip_ns = route.forward.delay_ns + route.back.delay_ns
+
+        group = self.sentinels.store.spec
+        return round_trip_ns, host != group.master, host not in group.replicas
 
     def _on_switch(self, sentinel: Sentinel, master: str) -> None:
         if sentinel is self.preferred and self._hears(sentinel):

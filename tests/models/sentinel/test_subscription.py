@@ -47,6 +47,46 @@ def test_writes_are_lost_until_the_announcement(
     assert naive.world.trace.records == trial.world.trace.records
 
 
+SITES = """
+hosts: {{{master}: east, b: west, c: west, web: {site}}}
+redis: {{shop: [{master}, b]}}
+sentinel: {{shop: {{down-after-milliseconds: 5s, processes: [{master}, b, c]}}}}
+applications:
+  app: {{instances: [web], stores: {{shop: {{resolver: sentinel, client: go-redis}}}}}}
+"""
+
+
+@pytest.mark.parametrize("master", ["a", "z"])
+@pytest.mark.parametrize(
+    ("site", "least", "most"),
+    [("east", 3000, 4000), ("west", 280, 450), ("north", 3000, 4000)],
+)
+def test_go_redis_takes_the_nearest_sentinel(master: str, site: str, least: int, most: int) -> None:
+    """If this fails, the name of a host decides whether go-redis hears of a failover."""
+    design = SITES.format(master=master, site=site)
+    faults = (f"cut {master}-{host} at 10s for 60s" for host in "bc")
+    trial = run_faults(design, *faults, until_s=120)
+    assert least < trial.world.stores["shop"].lost_writes < most
+
+
+@pytest.mark.parametrize("near", ["a", "z"])
+def test_go_redis_replaces_its_sentinel_with_the_nearest(near: str) -> None:
+    """If this fails, a client that has lost its Sentinel takes the next one by name."""
+    design = f"""
+    hosts: {{m: east, {near}: east, web: east, b: west, c: west, d: west}}
+    redis: {{shop: [m, b]}}
+    sentinel:
+      shop:
+        down-after-milliseconds: 5s
+        processes: {{own: m, s1: b, s2: c, s3: d, {near}1: {near}}}
+    applications:
+      app: {{instances: [web], stores: {{shop: {{resolver: sentinel, client: go-redis}}}}}}
+    """
+    cuts = (f"cut {east}-{west} at 10s for 60s" for east in ("m", near) for west in "bcd")
+    trial = run_faults(design, "down own at 1s", "down app1 at 2s for 1s", *cuts, until_s=120)
+    assert trial.world.stores["shop"].lost_writes > 3000
+
+
 def test_go_redis_follows_only_its_own_sentinel() -> None:
     """If this fails, go-redis leaves at another Sentinel's message, or not at its own."""
     records = run_faults(DESIGN % "go-redis", *SWITCHOVER, until_s=60).world.trace.records
