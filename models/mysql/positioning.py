@@ -71,8 +71,19 @@ def _find_effective(statements: Sequence[Positioning], replica: str) -> Position
 
 
 def _list_statements(inventory: Inventory, replicas: Sequence[str]) -> Iterator[Positioning]:
+    """Yield the statements about positioning.
+
+    In MariaDB, a log file or position alone turns GTIDs off (MDEV-19801; case 9 of
+    ``rpl_using_gtid_default.test``). In MySQL it does not.
+    """
+    has_mariadb = _has_mariadb(inventory.deployment)
     for config, line in _list_lines(inventory.deployment):
         _, value, host, option = line.words
+        if value == "coordinates":
+            if not has_mariadb:
+                continue
+            value = "off"
+
         names = [host]
         if not host:
             stem = PurePath(line.mark.source).stem

@@ -38,6 +38,7 @@ _SOURCE_OPTION: Final = (
 _AUTO_POSITION: Final = r"\b((?:SOURCE|MASTER)_(?:AUTO_POSITION|USE_GTID))\s*=\s*(\w*)"
 # The numbers are MySQL's values, and the words MariaDB's.
 _POSITIONING: Final = {"0": "off", "no": "off", "1": "on", "slave_pos": "on", "current_pos": "on"}
+_COORDINATES: Final = r"\bMASTER_LOG_(?:FILE|POS)\s*="
 _CHANGE_SOURCE: Final = r"\bCHANGE\s+(MASTER|REPLICATION\s+SOURCE)\s+TO\b([^;]{0,2000})"
 _OPTION_VALUE: Final = re.compile(r"""=\s*(?:'[^']*'|\\?"[^"]*"|\d+|[^\s,]+)""")
 # SET GLOBAL or SET PERSIST: scope, name and value.
@@ -115,7 +116,11 @@ def read_sql(lines: Text, host: str = "") -> Iterator[Directive]:
 
 
 def _read_positioning(lines: Text, host: str) -> list[Directive]:
-    """Return ``positioning on|off|default|unknown HOST OPTION`` lines, in order of appearance."""
+    """Return ``positioning VALUE HOST OPTION`` lines, in order of appearance.
+
+    The value is ``on``, ``off``, ``default`` or ``unknown``. A statement that has a log file or
+    position, but no such option, also gets a line with ``coordinates``.
+    """
     by_offset = {}
     for match, mark in find_matches(_AUTO_POSITION, lines):
         value = _POSITIONING.get(match[2].lower(), "unknown")
@@ -128,8 +133,13 @@ def _read_positioning(lines: Text, host: str) -> list[Directive]:
         option = f"{match[1].split()[-1].upper()}_AUTO_POSITION"
         if "$" in names or is_placeholder(re.sub(r"(?:SOURCE|MASTER)_\w+", "", names)):
             by_offset[match.start()] = Directive(("positioning", "unknown", host, option), mark)
-        elif re.search(r"_HOST\s*=", options):
+            continue
+
+        if re.search(r"_HOST\s*=", options):
             by_offset[match.start()] = Directive(("positioning", "default", host, option), mark)
+        if re.search(_COORDINATES, options):
+            words = ("positioning", "coordinates", host, "MASTER_USE_GTID")
+            by_offset[match.start(2)] = Directive(words, mark)
     return [by_offset[offset] for offset in sorted(by_offset)]
 
 

@@ -76,6 +76,9 @@ def test_possible_gtid_use_is_no_error(tmp_path: Path, files: dict[str, str]) ->
 
 ON, OFF = (f"{CHANGE}, MASTER_AUTO_POSITION={value};\n" for value in (1, 0))
 NO_GTID = f"{CHANGE}, MASTER_USE_GTID=no;\n"
+COORDINATES = "MASTER_LOG_FILE='bin.000003', MASTER_LOG_POS=344"
+BY_FILE = f"{CHANGE}, {COORDINATES};\n"
+SLAVE_POS = f"{CHANGE}, MASTER_USE_GTID=slave_pos;\n"
 MARIADB = {f"db{n}/my.cnf": f"[mariadb]\nreport_host=db{n}\nlog_bin=on\n" for n in (1, 2, 3)}
 
 
@@ -102,6 +105,14 @@ def commands(*statements: tuple[str, str]) -> dict[str, str]:
         (MARIADB | {"a.sql": NO_GTID}, "a.sql:1"),
         (MARIADB | {"a.sql": f"{NO_GTID}CHANGE MASTER TO MASTER_USE_GTID=current_pos;"}, ""),
         (MARIADB | playbook("primary_use_gtid: disabled"), "site.yml:3"),
+        (MARIADB | {"db2/a.sql": BY_FILE}, "db2/a.sql:1"),
+        (MARIADB | {"a.sql": f"{SLAVE_POS}change master to master_log_pos = 4;"}, "a.sql:2"),
+        (MARIADB | {"a.sql": BY_FILE + SLAVE_POS}, ""),
+        (MARIADB | {"a.sql": f"{CHANGE}, {COORDINATES}, MASTER_USE_GTID=slave_pos;"}, ""),
+        (MARIADB | script("MASTER_LOG_FILE='$FILE', MASTER_LOG_POS=$POS"), "setup.sh:3"),
+        (MARIADB | script(f"{COORDINATES}, $OPTIONS"), ""),
+        (MARIADB | playbook("primary_log_file: bin.000003, primary_log_pos: 344"), "site.yml:3"),
+        ({"a.sql": ON + BY_FILE}, ""),
     ],
 )
 def test_each_replica_has_its_last_value(tmp_path: Path, files: dict[str, str], place: str) -> None:

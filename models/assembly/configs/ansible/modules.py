@@ -196,6 +196,8 @@ def _run_sql(call: ModuleCall) -> None:
         if switch := call.text("primary_auto_position", "master_auto_position"):
             value = switch if is_placeholder(switch) else int(is_true(switch))
             statement += f", MASTER_AUTO_POSITION={value}"
+        if log_file := call.text("primary_log_file", "master_log_file"):
+            statement += f", MASTER_LOG_FILE='{log_file}'"
         if position := call.text("primary_use_gtid", "master_use_gtid"):
             statement += f", MASTER_USE_GTID={'no' if position == 'disabled' else position}"
     elif call.module == "mysql_variables" and call.text("value"):
