@@ -25,9 +25,15 @@ def hostname_may_vanish(deployment: Deployment) -> Iterator[Breach]:
     """Find Sentinels that resolve the name of a container or a pod (``createSentinelAddr``)."""
     for config in deployment.of(SENTINEL_FILES):
         found = find_vanishing_name(deployment.inventory, config)
-        if found and not found.failing_release:
-            instead = "fixed IP addresses, or a name server that fails at once for a missing name"
-            yield Breach(found.line.mark, f"{found.name}, with resolve-hostnames yes", instead)
+        if found is None or found.failing_release:
+            continue
+
+        values = f"{found.name}, with resolve-hostnames yes"
+        instead = "fixed IP addresses, or a name server that fails at once for a missing name"
+        if found.aborting_release:
+            values += f"; in {found.aborting_release}, any failed lookup can abort a failover"
+            instead += " together with Redis 6.2.8, 7.0.6 or later"
+        yield Breach(found.line.mark, values, instead)
 
 
 @rule(

@@ -26,6 +26,13 @@ _NEEDS_NAME_TO_VOTE: Final = re.compile(r"6\.2\.[0-6]")
 Source: ``getSentinelRedisInstanceByAddrAndRunID`` in ``sentinel.c`` of 6.2.6 and 6.2.7.
 """
 
+_NEEDS_NAME_TO_COMPARE: Final = re.compile(r"6\.2\.[0-7]|7\.0\.[0-5]")
+"""The releases that take a replica for misconfigured if its master's name does not resolve.
+
+They reconfigure it, which can abort the failover (redis issue 11241). Source:
+``sentinelAddrEqualsHostname`` in ``sentinel.c`` of 6.2.7, 6.2.8, 7.0.5 and 7.0.6.
+"""
+
 _POD_NAME: Final = re.compile(r"[\w-]+-\d+\.[\w-]+\.[\w-]+\.svc(?:\..*)?")
 """The DNS name of a StatefulSet's pod: pod, Service and namespace."""
 
@@ -33,12 +40,14 @@ _POD_NAME: Final = re.compile(r"[\w-]+-\d+\.[\w-]+\.[\w-]+\.svc(?:\..*)?")
 class VanishingName(NamedTuple):
     """The name of a container or pod, and the line that makes a Sentinel depend on it.
 
-    ``failing_release`` is the Sentinel's version if that cannot fail over without the name.
+    ``failing_release`` is the Sentinel's version if that cannot fail over without the name, and
+    ``aborting_release`` if it may abort a failover.
     """
 
     name: str
     line: Directive
     failing_release: str = ""
+    aborting_release: str = ""
 
 
 def find_vanishing_name(inventory: Inventory, sentinel: Config) -> VanishingName | None:
@@ -56,6 +65,8 @@ def find_vanishing_name(inventory: Inventory, sentinel: Config) -> VanishingName
             continue
         if announces and is_enabled(announces) and _NEEDS_NAME_TO_VOTE.fullmatch(version):
             return VanishingName(name, announces, version)
+        if _NEEDS_NAME_TO_COMPARE.fullmatch(version):
+            return VanishingName(name, monitor, aborting_release=version)
         return VanishingName(name, monitor)
     for name in _list_replica_names(inventory.deployment, sentinel):
         if is_vanishing(inventory, sentinel, name):

@@ -74,6 +74,22 @@ def test_a_name_may_vanish(tmp_path: Path, files: dict[str, str], expected: list
     assert ("outlives its server" in uncertain) == (expected == ["error"])
 
 
+@pytest.mark.parametrize(
+    ("tag", "is_affected"),
+    [
+        *((tag, True) for tag in ("6.2.6", "6.2.7", "7.0.0", "7.0.5-alpine")),
+        *((tag, False) for tag in ("6.2.8", "7.0.6", "7.0.15", "7.0", "latest")),
+    ],
+)
+def test_a_quick_name_server_is_not_enough_in_some_releases(
+    tmp_path: Path, tag: str, is_affected: bool
+) -> None:
+    """If this fails, the advice leaves a Sentinel that can abort a failover for a missing name."""
+    findings = sengu.check(write(tmp_path, official(tag, RESOLVES)))
+    (finding,) = (each for each in findings if each.rule.name == "hostname-may-vanish")
+    assert ("6.2.8, 7.0.6 or later" in finding.breach.instead) == is_affected
+
+
 def test_the_advice_to_resolve_names_has_a_warning(tmp_path: Path) -> None:
     """If this fails, following one fix would silently create the next weakness."""
     findings = sengu.check(write(tmp_path, official("7.2.4", "")))
