@@ -9,6 +9,7 @@ namespace on one bridge; the client is in the namespace that `unshare` made.
 
 import argparse
 import json
+import os
 import shlex
 import socket
 import subprocess
@@ -23,7 +24,12 @@ HOSTS = {"r1": "192.0.2.11", "r2": "192.0.2.12", "r3": "192.0.2.13"}
 STARTS = ("flags", "flag-and-file", "read-only", "mounted-file", "writable", "asks-sentinel")
 # Seconds, action and hosts. The last fault is the one that is measured.
 SCENARIOS = {
-    "new-master": [(10, "kill", "r1"), (50, "start", "r1"), (90, "kill", "r2"), (91, "start", "r2")],
+    "new-master": [
+        (10, "kill", "r1"),
+        (50, "start", "r1"),
+        (90, "kill", "r2"),
+        (91, "start", "r2"),
+    ],
     "all": [(10, "kill", "r1"), (50, "kill", "r2 r3"), (52, "start", "r1 r2 r3")],
 }
 OBSERVED_S, WRITES_PER_S = 70, 10
@@ -39,7 +45,8 @@ def sh(command: str) -> str:
 def require_namespaces() -> None:
     links = [link["ifname"] for link in json.loads(sh("ip -json link"))]
     is_private = all(
-        Path(f"/proc/self/ns/{kind}").readlink() != Path(f"/proc/1/ns/{kind}").readlink()
+        Path(f"/proc/self/ns/{kind}").readlink()
+        != Path(f"/proc/{os.getppid()}/ns/{kind}").readlink()
         for kind in ("net", "mnt")
     )
     if links != ["lo"] or not is_private:
