@@ -6,11 +6,11 @@ import os
 import re
 from collections.abc import Collection, Iterable, Iterator, Sequence
 from dataclasses import replace
-from typing import TYPE_CHECKING, Any, Final
+from typing import TYPE_CHECKING, Any, Final, Literal
 
 from sengu.models.base.files.addresses import Address, address_of
 from sengu.models.base.files.chains import describe_chain
-from sengu.models.base.files.containers import ENTRYPOINT, Container
+from sengu.models.base.files.containers import Container
 from sengu.models.base.files.differences import Consequence, ServerSettings
 from sengu.models.base.files.directives import Directive
 from sengu.models.base.files.formats.lines import read_lines
@@ -23,6 +23,8 @@ from sengu.models.base.files.servers import Roster, Server, server_configs
 from sengu.models.base.files.shell.files import Span
 from sengu.models.base.files.sourced import Sourced
 from sengu.models.base.files.values import is_enabled, read_int
+from sengu.models.redis.role_reset import RoleReset
+from sengu.models.redis.start_command import command_line_options, flag_directives, master_line
 
 if TYPE_CHECKING:
     from sengu.models.assembly.configs.config import Config
@@ -175,12 +177,6 @@ def announced_port(root: Directive) -> str:
     return line.value if line else "6379"
 
 
-def master_line(root: Directive) -> Directive | None:
-    """Return the line that makes this server a replica."""
-    line = root.last("replicaof") or root.last("slaveof")
-    return None if line and " ".join(line.words[1:]).lower() == "no one" else line
-
-
 def build_block(draft: Draft, group: Group) -> dict[str, Any]:
     """Return the block of a master and its replicas."""
     servers = [*_list_settings(draft, group)]
@@ -304,36 +300,20 @@ def _to_configs(writer: DesignFileBuilder, store: str) -> Iterator[Config]:
     if store not in writer.design.redis:
         return
     spec, path = writer.design.redis[store], ("redis", store)
-    yield writer.config(REDIS_FILES, path, writer.options(spec, path, SERVER))
+    reset = RoleReset("design", writer.find([*path, "forgets-role"]), spec.forgets_role)
+
+    def build(lines: Sequence[Directive], role: Literal["master", "replica"]) -> Config:
+        config = writer.config(REDIS_FILES, path, lines)
+        if not spec.forgets(is_master=role == "master"):
+            return config
+        return replace(config, role_reset=reset._replace(role=role))
+
+    yield build(writer.options(spec, path, SERVER), "master")
     for host in spec.replicas:
         replicaof = writer.line([*path, "master"], "replicaof", spec.master, "6379")
         options = writer.options(spec.server_on(host), path, SERVER)
-        yield writer.config(REDIS_FILES, path, [*options, replicaof])
+        yield build([*options, replicaof], "replica")
     yield writer.unit("redis-server", spec, path)
-
-
-def command_line_options(container: Container, *, sentinel: bool = False) -> Iterator[Directive]:
-    """Yield the options of the last Redis or Sentinel that a container starts.
-
-    Source: redis ``src/server.c``, ``main``: each ``--name`` begins a line.
-    """
-    commands = [*container.find_commands(r"(?:redis|valkey|keydb)-(?:server|sentinel)")]
-    if re.search("redis|valkey", container.image):
-        commands = commands or [*container.find_commands(rf"{ENTRYPOINT}|run\.sh")]
-    for command in reversed(commands):
-        if sentinel == (command.name.endswith("sentinel") or "--sentinel" in command.arguments):
-            yield Directive((), command.mark, _flag_directives(command.spans[1:]))
-            return
-
-
-def _flag_directives(spans: Iterable[Span]) -> tuple[Directive, ...]:
-    lines: list[Directive] = []
-    for word, mark in spans:
-        if word.startswith("--"):
-            lines.append(Directive((word[2:].lower(),), mark))
-        elif lines:
-            lines[-1] = replace(lines[-1], words=(*lines[-1].words, *(word.split() or [""])))
-    return tuple(line for line in lines if line.words != ("sentinel",))
 
 
 def _read_container(container: Container) -> Iterator[Directive]:
@@ -353,7 +333,7 @@ def _read_container(container: Container) -> Iterator[Directive]:
             port = container.setting("REDIS_MASTER_PORT_NUMBER", default="6379")[0].words
             lines.append(Directive(("replicaof", *master.words, *port), master.mark))
     for flags in container.setting("REDIS_EXTRA_FLAGS"):
-        lines += _flag_directives(Span(word, flags.mark) for word in flags.words[0].split())
+        lines += flag_directives(Span(word, flags.mark) for word in flags.words[0].split())
     yield Directive((), container.mark, tuple(lines))
 
 

@@ -51,6 +51,11 @@ class RedisRenderer(Renderer):
     leaving = "{hosts} has no replica, and no Sentinel remembers it"
     procedure = f"{MANUAL}/replication.md"
     by_host: ClassVar = {"replica-priorities": "replica-priority"}
+    advice: ClassVar = {
+        "forgets-role": "{value} of the servers forget their role at a restart. To keep it, a "
+        "server needs its own redis.conf, in a persistent directory that Redis can write, with "
+        "its current role in that file and no replicaof in its start command"
+    }
     warnings: ClassVar = {
         # "How I can switch to AOF" in persistence.md.
         "appendonly": "a server that restarts with appendonly, before it has written an AOF, "

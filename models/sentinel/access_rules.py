@@ -10,7 +10,8 @@ from sengu.models.base.files.addresses import address_of
 from sengu.models.base.files.directives import Directive
 from sengu.models.base.files.findings import Breach, rule
 from sengu.models.base.files.placeholders import is_placeholder
-from sengu.models.redis.config import REDIS_FILES, master_line
+from sengu.models.redis.config import REDIS_FILES
+from sengu.models.redis.start_command import master_line
 from sengu.models.sentinel.blockers import (
     is_protected,
     local_binds,

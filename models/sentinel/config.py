@@ -29,11 +29,12 @@ from sengu.models.redis.config import (
     address_from_words,
     build_block,
     collect_servers,
-    command_line_options,
     drop_included,
     locate_servers,
     single_master_configs,
 )
+from sengu.models.redis.forgetful_servers import draft_forgets_role
+from sengu.models.redis.start_command import command_line_options
 from sengu.models.sentinel.blockers import (
     find_blockers,
     harmless_access_lines,
@@ -236,6 +237,7 @@ def _add(draft: Draft) -> None:
         used |= {*group.hosts}
         draft.blocks.setdefault("redis", {})[group.name] = build_block(draft, group)
         if monitored and _add_sentinels(draft, monitored):
+            draft.blocks["redis"][group.name] |= draft_forgets_role(draft, group)
             draft.stores[group.name] = {"resolver": "sentinel"}
         else:
             draft.stores[group.name] = {"resolver": "hosts"}

@@ -13,7 +13,8 @@ from sengu.models.base.files.directives import Directive
 from sengu.models.base.files.hosts import is_address, own_aliases
 from sengu.models.base.files.placeholders import is_placeholder
 from sengu.models.base.files.values import is_enabled
-from sengu.models.redis.config import REDIS_FILES, announced_port, master_line
+from sengu.models.redis.config import REDIS_FILES, announced_port
+from sengu.models.redis.start_command import master_line
 
 if TYPE_CHECKING:
     from sengu.models.assembly.configs.config import Config

@@ -11,8 +11,9 @@ from sengu.models.base.files.findings import Breach, rule
 from sengu.models.base.files.hosts import is_local
 from sengu.models.base.files.placeholders import is_filled_in
 from sengu.models.base.files.values import is_enabled, read_int
-from sengu.models.redis.config import REDIS_FILES, master_line, min_replicas_line
+from sengu.models.redis.config import REDIS_FILES, min_replicas_line
 from sengu.models.redis.instructions import RENDERER
+from sengu.models.redis.start_command import master_line
 from sengu.models.sentinel.config import SENTINEL_FILES
 from sengu.models.sentinel.instructions import format_set
 from sengu.models.sentinel.write_quorum import Topology, smallest_topology

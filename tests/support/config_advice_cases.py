@@ -266,6 +266,18 @@ ADVICE = {
         {"server": SAFE_REDIS},
         "cut east-west at 60s for 5min",
     ),
+    "restart-forgets-failover": Advice(
+        "a persistent directory that Redis can write",
+        {
+            "watch": WATCH,
+            "server": SAFE_REDIS,
+            "unit": unit("redis-server", "always") + "\nProtectSystem=full",
+        },
+        {"unit": unit("redis-server", "always")},
+        f"down redis@{A} at 60s for 60s; restart redis@{B} at 160s after 1s; "
+        f"restart redis@{C} at 160s after 1s",
+        least_s=15,
+    ),
     "no-replica-to-promote": Advice(
         "replica-priority 100",
         {

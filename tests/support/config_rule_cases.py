@@ -48,6 +48,8 @@ PARALLEL = (
     "replica: {podManagementPolicy: Parallel}}"
 )
 
+REDIS_UNIT = "[Service]\nExecStart=/usr/bin/redis-server /etc/redis/redis.conf\nRestart=always\n"
+
 BY_READ_ONLY = "mysql_replication_hostgroups=({writer_hostgroup=1, reader_hostgroup=2})"
 
 
@@ -253,6 +255,11 @@ CASES = {
         files(sentinel=sentinel(2, B, C), redis="appendonly yes\nmin-replicas-to-write 0"),
         "min-replicas-to-write 0",
         files(sentinel=sentinel(2, B, C), redis="appendonly yes\nmin-replicas-to-write 1"),
+    ),
+    "restart-forgets-failover": Case(
+        files(sentinel=sentinel(2, B, C), unit=f"{REDIS_UNIT}ProtectSystem=full"),
+        f"{A}, redis2: /etc/redis/redis.conf is read-only",
+        files(sentinel=sentinel(2, B, C), unit=f"{REDIS_UNIT}ProtectSystem=true"),
     ),
     "restart-loses-everything": Case(
         files(

@@ -6,9 +6,10 @@ Source: the Compose Specification (``volumes``, ``configs``, ``env_file``, ``dep
 from __future__ import annotations
 
 import os
+import posixpath
 import re
 from collections import Counter
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 from pathlib import Path, PurePosixPath
 from typing import Final
@@ -31,13 +32,14 @@ from sengu.models.assembly.configs.processes import (
     split_image,
 )
 from sengu.models.assembly.configs.programs import MANAGERS
-from sengu.models.base.files.containers import Container, start_command
+from sengu.models.base.files.containers import Container, Mount, start_command
 from sengu.models.base.files.directives import Directive
 from sengu.models.base.files.errors import Mark
 from sengu.models.base.files.gaps import Gap, report_gap
 from sengu.models.base.files.servers import ROLE
 from sengu.models.base.files.shell.files import Text
 from sengu.models.base.files.sourced import MAX_HOSTS
+from sengu.models.base.files.values import is_enabled
 
 _CLUSTER_PARTS: Final = re.compile(f"router|proxy|keepalived|predixy|{MANAGERS.pattern}")
 """Names of proxies and failover managers."""
@@ -148,7 +150,8 @@ class _Service(ContainerPrograms):
         names = (*dict.fromkeys((name, *(word for word in others if word and "{" not in word))),)
         if (network := entry.text("network_mode")).startswith(("service:", "container:")):
             names = (network.partition(":")[2], *names)  # a sidecar
-        container = Container(entry, base, variables, image.files, directory, start)
+        mounts = [*_list_mounts(entry)]
+        container = Container(entry, base, variables, image.files, directory, start, mounts)
         super().__init__(container, names, project.lines)
 
     def _resolve_image(self, entry: Directive) -> Image:
@@ -190,8 +193,7 @@ class _Service(ContainerPrograms):
         for line in (*entry.each("configs"), *entry.each("secrets")):
             name = line.text("source") or line.value
             config = self.project.document.section(line.words[0], name)
-            default_directory = "/run/secrets" if line.words[0] == "secrets" else "/"
-            target = os.path.join(default_directory, line.text("target") or name)
+            target = _find_config_target(line)
             mounts.append((config.text("file") and f"./{config.text('file')}", target))
             if variable := config.last("environment") if line.words[0] == "configs" else None:
                 self._skipped.append(("a config that is read from a variable", variable.mark))
@@ -300,13 +302,45 @@ class _Service(ContainerPrograms):
     def standalone_configs(self) -> list[Config]:
         """Return the settings in the command and environment of a service outside any cluster."""
         others = [config for config in self.configs() if not config.program.store]
-        stores = [config for config in self.inline_configs if config.program.store]
+        stores = [
+            replace(config, role_reset=self._find_role_reset(config.program, config.root))
+            for config in self.inline_configs
+            if config.program.store
+        ]
         derived = [p for p in self.programs if p.store and any(p.in_container(self.container))]
         if derived and not stores:
             stores = [
                 replace(self._merge_settings(derived[0], Instance(self.container.mark)), hosts=())
             ]
         return [*stores, *others]
+
+
+def _find_config_target(line: Directive) -> str:
+    """Return the path in the container of an entry of ``configs`` or ``secrets``."""
+    default_directory = "/run/secrets" if line.words[0] == "secrets" else "/"
+    return os.path.join(default_directory, line.text("target") or line.text("source") or line.value)
+
+
+def _list_mounts(entry: Directive) -> Iterator[Mount]:
+    """Yield the file systems of a service. Configs and secrets are always read-only."""
+    if root := entry.last("read_only"):
+        yield Mount("/", root.mark, is_read_only=is_enabled(root))
+    for line in entry.each("tmpfs"):
+        yield Mount(posixpath.normpath(line.value.partition(":")[0]), line.mark)
+
+    for line in entry.each("volumes"):
+        if line.inside:
+            target = line.text("target")
+            is_read_only = is_enabled(line.last("read_only"))
+        else:
+            paths = [part for part in line.value.split(":") if part.startswith("/")]
+            target = "".join(paths[-1:])
+            is_read_only = "ro" in line.value.rpartition(":")[2].split(",")
+        if target:
+            yield Mount(posixpath.normpath(target), line.mark, is_read_only=is_read_only)
+
+    for line in (*entry.each("configs"), *entry.each("secrets")):
+        yield Mount(_find_config_target(line), line.mark, is_read_only=True)
 
 
 def _make_relative(path: str) -> str:

@@ -11,6 +11,7 @@ from sengu.models.base.files.directives import Directive
 from sengu.models.base.files.errors import Mark
 from sengu.models.base.files.programs import ConfiguredProgram
 from sengu.models.kubernetes.pods import PodSet
+from sengu.models.redis.role_reset import RoleReset
 
 TEMPLATE_NOTE: Final = "a template, so its variables are assumed; pass the rendered file"
 
@@ -75,6 +76,7 @@ class Config:
         instance: the declared process that reads the configuration; None if the configuration is
             not assigned to a host.
         scripts: the given files that have the name of a script that it runs.
+        role_reset: for a Redis server or its unit, why each start restores its initial role.
     """
 
     program: ConfiguredProgram
@@ -86,6 +88,7 @@ class Config:
     perhaps: Directive | None = None
     instance: Instance | None = None
     scripts: tuple[str, ...] = ()
+    role_reset: RoleReset | None = None
 
     @cached_property
     def is_complete(self) -> bool:

@@ -18,7 +18,11 @@ from sengu.models.assembly.configs.machines import Machines
 from sengu.models.assembly.configs.overlooked import OverlookedTimer
 from sengu.models.assembly.configs.placement import choose_platform, place_files
 from sengu.models.assembly.configs.programs import PROGRAMS, STORES, SYSTEMD
-from sengu.models.assembly.configs.units import apply_unit_options, find_started_program
+from sengu.models.assembly.configs.units import (
+    apply_role_resets,
+    apply_unit_options,
+    find_started_program,
+)
 from sengu.models.base.files.addresses import Address
 from sengu.models.base.files.directives import Directive
 from sengu.models.base.files.errors import Mark
@@ -117,7 +121,10 @@ class Deployment:
     def __post_init__(self) -> None:
         """Assign files to containers and pods."""
         configs = choose_platform(place_files(resolve_pods(self.configs)))
-        object.__setattr__(self, "configs", apply_unit_options(configs))
+        configs = apply_unit_options(configs)
+        if not self.is_design:  # its units state only the restart policy
+            configs = apply_role_resets(configs)
+        object.__setattr__(self, "configs", configs)
 
     @property
     def notes(self) -> list[str]:

@@ -18,7 +18,7 @@ from sengu.models.assembly.configs.processes import overlay_settings
 from sengu.models.base.files.directives import Directive
 from sengu.models.base.files.hosts import is_address, own_aliases
 from sengu.models.base.files.placeholders import is_placeholder
-from sengu.models.redis.config import master_line
+from sengu.models.redis.start_command import master_line
 
 _DEFAULT_STEMS: Final = ("compose", "docker-compose")
 
@@ -261,4 +261,5 @@ def _attach_file(config: Config, file: Config) -> Config:
         hosts=config.hosts,
         perhaps=None,
         instance=replace(config.instance, files=(file.name,)),
+        role_reset=config.role_reset,
     )

@@ -25,6 +25,7 @@ from sengu.models.base.files.programs import ConfiguredProgram
 from sengu.models.base.files.shell.files import Span, first_gap
 from sengu.models.base.files.shell.utilities import Command
 from sengu.models.redis.config import REDIS_FILES
+from sengu.models.redis.role_reset import RoleReset, find_container_reset
 from sengu.models.sentinel.config import SENTINEL_FILES
 
 TOOLS: Final = re.compile(
@@ -279,7 +280,11 @@ class ContainerPrograms:
             tuple(note for file in files for note in file.unread),
             self.names,
             instance=replace(instance, files=(*dict.fromkeys(sources),)),
+            role_reset=self._find_role_reset(program, root),
         )
+
+    def _find_role_reset(self, program: ConfiguredProgram, root: Directive) -> RoleReset | None:
+        return find_container_reset(self.container, root) if program is REDIS_FILES else None
 
 
 def overlay_settings(base: Directive, overlay: Directive) -> Directive:

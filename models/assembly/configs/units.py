@@ -11,8 +11,10 @@ from typing import Final
 from sengu.models.assembly.configs.config import Config
 from sengu.models.assembly.configs.paths import shared_path_depth
 from sengu.models.assembly.configs.programs import PROGRAMS, SYSTEMD
+from sengu.models.assembly.configs.unit_sandbox import unit_as_container
 from sengu.models.base.files.containers import Container, start_command
 from sengu.models.base.files.directives import Directive
+from sengu.models.redis.role_reset import find_role_reset
 
 _STARTED_AS: Final = {
     **{name: program.started_as[0] for program in PROGRAMS for name in program.started_as},
@@ -65,12 +67,7 @@ def apply_unit_options(configs: Sequence[Config]) -> list[Config]:
             "service", "execstart"
         ):
             continue
-        distances = {
-            index: shared_path_depth(config.name, unit.name)
-            for index, config in enumerate(configs)
-            if config.program.started_as[:1] == (name,) and config.hosts == unit.hosts
-        }
-        nearest = [index for index in distances if distances[index] == max(distances.values())]
+        nearest = _find_nearest_files(unit, name, configs)
         if name == "consul":  # the files in a directory belong to one agent
             nearest = [*{PurePath(configs[i].name).parent: i for i in reversed(nearest)}.values()]
         command = start_command(unit.root.section("service"), "execstart")
@@ -81,4 +78,26 @@ def apply_unit_options(configs: Sequence[Config]) -> list[Config]:
             lines = (line for options in read(container) for line in options.inside)
             inside = (*root.inside, *(line for line in lines if line not in root.inside))
             result[index] = replace(result[index], root=replace(root, inside=inside))
+    return result
+
+
+def _find_nearest_files(unit: Config, program: str, configs: Sequence[Config]) -> list[int]:
+    """Return the indices of the program's files that are nearest to its unit."""
+    depths = {
+        index: shared_path_depth(config.name, unit.name)
+        for index, config in enumerate(configs)
+        if config.program.started_as[:1] == (program,) and config.hosts == unit.hosts
+    }
+    return [index for index in depths if depths[index] == max(depths.values())]
+
+
+def apply_role_resets(configs: Sequence[Config]) -> list[Config]:
+    """Mark each unit that makes Redis forget its role, and the nearest files of that server."""
+    result = [*configs]
+    for position, unit in enumerate(configs):
+        if unit.program is not SYSTEMD or find_started_program(unit.root) != "redis-server":
+            continue
+        if reset := find_role_reset(unit_as_container(unit, configs)):
+            for index in (position, *_find_nearest_files(unit, "redis-server", configs)):
+                result[index] = replace(result[index], role_reset=reset)
     return result

@@ -2,17 +2,18 @@
 
 from __future__ import annotations
 
+import posixpath
 import re
 import shlex
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from functools import cached_property
-from typing import Final
+from typing import Final, NamedTuple
 
 from sengu.models.base.files.directives import Directive
 from sengu.models.base.files.errors import Mark
-from sengu.models.base.files.shell.files import Files, Span, Text, lines_at
-from sengu.models.base.files.shell.interpreter import Shell
+from sengu.models.base.files.shell.files import Files, Span, Text, is_below, lines_at
+from sengu.models.base.files.shell.interpreter import BlindWrite, Shell
 from sengu.models.base.files.shell.utilities import Command
 
 ENTRYPOINT: Final = "entrypoint"
@@ -20,6 +21,22 @@ ENTRYPOINT: Final = "entrypoint"
 
 _LAUNCHER: Final = re.compile(r".*(?:\.sh|entrypoint|wait.*|python[\d.]*|service|systemctl|ize)")
 """Wrapper commands, which start the program given in their arguments."""
+
+
+class Mount(NamedTuple):
+    """A file system in a container.
+
+    Attributes:
+        target: the directory or file at which it is mounted.
+        source: a name that is the same in all containers that share it.
+        is_temporary: whether its content is lost when the pod is replaced.
+    """
+
+    target: str
+    mark: Mark
+    source: str = ""
+    is_read_only: bool = False
+    is_temporary: bool = False
 
 
 @dataclass(frozen=True)
@@ -33,6 +50,8 @@ class Container:
         files: its file system: mounts, the files of its image, and files that its commands write.
         directory: its working directory.
         start: its entrypoint and command, if they differ from those in ``service``.
+        mounts: its file systems, as far as they are declared.
+        before: the other steps of each start, such as init containers.
     """
 
     service: Directive
@@ -41,6 +60,8 @@ class Container:
     files: Files = field(default_factory=Files)
     directory: str = "/"
     start: Sequence[Span] = ()
+    mounts: Sequence[Mount] = ()
+    before: Sequence[Container] = ()
 
     @property
     def mark(self) -> Mark:
@@ -54,13 +75,17 @@ class Container:
         return (*listed, *(line.words[0] for line in self.service.inside_of("extra_hosts")))
 
     @cached_property
+    def _shell(self) -> Shell:
+        values = {name: line.value for name, line in self.variables.items()}
+        return Shell(values, self.files, self.directory)
+
+    @cached_property
     def commands(self) -> list[Command]:
         """The commands that the container runs, including those in its scripts."""
         words = [*self.start] or start_command(self.service, "entrypoint", "command", "args")
         if words and words[0].text.startswith("-"):
             words.insert(0, Span(ENTRYPOINT, words[0].mark))
-        values = {name: line.value for name, line in self.variables.items()}
-        shell = Shell(values, self.files, self.directory)
+        shell = self._shell
         shell.call(words)
         if any(command.name == "supervisord" for command in shell.commands):
             paths = (path for path in self.files.paths() if "supervisor" in path)
@@ -82,6 +107,24 @@ class Container:
         """Return the container's in-memory files after its commands have been evaluated."""
         _ = self.commands
         return self.files.written
+
+    @property
+    def blind_writes(self) -> list[BlindWrite]:
+        """The writes that each start makes, whatever the file held before."""
+        _ = self.commands
+        return self._shell.blind_writes
+
+    def find_mount(self, path: str) -> Mount | None:
+        """Return the innermost mount that has this path; the later of two at one target."""
+        around = [mount for mount in self.mounts if is_below(path, mount.target)]
+        return max(reversed(around), key=lambda mount: len(mount.target), default=None)
+
+    def locate(self, path: str) -> str:
+        """Return a name of a file that is the same in all containers that share its volume."""
+        mount = self.find_mount(path)
+        if mount is None or not mount.source:
+            return path
+        return posixpath.normpath(f"{mount.source}/{path.removeprefix(mount.target)}")
 
     def find_commands(self, executable: str) -> Iterator[Command]:
         """Yield the commands whose executable matches a pattern."""

@@ -36,6 +36,7 @@ class Gap:
         is_minor: whether the result is conclusive despite the gap.
         hides_lines: whether the file that carries the gap may have further, unknown lines.
         value: the uncertain value, if the gap belongs to a variable.
+        is_condition: whether it is a condition of a script that is known only at run time.
     """
 
     guess: str
@@ -46,6 +47,7 @@ class Gap:
     is_minor: bool = False
     hides_lines: bool = False
     value: str = field(default="", compare=False)
+    is_condition: bool = False
 
 
 @dataclass

@@ -116,6 +116,19 @@ TRIALS: Final[Mapping[str, Trial]] = {
         },
         (Change("redis.conf", "appendonly no", "appendonly yes"),),
     ),
+    "restart-forgets-failover": Trial(
+        {
+            "sentinel.conf": SENTINEL_CONF,
+            "redis.conf": f"{REDIS}replica-announce-ip {B}\n",
+            "redis.service": "[Service]\nRestart=always\n"
+            f"ExecStart=/usr/bin/redis-server /etc/redis/redis.conf --replicaof {A} 6379\n",
+        },
+        (
+            Change("redis.service", f" --replicaof {A} 6379", "", in_words=True),
+            Change("redis.conf", "port", f"replicaof {A} 6379\nport", in_words=True),
+        ),
+        tried="forgotten-roles",
+    ),
     "sentinel-forgets-to-ping": Trial(
         {"sentinel.conf": SENTINEL_CONF.replace("known-replica", "known-slave")},
         (Change("sentinel.conf", "port", "port", in_words=True),),

@@ -45,7 +45,8 @@ from sengu.models.base.files.placeholders import is_placeholder
 from sengu.models.kubernetes.config import MANIFESTS
 from sengu.models.kubernetes.pods import NO_VOLUME, NODE, PodSet
 from sengu.models.patroni.config import PATRONI_FILES
-from sengu.models.redis.config import REDIS_FILES, master_line
+from sengu.models.redis.config import REDIS_FILES
+from sengu.models.redis.start_command import master_line
 from sengu.models.redis_cluster.config import CLUSTER_NODES
 from sengu.models.sentinel.config import SENTINEL_FILES
 

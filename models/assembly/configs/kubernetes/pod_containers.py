@@ -29,11 +29,12 @@ from sengu.models.assembly.configs.processes import (
     split_image,
 )
 from sengu.models.assembly.configs.text import read_text_or_empty
-from sengu.models.base.files.containers import Container
+from sengu.models.base.files.containers import Container, Mount
 from sengu.models.base.files.directives import Directive
 from sengu.models.base.files.errors import Mark
 from sengu.models.base.files.gaps import report_gap, unevaluated_gap
 from sengu.models.base.files.shell.files import Span, Text, lines_at
+from sengu.models.base.files.values import is_enabled
 from sengu.models.kubernetes.pods import get_labels
 from sengu.models.mysql.config import MYSQL_FILES
 from sengu.models.redis.config import REDIS_FILES
@@ -55,7 +56,8 @@ _IMPLIED: Final = (
 )
 """Settings implied by the bus port of Redis Cluster, and by Galera's port or name."""
 
-_POD_VOLUMES: Final = ("emptyDir", "ephemeral", "configMap", "secret", "projected", "downwardAPI")
+_READ_ONLY_VOLUMES: Final = ("configMap", "secret", "projected", "downwardAPI")
+_POD_VOLUMES: Final = ("emptyDir", "ephemeral", *_READ_ONLY_VOLUMES)
 """The kinds of volume that keep no data beyond the life of their pod."""
 
 _WEB_PORTS: Final = {"80", "443", "3000", "5000", "8000", "8080"}
@@ -184,6 +186,7 @@ class Workload:
         volumes = {
             line.text("name"): dict(self._read_volume(line)) for line in self.spec.each("volumes")
         }
+        init_containers: list[Container] = []
         for entry in (*self.spec.each("initContainers"), *self.spec.each("containers")):
             image = self._find_image(entry.text("image"))
             mounts = [
@@ -196,14 +199,35 @@ class Workload:
             ]
             for volume, inner, target in mounts:
                 image.files.written |= _move_files(volume, inner, target)
-            container = self._build_container(entry, image, pod)
+            container = self._build_container(entry, image, pod, tuple(init_containers))
+            if entry.words == ("initContainers",):
+                init_containers.append(container)
             processes = ContainerPrograms(container, (pod,), self._lines)
             written = container.written_files()
             for volume, inner, target in mounts:
                 volume.update(_move_files(written, target, inner))
             yield processes
 
-    def _build_container(self, entry: Directive, image: Image, pod: str) -> Container:
+    def _list_mounts(self, entry: Directive) -> Iterator[Mount]:
+        """Yield the file systems of a container. That of its image is new at each start."""
+        yield Mount("/", entry.mark, entry.text("name"), is_temporary=True)
+
+        volumes = {volume.text("name"): volume for volume in self.spec.each("volumes")}
+        for line in entry.each("volumeMounts"):
+            volume = volumes.get(line.text("name"))
+            kinds = {kind.words[0] for kind in volume.inside} if volume else set()
+            is_projected = not kinds.isdisjoint(_READ_ONLY_VOLUMES)
+            yield Mount(
+                target=posixpath.normpath(line.text("mountPath")),
+                mark=line.mark,
+                source=posixpath.join(line.text("name"), line.text("subPath")),
+                is_read_only=is_projected or is_enabled(line.last("readOnly")),
+                is_temporary=not kinds.isdisjoint(_POD_VOLUMES),
+            )
+
+    def _build_container(
+        self, entry: Directive, image: Image, pod: str, before: Sequence[Container]
+    ) -> Container:
         variables = {"HOSTNAME": _make_directive(entry, "HOSTNAME", pod)} | image.variables
         for source in entry.each("envFrom"):
             if (reference := source.last("configMapRef")) and not self._find_manifest(reference):
@@ -228,7 +252,8 @@ class Workload:
             start = [*image.entrypoint, *(arguments or image.command)]
         base = split_image(image.base or entry.text("image"))[0]
         directory = entry.text("workingDir") or image.directory
-        return Container(entry, base, variables, image.files, directory, start)
+        mounts = [*self._list_mounts(entry)]
+        return Container(entry, base, variables, image.files, directory, start, mounts, before)
 
     def _resolve_value_from(self, variable: Directive, pod: str) -> Directive:
         """Evaluate ``valueFrom``. A pod's name is used in place of its IP address."""

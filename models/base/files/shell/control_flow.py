@@ -14,6 +14,7 @@ import re
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from functools import cache, lru_cache, partial
+from itertools import pairwise
 from typing import TYPE_CHECKING, Final
 
 from sengu.models.base.files.errors import Mark
@@ -88,6 +89,7 @@ class ControlFlow:
         self.variables = {name: [value] for name, value in variables.items()}
         self.files = files
         self.directory: str = directory
+        self.inspected: set[str] = set()  # the files and directories that were read or tested
         self.expander: Expander = Expander(self.variables, self._substitute_command)
         self._functions: dict[str, tuple[Node, Text]] = {}
         self._script: Text = ()
@@ -274,7 +276,8 @@ class ControlFlow:
         if uses_tested_file(node_text(test), " ".join(map(node_text, body))):
             return None
         subject = "a condition that is known only at run time"
-        return unevaluated_gap(subject, self._node_mark(test), SCRIPT_REMEDY)
+        gap = unevaluated_gap(subject, self._node_mark(test), SCRIPT_REMEDY)
+        return replace(gap, is_condition=True)
 
     def _on_list(
         self, node: Node, last: Callable[[Node], bool | None] | None = None
@@ -455,6 +458,8 @@ class ControlFlow:
         return self._test([*operands(node)])
 
     def _test(self, words: Sequence[str]) -> bool | None:
+        tested = (path for flag, path in pairwise(words) if re.fullmatch("-[defrsw]", flag))
+        self.inspected.update(map(self.path, tested))
         return evaluate(words, lambda file: bool(self.files.get(self.path(file))), self.variables)
 
     def _expand_words(self, nodes: Sequence[Node]) -> list[Span]:

@@ -48,6 +48,11 @@ def taint_lines(lines: Text, gap: Gap | None) -> Text:
     )
 
 
+def is_below(path: str, directory: str) -> bool:
+    """Return whether an absolute path is this directory, or is inside it."""
+    return f"{path}/".startswith(f"{directory.rstrip('/')}/")
+
+
 def first_gap(spans: Iterable[Span]) -> Gap | None:
     """Return the first gap attached to any of these lines or words."""
     return next((span.mark.gap for span in spans if span.mark.gap), None)
@@ -75,7 +80,7 @@ class Files:
     def real_paths(self, path: str) -> Iterator[str]:
         """Yield the real files or directories that are mounted at a path, latest mount first."""
         for target, source in reversed(self.mounts):
-            if f"{path}/".startswith(f"{target.rstrip('/')}/"):
+            if is_below(path, target):
                 file = os.path.normpath(f"{source}/{path[len(target) :]}")
                 if os.path.exists(file):
                     yield file

@@ -9,12 +9,21 @@ import re
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import replace
 from itertools import takewhile
-from typing import TYPE_CHECKING, Final
+from typing import TYPE_CHECKING, Final, NamedTuple
 
+from sengu.models.base.files.errors import Mark
 from sengu.models.base.files.gaps import Gap, attach_gap
 from sengu.models.base.files.shell.control_flow import MAX_LINES, ControlFlow, Jump, node_text
 from sengu.models.base.files.shell.expansion import is_known
-from sengu.models.base.files.shell.files import Files, Span, Text, first_gap, lines_at, taint_lines
+from sengu.models.base.files.shell.files import (
+    Files,
+    Span,
+    Text,
+    first_gap,
+    is_below,
+    lines_at,
+    taint_lines,
+)
 from sengu.models.base.files.shell.utilities import UTILITIES, Command, unwrap
 
 if TYPE_CHECKING:
@@ -33,17 +42,28 @@ _READ_ONLY_COMMANDS: Final = re.compile(
 """Commands that leave the settings in a file unchanged. Any other may edit its operands."""
 
 
+class BlindWrite(NamedTuple):
+    """An unconditional write to a file that the script has neither read nor tested."""
+
+    path: str
+    mark: Mark
+    lines: Text
+    appends: bool
+
+
 class Shell(ControlFlow):
     """The state of a shell: its variables, its files, and the commands that it has started."""
 
     def __init__(self, variables: Mapping[str, str], files: Files, directory: str = "/") -> None:
         super().__init__(variables, files, directory)
         self.commands: list[Command] = []
+        self.blind_writes: list[BlindWrite] = []
         self._host = ""
         self._unknown_outputs: list[Gap] = []
 
     def read(self, files: Sequence[str], stdin: Text = ()) -> Text | None:
         """Return the lines of these files, or else standard input; None if all are missing."""
+        self.inspected.update(map(self.path, files))
         texts = [self.files.get(self.files.find(self.path(file))) for file in files]
         if files and all(text is None for text in texts):
             return None
@@ -53,6 +73,9 @@ class Shell(ControlFlow):
         """Write a file of the in-memory file system."""
         if (path := self.path(file)).startswith("/dev/"):
             return
+        if not (self.gap or any(is_below(path, other) for other in self.inspected)):
+            self.blind_writes.append(BlindWrite(path, self._mark, text, append))
+
         old_lines = self.files.get(path) or ()
         self._steps += len(text) // 10
         if append:

@@ -144,10 +144,15 @@ def _tee(shell: Shell, command: Command) -> Text:
 
 def _copy(shell: Shell, command: Command) -> Text:
     *sources, target = map(shell.path, command.operands or [""])
+    keeps_target = bool({"-n", "--no-clobber", "-u"} & {*command.arguments})
+    shell.inspected.update(sources)
+    if keeps_target:
+        shell.inspected.add(target)
+
     for source in sources:
         if (text := shell.files.get(shell.files.find(source))) is not None:
             text = taint_lines(text, None if shell.gap else command.mark.gap)
-            if {"-n", "--no-clobber", "-u"} & {*command.arguments} and shell.files.get(target):
+            if keeps_target and shell.files.get(target):
                 text = taint_lines(
                     text, shell.make_gap("cp onto an existing file", hides_lines=True)
                 )

@@ -1,0 +1,50 @@
+"""Read the command line of a Redis server or a Sentinel, and the role that its settings give it."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterable, Iterator
+from dataclasses import replace
+
+from sengu.models.base.files.containers import ENTRYPOINT, Container
+from sengu.models.base.files.directives import Directive
+from sengu.models.base.files.shell.files import Span
+from sengu.models.base.files.shell.utilities import Command
+
+
+def find_start_commands(container: Container, *, sentinel: bool = False) -> list[Command]:
+    """Return the commands by which a container starts Redis, or else Sentinel."""
+    commands = [*container.find_commands(r"(?:redis|valkey|keydb)-(?:server|sentinel)")]
+    if re.search("redis|valkey", container.image):
+        commands = commands or [*container.find_commands(rf"{ENTRYPOINT}|run\.sh")]
+    return [command for command in commands if _starts_sentinel(command) == sentinel]
+
+
+def _starts_sentinel(command: Command) -> bool:
+    return command.name.endswith("sentinel") or "--sentinel" in command.arguments
+
+
+def command_line_options(container: Container, *, sentinel: bool = False) -> Iterator[Directive]:
+    """Yield the options of the last Redis or Sentinel that a container starts."""
+    for command in find_start_commands(container, sentinel=sentinel)[-1:]:
+        yield Directive((), command.mark, flag_directives(command.spans[1:]))
+
+
+def flag_directives(spans: Iterable[Span]) -> tuple[Directive, ...]:
+    """Convert flags to the lines of a file.
+
+    Source: redis ``src/server.c``, ``main``: each ``--name`` begins a line.
+    """
+    lines: list[Directive] = []
+    for word, mark in spans:
+        if word.startswith("--"):
+            lines.append(Directive((word[2:].lower(),), mark))
+        elif lines:
+            lines[-1] = replace(lines[-1], words=(*lines[-1].words, *(word.split() or [""])))
+    return tuple(line for line in lines if line.words != ("sentinel",))
+
+
+def master_line(root: Directive) -> Directive | None:
+    """Return the line that makes this server a replica."""
+    line = root.last("replicaof") or root.last("slaveof")
+    return None if line and " ".join(line.words[1:]).lower() == "no one" else line
