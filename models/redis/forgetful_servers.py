@@ -2,9 +2,11 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from typing import TYPE_CHECKING, Final, NamedTuple
 
 from sengu.models.base.files.directives import Directive
+from sengu.models.base.files.errors import Mark
 from sengu.models.base.files.groups import Group
 from sengu.models.base.files.sourced import Sourced
 from sengu.models.redis.config import REDIS_FILES
@@ -75,6 +77,11 @@ def _list_unassigned_resets(inventory: Inventory, group: Group) -> list[RoleRese
     return [_get_reset(inventory, config) for config in configs]
 
 
+def find_main_cause(servers: Sequence[ForgetfulServer]) -> Mark:
+    """Return the line that resets the first replica, whose reset harms most; else the master's."""
+    return min(servers, key=lambda server: server.is_master).reset.mark
+
+
 def draft_forgets_role(draft: Draft, group: Group) -> dict[str, Sourced]:
     """Return the option ``forgets-role`` of a group, unless it has its default."""
     servers = find_forgetful_servers(draft, group)
@@ -91,5 +98,5 @@ def draft_forgets_role(draft: Draft, group: Group) -> dict[str, Sourced]:
 
     if 0 < len(replicas) < len(group.hosts) - 1:
         draft.guesses.append(f"that each replica forgets its role, not only {', '.join(replicas)}")
-    cause = Directive((), servers[-1].reset.mark)
+    cause = Directive((), find_main_cause(servers))
     return {"forgets-role": Sourced(value, draft.origin(cause))}

@@ -86,7 +86,9 @@ def find_role_reset(container: Container) -> RoleReset | None:
 
     command = commands[-1] if commands else None
     if command and (flag := _find_role_flag(command)):
-        return None if _is_conditional(flag.mark) else _describe_flag(flag)
+        # A condition that the whole command depends on does not choose the role.
+        is_optional = _is_conditional(flag.mark) and flag.mark.gap != command.mark.gap
+        return None if is_optional else _describe_flag(flag)
 
     runs_server = command is not None and command.name not in (ENTRYPOINT, "run.sh")
     if command and runs_server:

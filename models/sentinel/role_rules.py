@@ -6,7 +6,11 @@ from collections.abc import Iterator, Mapping, Sequence
 from typing import TYPE_CHECKING, Final
 
 from sengu.models.base.files.findings import Breach, rule
-from sengu.models.redis.forgetful_servers import ForgetfulServer, find_forgetful_servers
+from sengu.models.redis.forgetful_servers import (
+    ForgetfulServer,
+    find_forgetful_servers,
+    find_main_cause,
+)
 from sengu.models.redis.role_reset import Cause
 from sengu.models.sentinel.config import SENTINEL_FILES
 
@@ -51,10 +55,8 @@ def restart_forgets_failover(deployment: Deployment) -> Iterator[Breach]:
     for group in inventory.groups_of("redis"):
         servers = find_forgetful_servers(inventory, group)
         if servers and len(group.hosts) > 1 and ("sentinel", group.name) in inventory.groups:
-            first_replica = min(servers, key=lambda server: server.is_master)
-            yield Breach(
-                first_replica.reset.mark, _describe(servers), _INSTEAD, warnings=(_WARNING,)
-            )
+            mark = find_main_cause(servers)
+            yield Breach(mark, _describe(servers), _INSTEAD, warnings=(_WARNING,))
 
 
 def _describe(servers: Sequence[ForgetfulServer]) -> str:

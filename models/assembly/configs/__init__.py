@@ -20,6 +20,7 @@ scripts.py        set-up scripts: the files that they write and the containers t
 ansible/          Ansible: the files and commands that playbooks give each host
 kubernetes/       manifests, Helm charts and operators: the files that each pod would have
 units.py          the program that a systemd unit starts
+unit_sandbox.py   the command, hooks and read-only paths of a systemd service
 placement.py      matching of declared instances with unassigned files
 host_assignment.py  assigns programs to hosts, by ``--place`` or by directory
 deployment.py     all configurations that belong together

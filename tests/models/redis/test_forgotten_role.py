@@ -91,6 +91,7 @@ START = f"exec redis-server {FILE}"
         (mounting("./HOST/:/conf", command=f"redis-server {FILE} --{ROLE}"), "--replicaof"),
         (script(f"until redis-cli -h r1 ping; do sleep 1; done; redis-server --{ROLE}"), "--repl"),
         (script("redis-server --replicaof $(getent hosts r1) 6379"), "--replicaof"),
+        (script(f"redis-cli -h r1 ping && redis-server --{ROLE}"), "--replicaof"),
         (READ_ONLY, f"{FILE} is read-only"),
         (mounting(f"./HOST/redis.conf:{FILE}:z,ro"), "read-only"),
         (mounting({"source": "./HOST/", "target": "/conf", "read_only": True}), "read-only"),
@@ -122,6 +123,7 @@ START = f"exec redis-server {FILE}"
             script(f"if [ -e /conf/promoted ]; then redis-server; else redis-server --{ROLE}; fi"),
             "",
         ),
+        (script(f"[ -e /conf/promoted ] || R='--{ROLE}'; redis-server $R"), ""),
         (bitnami("replica", "REDIS_SENTINEL_HOST=s1"), ""),
     ],
 )
@@ -154,6 +156,16 @@ def test_old_releases_rewrite_a_mounted_file(tmp_path: Path, tag: str, forgets: 
     files = compose(SINGLE_FILE)
     files["compose.yaml"] = files["compose.yaml"].replace("7.2", tag)
     assert bool(find(write(tmp_path, files))) == forgets
+
+
+def test_each_host_may_have_a_compose_file(tmp_path: Path) -> None:
+    """If this fails, the flags are overlooked if each machine runs one Redis container."""
+    files = {"sentinel.conf": "sentinel monitor cache 192.0.2.1 6379 2\n"}
+    for number in (1, 2, 3):
+        role = "--replicaof 192.0.2.1 6379" if number > 1 else ""
+        server = {"image": "redis:7.2", "command": f"redis-server --bind 192.0.2.{number} {role}"}
+        files[f"db{number}/compose.yaml"] = json.dumps({"services": {"redis": server}})
+    assert_read_as(write(tmp_path, files), "all", "--replicaof")
 
 
 def test_without_sentinels_there_is_no_failover_to_forget(tmp_path: Path) -> None:
