@@ -41,7 +41,9 @@ def splice_value(text: str, value: dict[str, Any]) -> str:
 
     editor = _Editor(Source(body, padding))
     editor.edit_root(value)
-    edited = editor.apply().removesuffix(padding)
+    edited = editor.apply()
+    if padding:
+        edited = edited.removesuffix("\n").removesuffix("\r")
     return text.removesuffix(body) + edited
 
 
@@ -331,7 +333,11 @@ class _Editor:
     def _replace_lines(self, item: Item, lines: Iterable[str]) -> None:
         start = self._source.find_line_start(item.start)
         end = self._source.find_next_line(item.end)
-        self._splices.append(_Splice(start, end, "".join(line + self._newline for line in lines)))
+        # A line that is written again keeps its own line break, in a file that mixes them.
+        old_lines = self._source.text[start:end].splitlines(keepends=True)
+        unchanged = {line.rstrip("\r\n"): line for line in old_lines}
+        text = "".join(unchanged.get(line, line + self._newline) for line in lines)
+        self._splices.append(_Splice(start, end, text))
 
     def _insert_lines(self, position: int, sibling: Item, texts: Iterable[str]) -> None:
         indentation = " " * self._source.get_column(sibling.start)

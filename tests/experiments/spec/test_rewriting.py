@@ -92,6 +92,11 @@ CASES = {
         ["applications.web.stores.shop.read-timeout=2s"],
         {"- shop ": "shop: {read-timeout: 2s} "},
     ),
+    "line breaks may be mixed": (
+        SHOP.replace("stores:\n", "stores:\r\n"),
+        ["applications.web.stores.shop.read-timeout=2s"],
+        {"- shop ": "shop: {read-timeout: 2s} "},
+    ),
     "only the entry with other names is replaced": (
         SHOP,
         ["applications.web.instances={web1: a, web-new: b}"],
