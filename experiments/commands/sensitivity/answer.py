@@ -25,7 +25,7 @@ from sengu.experiments.api.progress import Notes
 from sengu.experiments.api.studies import simulate_study
 from sengu.experiments.commands.run.answer import Results
 from sengu.experiments.results.formatting import short_number
-from sengu.experiments.results.metrics import canonical_spelling
+from sengu.experiments.results.metrics import DOWNTIME, Metric, canonical_spelling
 from sengu.experiments.results.number_table import (
     ROUGH_NOTE,
     difference_cell,
@@ -56,6 +56,7 @@ if TYPE_CHECKING:
     from rich.table import Table
 
     from sengu.experiments.figures.picture import Picture
+    from sengu.experiments.results.summary import DesignSummary
     from sengu.experiments.study.analysis.one_at_a_time import Effect
 
 ONE_AT_A_TIME: Final = "one-at-a-time"
@@ -75,18 +76,20 @@ class Sensitivity(Answer):
         title: the metric and the method.
     """
 
-    def __init__(self, frame: pd.DataFrame, table: Table, results: Results) -> None:
+    def __init__(
+        self, frame: pd.DataFrame, table: Table, results: Results, metric: Metric | None = None
+    ) -> None:
         self.frame = frame
         self.results = results
         self.title = str(table.title)
         self.ending = results.ending
         self._table = table
+        self._metric = metric
 
     def parts(self) -> Iterable[Table | str]:
-        # Rare causes are reported only for downtime.
         result = self.results._stored
-        designs = result.estimates.summaries if self.title.startswith("downtime") else []
-        warnings = dict.fromkeys(f"{design.too_few}.\n" for design in designs if design.too_few)
+        notes = map(self._describe_rare_causes, result.estimates.summaries)
+        warnings = dict.fromkeys(f"{note}.\n" for note in notes if note)
         return [
             *warnings,
             self._table,
@@ -94,6 +97,13 @@ class Sensitivity(Answer):
             *result.describe_methods(),
             *format_notes(self.results.notes),
         ]
+
+    def _describe_rare_causes(self, summary: DesignSummary) -> str:
+        if self._metric == DOWNTIME:
+            return summary.too_few
+        if self._metric and summary.is_undersampled(self._metric.number):
+            return summary.too_few_for_stores
+        return ""
 
     def json(self) -> object:
         """Return the title, and one row per setting."""
@@ -155,7 +165,7 @@ def analyse_sensitivity(
         if result.stored_years is not None:
             save_effects(frame, result.stored_years.directory)
         table = build_effects_table(estimates, metric)
-        return Sensitivity(frame, table, results)
+        return Sensitivity(frame, table, results, MEASURES[metric])
     measure = MEASURES[metric]
     values, errors = np.array(
         [result.estimates.mean_with_error(s.point, measure) for s in result.estimates.summaries]
@@ -173,7 +183,7 @@ def analyse_sensitivity(
         f" noise is at most {100 * min(indices.noise_share, 1.0):.0f} % of the variance"
     )
     return Sensitivity(
-        indices.table, build_indices_table(indices.table, title), Results(result, notes)
+        indices.table, build_indices_table(indices.table, title), Results(result, notes), measure
     )
 
 

@@ -149,3 +149,16 @@ def test_an_estimate_that_falls_back_to_whole_years_is_marked() -> None:
 
     assert year.fallback
     assert read_year(year).estimates[SPLIT_BRAIN].endswith("(too few years)")
+
+
+@pytest.mark.parametrize(
+    ("metric", "harms"), [("downtime", "the downtime"), ("split-brain", "split brain")]
+)
+def test_a_sensitivity_warns_about_its_own_metric(metric: str, harms: str) -> None:
+    """If this fails, the effects on split brain would look exact without the rare isolation."""
+    profile = {"faults": {"flap": FLAP, "isolation": ISOLATION}}
+    vary = {"sentinel.shop.down-after-milliseconds": ["5s", "40s"]}
+
+    effects = sengu.sensitivity(TRIO, profile, vary=vary, metric=metric, years=2, workers=1)
+
+    assert f"2 years are too few to estimate {harms}" in str(effects)
