@@ -14,7 +14,7 @@ from sengu.experiments.figures.labels import (
     set_footnote,
     set_heading,
 )
-from sengu.experiments.figures.panels import split_into_panels
+from sengu.experiments.figures.panels import list_panels, split_into_panels
 from sengu.experiments.figures.picture import NotDrawable
 from sengu.experiments.figures.point_labels import LabelPlacer
 from sengu.experiments.figures.size import em
@@ -116,15 +116,13 @@ def plot_curve(
             curve.artist.set_label(label)
         set_heading(ax, text.title, text.subtitle)
         footnote = _compose_footnote(record, panels, metrics, text)
-        if line_labels and not (is_direct and _has_room(panels, curves, line_labels)):
-            add_legend_below(ax, [curve.artist for curve in curves[0]])
-            line_labels = []
         set_footnote(ax, footnote)
 
-        for panel, metric, drawn in zip(panels, metrics, curves, strict=True):
-            placer = LabelPlacer(panel)
-            if line_labels:
-                placer.label_lines([curve.artist for curve in drawn], line_labels)
+        placers = [LabelPlacer(panel) for panel in panels]
+        if line_labels and not (is_direct and _label_directly(placers, curves, line_labels)):
+            _insert_legend(ax, curves[0], footnote)
+            placers = [LabelPlacer(panel) for panel in panels]
+        for placer, metric, drawn in zip(placers, metrics, curves, strict=True):
             _label_points(placer, drawn, record.format_of(metric), text, ticks, x_parameter)
     return ax
 
@@ -301,14 +299,24 @@ def _require_one_each(labels: Sequence[str], replaced: Sequence[str], kind: str)
     return labels
 
 
-def _has_room(
-    panels: Sequence[Axes], curves: Sequence[Sequence[_Curve]], labels: Sequence[str]
+def _label_directly(
+    placers: Sequence[LabelPlacer], curves: Sequence[Sequence[_Curve]], labels: Sequence[str]
 ) -> bool:
-    """Return whether some panel can label all its lines, even after a footnote has shrunk it."""
-    return any(
-        LabelPlacer(panel).can_label_lines([curve.artist for curve in drawn], labels)
-        for panel, drawn in zip(panels, curves, strict=True)
-    )
+    """Label the lines in each panel that has room; return whether any has."""
+    placed = [
+        placer.label_lines([curve.artist for curve in drawn], labels)
+        for placer, drawn in zip(placers, curves, strict=True)
+    ]
+    return any(placed)
+
+
+def _insert_legend(ax: Axes, curves: Sequence[_Curve], footnote: str) -> None:
+    """Put a legend between the panels and the footnote."""
+    for panel in list_panels(ax):
+        for note in [text for text in panel.texts if text.get_gid() == "notes"]:
+            note.remove()
+    add_legend_below(ax, [curve.artist for curve in curves])
+    set_footnote(ax, footnote)
 
 
 def _label_points(

@@ -64,7 +64,8 @@ def name_swept(document: Mapping[str, Any], keys: Iterable[str]) -> dict[str, st
 def list_subjects(name: str, old: str, new: str) -> list[str]:
     """Return ever shorter ways to name a setting's new value, as the subject of a sentence."""
     if not new[:1].isdigit():
-        return [f"Setting {as_noun(name)} to {new}"]
+        noun = name.partition(" of ")[0]
+        return [f"Setting {as_noun(name)} to {new}", capitalise_first(f"{as_noun(noun)} “{new}”")]
     if name == _PHRASES["swaps.every"]:
         return [f"Switching every {new}"]
 

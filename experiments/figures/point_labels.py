@@ -49,9 +49,6 @@ _LINE_DISTANCES_EMS: Final = (1.6, 2.2, 3.0, 3.8)
 _OVERHANG_EMS: Final = 0.9
 """How far a label may reach into the margin on the right of its panel."""
 
-_SPARE_EMS: Final = 0.4
-"""The room that `can_label_lines` requires around a label, since the panel may still shrink."""
-
 
 class LabelPlacer:
     """The occupied places of a panel. Create it after the layout is final."""
@@ -88,35 +85,23 @@ class LabelPlacer:
                 return
             label.remove()
 
-    def label_lines(self, lines: Sequence[Line2D], texts: Sequence[str]) -> None:
-        """Write a label at each line, if there is room for all of them."""
-        self._place_line_labels(lines, texts, spare_px=0.0)
-
-    def can_label_lines(self, lines: Sequence[Line2D], texts: Sequence[str]) -> bool:
-        """Return whether `label_lines` has room to spare. Nothing is drawn."""
-        labels = self._place_line_labels(lines, texts, spare_px=_SPARE_EMS * self._em_px)
-        self._remove(labels)
-        return bool(labels)
-
-    def _place_line_labels(
-        self, lines: Sequence[Line2D], texts: Sequence[str], spare_px: float
-    ) -> list[Annotation]:
+    def label_lines(self, lines: Sequence[Line2D], texts: Sequence[str]) -> bool:
+        """Write a label at each line if there is room for all of them; return whether there is."""
         labels: list[Annotation] = []
         for line, text in zip(lines, texts, strict=True):
             wrapped = "\n".join(wrap_text(text, 0.8 * self._ax.bbox.width, self._ax, SMALL))
-            label = self._place_line_label(line, wrapped, spare_px)
+            label = self._place_line_label(line, wrapped)
             if label is None:
                 self._remove(labels)
-                return []
+                return False
             labels.append(label)
-        return labels
+        return True
 
-    def _place_line_label(self, line: Line2D, text: str, spare_px: float) -> Annotation | None:
+    def _place_line_label(self, line: Line2D, text: str) -> Annotation | None:
         for index, side in self._list_line_places(line):
             label = self._annotate(line, index, text, side, size="small")
             box = label.get_window_extent()
-            padded = box.expanded(1, 1 + 2 * spare_px / box.height)
-            if self._is_free(padded, may_cross=False) and self._is_nearest(line, index, box):
+            if self._is_free(box, may_cross=False) and self._is_nearest(line, index, box):
                 self._taken.append(box)
                 return label
             label.remove()

@@ -13,6 +13,7 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 
 from sengu.experiments.figures.labels import TITLE_COLUMNS
 from sengu.experiments.figures.parameter_names import as_noun, list_subjects
+from sengu.experiments.results.amounts import AmountFormat
 from sengu.experiments.results.formatting import short_number
 from sengu.experiments.results.metrics import DOWNTIME, SPLIT_BRAIN_RISK, Metric
 from sengu.experiments.results.wrapping import count_columns
@@ -134,21 +135,27 @@ def _list_predicates(claim: _Claim) -> Iterator[str]:
     higher = _rank([shift for shift in pair.clear if shift.direction == "higher"])
 
     if pair.loses_failover and FAILOVER_OUTAGE in pair.shifts:
-        gain = f"cuts {name_briefly(lower[0].metric)}, but " if lower else ""
+        gain = f"cuts {_name(lower[0].metric)}, but " if lower else ""
         yield f"{gain}stops automatic failover"
         yield f"{gain}stops failover"
         return
     if lower and higher:
-        yield f"cuts {name_briefly(lower[0].metric)}, but raises {name_briefly(higher[0].metric)}"
+        yield f"cuts {_name(lower[0].metric)}, but raises {_name(higher[0].metric)}"
         return
 
     verb = "cuts" if lower else "raises"
     main, *others = lower or higher
     if others:
-        yield f"{verb} {name_briefly(main.metric)} and {name_briefly(others[0].metric)}"
+        yield f"{verb} {_name(main.metric)} and {_name(others[0].metric)}"
     if len(claim.pairs) == 1 and (ratio := _describe_ratio(pair, main.metric)):
-        yield f"{verb} {name_briefly(main.metric)} {ratio}"
-    yield f"{verb} {name_briefly(main.metric)}"
+        yield f"{verb} {_name(main.metric)} {ratio}"
+    yield f"{verb} {_name(main.metric)}"
+
+
+def _name(metric: Metric) -> str:
+    """Name a metric within a sentence."""
+    article = "the " if metric.name.startswith("the ") else ""
+    return article + name_briefly(metric)
 
 
 def _rank(shifts: Sequence[Shift]) -> list[Shift]:
@@ -157,15 +164,17 @@ def _rank(shifts: Sequence[Shift]) -> list[Shift]:
 
 
 def _describe_ratio(pair: Pair, metric: Metric) -> str:
-    """Describe a relative change: ``6-fold``, ``by 40 %``; empty if that would mislead."""
+    """Describe a change: ``6-fold``, ``by 40 %``, ``to 3 %``; empty if that would mislead."""
     before = pair.start.estimates[metric]
     after = pair.end.estimates[metric]
     low, high = sorted((before.estimate, after.estimate))
 
-    # A percentage of a percentage would be ambiguous.
-    is_share = metric.total == SPLIT_BRAIN_RISK or "%" in metric.unit
-    if is_share or high > _MAX_FACTOR * low or not (before.has_mean and after.has_mean):
+    if high > _MAX_FACTOR * low or not (before.has_mean and after.has_mean):
         return ""
+
+    amounts = AmountFormat.fit(metric, [high])
+    if amounts.unit == "%":  # A percentage of a percentage would be ambiguous.
+        return f"to {amounts.round(after.estimate)}"
     if after.estimate >= 2 * before.estimate:
         return f"{short_number(high / low)}-fold"
     return f"by {round(100 * (high - low) / before.estimate)} %"

@@ -7,7 +7,7 @@ from math import ceil
 from typing import TYPE_CHECKING, Final
 
 from sengu.experiments.results.metrics import DOWNTIME, Metric
-from sengu.experiments.spec.phrases import join_first, join_words
+from sengu.experiments.spec.phrases import join_first, join_words, lowercase_first
 from sengu.experiments.study.analysis.materiality import MANY_WRITES
 from sengu.experiments.study.analysis.sweep_metrics import FAILOVER_LIMIT, name_briefly
 from sengu.experiments.study.analysis.sweep_record import FOUR_HARMS, bound_share, is_failover_lost
@@ -267,9 +267,9 @@ def _describe_dependence(record: SweepRecord, line: Line, other: Line) -> str:
     differing = {
         name: value for name, value in other.conditions.items() if value != line.conditions[name]
     }
-    if other.is_tied:
-        return f"With {format_values(differing)}, all values of {line.parameter} are tied."
     best = _state_best(record, other, is_detailed=False)
+    if other.is_tied:
+        best = lowercase_first(best)
     return f"With {format_values(differing)} instead, {best}."
 
 

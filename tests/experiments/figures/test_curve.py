@@ -22,6 +22,7 @@ CASES = {
     "eight values": ([f"x={x}" for x in EIGHT], [50, 30, 22, 20, 21, 24, 40, 106], [0.3] * 8),
     "thirty values": ([f"x={x}" for x in range(1, 31)], [*range(10, 40)], [0.1] * 30),
     "two settings": (GRID, [40, 22, 38, 21, 27, 27], [0.26, 0.26, 0.25, 0.25, 0, 0]),
+    "close lines": (GRID[2:], [99, 110, 63, 73], [0.996, 0.996, 0.59, 0.56]),
     "five lines": ([f"x={x}, y={y}" for x in "12" for y in range(5)], [*range(5, 15)], [0] * 10),
     "no effect": (["x=1", "x=2", "x=3"], [20, 20, 20], [0.1, 0.1, 0.1]),
     "nothing seen": (["x=1", "x=2"], [0, 0], [0, 0]),
@@ -81,6 +82,13 @@ def test_separate_lines_are_labelled_directly_and_many_get_a_legend():
     assert two.axes[0].get_legend() is None
     assert {"check interval: 5s", "check interval: 30s (current)"} <= set(read_texts(two))
     assert len(draw("five lines").axes[0].get_legend().get_texts()) == 5
+
+
+@pytest.mark.parametrize("size", SIZES)
+def test_lines_are_named_even_if_they_are_close(size):
+    """Two lines would have neither a label nor a legend."""
+    texts = set(read_texts(draw("close lines", size)))
+    assert {"check interval: 5s", "check interval: 30s (current)"} <= texts
 
 
 def test_a_point_without_a_failover_is_labelled_if_its_tick_cannot_be():
