@@ -18,7 +18,7 @@ if TYPE_CHECKING:
     from sengu.models.assembly.design.design import DesignSpec
 
 
-UNTIL_MOVED: Final = "until a Sentinel is moved"
+UNTIL_MOVED: Final = "until a Sentinel moves"
 """How long a temporary placement lasts."""
 
 

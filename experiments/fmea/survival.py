@@ -157,7 +157,7 @@ def _name_losses(design: DesignSpec, fatal: FatalLosses, flaws: Sequence[Finding
     for condition, targets in by_condition.items():
         names = name_targets([each for each in targets if each not in temporary])
         if passing := name_targets([each for each in targets if each in temporary]):
-            names.append(f"{join_words(passing, 'or')} ({UNTIL_MOVED})")
+            names.insert(0, f"{join_words(passing, 'or')} ({UNTIL_MOVED})")
         if names:
             clauses.append(_list_some(names, 2 * MAX_NAMED, "others") + condition)
     return ", or of ".join(clauses)

@@ -109,7 +109,7 @@ class FailoverMonitors(ManagerOf[MySqlStore]):
             return NO_CAUSE
         return Cause(
             "its query to an unresponsive host blocks until TCP times out",
-            brief="mysqlfailover waits for a TCP timeout",
+            brief="waiting for a TCP timeout",
         )
 
     @property

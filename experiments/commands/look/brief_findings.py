@@ -64,17 +64,15 @@ def _describe_annual_harm(finding: Finding) -> str:
     if finding.reason and finding.placement.moves:
         share += f", for example{finding.placement.condition}"
     if loss:
-        return f"{share}. After the loss of {_name_lost(loss)}, {_describe_outcome(loss)}"
+        return (
+            f"{share}. If {loss.fault.sort} {loss.fault.target} is lost, {_describe_outcome(loss)}"
+        )
     return share
 
 
 def _name_other_faults(finding: Finding) -> str:
     names = [*finding.other_faults]
     return join_words(names) if len(names) <= _MAX_FAULTS else join_first(names, _MAX_FAULTS - 1)
-
-
-def _name_lost(loss: Finding) -> str:
-    return f"{loss.fault.sort} {loss.fault.target}"
 
 
 def _describe_outcome(loss: Finding) -> str:

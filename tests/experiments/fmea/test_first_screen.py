@@ -92,7 +92,7 @@ def test_a_fatal_loss_joins_the_finding_that_has_its_cause():
     loss = find_worst_loss(TICKETS.spec, HOST_CRASHES, weaknesses, []).finding
     ranked = rank_findings(weaknesses, [rate("kill mysql@db-a", "split brain", 900)], loss)
     assert [finding.harm for finding in ranked].count("split brain") == 1
-    assert "After the loss of host db-a, two masters run until an operator acts." in show(ranked)
+    assert "If host db-a is lost, two masters run until an operator acts." in show(ranked)
     assert ranked[0].details[-1][0] == "Not survived"
 
 
@@ -117,7 +117,7 @@ def test_only_a_slow_failover_has_its_cause_and_a_colour():
     design = Design.of(TICKETS, ["mysqlfailover.monitor.host=db-c"])
     verdict = design_verdict(design.spec, survey(design, "down db-a", "down cache-a"), [])
     assert re.fullmatch(
-        r"A failover typically takes \d+ min from db-a \(mysqlfailover waits for a TCP timeout\) "
+        r"A failover typically takes \d+ min from db-a \(waiting for a TCP timeout\) "
         r"and \d+ s from cache-a\.",
         verdict.failover,
     )
@@ -126,7 +126,7 @@ def test_only_a_slow_failover_has_its_cause_and_a_colour():
         for label, outage, *_ in build_verdict_rows(verdict.table)
     }
     assert cells == {
-        "host db-a (orders) dies": ("down", "slow: mysqlfailover waits for a TCP timeout"),
+        "host db-a (orders) dies": ("down", "slow: waiting for a TCP timeout"),
         "host cache-a (sessions) dies": ("", ""),
     }
 

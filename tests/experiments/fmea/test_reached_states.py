@@ -59,9 +59,9 @@ def test_a_weakness_until_the_move_is_temporary(reset):
     """A loss would be called fatal for good, although an operator cures that in an hour."""
     design = Design.of(MOVED, [f"operator.move-sentinels.reset={reset}"])
     analysis = analyse_losses(design)
-    assert "loss of b (until a Sentinel is moved) while b is master." in analysis.verdict.text
+    assert "loss of b (until a Sentinel moves) while b is master." in analysis.verdict.text
     (finding,) = (each for each in analysis.findings if "Sentinels is left" in each.cause)
-    assert finding.when.startswith("After a failover to b and until a Sentinel is moved, when ")
+    assert finding.when.startswith("After a failover to b and until a Sentinel moves, when ")
     assert check_negations(analysis, design)
 
 
