@@ -95,7 +95,7 @@ def _select_more(amounts: Mapping[str, float], named: Sequence[str]) -> list[str
 def _sum_by_cause(year: YearlyTotal | DesignSummary, harm: str) -> dict[str, float]:
     if isinstance(year, DesignSummary):
         metric = next(metric for metric in HARM if HARM_OF[metric] == harm)
-        parts = year.by_cause(metric.number).items()
+        parts = year.by_origin(metric.number).items()
         return {cause: metric.scale * part.estimate for cause, part in parts if part.estimate}
     return {cause: part.estimate for cause, part in year.intervals_by_cause(harm).items()}
 

@@ -21,7 +21,7 @@ from sengu.experiments.results.sample import (
     Causes,
     Sample,
 )
-from sengu.experiments.results.schema import AFTERMATH, CLASS_COLUMNS
+from sengu.experiments.results.schema import CLASS_COLUMNS
 from sengu.experiments.results.statistics.clustering import widen_for_clustering
 from sengu.experiments.results.statistics.interval import Interval
 from sengu.experiments.results.statistics.quantiles import quantile
@@ -265,15 +265,10 @@ def harm_by_cause(sample: Sample) -> HarmByCause:
 
 
 def _estimate_by_cause(sample: Sample, causes: Causes) -> HarmByCause:
-    # A cause that the tables have stays a key, even if all its harm belongs to earlier faults.
-    harmless = {}
-    if AFTERMATH in sample.causes["downtime_s"]:
-        harmless[AFTERMATH] = np.zeros(sample.runs)
-
     return {
         f"{column}_per_year": {
             cause: sample.estimate_run_mean(attributed / sample.years)
-            for cause, attributed in sorted((harmless | causes[column]).items())
+            for cause, attributed in sorted(causes[column].items())
         }
         for column in ATTRIBUTED_COLUMNS
     }

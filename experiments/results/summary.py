@@ -2,9 +2,10 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass, field
+from collections.abc import Iterator, Mapping
+from dataclasses import dataclass, field, replace
 from pathlib import Path
-from typing import Final
+from typing import Any, Final
 
 from sengu.experiments.results.aftermath import iter_attributed_points
 from sengu.experiments.results.estimates import (
@@ -20,13 +21,16 @@ from sengu.experiments.results.estimates import (
 from sengu.experiments.results.formatting import format_seconds
 from sengu.experiments.results.metrics import (
     DOWNTIME,
+    HARM,
     LONG_SPLIT_BRAIN_S,
     SPLIT_BRAIN,
     SPLIT_BRAIN_RISK,
     WRITES_LOST,
 )
 from sengu.experiments.results.named_values import NamedValues
+from sengu.experiments.results.parquet import iter_points
 from sengu.experiments.results.sample import NEEDED, Sample, read_sample
+from sengu.experiments.results.schema import AFTERMATH
 from sengu.experiments.results.statistics.interval import INCIDENT, Interval
 from sengu.experiments.results.statistics.unknown_rates import RateUncertainty
 from sengu.experiments.results.wording import METRICS, risk_label
@@ -78,6 +82,9 @@ class DesignSummary:
         long_split_brain_s: the threshold of `p_long_split_brain`, in seconds.
         paired_excess: for a mean from incident mode, its paired difference from the best design;
             the key is the mean's name and that design.
+        harm_by_origin: downtime, split brain and lost writes by cause, where a late effect counts
+            for the fault before it. The fields by cause have it as ``aftermath``, like the stored
+            tables. Empty if there is no late effect.
     """
 
     design: str
@@ -100,6 +107,7 @@ class DesignSummary:
     long_split_brain_s: float = LONG_SPLIT_BRAIN_S
     paired_excess: dict[tuple[str, str], Interval] = field(default_factory=dict)
     too_few_for_stores: str = ""
+    harm_by_origin: dict[str, dict[str, Interval]] = field(default_factory=dict)
 
     def __post_init__(self) -> None:
         object.__setattr__(self, "numbers", NamedValues(self.numbers))
@@ -128,6 +136,10 @@ class DesignSummary:
         if name == "downtime_minutes_per_year":
             return self.downtime_minutes_by_cause
         return self.harm_by_cause.get(name, {})
+
+    def by_origin(self, name: str) -> dict[str, Interval]:
+        """Return `by_cause` as it is printed, with each late effect under the fault before it."""
+        return self.harm_by_origin.get(name) or self.by_cause(name)
 
     def estimate(self, name: str) -> Interval | None:
         """Return a metric with its confidence interval, or None if it is not available."""
@@ -216,8 +228,30 @@ def summarise_stored(
     A million years have a million runs and many more incidents, so tables are streamed by row group
     and incident rows are not retained.
     """
-    summaries = []
-    for point, rows in iter_attributed_points(directory, NEEDED):
-        sample = read_sample(rows["runs"], rows["incidents"], rows["causes"], stores=rows["stores"])
-        summaries.append(summarise_sample(*point, sample, long_split_brain_s))
-    return summaries
+    summaries = [
+        summarise_sample(*point, _read_point(rows), long_split_brain_s)
+        for point, rows in iter_points(directory, NEEDED)
+    ]
+    if not any(map(_has_late_effects, summaries)):
+        return summaries
+
+    attributed = iter_attributed_points(directory, NEEDED)
+    return [
+        replace(summary, harm_by_origin=_estimate_by_origin(_read_point(rows)))
+        for summary, (_, rows) in zip(summaries, attributed, strict=True)
+    ]
+
+
+def _has_late_effects(summary: DesignSummary) -> bool:
+    return any(AFTERMATH in summary.by_cause(metric.number) for metric in HARM)
+
+
+def _read_point(rows: Mapping[str, Iterator[Any]]) -> Sample:
+    return read_sample(rows["runs"], rows["incidents"], rows["causes"], stores=rows["stores"])
+
+
+def _estimate_by_origin(sample: Sample) -> dict[str, dict[str, Interval]]:
+    if not sample.runs:
+        return {}
+    downtime = estimate_minutes_by_cause(sample, DOWNTIME.column)
+    return {DOWNTIME.number: downtime, **harm_by_cause(sample)}

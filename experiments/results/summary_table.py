@@ -115,7 +115,7 @@ def incident_mode_note(summaries: Sequence[DesignSummary]) -> str:
 
 def _intervals(summary: DesignSummary) -> Iterator[Interval]:
     yield from summary.numbers.values()
-    yield from summary.unserved_minutes_by_cause.values()
+    yield from summary.by_origin(DOWNTIME.number).values()
     yield from summary.seconds_by_class.values()
 
 
@@ -131,11 +131,12 @@ def _table_rows(summaries: Sequence[DesignSummary]) -> Iterator[list[str]]:
         yield [strip_time_unit(labelled.label_of(name)), *_list_cells(summaries, name, values)]
         for store, store_values in metric_by_store(summaries, name):
             yield [f"  of {store}", *_list_cells(summaries, name, store_values)]
-    causes = list(dict.fromkeys(c for s in summaries for c in s.unserved_minutes_by_cause))
+    by_cause = [summary.by_origin(DOWNTIME.number) for summary in summaries]
+    causes = list(dict.fromkeys(cause for parts in by_cause for cause in parts))
     if causes:
         yield ["downtime a year by cause", *("" for _ in summaries)]
     for cause in causes:
-        means = (summary.unserved_minutes_by_cause.get(cause) for summary in summaries)
+        means = (parts.get(cause) for parts in by_cause)
         cells = (number_cell(mean, number=format_minutes) for mean in means)
         yield [f"  {CAUSES.get(cause, cause)}", *cells]
     classes = list(dict.fromkeys(c for s in summaries for c in s.seconds_by_class))

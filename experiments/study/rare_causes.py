@@ -283,9 +283,14 @@ def _mark_undersampled(
             cause.cause: mark(causes[cause.cause]) for cause in rare if cause.cause in causes
         }
 
+    by_origin = dict(summary.harm_by_origin)
+    if by_origin:
+        by_origin[DOWNTIME.number] = mark_causes(by_origin[DOWNTIME.number])
+
     return replace(
         summary,
         numbers={**summary.numbers, **marked},
+        harm_by_origin=by_origin,
         downtime_minutes_by_cause=mark_causes(summary.downtime_minutes_by_cause),
         unserved_minutes_by_cause=mark_causes(summary.unserved_minutes_by_cause),
         seconds_by_class={name: mark(value) for name, value in summary.seconds_by_class.items()},

@@ -9,6 +9,7 @@ from sengu.experiments.api.display import format_paragraph
 from sengu.experiments.api.latent_faults import describe_study_latent_faults
 from sengu.experiments.api.year_table import describe_intervals, read_summary, year_table
 from sengu.experiments.fmea.source_table import format_study_sources
+from sengu.experiments.results.metrics import DOWNTIME
 from sengu.experiments.results.statistics.interval import INCIDENT
 from sengu.experiments.results.summary_table import (
     incident_mode_note,
@@ -70,7 +71,7 @@ def _suggest_own_rate(
     summaries: Sequence[DesignSummary], points: Sequence[StudyPoint]
 ) -> Iterator[str]:
     """Yield the override of the rate that causes the most downtime in the first design."""
-    if points and (cause := next(iter(summaries[0].unserved_minutes_by_cause), "")):
+    if points and (cause := next(iter(summaries[0].by_origin(DOWNTIME.number)), "")):
         yield from suggest_own_rate(cause, points[0].profile_name, points[0].profile)
 
 

@@ -13,6 +13,7 @@ from itertools import combinations
 from typing import TYPE_CHECKING, Final, NamedTuple
 
 from sengu.experiments.results.formatting import format_percent, format_seconds
+from sengu.experiments.results.metrics import DOWNTIME
 from sengu.experiments.simulation.world.faults import resolve_targets
 from sengu.experiments.spec.provenance import (
     find_provenance,
@@ -255,7 +256,7 @@ def describe_study_rates(stored: StudyResult) -> list[str]:
         return []
     minutes: dict[str, dict[str, Counter[str]]] = {}
     for summary in stored.estimates.summaries:
-        by_cause = summary.unserved_minutes_by_cause.items()
+        by_cause = summary.by_origin(DOWNTIME.number).items()
         minutes.setdefault(summary.profile, {})[summary.design] = Counter(
             {cause: value.estimate for cause, value in by_cause if value.estimate}
         )

@@ -109,9 +109,9 @@ def _list_deciding_guesses(
     """Return the faults with guessed rates, if most of the gain over ``other`` comes from them."""
     gains_s = defaultdict[str, float](float)
     for metric in HARM:
-        for cause, part in other.by_cause(metric.number).items():
+        for cause, part in other.by_origin(metric.number).items():
             gains_s[cause] += weigh(metric, part.estimate)
-        for cause, part in own.by_cause(metric.number).items():
+        for cause, part in own.by_origin(metric.number).items():
             gains_s[cause] -= weigh(metric, part.estimate)
 
     faults = inputs.profile.faults

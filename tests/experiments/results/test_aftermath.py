@@ -107,7 +107,7 @@ def test_periodic_harm_is_not_blamed_on_one_old_fault(tmp_path: Path) -> None:
 
 
 def test_the_sums_of_a_run_are_divided_among_the_origins() -> None:
-    """If this fails, a store's harm or the downtime would have other causes than the total."""
+    """If this fails, the downtime would have other causes than the split brain."""
     incidents: list[Incident] = [
         *((0, "a", 0, 1), (0, AFTERMATH, 100, 159)),
         *((0, "b", 1000, 1000), (0, AFTERMATH, 1100, 1220)),
@@ -116,9 +116,8 @@ def test_the_sums_of_a_run_are_divided_among_the_origins() -> None:
     (summary,) = summarise(make_tables(incidents, (1,)))
 
     for parts, scale in (
-        (summary.by_cause("split_brain_s_per_year"), 1),
-        (summary.stores["db"].harm_by_cause["split_brain_s_per_year"], 1),
-        (summary.unserved_minutes_by_cause, 60),
+        (summary.by_origin("split_brain_s_per_year"), 1),
+        (summary.by_origin("unserved_minutes_per_year"), 60),
     ):
         seconds = {cause: scale * part.estimate for cause, part in parts.items()}
         assert seconds == pytest.approx({"a": 60, "b": 120, AFTERMATH: 30})
@@ -137,9 +136,10 @@ def test_a_restarted_master_splits_because_of_its_crash(files: tuple[Path, Path]
     (summary,) = results.summary().designs
 
     for metric in ("split_brain_s_per_year", "writes_lost_per_year"):
-        parts = summary.by_cause(metric)
+        parts = summary.by_origin(metric)
         assert parts["crash"].estimate == pytest.approx(summary.numbers[metric].estimate)
-        assert parts["crash"].estimate > parts[AFTERMATH].estimate == 0
+        assert parts["crash"].estimate > 0
+        assert summary.by_cause(metric)[AFTERMATH].estimate > 0, "released keys keep their values"
 
     stored = results.tables.incidents.groupby("cause")["split_brain_s"].sum()
     assert stored[AFTERMATH] > stored["crash"] == 0
