@@ -41,6 +41,9 @@ from sengu.models.script.code import Code, code_warnings, use_code
 from sengu.sim.process_lock import Exclusive, exclusive
 
 if TYPE_CHECKING:
+    from matplotlib.axes import Axes
+
+    from sengu.experiments.figures.picture import Picture
     from sengu.models.assembly.configs.deployment import Deployment
 
 M = TypeVar("M", bound=StrictModel)
@@ -275,6 +278,29 @@ class Design(Loaded[DesignSpec]):
         if assumed := describe_assumptions(self):
             yield f"note: defaults assumed for {self.name}: {assumed}"
         yield from (f"note: {text}" for text in dict.fromkeys(self.spec.fixed_failover_notes))
+
+    def figure(
+        self,
+        *,
+        ax: Axes | None = None,
+        size: str | tuple[float, float] = "slide",
+        title: str = "",
+        subtitle: str | None = None,
+        footnote: str | None = None,
+    ) -> Picture:
+        """Draw the sites, hosts and programs: ``design.figure().save("design.png")``.
+
+        The arguments are as in :meth:`sengu.Results.figure`.
+        """
+        from sengu.experiments.figures.drawings.drawing import draw
+        from sengu.experiments.figures.drawings.slide import plot_drawing
+        from sengu.experiments.figures.picture import make_target, to_picture
+
+        heading = get_display_title(self)
+        axes = make_target(ax, size, subtitle, footnote, title).axes()
+        name = "" if heading == self.name else self.name
+        plot_drawing(draw(self.spec), axes, title=heading, subtitle=name)
+        return to_picture(axes, f"the design {self.name}")
 
     def _repr_html_(self) -> str:
         """Render the topology diagram of the review page."""

@@ -8,10 +8,13 @@ differences, dns_names and load. These modules are shared:
     picture          creating, saving and displaying a figure
     size, fonts      figure and font sizes; fallback fonts
     panels           splitting axes into panels
+    layout_engine    the constrained layout, for a title above several panels
     labels           titles, panel headings, notes, legends and ticks
     captions         the user's replacements for those texts
     bars             grouped horizontal bars
-    text_table       a table with an estimate and its interval in each cell
+    panel_unit       the one unit of a panel, and its numbers
+    point_names      the names of designs and of a sweep's points
+    design_title     the title of a comparison of designs
     metrics_table    the metrics of summaries, as a data frame
     plot_options     the selection and the labels of a plot
     stored_study     reading the selected part of a study from disk

@@ -1,36 +1,47 @@
-"""Grouped horizontal bar charts, with one row per category and one labelled bar per design."""
+"""Horizontal bar charts, with one row per category and one labelled bar per design."""
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from typing import TYPE_CHECKING, Final, NamedTuple
 
 from sengu.experiments.figures.labels import (
-    PADDING_EMS,
-    add_legend_below,
+    SECONDARY_TEXT,
     apply_layout,
     ensure_height,
     fit_xlim_to_labels,
+    mark_clipped,
+    text_width_px,
     wrap_name,
 )
-from sengu.experiments.figures.palette import INK
-from sengu.experiments.figures.size import em, is_print
-from sengu.experiments.figures.style import series_style
+from sengu.experiments.figures.palette import INK, WHITE
+from sengu.experiments.figures.size import em, em_px, is_narrow, is_print
 
 if TYPE_CHECKING:
     from matplotlib.axes import Axes
 
 _HATCHES: Final = ("", "//", "..", "\\\\", "xx", "--")
-_BAR_SHARE: Final = 0.74
+
+_BAR_SHARE: Final = 0.72
 """The share of a row's height that its bars occupy."""
-_BAR_EMS: Final = 1.45
-"""The minimum height of a bar plus its gap, in ems; any less makes the label illegible."""
+
+_MIN_BAR_EMS: Final = 2.3
+_MAX_BAR_EMS: Final = 3.5
+"""The least height of a bar with its gap, and the greatest height of the bar."""
+
+_MAX_HEADROOM: Final = 1.5
+"""Heuristic: an interval is drawn up to this multiple of the longest bar."""
+
+_GAP_EMS: Final = 0.5
 
 
 class Bar(NamedTuple):
-    """A bar from ``start`` to ``start + length``; ``colour`` applies only to a single design.
+    """A bar from ``start`` to ``start + length``.
 
-    ``interval`` holds the ends of its error bar, if it has one.
+    Attributes:
+        label: its value, which is written at its end.
+        interval: the ends of the line below it, if it has one.
+        remark: small text behind the label.
     """
 
     start: float
@@ -38,65 +49,86 @@ class Bar(NamedTuple):
     label: str
     colour: str
     interval: tuple[float, float] | None = None
+    remark: str = ""
 
     @property
     def end(self) -> float:
         """The position at which the label begins."""
-        return max(self.start + self.length, self.interval[1] if self.interval else 0.0)
+        return self.start + self.length
 
 
 Rows = Mapping[str, Sequence[Bar]]
 """The bars of each row, one for each design, keyed by the row's name."""
 
 
-def set_up_bar_axes(ax: Axes, rows: Rows, designs: Sequence[str], x_label: str) -> None:
-    """Label the axes and add the legend. Call this before the heading and footnote."""
-    from matplotlib.patches import Patch
-
-    ax.set_xlabel(x_label)
-    ax.grid(True, axis="x")
-    ax.spines["left"].set_visible(False)
+def set_up_bar_axes(ax: Axes, rows: Iterable[str], heading: str) -> None:
+    """Name the rows and the panel. Every bar has its value, so there is no x-axis."""
+    names = [wrap_name(row, ax, 32) for row in rows]
+    ax.set(ylabel=heading, xticks=[], ylim=(len(names) - 0.5, -0.5))
+    ax.set_yticks(range(len(names)), names)
     ax.tick_params(axis="y", length=0, pad=8, labelsize=em(ax))
-    ax.set_yticks(range(len(rows)), [wrap_name(name, ax, 32) for name in rows])
-    ax.set_ylim(len(rows) - 0.45, -0.55)
-    if len(designs) > 1:
-        handles = [
-            Patch(facecolor=series_style(number)[0], hatch=choose_hatch(ax, number),
-                  edgecolor="white", label=design)
-            for number, design in enumerate(designs)
-        ]  # fmt: skip
-        add_legend_below(ax, handles)
+    ax.spines[:].set_visible(False)
 
 
 def draw_bars(ax: Axes, rows: Rows, *, grow: bool) -> None:
     """Draw the bars with space for their labels. Call this after the heading and footnote."""
     bars = [bar for row in rows.values() for bar in row]
     if grow:
-        ensure_height(ax, _BAR_EMS * max(len(bars), 1.6 * len(rows)))
+        name_lines = max(label.get_text().count("\n") + 1 for label in ax.get_yticklabels())
+        ensure_height(ax, max(_MIN_BAR_EMS * len(bars), 1.4 * name_lines * len(rows)))
     apply_layout(ax)
-    left = 1.1 * min((0.0, *(bar.interval[0] for bar in bars if bar.interval)))
-    ends = [bar.end - left for bar in bars]
-    width = fit_xlim_to_labels(ends, [bar.label for bar in bars], 1.04 * max(ends) or 1.0, ax)
-    ax.set_xlim(left, left + width)
+    _set_limits(ax, bars)
+
+    row_ems = ax.bbox.height / em_px(ax) / len(rows)
     for position, (name, row) in enumerate(rows.items()):
-        height = _BAR_SHARE / max(len(row), 1.3)
+        slots = len(row) + 0.4 if len(row) > 1 else 1  # Leave a gap between groups.
+        pitch = min(1 / slots, _MAX_BAR_EMS / _BAR_SHARE / row_ems)
         for number, bar in enumerate(row):
-            y = position + (number - (len(row) - 1) / 2) * height
-            colour = series_style(number)[0] if len(row) > 1 else bar.colour
-            ax.barh(y, bar.length, 0.92 * height, left=bar.start, color=colour, linewidth=0,
-                    edgecolor="white", hatch=choose_hatch(ax, number),
+            y = position + (number - (len(row) - 1) / 2) * pitch
+            ax.barh(y, bar.length, _BAR_SHARE * pitch, left=bar.start, color=bar.colour,
+                    linewidth=0, edgecolor=WHITE, hatch=choose_hatch(ax, number),
                     gid=f"{name}/{number}")  # fmt: skip
             if bar.interval:
-                ax.plot(bar.interval, (y, y), color=INK, marker="|", markersize=em(ax),
+                below = y + (1 + _BAR_SHARE) / 4 * pitch
+                ax.plot(bar.interval, (below, below), color=INK, linewidth=0.1 * em(ax),
                         gid=f"{name}/interval")  # fmt: skip
-            label_bar(ax, bar.label, bar.end, y)
+                for end in bar.interval:
+                    mark_clipped(ax, end, below, INK)
+            _label_bar(ax, bar, y)
 
 
-def label_bar(ax: Axes, label: str, x: float, y: float) -> None:
-    """Write a label to the right of a bar; its background hides the grid lines."""
-    ax.annotate(label, (x, y), xytext=(PADDING_EMS * em(ax), 0), textcoords="offset points",
-                va="center", fontsize="small", in_layout=False,
-                bbox={"facecolor": ax.get_facecolor(), "linewidth": 0, "pad": 1})  # fmt: skip
+def _set_limits(ax: Axes, bars: Sequence[Bar]) -> None:
+    """Fit the x-axis to the bars, their labels, and as much of their intervals as is useful."""
+    longest = max(bar.end for bar in bars)
+    bounds = [end for bar in bars for end in bar.interval or ()]
+    reach = _MAX_HEADROOM * longest or max(map(abs, bounds), default=0.0) or 1.0
+    left = max(-reach, min([0.0, *bounds]))
+    right = min(reach, max([longest, *bounds]))
+
+    widths_px = [_measure_label(ax, bar) for bar in bars]
+    width = fit_xlim_to_labels([bar.end - left for bar in bars], widths_px, ax)
+    ax.set_xlim(left, max(right, left + width))
+
+
+def _measure_label(ax: Axes, bar: Bar) -> float:
+    label_px = text_width_px(bar.label, ax, 1.0, "bold")
+    remark_px = text_width_px(bar.remark, ax)
+    if is_narrow(ax) or not bar.remark:
+        return max(label_px, remark_px)
+    return label_px + _GAP_EMS * em_px(ax) + remark_px
+
+
+def _label_bar(ax: Axes, bar: Bar, y: float) -> None:
+    """Write the value at the end of a bar, and the remark behind it or, if narrow, below it."""
+    gap = (_GAP_EMS * em(ax), 0)
+    is_stacked = is_narrow(ax) and bool(bar.remark)
+    label = ax.annotate(bar.label, (bar.end, y), gap, textcoords="offset points", color=INK,
+                        va="bottom" if is_stacked else "center", weight="bold",
+                        in_layout=False)  # fmt: skip
+    if bar.remark:
+        anchor, offset, align = ((0, 0), (0, 0), "top") if is_stacked else ((1, 0.5), gap, "center")
+        ax.annotate(bar.remark, anchor, offset, xycoords=label, textcoords="offset points",
+                    va=align, color=SECONDARY_TEXT, fontsize="small", in_layout=False)  # fmt: skip
 
 
 def choose_hatch(ax: Axes, number: int) -> str | None:

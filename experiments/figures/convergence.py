@@ -12,6 +12,8 @@ from sengu.experiments.figures.labels import (
     LINE_EMS,
     PADDING_EMS,
     apply_layout,
+    choose_title,
+    describe_sample,
     ensure_height,
     format_tick,
     point_names,
@@ -20,14 +22,15 @@ from sengu.experiments.figures.labels import (
     set_log_ticks,
     wrap_name,
 )
+from sengu.experiments.figures.panel_unit import PanelUnit
 from sengu.experiments.figures.picture import NotDrawable
 from sengu.experiments.figures.size import SMALL, em, figure_dpi
 from sengu.experiments.figures.style import figure_style, series_style
 from sengu.experiments.results.formatting import Formatter, short_number
-from sengu.experiments.results.metrics import HARM
+from sengu.experiments.results.metrics import HARM, Metric
 from sengu.experiments.results.statistics.interval import Interval
 from sengu.experiments.results.wording import choose_formatter, metric_title
-from sengu.experiments.spec.phrases import join_words
+from sengu.experiments.spec.phrases import capitalise_first, join_words
 
 if TYPE_CHECKING:
     import pandas as pd
@@ -35,10 +38,18 @@ if TYPE_CHECKING:
 
     from sengu.experiments.annual.harm import Floats
 
+_RECOVERY_DEBT: Final = Metric(
+    column="recovery_debt_s",
+    label="up without a replica, s/year",
+    number="recovery_debt_s_per_year",
+    word="recovery-debt",
+    name="time without a replica",
+    unit=" s",
+)
 _NUMBERS: Final = {
     **{metric.word: metric.number for metric in HARM},
     "availability": "availability",
-    "recovery-debt": "recovery_debt_s_per_year",
+    _RECOVERY_DEBT.word: _RECOVERY_DEBT.number,
 }
 LABELS: Final = {name: metric_title(number) for name, number in _NUMBERS.items()} | {
     "availability": "share of requests that failed"
@@ -134,7 +145,7 @@ def plot_convergence(
         stopped_at: the number of years at which the stopping rule ended the study, if it did.
         error_share: the requested relative error, such as 0.05.
         period: the word for one run, "year" or "run".
-        seed: the seed of the study, for the subtitle.
+        seed: the seed of the study, for the footnote.
         grow: enlarge the figure if the line labels need it.
 
     Raises:
@@ -145,12 +156,14 @@ def plot_convergence(
     points = zip(steps["design"], steps["profile"], strict=True)
     table = steps.assign(name=point_names(steps), needed=[needed.get(point, 0) for point in points])
     metric = str(steps["metric"].iloc[0])
+    unit = _fit_unit(table, metric)
+    formatter = unit.text if unit else choose_formatter(_NUMBERS[metric])
     with figure_style(em(ax)):
         ax.set_xscale("log")
         groups = table.groupby("name", sort=False)
         band = groups.ngroups <= MAX_BANDS
         ends = [
-            _draw_line(ax, str(name), rows, number, band=band)
+            _draw_line(ax, str(name), rows, number, formatter, band=band)
             for number, (name, rows) in enumerate(groups)
         ]
         _set_limits(ax, table)
@@ -161,22 +174,26 @@ def plot_convergence(
             ax.annotate(label, (stopped_at, 0.98), xycoords=("data", "axes fraction"),
                         xytext=(-8, 0), textcoords="offset points", ha="right", va="top",
                         fontsize="small")  # fmt: skip
-        ax.set_xlabel(f"simulated {period}s so far")
-        ax.set_ylabel(LABELS.get(metric, metric))
+        ax.set_xlabel(f"Simulated {period}s so far")
         set_log_ticks(ax.xaxis)
-        ax.yaxis.set_major_formatter(format_tick)
+        if unit:
+            ax.set_ylabel(unit.heading)
+            unit.set_ticks(ax.yaxis)
+        else:
+            ax.set_ylabel(capitalise_first(LABELS[metric]))
+            ax.yaxis.set_major_formatter(format_tick)
         ax.grid(True)
-        total = int(steps["years"].max())
-        profiles = join_words(list(dict.fromkeys(map(str, steps["profile"]))))
-        subtitle = f"Up to {total:,} simulated {period}s each under {profiles}"
-        subtitle += "" if seed is None else f", seed {seed}"
-        set_heading(ax, convergence_title(table, period), subtitle)
-        set_footnote(ax, _footnote(table, stopped_at, period))
+        counts = [int(count) for count in groups["years"].max()]
+        sample = describe_sample(counts, period, list(steps["profile"]), seed)
+        set_heading(ax, convergence_title(table, period), sample.condition)
+        set_footnote(ax, f"{_footnote(table, stopped_at, period)} {sample.size}")
         _label_ends(ax, ends, grow=grow)
     return ax
 
 
-def _draw_line(ax: Axes, name: str, rows: pd.DataFrame, number: int, *, band: bool) -> LineEnd:
+def _draw_line(
+    ax: Axes, name: str, rows: pd.DataFrame, number: int, formatter: Formatter, *, band: bool
+) -> LineEnd:
     colour, line = series_style(number)
     years, low, high, estimate = (
         rows[column].to_numpy(dtype=np.float64) for column in ("years", "low", "high", "estimate")
@@ -191,12 +208,17 @@ def _draw_line(ax: Axes, name: str, rows: pd.DataFrame, number: int, *, band: bo
     bounds = (float(bound) if np.isfinite(bound) else None for bound in (low[-1], high[-1]))
     mean = Interval(float(estimate[-1]), next(bounds), next(bounds), "", int(years[-1]), None,
                     bool(last["thin"]), needed=int(last["needed"]) or None)  # fmt: skip
-    text = "\n".join(mean.text_parts(_formatter(last["metric"]), brief=True)).rstrip()
+    text = "\n".join(mean.text_parts(formatter, brief=True)).rstrip()
     return LineEnd(f"{wrap_name(name, ax, 24)}\n{text}", mean.estimate, colour)
 
 
-def _formatter(metric: str) -> Formatter:
-    return choose_formatter(_NUMBERS[metric])
+def _fit_unit(table: pd.DataFrame, metric: str) -> PanelUnit | None:
+    """Return the unit that suits the final estimates; None for the availability."""
+    final = table.groupby("name", sort=False).tail(1)["estimate"]
+    for each in (*HARM, _RECOVERY_DEBT):
+        if each.word == metric:
+            return PanelUnit.fit(each, final)
+    return None
 
 
 def _set_limits(ax: Axes, table: pd.DataFrame) -> None:
@@ -266,8 +288,13 @@ def convergence_title(table: pd.DataFrame, period: str = "year") -> str:
     margin, widest = float(margins.max()), str(reliable["name"].iloc[int(margins.argmax())])
     count = int(last["years"].max())
     percent = f"{short_number(100 * margin)} %"
-    suffix = f" of {widest}" if len(last) > 1 else ""
-    return f"After {count:,} {period}s, the true mean {label}{suffix} may be up to {percent} higher"
+    subject = f"After {count:,} {period}s, the true mean {label}"
+    owner = f" of {widest}" if len(last) > 1 else ""
+    return choose_title(
+        f"{subject}{owner} may be up to {percent} higher",
+        f"{subject} may be up to {percent} higher",
+        f"After {count:,} {period}s, a true mean may be up to {percent} higher",
+    )
 
 
 def _footnote(table: pd.DataFrame, stopped_at: int | None, period: str) -> str:

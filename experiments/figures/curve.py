@@ -14,14 +14,15 @@ from sengu.experiments.figures.labels import (
     set_footnote,
     set_heading,
 )
+from sengu.experiments.figures.panel_unit import PanelUnit
 from sengu.experiments.figures.panels import list_panels, split_into_panels
 from sengu.experiments.figures.picture import NotDrawable
 from sengu.experiments.figures.point_labels import LabelPlacer
 from sengu.experiments.figures.size import em
 from sengu.experiments.figures.style import figure_style, harm_colour, series_style
 from sengu.experiments.results.amounts import NONE_SEEN
-from sengu.experiments.spec.phrases import capitalise_first, pluralise
-from sengu.experiments.study.analysis.sweep_metrics import FAILOVER_LIMIT, name_briefly, to_display
+from sengu.experiments.spec.phrases import pluralise
+from sengu.experiments.study.analysis.sweep_metrics import FAILOVER_LIMIT, to_display
 
 if TYPE_CHECKING:
     from matplotlib.axes import Axes
@@ -42,8 +43,6 @@ _MAX_HEADROOM: Final = 2.0
 
 _MAX_LABELLED_LINES: Final = 3
 """Heuristic: more lines get colours of their own and a legend, and few labels."""
-
-_UNIT_WORDS: Final = {"h": "hours", "min": "minutes", "s": "seconds"}
 
 _SHIFT_EMS: Final = 0.6
 """The horizontal offset between lines, which keeps their intervals apart."""
@@ -178,22 +177,10 @@ def _set_y_axis(ax: Axes, record: SweepRecord, metric: Metric, headroom: float) 
     ax.set_yticks([tick * per_unit for tick in ticks], [format_tick(tick) for tick in ticks])
     ax.set_ylim(0, top * per_unit)
 
-    ax.set_ylabel(name_panel(amounts))
+    ax.set_ylabel(PanelUnit(amounts).heading)
     ax.grid(True, axis="y")
     ax.spines["left"].set_visible(False)
     ax.tick_params(axis="y", length=0)
-
-
-def name_panel(amounts: AmountFormat) -> str:
-    """Name a metric and its unit: ``Downtime, minutes a year``."""
-    metric = amounts.metric
-    name = capitalise_first(name_briefly(metric))
-    if metric.name == metric.number:
-        return name  # It includes the unit.
-
-    unit = _UNIT_WORDS.get(amounts.unit, amounts.unit)
-    period = " a year" if metric.total.number.endswith("_per_year") else ""
-    return f"{name}, {unit}{period}" if unit else f"{name}{period}"
 
 
 # Lines --------------------------------------------------------------------------------------------

@@ -7,9 +7,10 @@ from typing import TYPE_CHECKING, Any, Final
 
 import numpy as np
 
-from sengu.experiments.figures.curve import NO_FAILOVER, name_panel
+from sengu.experiments.figures.curve import NO_FAILOVER
 from sengu.experiments.figures.labels import set_footnote, set_heading
 from sengu.experiments.figures.palette import PALE, WHITE, text_colour
+from sengu.experiments.figures.panel_unit import PanelUnit
 from sengu.experiments.figures.picture import NotDrawable
 from sengu.experiments.figures.size import em
 from sengu.experiments.figures.style import figure_style, harm_colour
@@ -77,7 +78,7 @@ def plot_heat(
         ax.set_yticks(range(len(rows)), _mark_current(rows, record.current.get(y)))
         ax.tick_params(length=0, labelsize=em(ax))
         ax.set_xlabel(names[x])
-        ax.set_ylabel(f"{name_panel(amounts)}. Rows: {names[y]}")
+        ax.set_ylabel(f"{PanelUnit(amounts).heading}. Rows: {names[y]}")
         ax.spines[:].set_visible(False)
 
         set_heading(ax, title, subtitle)

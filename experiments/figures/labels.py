@@ -9,9 +9,9 @@ from __future__ import annotations
 
 import math
 import re
-from collections.abc import Iterable, Sequence
+from collections.abc import Sequence
 from functools import lru_cache, partial
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, NamedTuple
 
 from sengu.experiments.figures.captions import Captions, get_captions
 from sengu.experiments.figures.palette import INK
@@ -20,7 +20,6 @@ from sengu.experiments.figures.picture import MARGIN, NotDrawable
 from sengu.experiments.figures.size import SMALL, cell_bbox, em, figure_dpi, is_narrow, is_slide
 from sengu.experiments.figures.style import FONT, figure_style
 from sengu.experiments.results.formatting import format_range, format_seconds, short_number
-from sengu.experiments.results.number_table import ROUGH_NOTE
 from sengu.experiments.results.wrapping import count_columns, is_wide, wrap
 from sengu.experiments.spec.phrases import join_words
 from sengu.sim.clock import YEAR_S
@@ -32,7 +31,6 @@ if TYPE_CHECKING:
     from matplotlib.axis import Axis
     from matplotlib.transforms import Transform
 
-    from sengu.experiments.results.statistics.interval import Interval
     from sengu.experiments.results.summary import DesignSummary
 
 SECONDARY_TEXT = "#595959"
@@ -67,6 +65,16 @@ LARGE = 1.2
 """The scale factor of matplotlib's font size "large"."""
 
 
+class SampleText(NamedTuple):
+    """What was simulated: the ``condition`` for the subtitle, and the ``size`` for the footnote."""
+
+    condition: str = ""
+    size: str = ""
+
+
+NO_SAMPLE = SampleText()
+
+
 def choose_title(*titles: str) -> str:
     """Return the first title that fits on one line, or else the last; empty ones are skipped."""
     fitting = (title for title in titles if 0 < count_columns(title) <= TITLE_COLUMNS)
@@ -99,9 +107,9 @@ def set_heading(ax: Axes, title: str, subtitle: str = "") -> None:
         top += _to_points(text.get_window_extent().height, ax) + 0.7 * points
 
     wrapped, scale = _fit_title(captions.title or title, available_px, ax)
-    # The layout ignores the width of a title, and reserves the height of all that is below it.
     text = ax.set_title(wrapped, y=1, pad=top, fontsize=scale * points, color=INK, gid="title")
     text.set_transform(_anchor(ax, left_px, top))
+    _reserve_space(ax, 1, top + _to_points(text.get_window_extent().height, ax))
     apply_layout(ax)
 
 
@@ -139,7 +147,7 @@ def _place_headings(panels: Sequence[Axes]) -> float:
             top += 0.6 * points
             above = offset_copy(panel.transAxes, panel.get_figure(root=True), 0, top, "points")
             panel.yaxis.set_label_coords(0, 1, above)
-            panel.yaxis.label.set(text=_wrap_paragraphs(heading, width_px, first, weight="bold"),
+            panel.yaxis.label.set(text=_wrap_heading(heading, width_px, first),
                                   rotation=0, ha="left", va="bottom", weight="bold",
                                   fontsize=points, color=INK)  # fmt: skip
             top += _to_points(panel.yaxis.label.get_window_extent().height, first)
@@ -147,6 +155,13 @@ def _place_headings(panels: Sequence[Axes]) -> float:
         if panel.bbox.y1 > first.bbox.y0:
             tops.append(top)
     return max(tops)
+
+
+def _wrap_heading(heading: str, available_px: float, ax: Axes) -> str:
+    """Wrap a heading that is too long, first between the metric and its unit."""
+    if text_width_px(heading, ax, 1.0, "bold") > 0.98 * available_px and "\n" not in heading:
+        heading = heading.replace(", ", ",\n", 1)
+    return _wrap_paragraphs(heading, available_px, ax, weight="bold")
 
 
 def _name_scale(axis: Axis) -> str:
@@ -315,16 +330,11 @@ def add_legend_below(ax: Axes, handles: Sequence[Artist], columns: int = 5) -> N
     apply_layout(ax)
 
 
-def describe_summaries(summaries: Sequence[DesignSummary], seed: int | None = None) -> str:
-    """Describe the sample size, profiles and seed of a study's summaries."""
-    counts, profiles = zip(*((point.runs, point.profile) for point in summaries), strict=True)
+def describe_study(summaries: Sequence[DesignSummary], seed: int | None = None) -> SampleText:
+    """Describe the profiles, the sample size and the seed of a study's summaries."""
+    counts = [summary.runs for summary in summaries]
+    profiles = [summary.profile for summary in summaries]
     return describe_sample(counts, summaries[0].observation, profiles, seed)
-
-
-def interval_note(where: str, values: Iterable[Interval]) -> str:
-    """Return a footnote that points out the intervals, and explains "rough" if necessary."""
-    is_rough = any(value.is_rough for value in values)
-    return f"{where}: its 95 % CI.{f' {ROUGH_NOTE}' * is_rough}"
 
 
 def infer_period_name(runs: pd.DataFrame) -> str:
@@ -335,8 +345,8 @@ def infer_period_name(runs: pd.DataFrame) -> str:
 
 def describe_sample(
     counts: Sequence[int], period: str, profiles: Sequence[object], seed: int | None = None
-) -> str:
-    """Describe a sample, such as "100 simulated years each under the profile cloud-2015, seed 0".
+) -> SampleText:
+    """Describe a sample: "Failure profile: cloud-2015.", "100 simulated years each, seed 0."
 
     Args:
         counts: the number of finished runs of each point.
@@ -346,14 +356,18 @@ def describe_sample(
     """
     largest = max(counts)
     number = format_range(min(counts), largest, "{:,}".format)
-    each = " each" if len(counts) > 1 else ""
+    size = f"{number} simulated {period if largest == 1 else f'{period}s'}"
+    if len(counts) > 1:
+        size += " each"
+    if seed is not None:
+        size += f", seed {seed}"
+
     names = list(dict.fromkeys(str(name) for name in profiles))
     # A profile that was passed as a dict is called "profile", which tells the reader nothing.
-    under = f" under the profile{'s' * (len(names) > 1)} {join_words(names)}" * (
-        names != ["profile"]
-    )
-    text = f"{number} simulated {period}{'s' if largest != 1 else ''}{each}{under}"
-    return text if seed is None else f"{text}, seed {seed}"
+    if names == ["profile"]:
+        return SampleText(size=f"{size}.")
+    noun = "profiles" if len(names) > 1 else "profile"
+    return SampleText(condition=f"Failure {noun}: {join_words(names)}.", size=f"{size}.")
 
 
 def apply_layout(ax: Axes) -> None:
@@ -395,7 +409,8 @@ def log_tick_values(low: float, high: float, unit_s: float | None, limit: int = 
         if unit_s and (ticks := [s / unit_s for s in times_s if low <= s / unit_s <= high])[1:]:
             return ticks[:: math.ceil(len(ticks) / limit)]
     decades = range(math.floor(math.log10(low)), math.ceil(math.log10(high)) + 1)
-    for steps in ((1, 2, 5), (1,)):
+    finest = [(1, 1.5, 2, 3, 5, 7)] if high < 10 * low else []
+    for steps in (*finest, (1, 2, 5), (1,)):
         ticks = [tick for n in decades for step in steps if low <= (tick := step * 10.0**n) <= high]
         if len(ticks) <= limit:
             break
@@ -417,7 +432,8 @@ def format_tick(value: float, _position: float = 0) -> str:
 
 def mark_clipped(ax: Axes, x: float, y: float, colour: str, **options: Any) -> None:
     """Draw an arrowhead at the edge of the axes if an error bar's end (x, y) lies outside them."""
-    (left, right), (bottom, top) = ax.get_xlim(), ax.get_ylim()
+    left, right = ax.get_xlim()
+    bottom, top = sorted(ax.get_ylim())
     beyond = {">": x > right, "<": x < left, "^": y > top, "v": y < bottom}
     for marker in (marker for marker, is_beyond in beyond.items() if is_beyond):
         ax.plot(min(max(x, left), right), min(max(y, bottom), top), marker, color=colour,
@@ -445,9 +461,12 @@ def wrap_text(
 
 
 def wrap_name(name: str, ax: Axes, max_chars: int = 26) -> str:
-    """Wrap a name into lines of about ``max_chars`` characters, breaking at spaces and hyphens."""
+    """Wrap a name into lines of about ``max_chars`` characters, preferably after a comma."""
     max_chars = max_chars // 2 if is_narrow(ax) else max_chars
-    return "\n".join(wrap(name, max_chars, break_long_words=False))
+    if count_columns(name) > max_chars:
+        name = name.replace(", ", ",\n", 1)
+    lines = (wrap(line, max_chars, break_long_words=False) for line in name.splitlines())
+    return "\n".join(part for line in lines for part in line)
 
 
 def text_width_px(text: str, ax: Axes, size: float = SMALL, weight: str = "normal") -> float:
@@ -460,18 +479,14 @@ def space_px(ax: Axes) -> float:
     return PADDING_EMS * em(ax) * figure_dpi(ax) / 72
 
 
-def fit_xlim_to_labels(
-    starts: Sequence[float], labels: Sequence[str], end: float, ax: Axes
-) -> float:
-    """Return the smallest right axis limit, at least ``end``, at which all labels fit."""
-    # Pad each label on both sides.
-    width_px, space = float(ax.bbox.width), 2 * space_px(ax)
-    ends = [
-        # Clip a label that is wider than half the axes, rather than squeeze the bars.
-        start / (1 - min(0.5, (text_width_px(text, ax) + space) / width_px))
-        for start, text in zip(starts, labels, strict=True)
-    ]
-    return max([end, *ends])
+def fit_xlim_to_labels(starts: Sequence[float], widths_px: Sequence[float], ax: Axes) -> float:
+    """Return the smallest right limit of an axis from 0 at which labels of these widths fit."""
+    ends = []
+    for start, width_px in zip(starts, widths_px, strict=True):
+        share = (width_px + 2 * space_px(ax)) / float(ax.bbox.width)
+        # Clip a label that takes most of the axes, rather than lose the bars.
+        ends.append(start / (1 - min(0.75, share)))
+    return max(ends)
 
 
 @lru_cache(maxsize=1024)

@@ -8,7 +8,12 @@ from typing import TYPE_CHECKING, Final
 import numpy as np
 
 from sengu.experiments.figures.bars import choose_hatch
-from sengu.experiments.figures.labels import describe_sample, set_footnote, set_heading
+from sengu.experiments.figures.labels import (
+    choose_title,
+    describe_sample,
+    set_footnote,
+    set_heading,
+)
 from sengu.experiments.figures.picture import NotDrawable
 from sengu.experiments.figures.size import em
 from sengu.experiments.figures.style import figure_style, series_style
@@ -32,7 +37,7 @@ def plot_loads(
     Args:
         loads: rows of `results.LOADS`.
         ax: the axes to draw on, which are also returned.
-        seed: the seed of the study, for the subtitle.
+        seed: the seed of the study, for the footnote.
         period: the word for one run, "year" or "run".
 
     Raises:
@@ -45,7 +50,7 @@ def plot_loads(
         rows, labels = _row_positions(table), list(table["backend"])
         ax.set_ylim(max(rows) + 0.7, -1.0)
         ax.set_xlim(0, 101)
-        ax.set_yticks(rows, labels)
+        ax.set_yticks(rows, labels, fontsize=em(ax))
         groups = list(table.groupby(["design", "profile", "application"], sort=False))
         row_of = dict(zip(table.index, rows, strict=True))
         for number, ((design, profile, application), group) in enumerate(groups):
@@ -54,16 +59,13 @@ def plot_loads(
             _draw_group(ax, title, group, [row_of[index] for index in group.index], number)
         ax.tick_params(axis="y", length=0)
         ax.spines["left"].set_visible(False)
-        ax.set_xlabel("share of the requests")
+        ax.set_ylabel("Share of the requests, %")
         ax.xaxis.set_major_formatter(lambda value, _: f"{value:g} %")
         ax.grid(True, axis="x")
         counts = loads.groupby(["design", "profile"])["replication"].nunique()
-        set_heading(
-            ax,
-            load_title(table),
-            describe_sample(list(counts), period, list(loads["profile"]), seed),
-        )
-        set_footnote(ax, _footnote(table))
+        sample = describe_sample(list(counts), period, list(loads["profile"]), seed)
+        set_heading(ax, load_title(table), sample.condition)
+        set_footnote(ax, f"{_footnote(table)} {sample.size}")
     return ax
 
 
@@ -112,7 +114,7 @@ def _draw_group(
 ) -> None:
     colour = series_style(number)[0]
     ax.annotate(title, (0, rows[0] - 0.42), xytext=(0, 0), textcoords="offset points",
-                va="bottom", weight="bold")  # fmt: skip
+                va="bottom")  # fmt: skip
     fair = 100 * float(group["fair"].iloc[0])
     ax.plot([fair, fair], [rows[0] - 0.4, rows[-1] + 0.4], color="black", linestyle=":",
             linewidth=1.6, zorder=4, gid="fair")  # fmt: skip
@@ -143,9 +145,11 @@ def load_title(table: pd.DataFrame) -> str:
         return "The load is shared evenly"
     share = short_number(100 * float(busiest["share"]))
     fair = short_number(100 * float(busiest["fair"]))
-    return (
-        f"{busiest['backend']} gets {share} % of the requests to {busiest['application']}\n"
-        f"with {busiest['design']}; an even share would be {fair} %"
+    claim = f"{busiest['backend']} gets {share} % of the requests, instead of {fair} %"
+    if table["design"].nunique() > 1:
+        claim = f"With {busiest['design']}, {claim}"
+    return choose_title(
+        claim, f"The busiest instance gets {share} % of the requests, instead of {fair} %"
     )
 
 

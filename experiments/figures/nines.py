@@ -1,122 +1,269 @@
-"""The headline table as a figure: availability, downtime, split brain and lost writes."""
+"""The headline figures as bars: a row for each design or point, and a panel for each metric."""
 
 from __future__ import annotations
 
 from collections.abc import Sequence
-from typing import TYPE_CHECKING, Final
+from typing import TYPE_CHECKING, Final, NamedTuple
 
 from sengu.experiments.figures.labels import (
-    describe_summaries,
-    interval_note,
+    SECONDARY_TEXT,
+    apply_layout,
+    ensure_height,
+    mark_clipped,
     set_footnote,
     set_heading,
-    summary_names,
+    text_width_px,
     wrap_name,
 )
-from sengu.experiments.figures.metrics_table import collect_intervals
-from sengu.experiments.figures.size import em
+from sengu.experiments.figures.palette import BASELINE, INK
+from sengu.experiments.figures.panel_unit import PanelUnit
+from sengu.experiments.figures.panels import split_into_panels
+from sengu.experiments.figures.picture import NotDrawable
+from sengu.experiments.figures.size import SMALL, cell_bbox, em, em_px, is_narrow
 from sengu.experiments.figures.style import figure_style, harm_colour
-from sengu.experiments.figures.text_table import Column, draw_table
-from sengu.experiments.results.formatting import format_minutes, format_range
-from sengu.experiments.results.metrics import DOWNTIME, SPLIT_BRAIN_RISK
-from sengu.experiments.results.wording import choose_formatter, format_probability
+from sengu.experiments.results.formatting import format_percent
+from sengu.experiments.results.metrics import DOWNTIME, Metric
 
 if TYPE_CHECKING:
     from matplotlib.axes import Axes
 
+    from sengu.experiments.figures.point_names import NamedPoint
     from sengu.experiments.results.statistics.interval import Interval
-    from sengu.experiments.results.summary import DesignSummary
 
-_MAX_DESIGN_COLUMNS: Final = 3
-"""The maximum number of designs that are shown as columns; more are shown as rows."""
+MAX_PANELS: Final = 4
 
-_RISK: Final = SPLIT_BRAIN_RISK.number
-_HEADINGS: Final = {
-    "uptime": "availability\n(of time)",
-    "uptime_nines": "nines",
-    "unserved_minutes_per_year": "downtime\na year",
-    "unserved_minutes_p95": "downtime in a\nbad {period} (p95)",
-    "split_brain_s_per_year": "split brain\na year",
-    _RISK: "split-brain\nrisk",
-    "writes_lost_per_year": "lost writes\na year",
-}
+_MAX_HEADROOM: Final = 1.5
+"""Heuristic: a panel ends at this multiple of its largest estimate, however wide an interval is."""
+
+_WIDE_FACTOR: Final = 3.0
+"""Heuristic: an upper bound of this multiple of its estimate is also written out."""
+
+_MIN_INTERVAL_SHARE: Final = 0.01
+"""A shorter interval, relative to its panel, would be drawn as a stray dot."""
+
+_LINE_EMS: Final = 1.25
+_MIN_ROW_EMS: Final = 2.6
+_MAX_ROW_EMS: Final = 12.0
+"""The height of a line of text, and of a row with one such line above its bar."""
+
+_GROUP_ROWS: Final = 0.6
+"""The height of a group's heading, relative to a row."""
+
+_MAX_VALUE_SCALE: Final = 1.6
+"""The font size of a value in the highest rows, relative to the labels."""
+
+_MAX_NAME_SHARE: Final = 0.26
+"""The share of the width beyond which the names of the rows are wrapped."""
+
+
+class _Cell(NamedTuple):
+    """A value, its label, and the small text beside that; ``value`` is None if it is unknown."""
+
+    value: Interval | None
+    label: str
+    remark: str
+
+
+class _Column(NamedTuple):
+    """The content of a panel; ``end`` is the limit of its x-axis."""
+
+    unit: PanelUnit
+    cells: list[_Cell]
+    end: float
+
+
+class _RowStyle(NamedTuple):
+    """The sizes in a row. With ``is_stacked``, a remark has its own line below the bar."""
+
+    height_ems: float
+    value_scale: float
+    is_stacked: bool
 
 
 def plot_nines(
-    summaries: Sequence[DesignSummary],
+    points: Sequence[NamedPoint],
     ax: Axes,
+    metrics: Sequence[Metric],
     *,
-    title: str = "",
-    seed: int | None = None,
+    title: str,
+    subtitle: str = "",
+    notes: Sequence[str] = (),
     grow: bool = False,
 ) -> Axes:
-    """Draw the table, with the confidence interval below each estimate.
+    """Draw a bar with its value and confidence interval for each point and metric.
 
     Args:
-        summaries: one summary for each design and profile.
-        ax: the axes to draw on, which are also returned. Their frame and ticks are hidden.
-        title: the title; by default it states the range of the downtime.
-        seed: the seed of the study, for the subtitle.
-        grow: fit the figure to the table.
+        points: the rows. Those of one profile are grouped, if several designs meet several.
+        ax: the axes to draw on, which become the first panel and are returned.
+        metrics: one metric for each panel.
+        title, subtitle: the result, and its main condition.
+        notes: sentences for the end of the footnote.
+        grow: fit the figure to the rows.
 
-    Raises:
-        NotDrawable: if a metric is missing.
+    Raises NotDrawable for too many metrics, or if no point has a value for one.
     """
-    # Only six metrics fit into a document, and the nines repeat the availability.
-    omitted = "uptime_nines" if _has_risk(summaries) else _RISK
-    metrics = [metric for metric in _HEADINGS if metric != omitted]
-    values = {metric: collect_intervals(summaries, metric) for metric in metrics}
-    headings = [_HEADINGS[metric].format(period=summaries[0].period) for metric in metrics]
-    cells = [[_format_cell(metric, value) for value in values[metric]] for metric in metrics]
-    bars = [_scale_bars(metric, [*map(float, values[metric])]) for metric in metrics]
-    names = summary_names(summaries)
-    if len(names) <= _MAX_DESIGN_COLUMNS:
-        names, headings = headings, [wrap_name(name, ax) for name in names]
-        cells = [[*column] for column in zip(*cells, strict=True)]
-        bars = [[*column] for column in zip(*bars, strict=True)]
-    columns = [Column(*column) for column in zip(headings, cells, bars, strict=True)]
+    if len(metrics) > MAX_PANELS:
+        raise NotDrawable(f"nines has at most {MAX_PANELS} metrics")
+    groups = list(dict.fromkeys(point.group for point in points))
+    points = sorted(points, key=lambda point: groups.index(point.group))
+    columns = [_read_column(points, metric) for metric in metrics]
+
     with figure_style(em(ax)):
-        ax.set_axis_off()
-        set_heading(ax, title or _describe_downtime(summaries), describe_summaries(summaries, seed))
-        all_values = [value for column in values.values() for value in column]
-        bar_note = " Bars: relative to the worst design." * (len(summaries) > 1)
-        set_footnote(ax, interval_note("Below each estimate", all_values) + bar_note)
-        draw_table(ax, names, columns, grow=grow)
+        panels = split_into_panels(ax, len(metrics), share_y=True)
+        positions = _label_rows(ax, points)
+        for panel, column in zip(panels, columns, strict=True):
+            panel.set(ylabel=column.unit.heading, xlim=(0, column.end), xticks=[])
+            panel.tick_params(axis="y", length=0, pad=0.8 * em(ax), labelsize=em(ax))
+            panel.spines[:].set_visible(False)
+        set_heading(ax, title, subtitle)
+        set_footnote(ax, " ".join([*_explain_marks(columns), *notes]))
+
+        style = _fit_rows(ax, columns, positions[-1] + 1, grow=grow)
+        for panel, column in zip(panels, columns, strict=True):
+            for point, cell, top in zip(points, column.cells, positions, strict=True):
+                colour = BASELINE if point.is_current else harm_colour(column.unit.metric.number)
+                _draw_cell(panel, cell, top, colour, style, gid=point.name)
     return ax
 
 
-def _has_risk(summaries: Sequence[DesignSummary]) -> bool:
-    """Return whether each design has an estimate of the split-brain risk, and one is above 0."""
-    risks = [summary.estimate(_RISK) for summary in summaries]
-    return None not in risks and any(risk.estimate for risk in risks if risk is not None)
+def _read_column(points: Sequence[NamedPoint], metric: Metric) -> _Column:
+    values = [point.summary.estimate(metric.number) for point in points]
+    known = [value for value in values if value is not None]
+    if not known:
+        raise NotDrawable(f"the study has no value for {metric.word}")
+
+    drawn = [value for value in known if value.needed is None]
+    unit = PanelUnit.fit(metric, (value.estimate for value in drawn))
+    largest = max((value.estimate for value in drawn), default=0.0)
+    highest = max((value.high or 0.0 for value in drawn), default=0.0)
+    end = max(largest, min(highest, _MAX_HEADROOM * largest)) or 1.0
+
+    cells = []
+    for point, value in zip(points, values, strict=True):
+        if value is None:
+            cells.append(_Cell(value=None, label="no value", remark=""))
+        else:
+            remark = _choose_remark(point, value, unit, end)
+            cells.append(_Cell(value=value, label=unit.estimate(value), remark=remark))
+    return _Column(unit=unit, cells=cells, end=end)
 
 
-def _format_cell(metric: str, value: Interval) -> tuple[str, str]:
-    """Return an estimate, and the interval that goes below it."""
-    if metric != _RISK:
-        return value.text_parts(choose_formatter(metric), brief=True)
-    estimate, _, interval = format_probability(value, gap="\n").partition("\n")
-    return estimate, interval.strip("()")
+def _choose_remark(point: NamedPoint, value: Interval, unit: PanelUnit, end: float) -> str:
+    """Return a bound that the bar does not show, or else the availability beside the downtime."""
+    if value.needed is not None or unit.is_unseen(value):
+        return unit.bounds(value)
+    if value.high is None:
+        return "no upper bound"
+    is_wide = value.high > _WIDE_FACTOR * value.estimate
+    if value.high > end or (is_wide and unit.text(value.high) != unit.text(value.estimate)):
+        return f"up to {unit.text(value.high)}"
+    uptime = point.summary.estimate("uptime")
+    if unit.metric == DOWNTIME and uptime is not None:
+        return f"{format_percent(uptime.estimate)} uptime"
+    return ""
 
 
-def _scale_bars(metric: str, estimates: Sequence[float]) -> list[tuple[str, float]]:
-    """Return bars relative to the worst design; availability and a single design have none."""
-    worst = max(estimates) if len(estimates) > 1 and not metric.startswith("uptime") else 0.0
-    return [(harm_colour(metric), worst and estimate / worst) for estimate in estimates]
+def _explain_marks(columns: Sequence[_Column]) -> list[str]:
+    values = [cell.value for column in columns for cell in column.cells if cell.value]
+    notes = ["Thin lines: 95 % CI."]
+    if any(value.is_rough for value in values):
+        notes.append("Pale bars: rough, from few events.")
+    return notes
 
 
-def _describe_downtime(summaries: Sequence[DesignSummary]) -> str:
-    """Describe the downtime of a single design, or the range of downtime over several designs."""
-    downtimes = collect_intervals(summaries, DOWNTIME.number)
-    if any(value.needed for value in downtimes):
-        return f"Too few {summaries[0].period}s to estimate the downtime"
-    estimates = [value.estimate for value in downtimes]
-    if not any(estimates):
-        return "No downtime was seen"
-    roughly = "roughly " * any(value.thin for value in downtimes)
-    amount = f"{roughly}{format_range(min(estimates), max(estimates), format_minutes)} a year"
-    if len(summaries) == 1:
-        return f"{summaries[0].design} is down {amount}"
-    if len({summary.profile for summary in summaries}) > 1:
-        return f"Downtime is {amount}, depending on design and profile"
-    return f"The designs are down {amount}; none is clearly the best"
+def _label_rows(ax: Axes, points: Sequence[NamedPoint]) -> list[float]:
+    """Name the rows and their groups, and return the top of each row; a row is 1 high."""
+    name_ems = _MAX_NAME_SHARE * cell_bbox(ax).width / em_px(ax)
+    max_chars = round(name_ems / 0.55) * (2 if is_narrow(ax) else 1)
+
+    positions: list[float] = []
+    labels: dict[float, str] = {}
+    headings = []
+    top = 0.0
+    for index, point in enumerate(points):
+        if point.group and (index == 0 or point.group != points[index - 1].group):
+            headings.append(len(labels))
+            labels[top + 0.6 * _GROUP_ROWS] = wrap_name(point.group, ax, max_chars)
+            top += _GROUP_ROWS
+        labels[top + 0.5] = wrap_name(point.label(in_group=True), ax, max_chars)
+        positions.append(top)
+        top += 1
+
+    ax.set_yticks(list(labels), list(labels.values()))
+    ax.set_ylim(top, 0)
+    for index in headings:
+        ax.get_yticklabels()[index].set_fontweight("bold")
+    return positions
+
+
+def _fit_rows(ax: Axes, columns: Sequence[_Column], rows: float, *, grow: bool) -> _RowStyle:
+    """Give the rows the height that their texts need, and return their style."""
+    name_lines = max(label.get_text().count("\n") + 1 for label in ax.get_yticklabels())
+    is_stacked = not _fits_on_one_line(ax, columns, 1.0)
+    text_ems = _MIN_ROW_EMS + (1.3 * _LINE_EMS if is_stacked else 0.0)
+    needed_ems = max(text_ems, _LINE_EMS * name_lines + 0.4)
+    if grow:
+        ensure_height(ax, needed_ems * rows, exactly=True)
+    apply_layout(ax)
+
+    available_ems = ax.bbox.height / em_px(ax)
+    height_ems = min(_MAX_ROW_EMS, available_ems / rows)
+    ax.set_ylim(available_ems / height_ems, 0)
+
+    # Only the caller's own axes can be too low; their text then shrinks.
+    scale = min(_MAX_VALUE_SCALE, (height_ems / text_ems) ** 0.5, height_ems / text_ems)
+    while scale > 1 and not _fits_on_one_line(ax, columns, scale):
+        scale = max(1.0, scale - 0.1)
+    if height_ems < needed_ems:
+        ax.tick_params(axis="y", labelsize=em(ax) * height_ems / needed_ems)
+    return _RowStyle(height_ems=height_ems, value_scale=scale, is_stacked=is_stacked)
+
+
+def _fits_on_one_line(ax: Axes, columns: Sequence[_Column], value_scale: float) -> bool:
+    widths_px = (
+        text_width_px(cell.label, ax, value_scale, "bold") + text_width_px(cell.remark, ax)
+        for column in columns
+        for cell in column.cells
+    )
+    return bool(max(widths_px) + 0.8 * em_px(ax) <= ax.bbox.width)
+
+
+def _draw_cell(
+    ax: Axes, cell: _Cell, top: float, colour: str, style: _RowStyle, *, gid: str
+) -> None:
+    """Draw, from top to bottom, a value with its remark, its bar, and its interval."""
+    remark_scale = SMALL * min(1.0, style.value_scale)
+    text_ems = 1.2 * style.value_scale
+    remark_ems = 1.4 * remark_scale if style.is_stacked else 0.0
+    bar_ems = min(3.6, 0.45 * (style.height_ems - text_ems - remark_ems))
+    margin_ems = (style.height_ems - text_ems - bar_ems - remark_ems - 0.5) / 2
+
+    def locate(ems: float) -> float:
+        return top + (margin_ems + ems) / style.height_ems
+
+    baseline = (0, locate(0.85 * style.value_scale))
+    ax.text(*baseline, cell.label, color=INK, weight="bold", fontsize=style.value_scale * em(ax),
+            in_layout=False, gid=f"{gid}/value")  # fmt: skip
+    if cell.remark:
+        right_ems = text_width_px(cell.label, ax, style.value_scale, "bold") / em_px(ax) + 0.8
+        if style.is_stacked:
+            baseline = (0, locate(text_ems + bar_ems + 0.2 + remark_ems))
+            right_ems = 0.0
+        ax.annotate(cell.remark, baseline, (right_ems * em(ax), 0),
+                    textcoords="offset points", color=SECONDARY_TEXT, in_layout=False,
+                    fontsize=remark_scale * em(ax), gid=f"{gid}/remark")  # fmt: skip
+
+    value = cell.value
+    if value is None or value.needed is not None:
+        return
+    ax.barh(locate(text_ems + bar_ems / 2), value.estimate, bar_ems / style.height_ems,
+            color=colour, alpha=0.5 if value.is_rough else 1.0, gid=gid)  # fmt: skip
+    ax.plot([0, 0], [locate(text_ems), locate(text_ems + bar_ems)], color=colour, linewidth=1.5,
+            solid_capstyle="butt", clip_on=False)  # fmt: skip
+    if value.low is None or value.high is None or not value.estimate:
+        return
+    if value.high - value.low > _MIN_INTERVAL_SHARE * ax.get_xlim()[1]:
+        y = locate(text_ems + bar_ems + 0.3)
+        ax.plot([value.low, value.high], [y, y], color=INK, linewidth=0.1 * em(ax),
+                gid=f"{gid}/interval")  # fmt: skip
+        mark_clipped(ax, value.high, y, INK)

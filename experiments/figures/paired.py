@@ -9,6 +9,7 @@ from numpy.typing import NDArray
 
 from sengu.experiments.figures.labels import (
     add_legend_below,
+    choose_title,
     describe_sample,
     infer_period_name,
     log_tick_values,
@@ -16,11 +17,13 @@ from sengu.experiments.figures.labels import (
     set_heading,
 )
 from sengu.experiments.figures.palette import INK, MUTED
+from sengu.experiments.figures.panel_unit import PanelUnit
 from sengu.experiments.figures.picture import NotDrawable
 from sengu.experiments.figures.size import em
 from sengu.experiments.figures.style import figure_style, series_style
 from sengu.experiments.results.metrics import Metric
 from sengu.experiments.results.statistics.differences import subtract_paired
+from sengu.experiments.spec.phrases import capitalise_first
 from sengu.experiments.study.analysis.paired_comparison import paired_years
 from sengu.experiments.study.analysis.verdict import Verdict
 
@@ -46,9 +49,9 @@ def plot_paired(
         runs: rows of `results.RUNS` under one profile, with the columns design, profile,
             replication, status, horizon_s and the metric's column.
         ax: the axes to draw on, which are also returned.
-        verdict: the verdict on the two designs, which is used as the title.
+        verdict: the verdict on the two designs, for the title and the subtitle.
         first: the design on the y-axis; by default the one with the higher mean.
-        seed: the seed of the study, for the subtitle.
+        seed: the seed of the study, for the footnote.
 
     Raises:
         NotDrawable: if the designs have no finished year in common, or there are several profiles.
@@ -63,22 +66,56 @@ def plot_paired(
         (second, f"{second} has more", excess < 0, series_style(designs.index(second))[0], "v"),
         ("equal", "equal", excess == 0, MUTED, "o"),
     ]
+    values = np.concatenate([xs, ys])
+    unit = PanelUnit.fit(metric, [float(xs.mean()), float(ys.mean())])
+    sample = describe_sample([xs.size], period, list(runs["profile"]), seed)
     with figure_style(em(ax)):
         for name, label, selected, colour, marker in groups:
             if count := np.count_nonzero(selected):
                 ax.plot(xs[selected], ys[selected], marker, color=colour, alpha=0.7, gid=name,
                         markersize=0.6 * em(ax), clip_on=False,
                         label=f"{label}: {count:,} of {xs.size:,} {period}s")  # fmt: skip
-        _set_axes(ax, np.concatenate([xs, ys]), metric)
-        ax.set_xlabel(f"{metric.name} in a {period}, {second}")
-        ax.set_ylabel(f"{metric.name} in a {period},\n{first}")
+        _set_axes(ax, values, unit)
+        amount = unit.add_unit(f"{metric.name} in a {period}")
+        ax.set_xlabel(f"{second}: {amount}")
+        ax.set_ylabel(f"{first}: {amount}")
         set_heading(
-            ax, verdict.text(), describe_sample([xs.size], period, list(runs["profile"]), seed)
+            ax,
+            _compose_title(verdict),
+            f"{_compare_means(verdict, unit)} {sample.condition}".strip(),
         )
         add_legend_below(ax, ax.get_legend_handles_labels()[0], columns=3)
-        note = f"Each point is one {period}, with the same fault sequence for both designs."
-        set_footnote(ax, f"{note} Dashed: no difference.")
+        note = f"Each point is one {period}, with the same faults for both designs."
+        set_footnote(ax, f"{note} Dashed: no difference. {sample.size}")
     return ax
+
+
+def _compose_title(verdict: Verdict) -> str:
+    """Say in how many years a design is better, if the sign test is significant."""
+    metric = verdict.metric
+    counts = verdict.apart
+    description = (
+        f"{capitalise_first(metric.name)} of two designs, {verdict.period} by {verdict.period}"
+    )
+    if not counts.is_significant():
+        return description
+
+    better, worse = verdict.best, verdict.other
+    if counts.more > counts.less:
+        better, worse = worse, better
+    how_often = f"in {max(counts.less, counts.more):,} of {counts.years:,} {verdict.period}s"
+    return choose_title(
+        f"{better} has {metric.less} than {worse} {how_often}",
+        f"{better} has {metric.less} {how_often}",
+        description,
+    )
+
+
+def _compare_means(verdict: Verdict, unit: PanelUnit) -> str:
+    more = verdict.more
+    if not more.is_significantly_positive:
+        return "The means do not differ significantly."
+    return f"{verdict.other} averages {more.text(unit.text)} more a year."
 
 
 def read_paired_values(
@@ -94,18 +131,21 @@ def read_paired_values(
     return years[first], years[second]
 
 
-def _set_axes(ax: Axes, values: Floats, metric: Metric) -> None:
+def _set_axes(ax: Axes, values: Floats, unit: PanelUnit) -> None:
     """Give both axes the same log scale, with a linear part near zero if it is needed."""
     positive = values[values > 0] if values.any() else np.ones(1)
     high = 1.5 * float(positive.max())
     low = max(float(positive.min()) / 1.5, high / _MAX_RATIO)
     has_zero = bool((values < low).any())
-    ticks = [*[0.0] * has_zero, *log_tick_values(low, high, metric.unit_s, limit=6)]
+    factor = unit.amounts.factor
+    numbers = log_tick_values(factor * low, factor * high, None, limit=7)
+    if has_zero:
+        numbers.insert(0, 0.0)
     limits = 0.0 if has_zero else low, high
     ax.set_xscale("symlog", linthresh=low, linscale=0.5)
     ax.set_yscale("symlog", linthresh=low, linscale=0.5)
     for axis in (ax.xaxis, ax.yaxis):
-        axis.set_ticks(ticks, [metric.format(tick) if tick else "0" for tick in ticks])
+        unit.label_ticks(axis, numbers)
     ax.minorticks_off()
     ax.set(xlim=limits, ylim=limits)
     ax.plot(limits, limits, color=INK, linestyle="--", linewidth=1.0, gid="diagonal")

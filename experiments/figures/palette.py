@@ -62,6 +62,12 @@ def text_colour(fill: str) -> str:
     return WHITE if 0.3 * red + 0.59 * green + 0.11 * blue < 128 else INK
 
 
+def tint(colour: str, strength: float) -> str:
+    """Mix a colour with white; a ``strength`` of 1 leaves it unchanged."""
+    channels = bytes.fromhex(colour.removeprefix("#"))
+    return "#" + bytes(round(255 - strength * (255 - value)) for value in channels).hex().upper()
+
+
 def css_variables() -> str:
     """Return a ``:root`` rule with fills (``--master``) and text colours (``--on-master``)."""
     pairs = (

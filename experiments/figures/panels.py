@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Final, NamedTuple
+from typing import TYPE_CHECKING, Any, Final, NamedTuple
 
 from sengu.experiments.figures.size import SMALL, em
 
@@ -38,7 +38,7 @@ def split_into_panels(
     figure = ax.get_figure(root=False)
     assert figure is not None
     split = _Split(added=[], slot=ax.get_subplotspec(), position=ax.get_position(original=True))
-    shared = {"sharex": ax if stacked else None, "sharey": ax if share_y else None}
+    shared: dict[str, Any] = {"sharex": ax if stacked else None, "sharey": ax if share_y else None}
 
     if split.slot is None:
         first, *others = _divide(split.position, count, stacked=stacked)

@@ -7,22 +7,24 @@ from collections.abc import Collection, Mapping, Sequence
 from typing import TYPE_CHECKING, Final, NamedTuple
 
 from sengu.experiments.figures.labels import (
+    NO_SAMPLE,
+    SampleText,
     add_legend_below,
     apply_layout,
-    describe_summaries,
+    format_tick,
     log_tick_values,
     mark_clipped,
     set_footnote,
     set_heading,
-    summary_names,
     wrap_name,
 )
 from sengu.experiments.figures.metrics_table import collect_intervals
 from sengu.experiments.figures.palette import MUTED, WHITE
+from sengu.experiments.figures.panel_unit import PanelUnit
 from sengu.experiments.figures.picture import NotDrawable
 from sengu.experiments.figures.size import em, is_narrow
 from sengu.experiments.figures.style import figure_style, series_style
-from sengu.experiments.results.metrics import DOWNTIME, SPLIT_BRAIN, Metric
+from sengu.experiments.results.metrics import DOWNTIME, SPLIT_BRAIN
 from sengu.experiments.spec.phrases import join_words
 
 if TYPE_CHECKING:
@@ -31,7 +33,8 @@ if TYPE_CHECKING:
     from matplotlib.text import Annotation
     from matplotlib.transforms import Bbox
 
-    from sengu.experiments.results.summary import DesignSummary
+    from sengu.experiments.figures.point_names import NamedPoint
+    from sengu.experiments.results.statistics.interval import Interval
 
 CLIP_FACTOR: Final = 30.0
 """Bounds are clipped at this multiple of the largest estimate, or they would dominate the axis."""
@@ -40,6 +43,9 @@ _ZERO_GAP: Final = 6.0
 """The factor by which an axis is extended downwards to make room for zero estimates."""
 _ZERO_POSITION: Final = 1.35
 """The position of zero estimates, as a multiple of the lower axis limit."""
+
+_MAX_LARGE: Final = 3
+"""The maximum number of designs whose labels name their values, in the normal font size."""
 
 MARKERS: Final = "osD^vPX*"
 MAX_NAMED: Final = 6
@@ -50,7 +56,8 @@ class DesignPoint(NamedTuple):
     """A design in the plot: its host count, and (estimate, low, high) for both metrics.
 
     Bounds may be None. A metric that was never observed has the estimate 0 and an upper bound.
-    ``is_dominated`` is true if another design significantly dominates this one.
+    ``is_dominated`` is true if another design significantly dominates this one. ``means`` are
+    the two metrics as they are written.
     """
 
     name: str
@@ -58,33 +65,34 @@ class DesignPoint(NamedTuple):
     downtime: tuple[float, float | None, float | None]
     split_brain: tuple[float, float | None, float | None]
     is_dominated: bool = False
+    means: Sequence[Interval] = ()
 
 
 def plot_pareto(
-    summaries: Sequence[DesignSummary],
+    points: Sequence[NamedPoint],
     hosts: Mapping[str, int],
     ax: Axes,
     dominated: Collection[tuple[str, str]],
     *,
-    title: str = "",
-    seed: int | None = None,
+    title: str,
+    sample: SampleText = NO_SAMPLE,
 ) -> Axes:
     """Draw each design as a point with error bars; significantly dominated designs are hollow.
 
     A metric that was never observed is drawn at the axis tick "none".
 
     Args:
-        summaries: one summary for each point.
+        points: the designs, or the points of a sweep.
         hosts: the number of hosts, by design name.
         ax: the axes to draw on, which are also returned.
         dominated: the (design, profile) pairs that another design significantly dominates.
-        title: the title; by default it says whether one design is left undominated.
-        seed: the seed of the study, for the subtitle.
+        title: the result.
+        sample: the texts that describe the sample.
 
     Raises:
         NotDrawable: if a design is missing from ``hosts``.
     """
-    designs = build_design_points(summaries, hosts, dominated)
+    designs = build_design_points(points, hosts, dominated)
     with figure_style(em(ax)):
         ax.set_xscale("log")
         ax.set_yscale("log")
@@ -99,26 +107,32 @@ def plot_pareto(
                 limits,
                 series_style(number)[0],
             )
-        ax.set_xlabel("downtime a year")
-        ax.set_ylabel("split brain a year")
-        for axis, name, metric in zip((ax.xaxis, ax.yaxis), AXES, PARETO_METRICS, strict=True):
-            _set_ticks(axis, metric, any(getattr(design, name)[0] == 0 for design in designs))
+        units = [
+            PanelUnit.fit(metric, (getattr(design, name)[0] for design in designs))
+            for name, metric in zip(AXES, PARETO_METRICS, strict=True)
+        ]
+        for axis, name, unit in zip((ax.xaxis, ax.yaxis), AXES, units, strict=True):
+            axis.set_label_text(unit.heading)
+            _set_ticks(axis, unit, any(getattr(design, name)[0] == 0 for design in designs))
         ax.grid(True)
-        set_heading(ax, title or _default_title(designs), describe_summaries(summaries, seed))
+        set_heading(ax, title, sample.condition)
         if is_narrow(ax):
             add_legend_below(ax, ax.get_legend_handles_labels()[0])
-        set_footnote(ax, _footnote(designs, ax))
+        set_footnote(ax, f"{_footnote(designs, ax)} {sample.size}".strip())
         if not is_narrow(ax):
-            _label_markers(ax, designs, limits)
+            _label_markers(ax, designs, limits, units)
     return ax
 
 
-def _set_ticks(axis: Axis, metric: Metric, has_unseen: bool) -> None:
+def _set_ticks(axis: Axis, unit: PanelUnit, has_unseen: bool) -> None:
     """Label a logarithmic axis; the position of zero estimates gets the tick "none"."""
     low, high = axis.get_view_interval()
-    ticks = log_tick_values(low * (_ZERO_GAP / 2 if has_unseen else 1), high, metric.unit_s)
-    labels = {tick: metric.format(tick) for tick in ticks}
-    labels |= {low * _ZERO_POSITION: "none"} if has_unseen else {}
+    factor = unit.amounts.factor
+    lowest = low * _ZERO_GAP / 2 if has_unseen else low
+    numbers = log_tick_values(factor * lowest, factor * high, None)
+    labels = {number / factor: format_tick(number) for number in numbers}
+    if has_unseen:
+        labels[low * _ZERO_POSITION] = "none"
     axis.set_ticks([], minor=True)
     axis.set_ticks([*labels], [*labels.values()])
 
@@ -133,22 +147,30 @@ AXES: Final = ("downtime", "split_brain")
 
 
 def build_design_points(
-    summaries: Sequence[DesignSummary],
+    points: Sequence[NamedPoint],
     hosts: Mapping[str, int],
     dominated: Collection[tuple[str, str]],
 ) -> list[DesignPoint]:
     """Return each design's host count and metrics, and whether it is dominated."""
-    if unknown := sorted({point.design for point in summaries} - set(hosts)):
+    if unknown := sorted({point.summary.design for point in points} - set(hosts)):
         raise NotDrawable(f"the number of hosts is unknown for {join_words(unknown)}")
     designs = []
-    for name, point in zip(summary_names(summaries), summaries, strict=True):
+    for point in points:
+        summary = point.summary
+        means = [collect_intervals([summary], metric.number)[0] for metric in PARETO_METRICS]
         downtime, split_brain = (
             (mean.estimate, None, None) if mean.needed else (mean.estimate, mean.low, mean.high)
-            for metric in PARETO_METRICS
-            for mean in collect_intervals([point], metric.number)
+            for mean in means
         )
-        is_dominated = (point.design, point.profile) in dominated
-        designs.append(DesignPoint(name, hosts[point.design], downtime, split_brain, is_dominated))
+        design = DesignPoint(
+            name=point.label(),
+            hosts=hosts[summary.design],
+            downtime=downtime,
+            split_brain=split_brain,
+            is_dominated=summary.point in dominated,
+            means=means,
+        )
+        designs.append(design)
     return designs
 
 
@@ -164,7 +186,7 @@ def _limits(harms: Sequence[tuple[float, float | None, float | None]]) -> tuple[
     smallest, largest = min([*observed, *lows]), max([*observed, *highs])
     smallest = max(smallest, min(observed) / CLIP_FACTOR)
     has_zero = any(estimate == 0 for estimate, _, _ in harms)
-    return smallest / (_ZERO_GAP if has_zero else 1.6), largest * 2.2
+    return smallest / (_ZERO_GAP if has_zero else 1.6), largest * 1.8
 
 
 def _draw_error_bars(
@@ -199,7 +221,10 @@ def marker_position(
 
 
 def _label_markers(
-    ax: Axes, designs: Sequence[DesignPoint], limits: Sequence[tuple[float, float]]
+    ax: Axes,
+    designs: Sequence[DesignPoint],
+    limits: Sequence[tuple[float, float]],
+    units: Sequence[PanelUnit],
 ) -> None:
     """Label each marker in free space; with many designs, use numbers and a key on the right."""
     has_key = is_numbered(designs, ax)
@@ -213,9 +238,10 @@ def _label_markers(
     occupied = [*markers]
     for number, design in enumerate(designs):
         position, own = marker_position(design, limits), markers[number]
-        text = str(number + 1) if has_key else f"{wrap_name(design.name, ax)}\n{design.hosts} hosts"
+        text = str(number + 1) if has_key else _describe(ax, design, units, len(designs))
         label = ax.annotate(text, position, (0, 0), textcoords="offset points", linespacing=1.15,
-                            zorder=5, fontsize="small")  # fmt: skip
+                            zorder=5, fontsize="medium" if len(designs) <= _MAX_LARGE else "small",
+                            color=series_style(number)[0], in_layout=False)  # fmt: skip
         others = [marker for marker in markers if marker is not own]
         faults = {}
         for offset in _OFFSETS:
@@ -234,6 +260,15 @@ def _label_markers(
         if is_ambiguous or max(map(abs, offset)) > LEADER_POINTS:
             line = {"arrowstyle": "-", "color": MUTED, "linewidth": 0.8}
             ax.annotate("", position, xytext=offset, textcoords="offset points", arrowprops=line)
+
+
+def _describe(ax: Axes, design: DesignPoint, units: Sequence[PanelUnit], count: int) -> str:
+    """Return the label of one of ``count`` markers: the design, its hosts, and its two values."""
+    downtime, split_brain = (u.estimate(mean) for u, mean in zip(units, design.means, strict=True))
+    heading = wrap_name(f"{design.name}, {design.hosts}\N{NO-BREAK SPACE}hosts", ax, 40)
+    if count > _MAX_LARGE:
+        return f"{heading}\n{downtime}; {split_brain}"
+    return f"{heading}\ndowntime {downtime}\nsplit brain {split_brain}"
 
 
 def _move_label(label: Annotation, offset: tuple[float, float]) -> Bbox:
@@ -284,17 +319,6 @@ def _marker_box(ax: Axes, position: tuple[float, float]) -> Bbox:
 
     x, y = ax.transData.transform(position)
     return Bbox([[x - 12, y - 12], [x + 12, y + 12]])
-
-
-def _default_title(designs: Sequence[DesignPoint]) -> str:
-    best, *others = [design.name for design in designs if not design.is_dominated] or [""]
-    if len(designs) > 1 and best and not others:
-        return f"{best} is the only design that no other one beats"
-    if len(designs) > 1:
-        return "No design clearly has the least downtime or split brain"
-    downtime, split_brain = designs[0].downtime[0], designs[0].split_brain[0]
-    harms = f"{DOWNTIME.format(downtime)} of downtime and {SPLIT_BRAIN.format(split_brain)}"
-    return f"{designs[0].name} has {harms} of split brain a year"
 
 
 def _footnote(designs: Sequence[DesignPoint], ax: Axes) -> str:

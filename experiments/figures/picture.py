@@ -6,6 +6,7 @@ therefore need their own display hook.
 
 from __future__ import annotations
 
+import warnings
 from contextlib import AbstractContextManager
 from dataclasses import dataclass
 from io import BytesIO
@@ -26,6 +27,7 @@ from sengu.experiments.figures.size import (
 )
 from sengu.experiments.figures.style import figure_style
 from sengu.models.base.errors import SenguError
+from sengu.models.base.spec.remarks import user_stacklevel
 from sengu.sim.process_lock import Exclusive
 
 if TYPE_CHECKING:
@@ -50,12 +52,13 @@ def new_figure(size: Size = SLIDE) -> tuple[Figure, Axes]:
     """Create an empty figure and its axes on the Agg backend, outside pyplot."""
     from matplotlib.backends.backend_agg import FigureCanvasAgg
     from matplotlib.figure import Figure
-    from matplotlib.layout_engine import ConstrainedLayoutEngine
+
+    from sengu.experiments.figures.layout_engine import SpanningTitleLayout
 
     points = choose_font_size(size.width_inches)
     margin = MARGIN * points / 72
     with figure_style(points):
-        layout = ConstrainedLayoutEngine(w_pad=margin, h_pad=margin)
+        layout = SpanningTitleLayout(w_pad=margin, h_pad=margin)
         figure = Figure(figsize=size, dpi=choose_dpi(size.width_inches), layout=layout)
         FigureCanvasAgg(figure)
         ax = figure.add_subplot()
@@ -87,12 +90,14 @@ class PlotTarget:
         The caller's axes are cleared. If their figure has no layout engine, it gets constrained
         layout, which reserves space for titles and notes.
         """
+        from sengu.experiments.figures.layout_engine import SpanningTitleLayout
+
         if self.ax is None:
             return attach_captions(new_figure(self.size)[1], self.captions)
         join_panels(self.ax)
         figure = self.ax.get_figure(root=True)
         if figure is not None and figure.get_layout_engine() is None:
-            figure.set_layout_engine("constrained")
+            figure.set_layout_engine(SpanningTitleLayout())
         for other in figure.axes if figure else ():
             for axis in (other.xaxis, other.yaxis):
                 axis.get_major_ticks(1)  # Create the first tick in the caller's style.
@@ -143,8 +148,13 @@ def make_target(
     title: str = "",
 ) -> PlotTarget:
     """Return the target of a plot: the caller's axes, or a new figure of the given size."""
+    parsed_size = parse_size(size)
+    if ax is not None and parsed_size != SLIDE:
+        warnings.warn(
+            "size is ignored: the figure of ax keeps its size", stacklevel=user_stacklevel()
+        )
     captions = Captions(title=title, subtitle=subtitle, footnote=footnote)
-    return PlotTarget(parse_size(size), ax, captions)
+    return PlotTarget(parsed_size, ax, captions)
 
 
 class Picture(Exclusive):

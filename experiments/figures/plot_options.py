@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from dataclasses import dataclass
 
 
@@ -48,3 +49,10 @@ class PlotOptions:
             "tick labels": self.x_ticks or None,
         }
         return [name for name, text in texts.items() if text is not None]
+
+
+def join_metrics(metric: str | Sequence[str] | None) -> str | None:
+    """Return a list of metrics as ``A,B``; an empty one selects the default."""
+    if metric is None or isinstance(metric, str):
+        return metric
+    return ",".join(map(str, metric)) or None

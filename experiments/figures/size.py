@@ -98,7 +98,7 @@ def cell_bbox(ax: Axes) -> Bbox:
     if spec is None:
         return Bbox(bounds.get_points())
     spec = spec.get_topmost_subplotspec()
-    ratios = spec.get_gridspec().get_width_ratios()
+    ratios = np.asarray(spec.get_gridspec().get_width_ratios())
     edges_px = bounds.width * np.cumsum([0, *ratios]) / np.sum(ratios)
     left = edges_px[spec.colspan.start]
     right = edges_px[spec.colspan.stop]
@@ -108,6 +108,11 @@ def cell_bbox(ax: Axes) -> Bbox:
 def em(ax: Axes) -> float:
     """Return the font size of labels on these axes, in points."""
     return choose_font_size(float(cell_bbox(ax).width) / figure_dpi(ax))
+
+
+def em_px(ax: Axes) -> float:
+    """Return the font size of labels on these axes, in pixels."""
+    return em(ax) * figure_dpi(ax) / 72
 
 
 def figure_dpi(ax: Axes) -> float:

@@ -14,6 +14,7 @@ from sengu.experiments.figures.plot_options import PlotOptions
 if TYPE_CHECKING:
     import pandas as pd
 
+    from sengu.experiments.figures.labels import SampleText
     from sengu.experiments.results.summary import DesignSummary
     from sengu.experiments.study.result import StudyResult
     from sengu.experiments.study.stopping import Stopping
@@ -83,11 +84,11 @@ class StoredStudy:
         return finished
 
     @cached_property
-    def sample(self) -> str:
-        """A description of the sample, for subtitles."""
-        from sengu.experiments.figures.labels import describe_summaries
+    def sample(self) -> SampleText:
+        """A description of the sample, for the subtitle and the footnote."""
+        from sengu.experiments.figures.labels import describe_study
 
-        return describe_summaries(self.finished_summaries, self.seed)
+        return describe_study(self.finished_summaries, self.seed)
 
     @cached_property
     def summaries(self) -> list[DesignSummary]:

@@ -8,36 +8,42 @@ from typing import TYPE_CHECKING, Final
 import numpy as np
 
 from sengu.experiments.figures.labels import (
+    NO_SAMPLE,
+    SampleText,
+    apply_layout,
+    choose_title,
     ensure_height,
-    format_tick,
     set_footnote,
     set_heading,
+    space_px,
     wrap_name,
 )
-from sengu.experiments.figures.palette import MUTED
+from sengu.experiments.figures.palette import BASELINE, INK
+from sengu.experiments.figures.panel_unit import PanelUnit
 from sengu.experiments.figures.parameter_names import name_distinctly
 from sengu.experiments.figures.picture import NotDrawable
 from sengu.experiments.figures.size import em
 from sengu.experiments.figures.style import figure_style, harm_colour
-from sengu.experiments.results.wording import choose_formatter, metric_name, metric_title
+from sengu.experiments.results.metrics import ESTIMATED
 from sengu.experiments.spec.phrases import capitalise_first
+from sengu.experiments.study.analysis.sweep_metrics import name_briefly
 
 if TYPE_CHECKING:
     import pandas as pd
     from matplotlib.axes import Axes
 
 MAX_BARS: Final = 12
-BAR_HEIGHT: Final = 0.62
-ROW_EMS: Final = 2.6
+BAR_HEIGHT: Final = 0.29
+ROW_EMS: Final = 3.6
 """The height of a row, including its wrapped name, in ems."""
 COLUMNS: Final = ("parameter", "low", "high", "at_low", "at_high", "base", "metric")
 """The required columns: the parameter, its two values, and the metric at each and at baseline."""
 
 
 def plot_tornado(
-    sensitivity: pd.DataFrame, ax: Axes, *, sample: str = "", grow: bool = False
+    sensitivity: pd.DataFrame, ax: Axes, *, sample: SampleText = NO_SAMPLE, grow: bool = False
 ) -> Axes:
-    """Draw one bar for each parameter, spanning the metric at its low and high values.
+    """Draw two bars for each parameter, from the baseline to its low and its high value.
 
     The widest bar is on top. Parameters beyond `MAX_BARS` are omitted, and a footnote gives their
     number. If the table has at_low_low, at_low_high, at_high_low and at_high_high, these 95 %
@@ -47,7 +53,7 @@ def plot_tornado(
     Args:
         sensitivity: a table with the columns `COLUMNS` and a single metric.
         ax: the axes to draw on, which are also returned.
-        sample: the subtitle, which describes the sample.
+        sample: the texts that describe the sample.
         grow: enlarge the figure if the bars need it.
 
     Raises:
@@ -60,15 +66,16 @@ def plot_tornado(
         raise NotDrawable("no parameter was varied")
     table = sort_by_width(sensitivity)
     top_rows = table.head(MAX_BARS)
-    metric = str(table["metric"].iloc[0])
+    metric = next(each for each in ESTIMATED if each.number == table["metric"].iloc[0])
     base = float(table["base"].iloc[0])
+    unit = PanelUnit.fit(metric, [base, *table["at_low"], *table["at_high"]])
     with figure_style(em(ax)):
         _set_limits(ax, top_rows, base)
         for row, effect in enumerate(top_rows.to_dict("records")):
             for end in ("low", "high"):
-                _draw_half_bar(ax, row, base, effect, end)
+                _draw_bar(ax, row, base, effect, end, unit)
         ax.axvline(base, color="black", linewidth=1.6, gid="base")
-        ax.annotate(f"baseline: {choose_formatter(metric)(base)}", (base, 1), xytext=(0, 4),
+        ax.annotate(f"baseline: {unit.text(base)}", (base, 1), xytext=(0, 4),
                     xycoords=("data", "axes fraction"), textcoords="offset points", ha="center",
                     va="bottom", fontsize="small")  # fmt: skip
         ax.set_yticks(
@@ -78,13 +85,13 @@ def plot_tornado(
         ax.set_ylim(len(top_rows) - 0.4, -0.6)
         ax.tick_params(axis="y", length=0, labelsize=em(ax))
         ax.spines["left"].set_visible(False)
-        ax.set_xlabel(metric_title(metric))
-        ax.xaxis.set_major_formatter(lambda value, _: format_tick(value) if value >= 0 else "")
-        ax.grid(True, axis="x")
-        set_heading(ax, tornado_title(table, metric), sample)
-        set_footnote(ax, _footnote(table))
+        ax.set(ylabel=unit.heading, xticks=[])
+        ax.spines["bottom"].set_visible(False)
+        set_heading(ax, tornado_title(table, unit), sample.condition)
+        set_footnote(ax, f"{_footnote(table)} {sample.size}".strip())
         if grow:
             ensure_height(ax, ROW_EMS * len(top_rows))
+        _make_room_for_labels(ax)
     return ax
 
 
@@ -100,61 +107,75 @@ def _set_limits(ax: Axes, top_rows: pd.DataFrame, base: float) -> None:
     names = [f"at_{end}{bound}" for end in ("low", "high") for bound in ("", "_low", "_high")]
     bounds = top_rows[[name for name in names if name in top_rows.columns]].to_numpy(dtype=float)
     low, high = min(base, float(np.nanmin(bounds))), max(base, float(np.nanmax(bounds)))
-    margin = 0.16 * (high - low or abs(base) or 1.0)
+    margin = 0.02 * (high - low or abs(base) or 1.0)
     ax.set_xlim(low - margin, high + margin)
 
 
-def _draw_half_bar(
-    ax: Axes, row: int, base: float, effect: Mapping[Hashable, object], end: str
+def _make_room_for_labels(ax: Axes) -> None:
+    """Widen the x-axis by the width of the longest label on each side."""
+    apply_layout(ax)
+    shares = {"left": 0.0, "right": 0.0}
+    for label in ax.texts:
+        if (side := label.get_horizontalalignment()) in shares and label.get_gid() == "value":
+            width_px = label.get_window_extent().width + 2 * space_px(ax)
+            shares[side] = min(0.4, max(shares[side], width_px / ax.bbox.width))
+    low, high = ax.get_xlim()
+    span = (high - low) / (1 - sum(shares.values()))
+    ax.set_xlim(low - shares["right"] * span, high + shares["left"] * span)
+
+
+def _draw_bar(
+    ax: Axes, row: int, base: float, effect: Mapping[Hashable, object], end: str, unit: PanelUnit
 ) -> None:
-    """Draw the half-bar for one end of a parameter's range, labelled with that value."""
+    """Draw the bar for one end of a parameter's range, labelled with that value."""
     value = float(str(effect[f"at_{end}"]))
-    other = float(str(effect["at_high" if end == "low" else "at_low"]))
-    # If both ends move the metric in the same direction, each gets half the height.
-    same_side = (value - base) * (other - base) > 0
-    height = BAR_HEIGHT / 2 if same_side else BAR_HEIGHT
-    middle = row + (0.0 if not same_side else -BAR_HEIGHT / 4 if end == "low" else BAR_HEIGHT / 4)
-    colour = harm_colour(str(effect["metric"])) if value > base else MUTED
+    middle = row + (-0.22 if end == "low" else 0.18)
+    colour = harm_colour(str(effect["metric"])) if value > base else BASELINE
     ax.barh(
-        middle, value - base, height, left=base, color=colour, gid=f"{effect['parameter']}/{end}"
+        middle,
+        value - base,
+        BAR_HEIGHT,
+        left=base,
+        color=colour,
+        gid=f"{effect['parameter']}/{end}",
     )
-    label_x = value
     is_left = value < base or (value == base and end == "low")
     bounds = [effect.get(f"at_{end}_{bound}") for bound in ("low", "high")]
     if all(isinstance(bound, float) and bound == bound for bound in bounds):  # noqa: PLR0124
         ends = [float(str(bound)) for bound in bounds]
-        middle += 0.0 if same_side else -0.14 if end == "low" else 0.14
-        ax.plot(ends, [middle, middle], color="black", linewidth=1.2, marker="|", markersize=8,
+        y = middle + BAR_HEIGHT / 2 + 0.045
+        ax.plot(ends, [y, y], color=INK, linewidth=0.1 * em(ax),
                 gid=f"{effect['parameter']}/{end}/interval")  # fmt: skip
-        label_x = min(ends) if is_left else max(ends)
-    ax.annotate(str(effect[end]), (label_x, middle), xytext=(-7 if is_left else 7, 0),
+    gap = (-0.5 if is_left else 0.5) * em(ax)
+    ax.annotate(f"{unit.text(value)} at {effect[end]}", (value, middle), xytext=(gap, 0),
                 textcoords="offset points", ha="right" if is_left else "left", va="center",
-                fontsize="small")  # fmt: skip
+                in_layout=False, gid="value")  # fmt: skip
 
 
-def tornado_title(table: pd.DataFrame, metric: str) -> str:
+def tornado_title(table: pd.DataFrame, unit: PanelUnit) -> str:
     """Return a title that names the most important significant parameter and its effect."""
     effects = {
         str(record["parameter"]): _effect_bounds(record)
         for record in table.to_dict("records")
         if "low_less_base" in table.columns
     }
-    name = metric_name(metric)
+    name = name_briefly(unit.metric)
+    description = f"{capitalise_first(name)} at the low and high value of each parameter"
     if not effects:
-        return f"{capitalise_first(name)} at the low and high value of each parameter"
+        return description
     # The widest bar may be noise, so name the widest significant one.
     first = next((parameter for parameter, (least, _) in effects.items() if least), "")
     others = [parameter for parameter in effects if parameter != first]
     if not first:
-        return f"No parameter has a significant effect on {name} in this sample"
+        return f"No parameter has a clear effect on {name} in this sample"
     row = table[table["parameter"] == first].iloc[0]
-    least, greatest = (
-        f"{choose_formatter(metric)(row[f'at_{end}'])} at {row[end]}"
-        for end in sorted(("low", "high"), key=lambda end: row[f"at_{end}"])
-    )
-    most = " most" * all(effects[other][1] < effects[first][0] for other in others)
+    means = [float(row[column]) for column in ("at_low", "at_high", "base")]
+    span = f"{unit.range(min(means), max(means))} a year"
     parameter = name_distinctly([first, *others])[0]
-    return f"{parameter} matters{most}: {name} goes from {least} to {greatest}"
+    if others and all(effects[other][1] < effects[first][0] for other in others):
+        claim = f"{parameter} matters most"
+        return choose_title(f"{claim}: {name} goes from {span}", f"{claim} for {name}", description)
+    return choose_title(f"{parameter} moves {name} from {span}", description)
 
 
 def _effect_bounds(record: Mapping[Hashable, object]) -> tuple[float, float]:
@@ -177,5 +198,5 @@ def _footnote(table: pd.DataFrame) -> str:
     omitted = len(table) - MAX_BARS
     omitted_note = f" {omitted} parameters with smaller effects are omitted." if omitted > 0 else ""
     interval_note = " Thin lines: 95 % CI." if "at_low_low" in table.columns else ""
-    note = "Each bar changes one parameter to the labelled value; grey marks an improvement."
+    note = "Each bar changes one parameter; grey marks an improvement."
     return f"{note}{interval_note}{omitted_note}"

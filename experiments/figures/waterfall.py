@@ -1,190 +1,402 @@
-"""Yearly downtime by stage or cause: a waterfall for one design, stacked bars for several."""
+"""A harm by cause or stage: a waterfall for one design, stacked bars for several."""
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Final, Literal
+from collections.abc import Mapping, Sequence
+from typing import TYPE_CHECKING, Final, Literal, NamedTuple
 
-from sengu.experiments.figures.bars import (
-    Bar,
-    Rows,
-    choose_hatch,
-    draw_bars,
-    label_bar,
-    set_up_bar_axes,
-)
+from sengu.experiments.figures.bars import Bar, choose_hatch, draw_bars, set_up_bar_axes
 from sengu.experiments.figures.labels import (
+    NO_SAMPLE,
+    SECONDARY_TEXT,
+    SampleText,
     add_legend_below,
     apply_layout,
+    choose_title,
     ensure_height,
     fit_xlim_to_labels,
-    point_names,
     set_footnote,
     set_heading,
     space_px,
     text_width_px,
 )
-from sengu.experiments.figures.palette import DESIGNS, DOWN, INK, MUTED, text_colour
+from sengu.experiments.figures.palette import BASELINE, INK, SPLIT_BRAIN, WHITE, text_colour, tint
+from sengu.experiments.figures.panel_unit import ROUGH_NOTE, PanelUnit
 from sengu.experiments.figures.picture import NotDrawable
-from sengu.experiments.figures.size import em
-from sengu.experiments.figures.style import figure_style
+from sengu.experiments.figures.size import SMALL, em, em_px
+from sengu.experiments.figures.style import figure_style, harm_colour
 from sengu.experiments.results import wording
-from sengu.experiments.results.formatting import format_minutes, format_percent
-from sengu.experiments.spec.phrases import pluralise
+from sengu.experiments.results.formatting import format_percent
+from sengu.experiments.results.metrics import DOWNTIME, Metric
+from sengu.experiments.results.wrapping import wrap
+from sengu.experiments.spec.phrases import capitalise_first, join_words
 
 if TYPE_CHECKING:
-    import pandas as pd
     from matplotlib.axes import Axes
+
+    from sengu.experiments.figures.point_names import NamedPoint
+    from sengu.experiments.study.analysis.breakdown import Breakdown
 
 By = Literal["stage", "cause"]
 
-_Styles = dict[str, tuple[str, str | None]]
-"""The colour and hatch of each part."""
-
 TOTAL: Final = "total"
-_X_LABEL: Final = "mean downtime, min a year"
-_MINUTES: Final = "downtime_min_per_year"
-_MAX_PARTS: Final = 6
-"""The number of parts that are shown separately; the remaining ones are merged."""
 
-_PART_COLOURS: Final = [colour for colour in DESIGNS if colour not in (INK, MUTED)] + [INK]
-_MIN_STACKED_SHARE: Final = 0.01
-"""The smallest share that is visible in a stacked bar."""
+_MAX_STEPS: Final = 5
+_MIN_STEP_SHARE: Final = 0.03
+"""Heuristic: the number of parts in a waterfall, and their least share; the others are merged."""
 
-_ROW_EMS: Final = 3.0
-"""The height of a design's stacked bar and its gap."""
+_TINTS: Final = (1.0, 0.4, 0.7, 0.18)
+"""The strength of the harm's colour in each part of a stacked bar; neighbours differ most."""
+
+_MIN_STACKED_SHARE: Final = 0.05
+"""Heuristic: a part of a stacked bar has at least this share of the longest bar."""
+
+_CONTRAST_FACTOR: Final = 2.0
+"""Heuristic: a title contrasts two designs in a part that differs by this factor."""
+
+_ROW_EMS: Final = 3.4
+_MAX_BAR_EMS: Final = 7.0
+"""The least height of a stacked bar with its gap, and the greatest height of the bar."""
+
+
+class _Segment(NamedTuple):
+    """A part of a design's bar, or the sum of its small parts.
+
+    ``label`` is its rounded value, and ``number`` the shortest form of that.
+    """
+
+    name: str
+    start: float
+    length: float
+    label: str
+    number: str
+
+
+class _Fill(NamedTuple):
+    colour: str
+    hatch: str | None
 
 
 def plot_waterfall(
-    parts: pd.DataFrame, ax: Axes, *, by: By = "stage", sample: str = "", grow: bool = False
+    points: Sequence[tuple[NamedPoint, Breakdown]],
+    ax: Axes,
+    *,
+    metric: Metric = DOWNTIME,
+    by: By = "stage",
+    sample: SampleText = NO_SAMPLE,
+    grow: bool = False,
 ) -> Axes:
-    """Plot each design's annual downtime, broken down by stage or cause.
+    """Draw the few large parts of each design's harm, and the rest in grey.
 
     Stages appear in the order in which they occur during an outage. Causes are sorted by size.
 
     Args:
-        parts: the result of `downtime_by_stage` or `downtime_by_cause`. The former documents the
-            columns.
+        points: each design, with its result of `split_metric`.
         ax: the axes to draw on, which are also returned.
-        by: the column that names the parts.
-        sample: the subtitle, which describes the sample.
+        metric, by: the harm, and the kind of its parts.
+        sample: the texts that describe the sample.
         grow: enlarge the figure if the bars need it.
 
     Raises:
-        NotDrawable: if there are no rows.
+        NotDrawable: if no design has any of the harm.
     """
-    if parts.empty:
-        raise NotDrawable(f"no downtime by {by} to draw")
-    parts = parts.assign(design_label=point_names(parts), part=parts[by].map(_part_name))
-    rows_by_design = {str(name): rows for name, rows in parts.groupby("design_label", sort=False)}
-    selected = _select_parts(parts, by)
-    others = pluralise(parts["part"].nunique() - len(selected), f"other {by}")
-    names = [*selected, *[others] * (len(selected) < parts["part"].nunique())]
-    steps = {
-        design: _waterfall_bars(rows, names, others) for design, rows in rows_by_design.items()
-    }
+    breakdowns = {point.name: breakdown for point, breakdown in points}
+    if not any(breakdown.parts for breakdown in breakdowns.values()):
+        raise NotDrawable(f"no {metric.name} by {by} to draw")
+    unit = PanelUnit.fit(metric, (each.total.estimate for each in breakdowns.values()))
+    keys = _select_parts(breakdowns, by)
+    rest = f"other {by}s"
+    stacks = {name: _stack(each, keys, rest, unit) for name, each in breakdowns.items()}
+    title = _compose_title(breakdowns, keys, unit, by)
+
     with figure_style(em(ax)):
-        if len(rows_by_design) == 1:
-            (bars,) = steps.values()
-            rows = {name: [bar] for name, bar in zip([*names, TOTAL], bars, strict=True)}
-            set_up_bar_axes(ax, rows, (), _X_LABEL)
-            set_heading(ax, _title(rows_by_design), sample)
-            set_footnote(ax)
+        if len(breakdowns) == 1:
+            ((name, breakdown),) = breakdowns.items()
+            rows = _list_steps(stacks[name], breakdown, rest, unit)
+            set_up_bar_axes(ax, rows, unit.heading)
+            set_heading(ax, title, f"Design: {name}. {sample.condition}".strip())
+            set_footnote(
+                ax, _compose_footnote(breakdowns, keys, "Thin line and small text", sample)
+            )
             draw_bars(ax, rows, grow=grow)
         else:
-            colours = dict(zip(selected, _PART_COLOURS, strict=False)) | {others: MUTED}
-            styles = {name: (colours[name], choose_hatch(ax, n)) for n, name in enumerate(names)}
-            set_up_bar_axes(ax, steps, (), _X_LABEL)
-            _add_legend(ax, styles)
-            set_heading(ax, _title(rows_by_design), sample)
-            set_footnote(ax)
-            _draw_stacks(ax, steps, styles, grow=grow)
+            set_up_bar_axes(ax, [point.label() for point, _ in points], unit.heading)
+            set_heading(ax, title, sample.condition)
+            fills = _choose_fills(ax, keys, rest, metric)
+            footnote = _compose_footnote(breakdowns, keys, "Below each total", sample)
+            _draw_stacks(ax, stacks, breakdowns, fills, unit, footnote, grow=grow)
     return ax
 
 
-def _add_legend(ax: Axes, styles: _Styles) -> None:
-    from matplotlib.patches import Patch
-
-    handles = [
-        Patch(facecolor=colour, hatch=hatch, edgecolor="white", label=name)
-        for name, (colour, hatch) in styles.items()
-    ]
-    add_legend_below(ax, handles, columns=4)
+def _name_part(key: str) -> str:
+    return wording.STAGES.get(key) or wording.cause_label(key)
 
 
-def _draw_stacks(ax: Axes, steps: Rows, styles: _Styles, *, grow: bool) -> None:
-    """Draw one stacked bar for each design, with labels for its total and its larger parts."""
-    if grow:
-        ensure_height(ax, _ROW_EMS * len(steps))
-    apply_layout(ax)
-    totals = [bars[-1] for bars in steps.values()]
-    labels = [total.label.replace(" (", "\n(") for total in totals]
-    ends, widest = [total.length for total in totals], [max(t.split("\n"), key=len) for t in labels]
-    ax.set_xlim(0, fit_xlim_to_labels(ends, widest, max(ends), ax))
-    px_per_minute = ax.bbox.width / ax.get_xlim()[1]
-    for row, (design, bars) in enumerate(steps.items()):
-        for (name, (colour, hatch)), bar in zip(styles.items(), bars[:-1], strict=True):
-            ax.barh(row, bar.length, 0.6, left=bar.start, color=colour, hatch=hatch, linewidth=0,
-                    edgecolor="white", gid=f"{name}/{design}")  # fmt: skip
-            text = format_minutes(bar.length)
-            if (
-                not hatch
-                and text_width_px(text, ax) + 2 * space_px(ax) < bar.length * px_per_minute
-            ):
-                ax.text(bar.start + bar.length / 2, row, text, ha="center", va="center",
-                        fontsize="small", color=text_colour(colour))  # fmt: skip
-        label_bar(ax, labels[row], ends[row], row)
+def _sum_parts(breakdown: Breakdown) -> float:
+    return sum(part.mean for part in breakdown.parts.values())
 
 
-def _part_name(part: str) -> str:
-    return wording.STAGES.get(part) or wording.cause_label(part)
+def _select_parts(breakdowns: Mapping[str, Breakdown], by: By) -> list[str]:
+    """Return the keys of the largest parts of any design, in drawing order."""
+    largest_total = max(map(_sum_parts, breakdowns.values()))
+    shares: dict[str, float] = {}
+    for breakdown in breakdowns.values():
+        for key, part in breakdown.parts.items():
+            shares[key] = max(shares.get(key, 0.0), part.mean / largest_total)
+    ranked = sorted(shares, key=lambda key: -shares[key])
 
+    if len(breakdowns) == 1:
+        limit, least = _MAX_STEPS, _MIN_STEP_SHARE
+    else:
+        limit, least = len(_TINTS), _MIN_STACKED_SHARE
+    selected = [key for key in ranked[:limit] if shares[key] >= least] or ranked[:limit]
+    if len(ranked) == len(selected) + 1 <= limit:
+        selected = ranked  # A single remaining part has a name.
 
-def _select_parts(parts: pd.DataFrame, by: By) -> list[str]:
-    """Return the parts with the largest share of any design's downtime, in drawing order."""
-    shares = parts[_MINUTES] / parts.groupby("design_label")[_MINUTES].transform("sum")
-    largest = shares.groupby(parts["part"]).max().sort_values(ascending=False, kind="stable")
-    if parts["design_label"].nunique() > 1:
-        largest = largest[largest >= _MIN_STACKED_SHARE]
-    # A single remaining part needs no "other" row.
-    selected = [*map(str, largest.index[: _MAX_PARTS + (len(largest) == _MAX_PARTS + 1)])]
     if by == "cause":
         return selected
-    order = [*wording.STAGES.values(), *selected]
+    order = [*wording.STAGES, *selected]
     return sorted(selected, key=order.index)
 
 
-def _waterfall_bars(rows: pd.DataFrame, names: list[str], others: str) -> list[Bar]:
-    """Return one design's bars: each starts where the previous one ends, and the total is last."""
-    bars, start = [], 0.0
-    for name in names:
-        part_rows = (
-            rows[~rows["part"].isin(names)] if name == others else rows[rows["part"] == name]
-        )
-        minutes = float(part_rows[_MINUTES].sum())
-        label = format_minutes(minutes) + " (rough)" * bool(part_rows["is_rough"].all())
-        if name != others and not part_rows.empty:
-            label = str(part_rows["mean_text"].iloc[0]) or label
-        colour = DOWN if minutes == rows[_MINUTES].max() else MUTED
-        bars.append(Bar(start, minutes, label, colour))
-        start += minutes
-    return [*bars, Bar(0.0, start, str(rows["total_text"].iloc[0]), INK)]
+def _stack(breakdown: Breakdown, keys: Sequence[str], rest: str, unit: PanelUnit) -> list[_Segment]:
+    """Return a design's segments, whose labels add up to its total."""
+    parts = breakdown.parts
+    groups = {_name_part(key): [parts[key]] for key in keys if key in parts}
+    if small := [part for key, part in parts.items() if key not in keys]:
+        groups[rest] = small
+    lengths = [sum(part.mean for part in group) for group in groups.values()]
+
+    segments = []
+    start = 0.0
+    for name, length, rounded in zip(groups, lengths, unit.apportion(lengths), strict=True):
+        is_rough = all(part.is_rough for part in groups[name])
+        label = unit.approximate(rounded, is_rough=is_rough) if rounded else "almost none"
+        number = f"~{unit.number(rounded)}" if is_rough else unit.number(rounded)
+        segments.append(_Segment(name=name, start=start, length=length, label=label, number=number))
+        start += length
+    return segments
 
 
-def _title(rows_by_design: dict[str, pd.DataFrame]) -> str:
-    """Name the largest part of each design's downtime.
+def _compose_footnote(
+    breakdowns: Mapping[str, Breakdown], keys: Sequence[str], interval: str, sample: SampleText
+) -> str:
+    notes = [f"{interval}: 95 % CI."]
+    drawn = [each.parts[key] for each in breakdowns.values() for key in keys if key in each.parts]
+    if any(part.is_rough for part in drawn) or any(e.total.thin for e in breakdowns.values()):
+        notes.append(ROUGH_NOTE)
+    return " ".join([*notes, sample.size]).strip()
 
-    If there are more than two designs, only the one with the most downtime is described.
-    """
-    totals = {name: rows[_MINUTES].sum() for name, rows in rows_by_design.items()}
-    names = [*rows_by_design] if len(rows_by_design) <= 2 else [max(totals, key=totals.__getitem__)]
-    shares_by_part: dict[str, list[str]] = {}
-    for name in names:
-        largest = rows_by_design[name].sort_values(_MINUTES).iloc[-1]
-        ratio = largest[_MINUTES] / totals[name]
-        share = "over 99 %" if 0.99 < ratio < 1 else format_percent(ratio)
-        share += f" with {name}" * (len(rows_by_design) > 1)
-        shares_by_part.setdefault(largest["part"], []).append(share)
-    is_significant = all(rows_by_design[name]["is_largest"].any() for name in names)
-    parts = (f"{part} ({', '.join(shares)})" for part, shares in shares_by_part.items())
-    scope = "" if is_significant else " in this sample"
-    return f"Largest part of the downtime{scope}: {'; '.join(parts)}"
+
+# One design ---------------------------------------------------------------------------------------
+
+
+def _list_steps(
+    segments: Sequence[_Segment], breakdown: Breakdown, rest: str, unit: PanelUnit
+) -> dict[str, list[Bar]]:
+    """Return a row for each segment, and one for the total."""
+    rows = {}
+    for segment in segments:
+        colour = BASELINE if segment.name == rest else harm_colour(unit.metric.number)
+        rows[segment.name] = [Bar(segment.start, segment.length, segment.label, colour)]
+
+    total = breakdown.total
+    ends = None
+    if total.needed is None and total.low is not None and total.high is not None:
+        ends = (total.low, total.high)
+    label = unit.estimate(total)
+    rows[TOTAL] = [Bar(0.0, total.estimate, label, INK, interval=ends, remark=unit.bounds(total))]
+    return rows
+
+
+# Several designs ----------------------------------------------------------------------------------
+
+
+def _choose_fills(ax: Axes, keys: Sequence[str], rest: str, metric: Metric) -> dict[str, _Fill]:
+    """Return a tint of the harm's colour for each part, by its name."""
+    fills = {}
+    for number, key in enumerate(keys):
+        colour = tint(harm_colour(metric.number), _TINTS[number])
+        if key == "split-brain":
+            colour = SPLIT_BRAIN
+        fills[_name_part(key)] = _Fill(colour, choose_hatch(ax, number))
+    return fills | {rest: _Fill(BASELINE, None)}
+
+
+def _draw_stacks(
+    ax: Axes,
+    stacks: Mapping[str, Sequence[_Segment]],
+    breakdowns: Mapping[str, Breakdown],
+    fills: Mapping[str, _Fill],
+    unit: PanelUnit,
+    footnote: str,
+    *,
+    grow: bool,
+) -> None:
+    """Draw a stacked bar for each design, and a legend if a segment has no room for its name."""
+    totals = [breakdown.total for breakdown in breakdowns.values()]
+    labels = [(unit.estimate(total), unit.bounds(total)) for total in totals]
+    ends = [total.estimate for total in totals]
+    widths_px = [
+        max(text_width_px(value, ax, 1.2, "bold"), text_width_px(bounds, ax))
+        for value, bounds in labels
+    ]
+    ax.set_xlim(0, fit_xlim_to_labels(ends, widths_px, ax))
+
+    segments = [segment for stack in stacks.values() for segment in stack]
+    if not all(_fit_name(ax, segment, max_lines=1) for segment in segments):
+        drawn = {segment.name for segment in segments}
+        _add_legend(ax, {name: fill for name, fill in fills.items() if name in drawn})
+    set_footnote(ax, footnote)
+    if grow:
+        name_lines = max(label.get_text().count("\n") + 1 for label in ax.get_yticklabels())
+        ensure_height(ax, max(_ROW_EMS, 1.4 * name_lines) * len(stacks))
+    apply_layout(ax)
+
+    row_ems = ax.bbox.height / em_px(ax) / len(stacks)
+    bar_ems = min(_MAX_BAR_EMS, 0.8 * row_ems)
+    for row, (design, stack) in enumerate(stacks.items()):
+        for segment in stack:
+            fill = fills[segment.name]
+            ax.barh(row, segment.length, bar_ems / row_ems, left=segment.start, color=fill.colour,
+                    hatch=fill.hatch, edgecolor=WHITE, linewidth=1,
+                    gid=f"{segment.name}/{design}")  # fmt: skip
+            _label_segment(ax, segment, row, fill, bar_ems)
+        _label_total(ax, *labels[row], (ends[row], row))
+
+
+def _add_legend(ax: Axes, fills: Mapping[str, _Fill]) -> None:
+    from matplotlib.patches import Patch
+
+    handles = [
+        Patch(facecolor=fill.colour, hatch=fill.hatch, edgecolor=WHITE, label=name)
+        for name, fill in fills.items()
+    ]
+    add_legend_below(ax, handles)
+
+
+def _fits(ax: Axes, text: str, segment: _Segment, size: float = SMALL) -> bool:
+    width_px = segment.length * ax.bbox.width / ax.get_xlim()[1]
+    return bool(text_width_px(text, ax, size) + 1.5 * space_px(ax) < width_px)
+
+
+def _fit_name(ax: Axes, segment: _Segment, max_lines: int, size: float = SMALL) -> list[str]:
+    """Return the name of a segment in as few lines as fit into it; none if it does not fit."""
+    for columns in range(len(segment.name), 0, -1):
+        lines = wrap(segment.name, columns, break_long_words=False, break_on_hyphens=False)
+        if len(lines) <= max_lines and all(_fits(ax, line, segment, size) for line in lines):
+            return lines
+    return []
+
+
+def _label_segment(ax: Axes, segment: _Segment, row: int, fill: _Fill, bar_ems: float) -> None:
+    """Write a segment's name and value into it, or as much of that as fits."""
+    for size in (1.0, SMALL):
+        name = _fit_name(ax, segment, int(bar_ems / (1.25 * size)) - 1, size)
+        values = [
+            text for text in (segment.label, segment.number) if _fits(ax, text, segment, size)
+        ]
+        if name and values:
+            break
+    if not values:
+        return
+
+    background = {"facecolor": fill.colour, "linewidth": 0, "pad": 1} if fill.hatch else None
+    ax.text(segment.start + segment.length / 2, row, "\n".join([*name, values[0]]), ha="center",
+            va="center", fontsize=size * em(ax), color=text_colour(fill.colour), bbox=background,
+            in_layout=False)  # fmt: skip
+
+
+def _label_total(ax: Axes, value: str, bounds: str, end: tuple[float, float]) -> None:
+    gap = 0.5 * em(ax)
+    ax.annotate(value, end, (gap, 0), textcoords="offset points", va="bottom", color=INK,
+                weight="bold", fontsize="large", in_layout=False)  # fmt: skip
+    ax.annotate(bounds, end, (gap, -0.2 * em(ax)), textcoords="offset points", va="top",
+                color=SECONDARY_TEXT, fontsize="small", in_layout=False)  # fmt: skip
+
+
+# The title ----------------------------------------------------------------------------------------
+
+
+def _compose_title(
+    breakdowns: Mapping[str, Breakdown], keys: Sequence[str], unit: PanelUnit, by: By
+) -> str:
+    """Name the part in which the designs differ most, or else the largest part of the worst one."""
+    metric = unit.metric
+    description = f"{capitalise_first(metric.name)} by {by}"
+    if len(breakdowns) == 1:
+        (breakdown,) = breakdowns.values()
+        return choose_title(_state_share(breakdown, metric, ""), description)
+
+    worst = max(breakdowns, key=lambda name: _sum_parts(breakdowns[name]))
+    return choose_title(
+        _state_common_part(breakdowns, keys, metric),
+        *_state_contrast(breakdowns, keys, unit),
+        _state_share(breakdowns[worst], metric, f" of {worst}"),
+        description,
+    )
+
+
+def _state_share(breakdown: Breakdown, metric: Metric, owner: str) -> str:
+    """Give the share of the largest part, or of the largest two if neither clearly leads."""
+    parts = breakdown.parts
+    ranked = sorted(parts, key=lambda key: -parts[key].mean)
+    named = ranked[:1] if parts[ranked[0]].is_largest else ranked[:2]
+    ratio = sum(parts[key].mean for key in named) / _sum_parts(breakdown)
+
+    share = format_percent(ratio)
+    if ratio > 0.99:
+        share = "All" if len(named) == len(parts) else "Nearly all"
+    if breakdown.total.needed or any(parts[key].is_rough for key in named):
+        share = f"In this sample, {share.lower()}"
+    return _blame(share, metric, owner, named)
+
+
+def _state_common_part(
+    breakdowns: Mapping[str, Breakdown], keys: Sequence[str], metric: Metric
+) -> str:
+    """Name the part that makes up most of each design's harm, with a similar amount; or ""."""
+    for key in keys:
+        parts = [
+            each.parts[key]
+            for each in breakdowns.values()
+            if key in each.parts and each.parts[key].mean > _sum_parts(each) / 2
+        ]
+        means = [part.mean for part in parts]
+        if len(parts) == len(breakdowns) and max(means) < _CONTRAST_FACTOR * min(means):
+            scope = "In each case" if all(part.is_largest for part in parts) else "In this sample"
+            return _blame(f"{scope}, most", metric, "", [key])
+    return ""
+
+
+def _blame(share: str, metric: Metric, owner: str, keys: Sequence[str]) -> str:
+    verb = "is" if metric.unit else "are"
+    causes = join_words([_name_part(key) for key in keys])
+    return f"{share} of the {metric.name}{owner} {verb} due to {causes}"
+
+
+def _state_contrast(
+    breakdowns: Mapping[str, Breakdown], keys: Sequence[str], unit: PanelUnit
+) -> list[str]:
+    """Return ever shorter claims on the part in which two designs differ most, if by much."""
+
+    def read(name: str, key: str) -> float:
+        part = breakdowns[name].parts.get(key)
+        return part.mean if part else 0.0
+
+    gaps = {
+        (key, most, least): read(most, key) - read(least, key)
+        for key in keys
+        for most in breakdowns
+        for least in breakdowns
+    }
+    key, most, least = max(gaps, key=gaps.__getitem__)
+    if read(most, key) <= _CONTRAST_FACTOR * read(least, key):
+        return []
+    if breakdowns[most].parts[key].is_rough or breakdowns[most].total.needed:
+        return []
+
+    claim = f"{most} has far more {unit.metric.name} from {_name_part(key)}"
+    if len(breakdowns) == 2:
+        return [f"{claim} than {least}", claim]
+    return [f"{claim} than {least}"]

@@ -2,13 +2,12 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterator, Mapping
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, Final
 
 from sengu.experiments.results.aftermath import iter_attributed_points
-from sengu.experiments.results.estimates import estimate_minutes_by_cause, unserved_minutes
-from sengu.experiments.results.formatting import format_minutes
+from sengu.experiments.results.estimates import estimate_minutes_by_cause
 from sengu.experiments.results.metrics import DOWNTIME
 from sengu.experiments.results.sample import NEEDED, Sample, read_sample
 from sengu.experiments.results.statistics.differences import difference
@@ -18,20 +17,17 @@ from sengu.models.base.stores.stages import STAGES
 if TYPE_CHECKING:
     import pandas as pd
 
-    from sengu.experiments.results.summary import DesignSummary
 
-COLUMNS: Final = ("downtime_min_per_year", "is_rough", "is_largest", "mean_text", "total_text")
+COLUMNS: Final = ("downtime_min_per_year", "is_rough", "is_largest")
 
 
-def downtime_by_stage(directory: Path, summaries: Sequence[DesignSummary] = ()) -> pd.DataFrame:
+def downtime_by_stage(directory: Path) -> pd.DataFrame:
     """Return the annual downtime by stage, with one row per point and observed stage.
 
     The columns are ``design``, ``profile``, ``stage``, ``downtime_min_per_year`` and:
 
     - ``is_rough``: the stage occurred in too few years to quote a mean.
     - ``is_largest``: the stage has significantly more downtime than every other stage.
-    - ``mean_text``: the formatted mean and confidence interval.
-    - ``total_text``: the same for the point's total downtime, taken from ``summaries`` if given.
 
     Stages are ordered as in `STAGES`, and points are ordered by their first run. The rows of a
     point add up to its downtime; unserved time during a split brain is the stage ``split-brain``.
@@ -40,39 +36,38 @@ def downtime_by_stage(directory: Path, summaries: Sequence[DesignSummary] = ()) 
     Raises:
         ResultsError: if the study was written by a version that did not record stages.
     """
-    return _read_breakdown(directory, "stages", "stage", summaries)
+    return _read_breakdown(directory, "stages", "stage")
 
 
-def downtime_by_cause(directory: Path, summaries: Sequence[DesignSummary] = ()) -> pd.DataFrame:
+def downtime_by_cause(directory: Path) -> pd.DataFrame:
     """Return the annual downtime by cause, largest first; see `downtime_by_stage`."""
-    return _read_breakdown(directory, "causes", "cause", summaries)
+    return _read_breakdown(directory, "causes", "cause")
 
 
 def tabulate_parts(
-    points: Mapping[tuple[str, str], tuple[Mapping[str, Interval], Interval]], part: str
+    points: Mapping[tuple[str, str], Mapping[str, Interval]], part: str
 ) -> pd.DataFrame:
-    """Return the table of `downtime_by_stage` from each point's parts and total, in minutes."""
+    """Return the table of `downtime_by_stage` from each point's parts, in minutes."""
     import pandas as pd
 
     rows = []
-    for point, (means, total) in points.items():
+    for point, means in points.items():
         for name, mean in means.items():
-            others = (other.high or 0.0 for key, other in means.items() if key != name)
-            is_largest = (mean.low or 0.0) > max(others, default=0.0)
-            texts = _format_mean(mean), total.text(format_minutes)
-            rows.append((*point, name, mean.estimate, mean.thin, is_largest, *texts))
+            is_largest = leads_all_others(name, means)
+            rows.append((*point, name, mean.estimate, mean.thin, is_largest))
     return pd.DataFrame(rows, columns=["design", "profile", part, *COLUMNS])
 
 
-def _read_breakdown(
-    directory: Path, table: str, part: str, summaries: Sequence[DesignSummary]
-) -> pd.DataFrame:
+def leads_all_others(name: str, means: Mapping[str, Interval]) -> bool:
+    """Return whether the interval of one part lies above those of all others."""
+    others = (other.high or 0.0 for key, other in means.items() if key != name)
+    return (means[name].low or 0.0) > max(others, default=0.0)
+
+
+def _read_breakdown(directory: Path, table: str, part: str) -> pd.DataFrame:
     """Read the downtime by ``part`` (stage or cause) from a stored table."""
     import pandas as pd
 
-    totals = {
-        summary.point: summary.estimate(DOWNTIME.number) for summary in summaries if summary.numbers
-    }
     # Stages cover only the class "down"; the sample attributes the rest to the split brain.
     unserved = "downtime_s" if part == "stage" else DOWNTIME.column
     wanted = ["replication", part, "downtime_s", unserved]
@@ -84,14 +79,12 @@ def _read_breakdown(
         parts = (batch.select(wanted).rename_columns(NEEDED["causes"]) for batch in batches[table])
         sample = read_sample(batches["runs"], batches["incidents"], parts)
         if sample.runs:
-            total = totals.get(point) or unserved_minutes(sample)
-            total_text = total.text(format_minutes)
-            rows += [(*point, *row, total_text) for row in _breakdown_rows(sample, part)]
+            rows += [(*point, *row) for row in _breakdown_rows(sample, part)]
     return pd.DataFrame(rows, columns=["design", "profile", part, *COLUMNS])
 
 
-def _breakdown_rows(sample: Sample, part: str) -> Iterator[tuple[str, float, bool, bool, str]]:
-    """Yield each observed stage or cause, with its values for all `COLUMNS` but the total."""
+def _breakdown_rows(sample: Sample, part: str) -> Iterator[tuple[str, float, bool, bool]]:
+    """Yield each observed stage or cause, with its values for all `COLUMNS`."""
     by_part = estimate_minutes_by_cause(sample, DOWNTIME.column)
     means = {name: mean for name, mean in by_part.items() if mean.estimate}
     first = next(iter(means), "")
@@ -109,9 +102,4 @@ def _breakdown_rows(sample: Sample, part: str) -> Iterator[tuple[str, float, boo
         ]
     for name in order:
         mean = means[name]
-        yield name, mean.estimate, mean.thin, is_largest and name == first, _format_mean(mean)
-
-
-def _format_mean(mean: Interval) -> str:
-    """Format a mean, or return an empty string if there are too few years for it."""
-    return mean.text(format_minutes) if mean.needed is None else ""
+        yield name, mean.estimate, mean.thin, is_largest and name == first

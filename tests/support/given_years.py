@@ -8,7 +8,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING
 
 from sengu.experiments.figures.ccdf import collect_downtime, plot_exceedance
-from sengu.experiments.figures.labels import describe_summaries
+from sengu.experiments.figures.labels import describe_study
 from sengu.experiments.results.metrics import WORST_YEAR
 from sengu.experiments.results.statistics.quantiles import quantile
 from sengu.experiments.results.summary import DesignSummary
@@ -39,4 +39,4 @@ def plot_years(runs: pd.DataFrame, ax: Axes, seed: int | None = None, grow: bool
         for s in figures.summaries
     ]
     downtime = collect_downtime(figures, summaries)
-    return plot_exceedance(downtime, ax, describe_summaries(summaries, seed), grow)
+    return plot_exceedance(downtime, ax, describe_study(summaries, seed), grow)

@@ -15,6 +15,7 @@ from sengu.experiments.api.studies import derive_exit_status
 from sengu.experiments.commands.compare.headline import format_comparison
 from sengu.experiments.commands.compare.single_faults import FaultContrast
 from sengu.experiments.commands.compare.survival import Resilience, describe_survivor
+from sengu.experiments.figures.plot_options import join_metrics
 from sengu.experiments.figures.stored_study import count_hosts
 from sengu.experiments.fmea.source_table import format_study_sources
 from sengu.experiments.results.metrics import HARM, SPLIT_BRAIN_RISK
@@ -213,7 +214,7 @@ class Comparison(AnnualResults):
     @expose_to_python
     def figure(
         self,
-        metric: str = "downtime",
+        metric: str | Sequence[str] = "downtime",
         *,
         profile: str | None = None,
         ax: Axes | None = None,
@@ -228,11 +229,11 @@ class Comparison(AnnualResults):
         profiles. The other arguments are as in :meth:`sengu.Results.figure`.
         """
         from sengu.experiments.figures.differences import plot_differences
-        from sengu.experiments.figures.labels import describe_summaries
+        from sengu.experiments.figures.labels import SampleText, describe_study
         from sengu.experiments.figures.picture import make_target, to_picture
 
         harms = {harm.word: harm for harm in HARM}
-        harm = harms[read_choice("metric", metric, [*harms])]
+        harm = harms[read_choice("metric", join_metrics(metric) or "downtime", [*harms])]
         by_profile = {ranking.profile: ranking for ranking in self._shown if ranking.metric == harm}
         if profile is not None:
             by_profile = {profile: by_profile[read_choice("profile", profile, [*by_profile])]}
@@ -250,8 +251,8 @@ class Comparison(AnnualResults):
         drawn = plot_differences(
             [*by_profile.values()],
             target.axes(),
-            sample=describe_summaries(summaries) if summaries else "",
-            note=" ".join(rivals),
+            sample=describe_study(summaries) if summaries else SampleText(),
+            caveat=" ".join(rivals),
             grow=target.is_resizable,
         )
         return to_picture(drawn, f"the differences in {harm.name} between the designs")

@@ -241,6 +241,7 @@ class Explanation(Rows):
         *,
         ax: Axes | None = None,
         size: str | tuple[float, float] = "slide",
+        title: str = "",
         subtitle: str | None = None,
         footnote: str | None = None,
     ) -> Picture:
@@ -256,7 +257,7 @@ class Explanation(Rows):
             report.incident,
             report.impact().partition(" (")[0],
             self._clock,
-            make_target(ax, size, subtitle, footnote),
+            make_target(ax, size, subtitle, footnote, title),
         )
 
     def post_mortem(self, incident: int | None = None) -> str:

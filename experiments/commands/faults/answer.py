@@ -485,6 +485,7 @@ class Faults(Rows):
         *,
         ax: Axes | None = None,
         size: str | tuple[float, float] = "slide",
+        title: str = "",
         subtitle: str | None = None,
         footnote: str | None = None,
     ) -> Picture:
@@ -495,7 +496,7 @@ class Faults(Rows):
         from sengu.experiments.commands.faults.figure import plot_faults
         from sengu.experiments.figures.picture import make_target, to_picture
 
-        place = make_target(ax, size, subtitle, footnote)
+        place = make_target(ax, size, subtitle, footnote, title)
         axes = place.axes()
         plot_faults(self.harmful, axes, design=self.design.name, grow=place.is_resizable)
         return to_picture(axes, axes.get_title(loc="left"))
@@ -649,11 +650,12 @@ class FaultChanges(Rows):
         *,
         ax: Axes | None = None,
         size: str | tuple[float, float] = "slide",
+        title: str = "",
         subtitle: str | None = None,
         footnote: str | None = None,
     ) -> Picture:
         """Draw the faults of the changed design; see :meth:`Faults.figure`."""
-        return self.now.figure(ax=ax, size=size, subtitle=subtitle, footnote=footnote)
+        return self.now.figure(ax=ax, size=size, title=title, subtitle=subtitle, footnote=footnote)
 
     def printed(self) -> Iterable[Table | str]:
         return [*self.parts(), *_list_commands(self.commands)]

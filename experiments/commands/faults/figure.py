@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import TYPE_CHECKING, Final, NamedTuple
 
-from sengu.experiments.figures.labels import ensure_height, set_footnote, set_heading
+from sengu.experiments.figures.labels import choose_title, ensure_height, set_footnote, set_heading
 from sengu.experiments.figures.palette import (
     AT_RISK,
     DEGRADED,
@@ -81,14 +81,16 @@ def plot_faults(
         ax.set_xlim(0, len(HEADS))
         ax.set_ylim(len(drawn), 0)
         ax.set_yticks([row + 0.5 for row in range(len(drawn))], [_label(group) for group in drawn])
-        ax.set_xticks([column + 0.5 for column in range(len(HEADS))], HEADS)
         ax.tick_params(length=0, labeltop=True, labelbottom=False)
+        ax.set_xticks([column + 0.5 for column in range(len(HEADS))], HEADS, weight="bold")
         for side in ax.spines.values():
             side.set_visible(False)
         for row, group in enumerate(drawn):
             for column, cell in enumerate(list_cells(group[0])):
                 _draw_cell(ax, row, column, cell)
-        set_heading(ax, headline(outcomes, design))
+        summary = headline(outcomes, design)
+        title = choose_title(summary, "The harm of each fault")
+        set_heading(ax, title, "" if title == summary else summary)
         set_footnote(ax, _footnote(drawn, len(groups) - len(drawn)))
         if grow:
             ensure_height(ax, ROW_EMS * len(drawn), exactly=True)

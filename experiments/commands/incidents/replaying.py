@@ -80,6 +80,7 @@ class Replay(Answer):
         *,
         ax: Axes | None = None,
         size: str | tuple[float, float] = "slide",
+        title: str = "",
         subtitle: str | None = None,
         footnote: str | None = None,
     ) -> Picture:
@@ -90,7 +91,7 @@ class Replay(Answer):
         from sengu.experiments.commands.incidents.figure import draw_incident, format_incident_title
         from sengu.experiments.figures.picture import make_target, to_picture
 
-        target, differs = make_target(ax, size, subtitle, footnote), bool(self.difference)
+        target, differs = make_target(ax, size, subtitle, footnote, title), bool(self.difference)
         axes = draw_incident(self.incident, self.timeline, target, differs=differs)
         return to_picture(axes, f"{format_incident_title(self.incident)} ({self.incident['id']})")
 

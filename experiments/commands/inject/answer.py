@@ -205,6 +205,7 @@ class Trials(Answer):
         ax: Axes | None = None,
         size: str | tuple[float, float] = "slide",
         rows: int | None = None,
+        title: str = "",
         subtitle: str | None = None,
         footnote: str | None = None,
     ) -> Picture:
@@ -219,7 +220,7 @@ class Trials(Answer):
         return draw_trial(
             self._get_config(trial),
             get_display_title(self.design),
-            make_target(ax, size, subtitle, footnote),
+            make_target(ax, size, subtitle, footnote, title),
             rows,
         )
 

@@ -9,7 +9,12 @@ from sengu.experiments.api.answer import Answer
 from sengu.experiments.api.arguments import ArgumentError, report_write_errors
 from sengu.experiments.api.display import Verbatim
 from sengu.experiments.api.progress import print_status_once
-from sengu.experiments.commands.run.figures import KINDS, METRICS, OF_WHOLE_YEARS, draw_figure
+from sengu.experiments.commands.run.figure_options import (
+    OPTION_KINDS,
+    explain_waterfall_metric,
+    list_foreign_options,
+)
+from sengu.experiments.commands.run.figures import KINDS, OF_WHOLE_YEARS, draw_figure
 from sengu.experiments.figures.picture import NotDrawable, make_target, save
 from sengu.experiments.figures.plot_options import PlotOptions
 from sengu.experiments.spec.phrases import join_words
@@ -42,14 +47,11 @@ def plot_study(
     if kind not in KINDS:
         hint = did_you_mean(kind, list(KINDS)) or f"; choose from {', '.join(KINDS)}"
         raise NotDrawable(f"unknown figure '{kind[:60]}'{hint}")
-    for option, value, kinds in (
-        ("ID", options.incident, ("timeline", "names")),
-        ("--rows", options.rows, ("timeline", "names")),
-        ("--by", options.by, ("waterfall", "curve")),
-        ("--metric", options.metric, tuple(METRICS)),
-    ):
-        if value is not None and kind not in kinds:
-            raise NotDrawable(f"{option} applies only to {join_words(kinds)}, not to {kind}")
+    for name in list_foreign_options(kind, options):
+        flag = "ID" if name == "incident" else f"--{name}"
+        raise NotDrawable(f"{flag} applies only to {join_words(OPTION_KINDS[name])}, not to {kind}")
+    if kind == "waterfall" and (reason := explain_waterfall_metric(options)):
+        raise ArgumentError("metric", reason)
     try:
         target = make_target(None, size)
     except ValueError as error:

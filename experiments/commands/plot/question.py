@@ -58,9 +58,9 @@ def plot(
 ) -> PlotResult:
     """Draw a figure of a study.
 
-    * `nines`: availability, downtime and harm of each design
+    * `nines`: downtime, split-brain risk and lost writes of each design or point
     * `ccdf`: the distribution of yearly downtime
-    * `waterfall`: downtime by stage or by cause
+    * `waterfall`: downtime by stage or by cause; split brain or lost writes by cause
     * `timeline`: one incident, second by second; by default the worst
     * `tornado`: the effect of each parameter; needs a sensitivity study
     * `curve`: a metric against a parameter of a sweep, with intervals
@@ -86,10 +86,11 @@ def plot(
             missed-failovers, needless-failovers; convergence adds availability, recovery-debt.
             curve takes those of heat, split-brain-risk, overload, true-failovers, false-removals,
             detection-time, failover-outage, busiest-share, peak-load or a JSON key; A,B draws two.
+            nines takes up to four of the named ones, and draws a panel for each.
         rows: for timeline, the maximum number of rows. Default: 8.
         title: replace the generated title.
         xlabel: replace the label of the x-axis.
-        ylabel: replace the label of the y-axis, once for each panel.
+        ylabel: replace the heading above a panel, once for each panel.
     """
     from sengu.experiments.commands.plot.answer import plot_study
 

@@ -1,13 +1,15 @@
 """`sengu run`: simulate many years of designs, and report the results.
 
-question.py       `sengu.run`, `sengu.adjust` and their commands
-answer.py         `Results`: estimates, tables and figures
-headline.py       the table of the main metrics
-promises.py       SLO compliance
-data_frames.py    tables with plain NumPy types
-callable_risk.py  the split-brain risk, which is both an estimate and a released method
-figures.py        the kinds of figure, by name
-metric_names.py   the metrics of sweeps and curves, by name
-adjusted.py       means adjusted by control variates
-rare_events.py    the rare-event estimators `incident_mode` and `splitting`
+question.py         `sengu.run`, `sengu.adjust` and their commands
+answer.py           `Results`: estimates, tables and figures
+headline.py         the table of the main metrics
+promises.py         SLO compliance
+data_frames.py      tables with plain NumPy types
+callable_risk.py    the split-brain risk, which is both an estimate and a released method
+figures.py          the kinds of figure, by name
+figure_options.py   which options each kind takes
+breakdown_table.py  each harm by cause or stage, as a data frame
+metric_names.py     the metrics of sweeps and curves, by name
+adjusted.py         means adjusted by control variates
+rare_events.py      the rare-event estimators `incident_mode` and `splitting`
 """

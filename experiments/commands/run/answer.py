@@ -28,6 +28,7 @@ from sengu.experiments.api.studies import (
     simulate_designs,
 )
 from sengu.experiments.commands.compare.answer import Comparison
+from sengu.experiments.commands.run.breakdown_table import tabulate_breakdown
 from sengu.experiments.commands.run.callable_risk import RiskAttribute
 from sengu.experiments.commands.run.data_frames import (
     add_swept_columns,
@@ -46,7 +47,7 @@ from sengu.experiments.commands.run.promises import (
 )
 from sengu.experiments.figures.metrics_table import metrics_table
 from sengu.experiments.figures.picture import Picture, PlotTarget, make_target
-from sengu.experiments.figures.plot_options import PlotOptions
+from sengu.experiments.figures.plot_options import PlotOptions, join_metrics
 from sengu.experiments.results.metrics import (
     DETECTION_TIME,
     DOWNTIME,
@@ -61,7 +62,6 @@ from sengu.experiments.results.statistics.interval import INCIDENT
 from sengu.experiments.results.summary import DesignSummary, summarise_stored
 from sengu.experiments.results.summary_table import render_summary, to_json
 from sengu.experiments.results.tables import Tables
-from sengu.experiments.results.wording import STAGES, cause_label
 from sengu.experiments.study.analysis.loads import read_balances, render_balances
 from sengu.experiments.study.analysis.metric_table import render_metrics
 from sengu.experiments.study.analysis.periods import (
@@ -218,15 +218,12 @@ class Results(AnnualResults):
         """Return the printed downtime by "cause", or by "stage" of the outage.
 
         Columns: design, profile, cause or stage, its printed label, downtime_min_per_year, and
-        swept parameters.
+        swept parameters. By cause, also split_brain_s_per_year and writes_lost_per_year.
         """
-        parts = self._stored.estimates.split_downtime(read_choice("by", by, ("cause", "stage")))
-        designs = list(
-            dict.fromkeys(summary.design for summary in self._stored.estimates.summaries)
-        )
-        labels = parts[by].map(cause_label if by == "cause" else lambda key: STAGES.get(key, key))
-        columns = ["design", "profile", by, "label", "downtime_min_per_year"]
-        return add_swept_columns(parts.assign(label=labels)[columns], designs)
+        estimates = self._stored.estimates
+        parts = tabulate_breakdown(estimates, read_choice("by", by, ("cause", "stage")))
+        designs = list(dict.fromkeys(summary.design for summary in estimates.summaries))
+        return add_swept_columns(parts, designs)
 
     @cached_property
     def tables(self) -> Tables:
@@ -445,7 +442,7 @@ class Results(AnnualResults):
         designs: str | Sequence[str] = (),
         profile: str | None = None,
         by: str | None = None,
-        metric: str | None = None,
+        metric: str | Sequence[str] | None = None,
         incident: IncidentLike | None = None,
         ax: Axes | None = None,
         size: str | tuple[float, float] = "slide",
@@ -466,26 +463,29 @@ class Results(AnnualResults):
                 waterfall, timeline, tornado, heat, paired, convergence, names or load.
             designs, profile: the names of those to draw; by default all.
             by: for waterfall, "stage" or "cause". For curve, the parameter on the x-axis.
-            metric: for curve, heat, paired and convergence: downtime, split-brain, writes-lost, ...
-                A curve takes two, and those of one data store: "downtime,split-brain-risk:cache".
+            metric: downtime, split-brain, writes-lost, ... for nines, waterfall, curve, heat,
+                paired and convergence. A list gives a curve two panels, and nines up to four;
+                both take those of one data store: ["downtime", "split-brain-risk:cache"].
             incident: for timeline and names, as in :meth:`replay`; by default the worst.
             ax: existing matplotlib axes to draw on, as in seaborn; they are cleared first.
             size: "slide", "document" (160 mm wide, with small text), a size such as "120x80mm",
                 or (width, height) in inches. A figure grows to fit its rows; a slide stays 16:9.
             rows: for timeline, the maximum number of rows; by default eight.
-            title, xlabel, ylabel: replace the generated texts; ylabel may list one for each panel.
+            title, xlabel, ylabel: replace the generated texts. ylabel is the heading above a panel;
+                it may list one for each.
             note: for curve, a remark below the title.
             subtitle, footnote: replace the generated text; "" removes it.
             legend: for curve, a label for each line; False removes the legend.
             xticklabels: for curve, a label for each swept value, in the order of the sweep.
 
-        Raises ValueError for an unknown kind, or its subclass NotDrawable if data is missing.
+        Warns of an option that the kind ignores. Raises ValueError for an unknown kind, or its
+        subclass NotDrawable if data is missing.
         """
         options = PlotOptions(
             designs=tuple(as_list(designs)),
             profile=profile,
             by=by,
-            metric=metric,
+            metric=join_metrics(metric),
             incident=None if incident is None else self._resolve_incident_id(incident),
             rows=None if rows is None else read_integer("rows", rows, 1, 1000),
             title=title,

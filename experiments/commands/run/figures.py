@@ -11,6 +11,7 @@ from typing import TYPE_CHECKING, Final, NamedTuple, cast
 
 from sengu.experiments.api.arguments import read_choice
 from sengu.experiments.commands.incidents.figure import plot_incident_timeline, plot_names_timeline
+from sengu.experiments.commands.run.figure_options import drop_ignored_options
 from sengu.experiments.commands.run.metric_names import (
     find_swept_metric,
     require_stores,
@@ -30,12 +31,15 @@ from sengu.experiments.results.metrics import (
     HARM,
     HARM_COLUMNS,
     PAGES,
+    SPLIT_BRAIN,
+    SPLIT_BRAIN_RISK,
+    WRITES_LOST,
     Metric,
     canonical_spelling,
 )
 from sengu.experiments.results.schema import ResultsError
 from sengu.experiments.spec.phrases import join_words
-from sengu.experiments.study.analysis.sweep import swept_values
+from sengu.experiments.study.analysis.sweep import list_swept_keys, swept_values
 from sengu.experiments.study.analysis.sweep_changes import SweptPoints
 from sengu.experiments.study.analysis.sweep_judging import judge_sweep
 from sengu.experiments.study.analysis.sweep_metrics import (
@@ -53,6 +57,8 @@ if TYPE_CHECKING:
     from matplotlib.axes import Axes
     from matplotlib.figure import Figure
 
+    from sengu.experiments.figures.labels import SampleText
+    from sengu.experiments.figures.point_names import NamedPoint
     from sengu.experiments.study.analysis.recommendation import Recommendation
     from sengu.experiments.study.result import StudyResult
 
@@ -66,6 +72,7 @@ METRICS: Final[Mapping[str, Mapping[str, str]]] = {
         "needless-failovers": FAILOVERS_NEEDLESS.number,
     },
     "paired": HARM_COLUMNS,
+    "waterfall": HARM_COLUMNS,
     "convergence": {word: word for word in PRECISION_ESTIMATORS},
 }
 """The accepted values of ``metric`` for each figure, and the column or metric behind each."""
@@ -95,10 +102,11 @@ def draw_figure(kind: str, result: StudyResult, options: PlotOptions, target: Pl
         KeyError: for an unknown kind.
         NotDrawable: if the study lacks data that the figure needs; the message gives details.
     """
-    if kind == "nines" and (options.x_label or options.y_labels):
-        raise NotDrawable("nines is a table, and has no axes to label")
+    if kind == "nines" and options.x_label:
+        raise NotDrawable("nines has no x-axis to label")
     if kind != "curve" and (texts := options.list_curve_texts()):
         raise NotDrawable(f"only a curve takes {join_words(texts)}")
+    options = drop_ignored_options(kind, options)
     captions = Captions(title=options.title, x_label=options.x_label, headings=options.y_labels)
     if kind != "curve":  # A curve adds its note to the subtitle.
         captions = captions._replace(subtitle=options.subtitle, footnote=options.footnote)
@@ -128,53 +136,112 @@ def _recommend(study: StoredStudy) -> dict[str, Recommendation]:
     }
 
 
-def _describe_leaders(
-    study: StoredStudy, recommendations: Mapping[str, Recommendation], metrics: Sequence[Metric]
-) -> str:
-    """Describe the best designs of a paired comparison; "" for one design or several profiles."""
-    from sengu.experiments.study.analysis.recommendation import describe_leaders
+def _select_finished(study: StoredStudy) -> SweptPoints:
+    """Return the selected points that have finished, with the metrics of stores and failovers."""
+    everything = SweptPoints.of(study.result)
+    by_point = {summary.point: summary for summary in everything.summaries}
+    selected = [by_point[summary.point] for summary in study.finished_summaries]
+    return replace(everything, summaries=selected)
+
+
+def _is_sweep(study: StoredStudy) -> bool:
+    return bool(list_swept_keys([summary.point for summary in study.summaries]))
+
+
+def _name_points(study: StoredStudy) -> list[NamedPoint]:
+    from sengu.experiments.figures.point_names import name_designs, name_sweep_points
+
+    if _is_sweep(study):
+        return name_sweep_points(_select_finished(study))
+    return name_designs(study.finished_summaries)
+
+
+def _describe_sample(study: StoredStudy) -> SampleText:
+    """Describe the sample, after the note that the labels of `_name_points` need."""
+    from sengu.experiments.figures.point_names import explain_failover_marks
+
+    marks = explain_failover_marks(_select_finished(study)) if _is_sweep(study) else ""
+    return study.sample._replace(size=f"{marks} {study.sample.size}".strip())
+
+
+def _title_comparison(study: StoredStudy, metrics: Sequence[Metric]) -> tuple[str, str]:
+    """Return the title and the subtitle of a figure that shows these metrics of each point."""
+    from sengu.experiments.figures.design_title import compose_design_title
+    from sengu.experiments.figures.parameter_names import name_swept
+    from sengu.experiments.figures.sweep_title import compose_title
 
     summaries = study.finished_summaries
-    if len(summaries) < 2 or len({summary.profile for summary in summaries}) > 1:
-        return ""
-    (advice,) = recommendations.values()
-    title = describe_leaders(advice, summaries, metrics)
-    for (other, leader), wins in advice.decisive.items():
-        is_pair = title.startswith(f"{leader} has ") and title.endswith(f" than {other}")
-        costs = [f"more {metric.name}" for metric in wins]
-        if is_pair and costs and ";" not in title:
-            return f"{title}, but {join_words(costs)}"
-    return title
+    if _is_sweep(study) and len(summaries) > 1:
+        words = name_swept(study.document, swept_values(summaries[0].design))
+        claim = compose_title(_select_finished(study), metrics, words)
+        title, remark = claim.text, claim.condition
+    else:
+        title, remark = compose_design_title(summaries, _recommend(study), metrics)
+    return title, f"{remark} {study.sample.condition}".strip()
 
 
 def _draw_nines(study: StoredStudy, target: PlotTarget) -> Axes:
     from sengu.experiments.figures.nines import plot_nines
+    from sengu.experiments.figures.point_names import name_designs, name_sweep_points
 
-    summaries = study.finished_summaries
-    title = _describe_leaders(study, _recommend(study), HARM)
+    metrics = _choose_panels(study)
+    if study.choice.metric:
+        study = _measure_missing(study, {metric.word for metric in metrics})
+    selected = _select_finished(study)
+    stores = [store for summary in selected.summaries for store in summary.stores]
+    require_stores(metrics, stores, has_model=bool(study.result.estimates.totals))
+
+    points = name_sweep_points(selected) if _is_sweep(study) else name_designs(selected.summaries)
+    title, subtitle = _title_comparison(study, metrics)
+    sample = _describe_sample(study)
     return plot_nines(
-        summaries, target.axes(), title=title, seed=study.seed, grow=target.is_resizable
+        points,
+        target.axes(),
+        metrics,
+        title=title,
+        subtitle=subtitle,
+        notes=[*define_metrics(selected, metrics), sample.size],
+        grow=target.is_resizable,
     )
+
+
+def _choose_panels(study: StoredStudy) -> list[Metric]:
+    """Return the metrics of ``nines``. A study that lacks the risk shows the split brain."""
+    if study.choice.metric:
+        return list(dict.fromkeys(map(find_swept_metric, study.choice.metric.split(","))))
+    has_risk = all(point.estimate(SPLIT_BRAIN_RISK.number) for point in study.finished_summaries)
+    return [DOWNTIME, SPLIT_BRAIN_RISK if has_risk else SPLIT_BRAIN, WRITES_LOST]
 
 
 def _draw_ccdf(study: StoredStudy, target: PlotTarget) -> Axes:
     from sengu.experiments.figures.ccdf import collect_downtime, plot_exceedance
 
     downtime = collect_downtime(study.result.estimates, study.finished_summaries)
-    subtitle = f"years drawn from {study.sample}" if study.result.estimates.totals else study.sample
-    return plot_exceedance(downtime, target.axes(), subtitle, target.is_resizable)
+    sample = study.sample
+    if study.result.estimates.totals:
+        sample = sample._replace(size=f"The years are drawn from {sample.size}")
+    return plot_exceedance(downtime, target.axes(), sample, target.is_resizable)
 
 
 def _draw_waterfall(study: StoredStudy, target: PlotTarget) -> Axes:
     from sengu.experiments.figures.waterfall import By, plot_waterfall
+    from sengu.experiments.study.analysis.breakdown import split_metric
 
     by = cast("By", read_choice("by", study.choice.by or "cause", ("stage", "cause")))
+    metric = next(harm for harm in HARM if harm.column == _resolve_metric(study, "waterfall"))
     try:
-        parts = study.select(study.result.estimates.split_downtime(by))
+        by_point = split_metric(study.result.estimates, metric, by)
     except ResultsError as error:
         raise NotDrawable(str(error)) from None
+
+    rows = [(point, by_point[point.summary.point]) for point in _name_points(study)]
     return plot_waterfall(
-        parts, target.axes(), by=by, sample=study.sample, grow=target.is_resizable
+        rows,
+        target.axes(),
+        metric=metric,
+        by=by,
+        sample=_describe_sample(study),
+        grow=target.is_resizable,
     )
 
 
@@ -298,7 +365,8 @@ def _draw_heat(study: StoredStudy, target: PlotTarget) -> Axes:
 def _describe_swept_sample(study: StoredStudy) -> str:
     from sengu.experiments.figures.stored_study import describe_subject
 
-    return ". ".join(filter(None, (describe_subject(study.result), study.sample))) + "."
+    subject = describe_subject(study.result)
+    return " ".join(filter(None, (subject and f"{subject}.", *study.sample)))
 
 
 def _draw_pareto(study: StoredStudy, target: PlotTarget) -> Axes:
@@ -313,10 +381,15 @@ def _draw_pareto(study: StoredStudy, target: PlotTarget) -> Axes:
         for design, profile in (summary.point for summary in summaries if summary.profile in advice)
         if any(hosts[other] <= hosts[design] for other in advice[profile].list_dominating(design))
     }
-    title = _describe_leaders(study, advice, PARETO_METRICS)
-    if len({summary.profile for summary in summaries}) > 1:
-        title = "Downtime and split brain by design and profile"
-    return plot_pareto(summaries, hosts, target.axes(), dominated, title=title, seed=study.seed)
+    title, subtitle = _title_comparison(study, PARETO_METRICS)
+    return plot_pareto(
+        _name_points(study),
+        hosts,
+        target.axes(),
+        dominated,
+        title=title,
+        sample=_describe_sample(study)._replace(condition=subtitle),
+    )
 
 
 def _draw_paired(study: StoredStudy, target: PlotTarget) -> Axes:
@@ -409,9 +482,13 @@ def _draw_tornado(study: StoredStudy, target: PlotTarget) -> Axes:
 
 
 KINDS: Final[Mapping[str, FigureKind]] = {
-    "nines": FigureKind("availability, downtime and harm of each design", _draw_nines),
+    "nines": FigureKind(
+        "downtime, split-brain risk and lost writes of each design or point", _draw_nines
+    ),
     "ccdf": FigureKind("the distribution of yearly downtime", _draw_ccdf),
-    "waterfall": FigureKind("downtime by stage or by cause", _draw_waterfall),
+    "waterfall": FigureKind(
+        "downtime by stage or by cause; split brain or lost writes by cause", _draw_waterfall
+    ),
     "timeline": FigureKind(
         "one incident, second by second; by default the worst", plot_incident_timeline
     ),

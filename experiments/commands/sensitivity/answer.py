@@ -115,12 +115,13 @@ class Sensitivity(Answer):
         *,
         ax: Axes | None = None,
         size: str | tuple[float, float] = "slide",
+        title: str = "",
         subtitle: str | None = None,
         footnote: str | None = None,
     ) -> Picture:
         """Return a tornado chart; available only with the one-at-a-time method."""
         return self.results.figure(
-            "tornado", ax=ax, size=size, subtitle=subtitle, footnote=footnote
+            "tornado", ax=ax, size=size, title=title, subtitle=subtitle, footnote=footnote
         )
 
     def __repr__(self) -> str:

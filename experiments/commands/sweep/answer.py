@@ -29,6 +29,7 @@ from sengu.experiments.commands.sweep.tables import (
     render_differences,
     render_levels,
 )
+from sengu.experiments.figures.plot_options import join_metrics
 from sengu.experiments.results.metrics import SPLIT_BRAIN_RISK, Metric
 from sengu.experiments.results.summary_table import replace_infinities, to_json
 from sengu.experiments.spec.catalogue import read_path, split_overrides
@@ -82,6 +83,7 @@ def run_sweep(
     design = Design.of(base)
     variations = read_variations(vary)
     notes = Notes()
+    metric = join_metrics(metric)
     metrics = [] if metric is None else [find_swept_metric(name) for name in split_metrics(metric)]
     paths = [variation.path for variation in variations]
     _refuse_conflicts(request.settings, paths)

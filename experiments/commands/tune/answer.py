@@ -360,6 +360,7 @@ class Tuning(Rows):
         *,
         ax: Axes | None = None,
         size: str | tuple[float, float] = "slide",
+        title: str = "",
         subtitle: str | None = None,
         footnote: str | None = None,
     ) -> Picture:
@@ -371,10 +372,10 @@ class Tuning(Rows):
         from sengu.experiments.commands.tune.figure import plot_choices
         from sengu.experiments.figures.picture import make_target, to_picture
 
-        title, *_ = self._summary
-        axes = make_target(ax, size, subtitle, footnote).axes()
-        plot_choices(self.choices, self._tried, axes, title=title.rstrip("."))
-        return to_picture(axes, title)
+        advice, *_ = self._summary
+        axes = make_target(ax, size, subtitle, footnote, title).axes()
+        plot_choices(self.choices, self._tried, axes, advice=advice)
+        return to_picture(axes, advice)
 
     def parts(self) -> Iterable[Table | str]:
         """Yield the summary, the table of alternatives, and the changes to make."""

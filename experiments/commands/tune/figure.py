@@ -7,13 +7,17 @@ from typing import TYPE_CHECKING, Final
 
 from sengu.experiments.commands.tune.choices import BEST, CURRENT
 from sengu.experiments.commands.tune.measuring import Measured
-from sengu.experiments.figures.labels import apply_layout, set_footnote, set_heading, set_log_ticks
+from sengu.experiments.figures.labels import apply_layout, set_footnote, set_heading
 from sengu.experiments.figures.palette import DESIGNS, INK, MUTED, WHITE
+from sengu.experiments.figures.panel_unit import PanelUnit
 from sengu.experiments.figures.size import em
 from sengu.experiments.figures.style import figure_style
+from sengu.experiments.study.analysis.materiality import judge_harm
+from sengu.experiments.study.analysis.sweep_metrics import FAILOVER_OUTAGE
 
 if TYPE_CHECKING:
     from matplotlib.axes import Axes
+    from matplotlib.transforms import Bbox
 
 _COLOURS: Final = {CURRENT: INK, BEST: DESIGNS[0]}
 _MARGIN: Final = 0.12
@@ -21,7 +25,7 @@ _MARGIN: Final = 0.12
 
 
 def plot_choices(
-    choices: Mapping[str, Measured], candidates: Sequence[Measured], ax: Axes, *, title: str
+    choices: Mapping[str, Measured], candidates: Sequence[Measured], ax: Axes, *, advice: str
 ) -> Axes:
     """Plot the trade-off between outage length and needless failovers, and return the axes.
 
@@ -29,7 +33,7 @@ def plot_choices(
         choices: the named candidates, including the current values.
         candidates: all other candidates, drawn as small dots.
         ax: the axes to draw on.
-        title: the recommendation.
+        advice: the recommended values, for the subtitle.
     """
     named = {candidate.values for candidate in choices.values()}
     others = [candidate for candidate in candidates if candidate.values not in named]
@@ -44,15 +48,37 @@ def plot_choices(
                     gid=name)  # fmt: skip
         ax.margins(_MARGIN)
         ax.set_ylim(bottom=-0.04 * ax.get_ylim()[1])
-        ax.set_xlabel("outage when the master's host dies")
-        ax.set_ylabel("needless failovers a year")
-        set_log_ticks(ax.xaxis, unit_s=1)
+        unit = PanelUnit.fit(FAILOVER_OUTAGE, (choice.wait_s for choice in choices.values()))
+        ax.set_xlabel(unit.add_unit("Outage when the master's host dies"))
+        ax.set_ylabel("Needless failovers a year")
+        unit.set_ticks(ax.xaxis)
         ax.grid(True)
-        set_heading(ax, title)
+        set_heading(ax, _compose_title(choices, unit), advice)
         set_footnote(ax, "Lower left is better. Dots: rough estimates of other candidates.")
         apply_layout(ax)
-        _label_points(ax, choices)
+        _label_points(ax, choices, unit)
     return ax
+
+
+def _compose_title(choices: Mapping[str, Measured], unit: PanelUnit) -> str:
+    """Name what the best values gain and cost on the two axes."""
+    current = choices[CURRENT]
+    best = choices.get(BEST, current)
+    if best is current:
+        return "No tested timeouts beat the current ones"
+
+    failovers = judge_harm("needless_failovers", current, best)
+    before = unit.text(current.wait_s)
+    after = unit.text(best.wait_s)
+    if before != after and best.wait_s < current.wait_s:
+        if failovers == "worse":
+            return "The best timeouts shorten the outage, but add needless failovers"
+        return f"The best timeouts cut the outage from {before} to {after}"
+    if failovers != "better":
+        return "Outage and needless failovers by timeouts"
+    if before == after:
+        return "The best timeouts avoid needless failovers"
+    return "The best timeouts avoid needless failovers, but lengthen the outage"
 
 
 def _get_coordinates(candidates: Sequence[Measured]) -> tuple[list[float], list[float]]:
@@ -61,13 +87,17 @@ def _get_coordinates(candidates: Sequence[Measured]) -> tuple[list[float], list[
     ]
 
 
-def _label_points(ax: Axes, choices: Mapping[str, Measured]) -> None:
-    """Place a label above each point, or below it if another label is nearby."""
-    taken: list[tuple[float, float]] = []
+def _label_points(ax: Axes, choices: Mapping[str, Measured], unit: PanelUnit) -> None:
+    """Label each point above it, or below it if that place is taken."""
+    taken: list[Bbox] = []
     for name, candidate in choices.items():
-        x, y = ax.transData.transform((candidate.wait_s, candidate.mean_of("needless_failovers")))
-        near = any(abs(x - a) < 6 * em(ax) and abs(y - b) < 3 * em(ax) for a, b in taken)
-        ax.annotate(name, (candidate.wait_s, candidate.mean_of("needless_failovers")), ha="center",
-                    xytext=(0, (-1.2 if near else 1.0) * em(ax)), textcoords="offset points",
-                    va="top" if near else "bottom", zorder=5)  # fmt: skip
-        taken.append((x, y))
+        point = (candidate.wait_s, candidate.mean_of("needless_failovers"))
+        label = ax.annotate(f"{name}: {unit.text(candidate.wait_s)}", point, (0, 0), ha="center",
+                            va="center", textcoords="offset points", zorder=5, in_layout=False,
+                            weight="bold" if name in _COLOURS else "normal")  # fmt: skip
+        for up_ems in (1.4, -1.4, 2.8, 4.2):
+            label.set_position((0, up_ems * em(ax)))
+            box = label.get_window_extent()
+            if box.y0 >= ax.bbox.y0 and not box.count_overlaps(taken):
+                break
+        taken.append(box)

@@ -5,4 +5,5 @@ layout     the position of each part, which never changes during a trial
 scene      the state of a design at each moment of a trial
 drawing    a topology, a layout and a scene combined into shapes
 html       the shapes rendered as SVG
+slide      the shapes rendered with matplotlib
 """

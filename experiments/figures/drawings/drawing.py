@@ -95,13 +95,19 @@ class DrawnHost(NamedTuple):
 
 
 class Arrow(NamedTuple):
-    """A curved arrow between two hosts: the SVG paths of its line and head, and its midpoint."""
+    """A curved arrow between two hosts: the points of its Bézier curve, and its head in SVG."""
 
     kind: ArrowKind
     title: str
-    path: str
+    curve: tuple[tuple[float, float], ...]
     head: str
     middle: tuple[float, float]
+
+    @property
+    def path(self) -> str:
+        """The SVG path of the line."""
+        start, *others = (f"{x} {y}" for x, y in self.curve)
+        return f"M{start} C{' '.join(others)}"
 
 
 def draw(design: DesignSpec, *, small: bool = False) -> Drawing:
@@ -208,7 +214,7 @@ def _build_arrow(drawing: Drawing, kind: ArrowKind, pair: Pair, source: str, tar
     return Arrow(
         kind,
         f"{kind}: {pair[0]} to {pair[1]}",
-        f"M{x1} {y1} C{x1 + pull1} {y1} {x2 + pull2} {y2} {x2} {y2}",
+        ((x1, y1), (x1 + pull1, y1), (x2 + pull2, y2), (x2, y2)),
         f"M{x2} {y2} l{8 if pull2 > 0 else -8} -4.5 v9 z",
         ((x1 + x2) / 2 + 0.375 * (pull1 + pull2), (y1 + y2) / 2),
     )

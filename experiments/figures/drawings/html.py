@@ -31,7 +31,7 @@ def make_environment(*packages: str) -> Environment:
         trim_blocks=True,
         lstrip_blocks=True,
     )
-    jinja.filters["fit"] = _fit
+    jinja.filters["fit"] = layout.fit_text
     jinja.globals.update(svg=svg, palette=PALETTE, describe_omitted_parts=describe_omitted_parts)
     return jinja
 
@@ -70,13 +70,3 @@ def drawing_html(heading: str, design: DesignSpec) -> str:
         image=b64encode(svg(drawing).strip().encode()).decode(),
         description=shapes.describe(drawing, shapes.build_initial_scene(drawing)),
     )
-
-
-def _fit(text: str, width: float, char_width: float = layout.CHAR_WIDTH) -> str:
-    """Truncate a text with an ellipsis so that it fits into ``width`` pixels."""
-    max_length = int(width / char_width + 0.5)
-    if layout.text_length(text) <= max_length:
-        return text
-    while text and layout.text_length(text) >= max_length:
-        text = text[:-1]
-    return text + "…"

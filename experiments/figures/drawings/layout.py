@@ -233,3 +233,13 @@ def _link_boxes(sites: dict[str, Box]) -> Iterator[tuple[tuple[str, str], Box]]:
             bottom = min(left.y + left.height, right.y + right.height)
             top = left.y + 7 if left.y == right.y else bottom - 21
             yield pair, Box(start, top, right.x - start, 14)
+
+
+def fit_text(text: str, width: float, char_width: float = CHAR_WIDTH) -> str:
+    """Truncate a text with an ellipsis so that it fits into ``width`` pixels."""
+    max_length = int(width / char_width + 0.5)
+    if text_length(text) <= max_length:
+        return text
+    while text and text_length(text) >= max_length:
+        text = text[:-1]
+    return text + "…"

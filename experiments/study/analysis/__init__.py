@@ -6,6 +6,7 @@ year_totals.py         the annual harm of each fault in whole years
 paired_comparison.py   designs ranked by their paired differences
 comparison_table.py    rankings for the terminal and as JSON
 metric_table.py        the compact table of `compare`
+breakdown.py           each harm by cause, and downtime by stage
 pareto.py              the designs that no other design dominates
 sweep.py               one design, simulated with every combination of the varied values
 sweep_metrics.py       the metrics of a sweep, with detection time and load

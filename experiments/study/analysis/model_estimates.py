@@ -13,7 +13,7 @@ from sengu.experiments.annual.estimate import YearlyTotal
 from sengu.experiments.annual.harm import Floats
 from sengu.experiments.annual.summary import HARMS, minutes_by_stage, summarise_year
 from sengu.experiments.results.downtime_breakdown import tabulate_parts
-from sengu.experiments.results.metrics import DOWNTIME, HARM, SPLIT_BRAIN_RISK, WORST_YEAR, Metric
+from sengu.experiments.results.metrics import HARM, SPLIT_BRAIN_RISK, WORST_YEAR, Metric
 from sengu.experiments.results.statistics.differences import change_confidence
 from sengu.experiments.results.statistics.interval import Interval
 from sengu.experiments.results.summary import DesignSummary, Point
@@ -120,7 +120,7 @@ class ModelEstimates(AnnualEstimates):
         return estimate.value / metric.scale, np.sqrt(estimate.variance) / metric.scale
 
     def split_downtime(self, by: str) -> pd.DataFrame:
-        parts = {s.point: (self._split(s)[by], s.numbers[DOWNTIME.number]) for s in self.summaries}
+        parts = {s.point: self._split(s)[by] for s in self.summaries}
         return tabulate_parts(parts, by)
 
     def _split(self, summary: DesignSummary) -> dict[str, dict[str, Interval]]:

@@ -23,7 +23,7 @@ from functools import cache
 from itertools import permutations, product
 from typing import TYPE_CHECKING, Final, NamedTuple
 
-from sengu.experiments.results.formatting import format_percent, format_seconds, short_number
+from sengu.experiments.results.formatting import format_seconds, short_number
 from sengu.experiments.results.metrics import (
     CLASS_DOWN,
     DOWNTIME,
@@ -42,7 +42,7 @@ from sengu.experiments.study.analysis.model_estimates import ModelEstimates
 if TYPE_CHECKING:
     from sengu.experiments.annual.estimate import YearlyTotal
     from sengu.experiments.results.statistics.interval import Interval
-    from sengu.experiments.results.summary import DesignSummary, Point
+    from sengu.experiments.results.summary import Point
     from sengu.experiments.study.analysis.annual_estimates import AnnualEstimates
 
 HEADLINE: Final = (DOWNTIME, WORST_YEAR, SPLIT_BRAIN, SPLIT_BRAIN_RISK, WRITES_LOST)
@@ -454,38 +454,6 @@ def describe_difference(metric: Metric, amount: float, *, is_less: bool = False)
     if metric == SPLIT_BRAIN_RISK:
         return f"{short_number(100 * amount)} percentage points {comparison}"
     return f"{metric.format(amount)} {comparison}{' a year' if metric.column else ''}"
-
-
-def describe_leaders(
-    advice: Recommendation, summaries: Sequence[DesignSummary], metrics: Sequence[Metric]
-) -> str:
-    """Describe the two largest leads that a design has over all others; empty if there is none.
-
-    For example: ``a has 12 times less split brain than b``. ``summaries`` belong to one profile.
-    """
-    leads = []
-    for metric in metrics:
-        means = sorted(
-            (summary.numbers[metric.number].estimate, summary.design) for summary in summaries
-        )
-        (low, leader), (high, runner_up), *_ = means
-        if all(metric in advice.decisive[leader, other] for _, other in means[1:]):
-            leads.append((low / high, leader, runner_up, _describe_lead(metric, low, high)))
-    by_pair: dict[_Pair, list[str]] = {}
-    for _, leader, runner_up, lead in sorted(leads)[:2]:
-        by_pair.setdefault((leader, runner_up), []).append(lead)
-    return "; ".join(
-        f"{leader} has {join_words(phrases)} than {runner_up}"
-        for (leader, runner_up), phrases in by_pair.items()
-    )
-
-
-def _describe_lead(metric: Metric, low: float, high: float) -> str:
-    if high > 1000 * low:
-        return f"far {metric.less}"
-    if high >= 2 * low:
-        return f"{short_number(round(high / low))} times {metric.less}"
-    return f"{format_percent(1 - low / high)} {metric.less}"
 
 
 def recommend_by_year(years: Mapping[str, YearlyTotal]) -> Recommendation:

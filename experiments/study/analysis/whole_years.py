@@ -147,7 +147,7 @@ class WholeYears(AnnualEstimates):
 
     def split_downtime(self, by: str) -> pd.DataFrame:
         measure = downtime_by_stage if by == "stage" else downtime_by_cause
-        return measure(self.stored.directory, self.summaries)
+        return measure(self.stored.directory)
 
     def measure_stuck_shares(self) -> dict[Point, float]:
         stuck_s = sum_stages(self.stored.directory, ["stuck"], by=("design", "profile"))

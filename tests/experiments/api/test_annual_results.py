@@ -15,6 +15,7 @@ import pytest
 from matplotlib.figure import Figure
 
 import sengu
+from sengu.experiments.results.formatting import short_number
 from sengu.experiments.results.wording import STAGES
 from tests.support.few_trials import one_trial_each
 from tests.support.paths import ROOT
@@ -50,7 +51,7 @@ def test_the_frame_has_the_printed_figures(sweep: Any) -> None:
     frame = sweep.frame.set_index("design")
     for name, downtime in sweep.downtime.items():
         row = frame.loc[name]
-        assert f" {60 * row['downtime_min_per_year']:.1f} " in str(sweep)
+        assert f" {short_number(60 * row['downtime_min_per_year'])} s " in str(sweep)
         assert row["downtime_min_per_year_low"] == downtime.low < float(downtime)
         assert 1 - row["availability"] == pytest.approx(float(downtime) / 525_960, rel=0.01)
         assert row["split_brain_risk"] == float(sweep.split_brain_risk[name]) > 0
@@ -196,6 +197,13 @@ def test_a_breakdown_adds_up_to_the_downtime(by: str, sweep: Any) -> None:
     """If this fails, the parts of the downtime would contradict the headline."""
     minutes = sweep.breakdown(by).groupby("design")["downtime_min_per_year"].sum()
     assert minutes.to_dict() == pytest.approx(sweep.downtime.estimate.to_dict(), rel=0.01)
+
+
+@pytest.mark.parametrize("column", ["split_brain_s_per_year", "writes_lost_per_year"])
+def test_causes_add_up_to_the_other_harms(column: str, sweep: Any) -> None:
+    """If this fails, a cause without any downtime is missing from the breakdown."""
+    totals = sweep.breakdown("cause").groupby("design")[column].sum()
+    assert totals.to_dict() == pytest.approx(sweep.frame.set_index("design")[column].to_dict())
 
 
 def test_short_yaml_has_the_changes_and_the_users_comments() -> None:

@@ -62,7 +62,7 @@ def test_downtime_is_split_by_stage_or_by_cause(study: Path, tmp_path: Path) -> 
         file = tmp_path / f"{by}.svg"
         assert main(["plot", "waterfall", str(study), "--by", by, "--out", str(file)]) == 0
         written.append(file.read_text())
-    assert "repair" in written[0] and "repair" not in written[1]
+    assert "clients stuck" in written[0] and "clients stuck" not in written[1]
     assert "vpn-flap" in written[1] and "vpn-flap" not in written[0]
 
 
@@ -72,7 +72,7 @@ def test_a_saved_sweep_has_the_outage_per_failover(sweep: Path, tmp_path: Path) 
     file = tmp_path / "outage.svg"
     words = ["plot", "curve", str(sweep), "--metric", "failover-outage", "--out", str(file)]
     assert main(words) == 0
-    assert "median outage" in file.read_text(encoding="utf-8")
+    assert "Outage per failover" in file.read_text(encoding="utf-8")
 
 
 def test_a_heat_map_shows_the_chosen_metric(sweep: Path, tmp_path: Path) -> None:

@@ -21,18 +21,23 @@ from sengu.experiments.figures.convergence import (
 )
 from sengu.experiments.figures.dns_names import plot_name_states
 from sengu.experiments.figures.heat import plot_heat
-from sengu.experiments.figures.labels import TITLE_LINES, set_footnote, set_heading, wrap_title
+from sengu.experiments.figures.labels import (
+    TITLE_LINES,
+    SampleText,
+    set_footnote,
+    set_heading,
+    wrap_title,
+)
 from sengu.experiments.figures.load import plot_loads
 from sengu.experiments.figures.metrics_table import METRICS, metrics_table
-from sengu.experiments.figures.nines import plot_nines
 from sengu.experiments.figures.paired import plot_paired, read_paired_values
 from sengu.experiments.figures.panels import split_into_panels
 from sengu.experiments.figures.pareto import build_design_points, plot_pareto
 from sengu.experiments.figures.picture import NotDrawable, PlotTarget, new_figure
+from sengu.experiments.figures.point_names import name_designs
 from sengu.experiments.figures.size import em, parse_size
 from sengu.experiments.figures.style import figure_style
 from sengu.experiments.figures.tornado import plot_tornado
-from sengu.experiments.figures.waterfall import plot_waterfall
 from sengu.experiments.fmea.consequences import Consequences
 from sengu.experiments.fmea.survey import FaultOutcome
 from sengu.experiments.results.metrics import DOWNTIME, SPLIT_BRAIN
@@ -78,51 +83,20 @@ def make_harm_summaries(design: str, downtime: float, split_brain: float) -> lis
     ]
 
 
-def make_nines_metrics(design: str, downtime: float) -> list[tuple]:  # type: ignore[type-arg]
-    """Return the metrics of the nines table."""
-    return [
-        (design, "uptime", 0.99975, 0.9996, 0.9998, 50),
-        (design, "uptime_nines", 3.6, 3.4, 3.7, 50),
-        (design, "unserved_minutes_per_year", downtime, downtime - 2, downtime + 2, 50),
-        (design, "unserved_minutes_p95", 300.0, 200.0, NAN, 50),
-        (design, "split_brain_s_per_year", 0.0, 0.0, 12.0, 0),
-        (design, "p_long_split_brain", 0.00095, 0.00072, 0.045, 50),
-        (design, "writes_lost_per_year", 50.0, 5.0, 7_654_321.0, 12),
-    ]
-
-
-def stages(*, thin: bool = False) -> pd.DataFrame:
-    """Return the stages of a design that promotes and one that waits; ``thin`` marks them rough."""
-    rows = [
-        ("auto", "cloud", "elect", 3.0),
-        ("auto", "cloud", "detect", 6.0),
-        ("auto", "cloud", "repair", 1.0),
-        ("hand", "cloud", "detect", 2.0),
-        ("hand", "cloud", "repair", 38.0),
-    ]
-    return make_breakdown(rows, "stage", thin=thin)
-
-
-def make_breakdown(
-    rows: list[tuple[str, str, str, float]], by: str, *, thin: bool = False
-) -> pd.DataFrame:
-    """Return a downtime breakdown whose largest part leads significantly."""
-    table = pd.DataFrame(rows, columns=["design", "profile", by, "downtime_min_per_year"])
-    minutes = table["downtime_min_per_year"]
-    of_design = minutes.groupby(table["design"])
-    return table.assign(
-        is_rough=thin,
-        is_largest=(minutes == of_design.transform("max")) & (not thin),
-        mean_text=[
-            f"{value / 2:g} to {value * 2:g} min" if thin else f"{value:g} min" for value in minutes
-        ],
-        total_text=[f"{value:g} min (95 % CI 1 to 99 min)" for value in of_design.transform("sum")],
-    )
-
-
 def dominated(*designs: str) -> frozenset[tuple[str, str]]:
     """Return the given designs as dominated points."""
     return frozenset((design, "cloud") for design in designs)
+
+
+def draw_pareto(
+    summaries: list[DesignSummary],
+    hosts: dict[str, int],
+    ax: Axes,
+    beaten: frozenset[tuple[str, str]],
+) -> Axes:
+    """Draw the trade-off between some designs."""
+    sample = SampleText(size="seed 7")
+    return plot_pareto(name_designs(summaries), hosts, ax, beaten, title="Title", sample=sample)
 
 
 def difference(estimate: float, low: float, high: float, events: int = 40) -> Interval:
@@ -239,20 +213,10 @@ def drawn(draw: Callable[[Axes], Axes], size: str = "slide") -> Drawn:
 
 
 FIGURES: dict[str, Callable[[Axes], Axes]] = {
-    "nines": lambda ax: plot_nines(
-        metrics(
-            *make_nines_metrics("sentinel-3-hosts", 60.0),
-            *make_nines_metrics("deck-redis-never-moved", 90.0),
-        ),
-        ax,
-        seed=7,
-    ),
     "ccdf": lambda ax: plot_years(make_runs("deck", [float(m) for m in range(100)]), ax, seed=7),
-    "waterfall": lambda ax: plot_waterfall(stages(), ax, sample="100 years, seed 7"),
-    "steps": lambda ax: plot_waterfall(stages().query("design == 'auto'"), ax, sample="seed 7"),
-    "tornado": lambda ax: plot_tornado(sensitivity(), ax, sample="seed 7"),
+    "tornado": lambda ax: plot_tornado(sensitivity(), ax, sample=SampleText(size="seed 7")),
     "heat": lambda ax: plot_heat(sweep(), ax, DOWNTIME, title="Downtime falls", sample="seed 7"),
-    "pareto": lambda ax: plot_pareto(
+    "pareto": lambda ax: draw_pareto(
         metrics(
             *make_harm_summaries("a", 10, 100),
             *make_harm_summaries("b", 11, 90),
@@ -261,16 +225,14 @@ FIGURES: dict[str, Callable[[Axes], Axes]] = {
         {"a": 3, "b": 3, "c": 5},
         ax,
         dominated("a"),
-        seed=7,
     ),
-    "pareto of many": lambda ax: plot_pareto(
+    "pareto of many": lambda ax: draw_pareto(
         metrics(
             *(row for n in range(9) for row in make_harm_summaries(f"design-{n}", 10 + n / 9, 100))
         ),
         {f"design-{n}": 3 for n in range(9)},
         ax,
         dominated("design-8"),
-        seed=7,
     ),
     "paired": lambda ax: plot_paired(
         pd.concat([make_runs("a", [3.0, 0.5, 10.0, 0.0]), make_runs("b", [1.0, 0.5, 70.0, 4.0])]),
@@ -294,20 +256,10 @@ def names(number: int) -> list[str]:
 
 
 LARGE: dict[str, Callable[[Axes, int], Axes]] = {
-    "nines": lambda ax, number: plot_nines(
-        metrics(*(row for name in names(number) for row in make_nines_metrics(name, 60.0))),
-        ax, seed=7, grow=True,
-    ),
     "ccdf": lambda ax, number: plot_years(
         pd.concat([make_runs(name, [float(m + 9 * index) for m in range(60)])
                    for index, name in enumerate(names(number))]),
         ax, seed=7, grow=True,
-    ),
-    "waterfall": lambda ax, number: plot_waterfall(
-        make_breakdown([(name, "cloud", stage, 9.0 + index)
-                        for index, name in enumerate(names(number))
-                        for stage in ("detect", "promote", "repair")], "stage"),
-        ax, sample="seed 7", grow=True,
     ),
     "names": lambda ax, number: plot_name_states(
         [replace(named()[0], design=name) for name in names(number)],
@@ -317,10 +269,10 @@ LARGE: dict[str, Callable[[Axes, int], Axes]] = {
         pd.concat([steps().query("design == 'a'").assign(design=name) for name in names(number)]),
         ax, seed=7, grow=True,
     ),
-    "pareto": lambda ax, number: plot_pareto(
+    "pareto": lambda ax, number: draw_pareto(
         metrics(*(row for index, name in enumerate(names(number))
                   for row in make_harm_summaries(name, 10.0 * 2**index, 100.0 / 2**index))),
-        dict.fromkeys(names(number), 3), ax, dominated(), seed=7,
+        dict.fromkeys(names(number), 3), ax, dominated(),
     ),
 }  # fmt: skip
 """Figures with a given number of designs, which may grow."""
@@ -342,8 +294,7 @@ def test_figure_is_labelled_and_nothing_overlaps(name: str, size: str) -> None:
     plot = drawn(FIGURES[name], size)
     assert plot.title
     assert any("seed 7" in text for text in plot.words)
-    if name != "nines":
-        assert plot.ax.get_xlabel()
+    assert plot.ax.get_ylabel()
     require_readable(plot.figure, size)
     assert size != "slide" or not any(patch.get_hatch() for patch in plot.ax.patches)
 
@@ -355,7 +306,8 @@ def test_faults_of_hosts_with_long_names_fit(size: str) -> None:
     worst_first = [host_failure(host, 300.0 - n) for n, host in enumerate(hosts)]
     design = "postgresql-behind-haproxy-in-three-zones"
     plot = drawn(lambda ax: plot_faults(worst_first, ax, design=design, grow=True), size)
-    assert design in plot.title and not plot.title.endswith("…")
+    assert plot.title == "The harm of each fault"
+    assert any(design in text for text in plot.words)
     require_readable(plot.figure, size)
 
 
@@ -371,7 +323,7 @@ def test_one_or_eight_designs_with_long_names_fit(name: str, size: str, number: 
     assert size != "slide" or width / height == pytest.approx(16 / 9)
 
 
-@pytest.mark.parametrize("name", ["ccdf of many decades", "steps", "pareto"])
+@pytest.mark.parametrize("name", ["ccdf of many decades", "pareto"])
 def test_nothing_overlaps_in_a_panel_of_the_users_figure(name: str) -> None:
     """If this fails, `ax=` overprints labels that fit on a slide."""
     years = make_runs("deck", [0.05 * 1.13**n for n in range(100)])
@@ -386,43 +338,13 @@ def test_a_pareto_label_is_nearest_to_its_own_marker(minutes: tuple[int, int]) -
     """If this fails, the names of two close designs would seem to be swapped."""
     designs = dict(zip(("lone", "near"), minutes, strict=True))
     table = metrics(*(row for item in designs.items() for row in make_harm_summaries(*item, 0)))
-    plot = drawn(lambda ax: plot_pareto(table, dict.fromkeys(designs, 2), ax, dominated()))
+    plot = drawn(lambda ax: draw_pareto(table, dict.fromkeys(designs, 2), ax, dominated()))
     plot.figure.draw_without_rendering()
-    centres = {text.get_text(): text.get_window_extent().intervalx.mean() for text in plot.ax.texts}
-    assert sorted(designs, key=lambda name: centres[f"{name}\n2 hosts"]) == sorted(
-        designs, key=designs.__getitem__
-    )
-
-
-def test_stages_are_stacked_in_order() -> None:
-    """If this fails, a stage's minutes are drawn under the name of another."""
-    plot = drawn(lambda ax: plot_waterfall(stages(), ax))
-    bars = {p.get_gid(): (p.get_x(), p.get_width()) for p in plot.ax.patches}  # type: ignore[attr-defined]
-    parts = [text.get_text() for text in plot.ax.get_legend().get_texts()]  # type: ignore[union-attr]
-    assert [bars[f"{part}/auto"] for part in parts] == [(0.0, 6.0), (6.0, 3.0), (9.0, 1.0)]
-    assert bars["waiting for repair/hand"] == (2.0, 38.0)
-    assert {"10 min\n(95 % CI 1 to 99 min)", "38 min"} <= set(plot.words)
-    assert plot.title == (
-        "Largest part of the downtime: detecting the failure (60 % with auto); waiting for repair "
-        "(95 % with hand)"
-    )
-
-
-def test_a_part_seen_in_few_years_is_marked_rough() -> None:
-    """If this fails, one day-long outage in three years is quoted as eight hours a year."""
-    plot = drawn(lambda ax: plot_waterfall(stages(thin=True).query("design == 'hand'"), ax))
-    assert "19 to 76 min" in plot.words
-    assert plot.title.startswith("Largest part of the downtime in this sample:")
-
-
-def test_small_causes_are_merged_and_the_total_is_preserved() -> None:
-    """If this fails, the figure has twenty unreadable rows, or loses minutes."""
-    rows = [("deck", "cloud", f"cause-{n:02}", float(20 - n)) for n in range(20)]
-    widths = drawn(
-        lambda ax: plot_waterfall(make_breakdown(rows, "cause"), ax, by="cause")
-    ).widths()
-    assert widths["14 other causes/0"] == sum(range(1, 15))
-    assert widths["total/0"] == sum(range(1, 21))
+    centres = {
+        text.get_text().partition(",")[0]: text.get_window_extent().intervalx.mean()
+        for text in plot.ax.texts
+    }
+    assert sorted(designs, key=centres.__getitem__) == sorted(designs, key=designs.__getitem__)
 
 
 def test_tornado_bars_start_at_the_baseline_with_the_widest_on_top() -> None:
@@ -434,7 +356,7 @@ def test_tornado_bars_start_at_the_baseline_with_the_widest_on_top() -> None:
     widths = plot.widths()
     assert (widths["down-after/low"], widths["down-after/high"]) == (15.0, -4.0)
     assert (widths["flaps/low"], widths["flaps/high"]) == (-6.0, 7.0)
-    assert plot.title == "Downtime a year at the low and high value of each parameter"
+    assert plot.title == "Downtime at the low and high value of each parameter"
     with pytest.raises(NotDrawable, match="at_low"):
         drawn(lambda ax: plot_tornado(sensitivity().drop(columns="at_low"), ax))
 
@@ -465,9 +387,9 @@ def test_parameters_are_parsed_from_a_point_name() -> None:
     [
         (
             (1.0, 2.0),
-            "down-after matters most: downtime a year goes from 6 min at 60s to 25 min at 1s",
+            "down-after matters most: downtime goes from 6 to 25 min a year",
         ),
-        ((1.0, 9.0), "down-after matters: downtime a year goes from 6 min at 60s to 25 min at 1s"),
+        ((1.0, 9.0), "down-after moves downtime from 6 to 25 min a year"),
     ],
 )
 def test_a_parameter_matters_most_only_if_that_is_significant(
@@ -480,17 +402,18 @@ def test_a_parameter_matters_most_only_if_that_is_significant(
                          low_less_base_high=[high, 20.0, high])  # fmt: skip
     assert drawn(lambda ax: plot_tornado(significant, ax)).title == title
     noisy = significant.assign(low_less_base_low=-1.0)
-    assert "matters" not in drawn(lambda ax: plot_tornado(noisy, ax)).title
+    assert drawn(lambda ax: plot_tornado(noisy, ax)).title.startswith("No parameter has")
 
 
 def test_pareto_draws_intervals_and_marks_what_was_never_seen() -> None:
     """If this fails, "none seen" is drawn at a number, or a dominated design is not marked."""
     table = metrics(*make_harm_summaries("good", 10, 100), *make_harm_summaries("calm", 40, 0))
     hosts = {"good": 3, "calm": 5}
-    plot = drawn(lambda ax: plot_pareto(table, hosts, ax, dominated("calm")))
-    assert plot.title == "good is the only design that no other one beats"
+    plot = drawn(lambda ax: draw_pareto(table, hosts, ax, dominated("calm")))
+    assert "good, 3 hosts\ndowntime 10 min\nsplit brain 1.7 min" in plot.words
     assert [
-        trade.is_dominated for trade in build_design_points(table, hosts, dominated("calm"))
+        trade.is_dominated
+        for trade in build_design_points(name_designs(table), hosts, dominated("calm"))
     ] == [
         False,
         True,
@@ -503,9 +426,9 @@ def test_pareto_draws_intervals_and_marks_what_was_never_seen() -> None:
     assert crosses["calm"][1] == [ticks["none"]] == [min(ticks.values())]
     wide = metrics(*make_harm_summaries("good", 10, 100), *make_harm_summaries("calm", 40, 0)[:1],
                    ("calm", SPLIT_BRAIN.number, 5.0, 1.0, 1e6, 3))  # fmt: skip
-    assert "clipped" in drawn(lambda ax: plot_pareto(wide, hosts, ax, dominated())).lines()
+    assert "clipped" in drawn(lambda ax: draw_pareto(wide, hosts, ax, dominated())).lines()
     with pytest.raises(NotDrawable, match="calm"):
-        build_design_points(table, {"good": 3}, dominated())
+        build_design_points(name_designs(table), {"good": 3}, dominated())
 
 
 def test_differences_are_paired_by_year() -> None:
@@ -531,6 +454,7 @@ def test_each_year_is_a_point_on_the_side_of_the_worse_design() -> None:
         "b has more: 2 of 4 years",
         "equal: 1 of 4 years",
     ]
+    assert plot.title == "Downtime of two designs, year by year"
     assert verdict(15.5, 11.0, 20.0).text() == (
         "a has less downtime than b, by 16 min a year (95 % CI 11 to 20 min)"
     )
@@ -580,9 +504,9 @@ def test_convergence_marks_the_stop() -> None:
 def test_name_states_are_shown_in_minutes_a_year() -> None:
     """If this fails, a wrong name is confused with an empty one, or a year with a run."""
     plot = drawn(FIGURES["names"])
-    assert plot.widths()["a wrong master/1"] == 5.0
-    assert {"30 s (95 % CI 15 to 60 s)", "none seen (at most 6 s)"} <= set(plot.words)
-    assert plot.title == "DNS has a wrong master for 5 min a year with b and 30 s a year with a"
+    assert plot.widths()["a wrong master/1"] == 300.0
+    assert {"0.5 min", "0.25 to 1 min", "none seen", "at most 0.1 min"} <= set(plot.words)
+    assert plot.title == "With b, DNS has a wrong master for 5 min a year"
     silent = metrics(*(("a", name, 0.0, 0.0, 6.0, 0) for name in named()[0].numbers))
     with pytest.raises(NotDrawable, match="no design publishes"):
         drawn(lambda ax: plot_name_states(silent, ax))
@@ -595,29 +519,7 @@ def test_load_shares_are_weighted_by_requests() -> None:
     assert widths == pytest.approx({"web1@h1": 80.0, "web2@h2": 11.0, "web3@h3": 9.0})
     assert plot.lines()["web1@h1/runs"][0] == pytest.approx([70.0, 90.0])
     assert plot.lines()["fair"][0] == pytest.approx([100 / 3, 100 / 3])
-    assert plot.title == (
-        "web1@h1 gets 80 % of the requests to app with deck; an even share would be 33 %"
-    )
-
-
-def test_nines_table_shows_its_uncertainty() -> None:
-    """If this fails, a zero or a mean of a dozen events is presented as certain."""
-    plot = drawn(FIGURES["nines"])
-    for cell in ("none seen", "at most 12 s", "50", "rough", "99.96 to 99.98 %"):
-        assert plot.words.count(cell) == 2, cell
-    assert plot.title.startswith("The designs are down 1 h to 1 h 30 min a year")
-
-
-def test_nines_table_shows_the_split_brain_risk() -> None:
-    """If this fails, a repair's figure lacks the risk, or shows an unseen one as exactly 0."""
-    summaries = metrics(
-        *make_nines_metrics("before", 60.0),
-        ("before", "p_long_split_brain", 0.46, 0.43, 0.52, 99),
-        *make_nines_metrics("after", 20.0),
-        ("after", "p_long_split_brain", 0.0, 0.0, 0.09, 0),
-    )
-    plot = drawn(lambda ax: plot_nines(summaries, ax))
-    assert {"46 %", "43 to 52 %", "at most 9 %"} <= {*plot.words}
+    assert plot.title == ("web1@h1 gets 80 % of the requests, instead of 33 %")
 
 
 def test_metrics_table_preserves_missing_bounds() -> None:
@@ -729,10 +631,10 @@ def test_years_without_downtime_are_stated_in_the_legend() -> None:
     legend = ax.get_legend()
     assert legend is not None
     weak, calm = (" ".join(text.get_text().split()) for text in legend.get_texts())
-    assert weak.startswith("weak: p95 1 h 35 min (95 % CI 1 h 30 min to 1 h 40 min)")
+    assert weak.startswith("weak: p95 94 min (95 % CI 89 to 99 min)")
     assert calm.endswith("no downtime in 100 % of the years")
     title = " ".join(ax.get_title("left").split())
-    assert title == "1 year in 20 has more than 1 h 35 min of downtime with weak, 0 s with calm"
+    assert title == "1 year in 20 has over 94 min down with weak, 0 with calm"
 
 
 def test_failed_runs_are_not_years_without_downtime() -> None:

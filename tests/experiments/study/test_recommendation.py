@@ -11,11 +11,10 @@ import pytest
 
 from sengu.experiments.results.metrics import DOWNTIME, SPLIT_BRAIN, WORST_YEAR, WRITES_LOST, Metric
 from sengu.experiments.results.statistics.interval import Interval
-from sengu.experiments.results.summary import DesignSummary, Point
+from sengu.experiments.results.summary import Point
 from sengu.experiments.study.analysis.recommendation import (
     BOTH_WRITTEN,
     Recommendation,
-    describe_leaders,
     recommend,
 )
 
@@ -137,21 +136,6 @@ def test_a_tiny_relative_difference_decides_nothing() -> None:
     advice = apply_rule({"a": (1000, 0, 0), "b": (1010, 0, 0)})
     assert not advice.design
     assert "b has 10 min more downtime a year than a" in advice.text
-
-
-def test_a_title_names_the_largest_decisive_lead() -> None:
-    """If this fails, a figure's title omits the main result, or calls a design best by chance."""
-    means = {"a": (10.0, 1200.0, 0.0), "b": (11.0, 100.0, 0.0)}
-    summaries = [
-        DesignSummary(design, "p", 40, 0, 40.0, "year", 9, {
-            metric.number: Interval(value, None, None, "", 40, 40)
-            for metric, value in zip(METRICS, values, strict=True)
-        })
-        for design, values in means.items()
-    ]  # fmt: skip
-    title = describe_leaders(apply_rule(means), summaries, METRICS)
-    assert title == "b has 12 times less split brain than a"
-    assert not describe_leaders(apply_rule(means), summaries, [DOWNTIME])
 
 
 def test_decide_follows_its_metric_and_names_the_cost() -> None:

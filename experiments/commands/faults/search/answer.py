@@ -98,6 +98,7 @@ class FaultChains(Rows):
         *,
         ax: Axes | None = None,
         size: str | tuple[float, float] = "slide",
+        title: str = "",
         subtitle: str | None = None,
         footnote: str | None = None,
     ) -> Picture:
@@ -113,7 +114,7 @@ class FaultChains(Rows):
             raise NotDrawable("no chain was found, so there is nothing to draw")
         config = self._search.experiment.build_trial_config(self._findings[0].run.chain)
         return draw_trial(
-            config, get_display_title(self.design), make_target(ax, size, subtitle, footnote)
+            config, get_display_title(self.design), make_target(ax, size, subtitle, footnote, title)
         )
 
     def json(self) -> object:

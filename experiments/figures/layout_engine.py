@@ -1,0 +1,29 @@
+"""matplotlib's constrained layout, for figures whose title spans several panels."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Any
+
+from matplotlib.layout_engine import ConstrainedLayoutEngine
+
+if TYPE_CHECKING:
+    from matplotlib.figure import Figure
+
+
+class SpanningTitleLayout(ConstrainedLayoutEngine):
+    """A constrained layout that ignores sengu's titles; `labels.set_heading` reserves their height.
+
+    The original counts the middle of a title as part of its panel, and moves the next one aside.
+    """
+
+    def execute(self, fig: Figure) -> Any:
+        """Lay out the figure while its titles are hidden."""
+        artists = (artist for ax in fig.axes for artist in ax.get_children())
+        titles = [each for each in artists if each.get_gid() == "title" and each.get_visible()]
+        for title in titles:
+            title.set_visible(False)
+        try:
+            return super().execute(fig)
+        finally:
+            for title in titles:
+                title.set_visible(True)

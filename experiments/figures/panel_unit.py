@@ -1,0 +1,142 @@
+"""The one unit of a panel, in which its heading, its ticks and all its values are written."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Sequence
+from math import floor, log10
+from typing import TYPE_CHECKING, Final, NamedTuple
+
+from sengu.experiments.figures.labels import format_tick, log_tick_values
+from sengu.experiments.results.amounts import NONE_SEEN, AmountFormat
+from sengu.experiments.results.formatting import short_number
+from sengu.experiments.results.metrics import SPLIT_BRAIN_RISK, Metric
+from sengu.experiments.spec.phrases import capitalise_first
+from sengu.experiments.study.analysis.sweep_metrics import name_briefly
+
+if TYPE_CHECKING:
+    from matplotlib.axis import Axis
+
+    from sengu.experiments.results.statistics.interval import Interval
+
+ROUGH_NOTE: Final = "About: a rough estimate, from few events."
+
+_UNIT_WORDS: Final = {"h": "hours", "min": "minutes", "s": "seconds"}
+
+_SMALLEST_TIME: Final = 0.1
+"""Heuristic: a shorter time, in the unit of its panel, is written as "under 0.1"."""
+
+
+class PanelUnit(NamedTuple):
+    """The unit of a metric in one panel. Its methods take values in the metric's own unit."""
+
+    amounts: AmountFormat
+
+    @classmethod
+    def fit(cls, metric: Metric, values: Iterable[float]) -> PanelUnit:
+        """Return the unit that suits the largest value."""
+        return cls(AmountFormat.fit(metric, values))
+
+    @property
+    def metric(self) -> Metric:
+        """The metric of the panel."""
+        return self.amounts.metric
+
+    @property
+    def heading(self) -> str:
+        """The metric and its unit: ``Downtime, minutes a year``, ``Lost writes a year``."""
+        name = capitalise_first(name_briefly(self.metric))
+        if self.metric.name == self.metric.number:
+            return name  # It includes the unit.
+        heading = self.add_unit(name)
+        is_annual = self.metric.total.number.endswith("_per_year")
+        return f"{heading} a year" if is_annual else heading
+
+    def add_unit(self, label: str) -> str:
+        """Append the unit in words to a heading or to the label of an axis."""
+        unit = self.amounts.unit
+        return f"{label}, {_UNIT_WORDS.get(unit, unit)}" if unit else label
+
+    def number(self, value: float) -> str:
+        """Write a value without the unit: ``8.5``, ``106``, ``77,000``."""
+        if self.metric.unit_s is None:
+            return self.amounts.round(value).number
+        number = value * self.amounts.factor
+        if 0 < number < _SMALLEST_TIME:
+            return f"under {_SMALLEST_TIME}"
+        return short_number(number, self._count_digits(number))
+
+    def _count_digits(self, number: float) -> int:
+        return 3 if self.metric.unit_s and abs(number) >= 100 else 2
+
+    def text(self, value: float) -> str:
+        """Write a value with the unit: ``8.5 min``."""
+        return f"{self.number(value)} {self.amounts.unit}".rstrip()
+
+    def range(self, low: float, high: float) -> str:
+        """Write two values with the unit: ``46 to 205 min``."""
+        if self.number(low) == self.number(high):
+            return self.text(high)
+        return f"{self.number(low)} to {self.text(high)}"
+
+    def is_unseen(self, value: Interval) -> bool:
+        """Return whether the sample has no event."""
+        return self.amounts.estimate(value).number == NONE_SEEN
+
+    def estimate(self, value: Interval) -> str:
+        """Write an estimate: ``38 min``, ``about 1,100``, ``none seen``, ``too few years``."""
+        if value.needed is not None or self.is_unseen(value):
+            return str(self.amounts.estimate(value))
+        if self.metric.total == SPLIT_BRAIN_RISK and value.estimate > 0.99:
+            return "over 99 %" if (value.low or 0.0) > 0.99 else "about 100 %"
+        return self.approximate(value.estimate, is_rough=value.is_rough)
+
+    def approximate(self, value: float, *, is_rough: bool) -> str:
+        """Write a value with the unit, and mark it if it is based on few events."""
+        is_tiny = self.metric.unit_s is not None and value * self.amounts.factor < _SMALLEST_TIME
+        return f"about {self.text(value)}" if is_rough and not is_tiny else self.text(value)
+
+    def bounds(self, value: Interval) -> str:
+        """Write a confidence interval or an upper bound: ``34 to 42 min``, ``at most 3 min``."""
+        if self.is_unseen(value) and self.metric.unit_s and value.p_any_high is not None:
+            smallest = _SMALLEST_TIME / self.amounts.factor
+            return value.never_seen(lambda bound: self.text(max(bound, 1.01 * smallest)))
+        if value.needed is not None or self.is_unseen(value):
+            return self.amounts.bounds(value)
+        return value.ci(self.text, brief=True)
+
+    def apportion(self, parts: Sequence[float]) -> list[float]:
+        """Round parts to the last digit of their total, so that they add up to it as written.
+
+        This is the largest remainder method.
+        """
+        total = sum(parts) * self.amounts.factor
+        if total <= 0:
+            return list(parts)
+        last_digit = 10.0 ** (floor(log10(total)) + 1 - self._count_digits(total))
+        step = last_digit / self.amounts.factor
+
+        steps = [floor(part / step) for part in parts]
+        missing = round(total / last_digit) - sum(steps)
+        by_remainder = sorted(range(len(parts)), key=lambda n: steps[n] - parts[n] / step)
+        for index in by_remainder[:missing]:
+            steps[index] += 1
+        return [count * step for count in steps]
+
+    def set_ticks(self, axis: Axis) -> None:
+        """Put ticks at round numbers of this unit, within the current limits of an axis."""
+        from matplotlib.ticker import MaxNLocator
+
+        factor = self.amounts.factor
+        low, high = (factor * limit for limit in axis.get_view_interval())
+        if axis.get_scale() == "linear":
+            candidates = MaxNLocator(6, steps=[1, 2, 5, 10]).tick_values(low, high)
+            ticks = [tick for tick in candidates if low <= tick <= high]
+        else:
+            ticks = log_tick_values(low, high, None)
+        self.label_ticks(axis, ticks)
+
+    def label_ticks(self, axis: Axis, numbers: Sequence[float]) -> None:
+        """Put ticks at these numbers of the unit."""
+        labels = [format_tick(number).replace("-", "\N{MINUS SIGN}") for number in numbers]
+        axis.set_ticks([], minor=True)
+        axis.set_ticks([number / self.amounts.factor for number in numbers], labels)

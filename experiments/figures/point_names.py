@@ -1,0 +1,87 @@
+"""The names of a study's points in a figure: designs, profiles, or the values of a sweep."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from typing import TYPE_CHECKING, NamedTuple
+
+from sengu.experiments.figures.labels import summary_names
+from sengu.experiments.study.analysis.sweep import swept_values
+from sengu.experiments.study.analysis.sweep_metrics import FAILOVER_LIMIT
+
+if TYPE_CHECKING:
+    from sengu.experiments.results.summary import DesignSummary
+    from sengu.experiments.study.analysis.sweep_changes import SweptPoints
+
+
+class NamedPoint(NamedTuple):
+    """A point, and how a figure names it.
+
+    Attributes:
+        name: its name on one line: the design, and its profile if there are several.
+        short_name: its name within its group.
+        group: the heading above its row; empty if the rows are not grouped.
+        is_current: whether it is the unchanged design of a sweep.
+        stays_down: whether its failover never completes.
+    """
+
+    summary: DesignSummary
+    name: str
+    short_name: str
+    group: str = ""
+    is_current: bool = False
+    stays_down: bool = False
+
+    def label(self, *, in_group: bool = False) -> str:
+        """Return the name with its marks; ``in_group`` if the figure shows the group."""
+        label = self.short_name if in_group else self.name
+        marks = []
+        if self.is_current:
+            marks.append("current")
+        if self.stays_down:
+            marks.append("no\N{NO-BREAK SPACE}failover")
+        return f"{label} ({', '.join(marks)})" if marks else label
+
+
+def name_designs(summaries: Sequence[DesignSummary]) -> list[NamedPoint]:
+    """Label rows by design, in a group for each profile; those of one design, by profile."""
+    has_designs = len({summary.design for summary in summaries}) > 1
+    has_profiles = len({summary.profile for summary in summaries}) > 1
+    points = []
+    for summary, name in zip(summaries, summary_names(summaries), strict=True):
+        short = summary.profile if has_profiles and not has_designs else summary.design
+        group = summary.profile if has_profiles and has_designs else ""
+        points.append(NamedPoint(summary=summary, name=name, short_name=short, group=group))
+    return points
+
+
+def name_sweep_points(sweep: SweptPoints) -> list[NamedPoint]:
+    """Label rows by their values, and mark the current point and any that does not fail over.
+
+    If no point fails over, that is left to `explain_failover_marks`.
+    """
+    any_recovers = not all(map(sweep.stays_down, sweep.summaries))
+    points = []
+    for summary in sweep.summaries:
+        values = swept_values(summary.design)
+        name = ", ".join(f"{key} {value}" for key, value in values.items())
+        point = NamedPoint(
+            summary=summary,
+            name=name,
+            short_name=name,
+            is_current=values == dict(sweep.current),
+            stays_down=any_recovers and sweep.stays_down(summary),
+        )
+        points.append(point)
+    return points
+
+
+def explain_failover_marks(sweep: SweptPoints) -> str:
+    """Return a sentence for the footnote if a point does not fail over; else ""."""
+    stuck = [summary for summary in sweep.summaries if sweep.stays_down(summary)]
+    if not stuck or sweep.outages is None:
+        return ""
+    condition = f"within {FAILOVER_LIMIT} when host {sweep.outages.host} dies"
+    if len(stuck) == len(sweep.summaries):
+        return f"No failover restores service {condition}."
+    return f"No failover: none {condition}."

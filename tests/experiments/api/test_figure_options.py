@@ -1,0 +1,131 @@
+"""The options of ``figure()``: lists of metrics, titles, and those that a kind ignores."""
+
+from __future__ import annotations
+
+import inspect
+from pathlib import Path
+from typing import Any
+
+import pytest
+from matplotlib.figure import Figure
+
+import sengu
+from sengu.experiments.cli import main
+from tests.support.figure_texts import read_headings, read_texts, read_title, require_readable
+
+
+@pytest.fixture(scope="module")
+def directory(tmp_path_factory: pytest.TempPathFactory) -> Path:
+    """A few whole years of a sweep with split brains and lost writes."""
+    place = tmp_path_factory.mktemp("figures") / "study"
+    vary = {"sentinel.foo.down-after-milliseconds": ["5s", "30s"]}
+    sengu.sweep("deck-redis", "cloud-2015", vary, years=3, workers=1, out=place)
+    return place
+
+
+@pytest.fixture(scope="module")
+def study(directory: Path) -> Any:
+    """The results of that sweep."""
+    return sengu.open_study(directory)
+
+
+@pytest.mark.parametrize("kind", ["nines", "curve"])
+def test_metric_takes_a_list(study: Any, kind: str) -> None:
+    """If this fails, a list of metrics ends in an AttributeError, or is ignored."""
+    figure = study.figure(kind, metric=["writes_lost", "split-brain:foo"]).figure
+    first, second = read_headings(figure)
+    assert first == "Lost writes a year"
+    assert second.startswith("Split brain in foo, ")
+
+
+def test_a_kind_with_one_metric_takes_a_list_of_one(study: Any) -> None:
+    """If this fails, the same argument works for one kind only."""
+    assert "lost writes" in read_headings(study.figure("paired", metric=["writes-lost"]).figure)[0]
+    assert read_headings(study.compare().figure(["writes-lost"]).figure)[0].startswith("Lost")
+    with pytest.raises(ValueError, match="expected one of"):
+        study.figure("paired", metric=["downtime", "writes-lost"])
+
+
+def test_nines_marks_the_current_point_and_takes_headings(study: Any) -> None:
+    """If this fails, a slide does not show which row is today's design."""
+    figure = study.figure("nines", ylabel=["Ours", "", "Theirs"]).figure
+    assert read_headings(figure) == ["Ours", "Split-brain risk, %", "Theirs"]
+    assert sum(text.endswith("(current)") for text in read_texts(figure)) == 1
+    require_readable(figure)
+    with pytest.raises(ValueError, match="no x-axis"):
+        study.figure("nines", xlabel="x")
+
+
+@pytest.mark.parametrize(
+    ("metric", "column"),
+    [("split-brain", "split_brain_s_per_year"), ("writes-lost", "writes_lost_per_year")],
+)
+def test_each_harm_is_split_by_cause(study: Any, metric: str, column: str) -> None:
+    """If this fails, a waterfall of split brain shows downtime, or causes miss part of a harm."""
+    totals = study.frame.set_index("design")[column]
+    by_cause = study.breakdown("cause")
+    assert totals.min() > 0
+    assert by_cause.groupby("design")[column].sum().to_dict() == pytest.approx(totals.to_dict())
+
+    ax = study.figure("waterfall", by="cause", metric=metric).figure.axes[0]
+    assert sum(bar.get_width() for bar in ax.patches) == pytest.approx(totals.sum())
+
+
+@pytest.mark.parametrize(
+    ("kind", "options", "warning"),
+    [
+        ("ccdf", {"metric": "split-brain"}, "metric is ignored: it applies only to nines"),
+        ("pareto", {"by": "cause"}, "by is ignored"),
+        ("nines", {"rows": 3}, "rows is ignored"),
+        ("ccdf", {"incident": "a/b/1/2"}, "incident is ignored"),
+        ("names", {"rows": 3}, "only with an incident"),
+        ("waterfall", {"metric": "pages"}, "a waterfall draws one of"),
+        ("waterfall", {"metric": "split-brain", "by": "stage"}, "only downtime has stages"),
+    ],
+)
+def test_an_ignored_option_gives_a_warning(
+    study: Any, kind: str, options: dict[str, Any], warning: str
+) -> None:
+    """If this fails, a user believes that the figure shows what was asked for."""
+    with pytest.warns(UserWarning, match=warning) as caught:
+        assert read_title(study.figure(kind, **options).figure)
+    assert [each.filename for each in caught] == [__file__]
+
+
+def test_a_size_is_ignored_with_axes(study: Any) -> None:
+    """If this fails, a user waits in vain for their own figure to change its size."""
+    with pytest.warns(UserWarning, match="size is ignored"):
+        study.figure("ccdf", ax=Figure().add_subplot(), size="document")
+
+
+def test_the_command_refuses_stages_of_another_harm(
+    directory: Path, tmp_path: Path, capsys: pytest.CaptureFixture[str]
+) -> None:
+    """If this fails, a script saves a picture of downtime under the name of split brain."""
+    words = ["plot", "waterfall", str(directory), "--metric", "split-brain"]
+    out = ["--out", str(tmp_path / "harm.svg")]
+    assert main([*words, "--by", "stage", *out]) == 2
+    assert "only downtime has stages" in capsys.readouterr().err
+    assert main([*words, *out]) == 0
+    assert "Split brain, " in (tmp_path / "harm.svg").read_text(encoding="utf-8")
+
+
+def test_every_figure_takes_a_title() -> None:
+    """If this fails, ``title=`` raises TypeError for some result."""
+    classes = [getattr(sengu, name) for name in sengu.__all__]
+    drawing = [each for each in classes if inspect.isfunction(getattr(each, "figure", None))]
+    assert len(drawing) >= 9
+    for each in drawing:
+        assert "title" in inspect.signature(each.figure).parameters, each
+    trials = sengu.inject("sentinel-3-hosts", "down a at 60s for 1min")
+    assert read_title(trials.figure(title="Ours").figure) == "Ours"
+
+
+@pytest.mark.parametrize("name", ["deck-redis", "patroni-3-sites"])
+def test_a_design_is_drawn_for_a_slide(name: str, tmp_path: Path) -> None:
+    """If this fails, the saved drawing lacks a host, or its labels collide."""
+    design = sengu.design(name)
+    picture = design.figure(title="Ours")
+    assert {"Ours", "replication", "replica", *design.spec.hosts} <= set(read_texts(picture.figure))
+    require_readable(picture.figure, "document")
+    assert picture.save(tmp_path / "design.png").stat().st_size
