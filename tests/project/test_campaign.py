@@ -8,6 +8,7 @@ from functools import cache
 import pytest
 
 import sengu
+from sengu.experiments.fixes import credit
 from sengu.experiments.fmea import clauses
 from sengu.experiments.spec.symmetry import HostSymmetry
 from sengu.models.assembly.faults import effects
@@ -95,6 +96,21 @@ def test_a_sentence_about_another_fault_is_caught(monkeypatch: pytest.MonkeyPatc
     monkeypatch.setitem(clauses._CLAUSES, "down", "the disk of {} is slow")
     design = {"hosts": ["a", "b"], "redis": {"db": ["a"]}, "applications": {"web": ["b"]}}
     assert run_check("claims", Case(1, design)).problem == "a claim does not replay"
+
+
+@pytest.mark.slow
+def test_a_false_denial_is_caught(monkeypatch: pytest.MonkeyPatch) -> None:
+    """If this fails, the campaign would accept "no step reduces" for a finding that one ends."""
+    monkeypatch.setattr(credit, "judge_groups", lambda groups, effect: "persists")
+    design = {
+        "hosts": ["a", "b", "c"],
+        "redis": {"db": {"master": "a", "replicas": ["b"], "restart": "100ms"}},
+        "sentinel": {"db": ["a", "b", "c"]},
+        "applications": {"web": ["a", "b"]},
+    }
+    result = run_check("claims", Case(1, design))
+    assert result.problem == "a denial is false"
+    assert "No step reduces finding" in result.details
 
 
 def test_a_reference_with_too_few_events_is_undecided() -> None:

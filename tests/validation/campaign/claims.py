@@ -1,7 +1,7 @@
 """Each finding, step, fix and cost must be true when its words are typed into `sengu inject`.
 
 The words are read back by a grammar of their own, so a sentence that names another fault than the
-simulated one is caught.
+simulated one is caught. ``denials.py`` checks the statements that something does not happen.
 """
 
 from __future__ import annotations
@@ -23,6 +23,7 @@ from sengu.models.base.changes import merge_settings
 from tests.support import claim_audit
 from tests.support.generated_designs import to_yaml
 from tests.validation.campaign.cases import Case, Disagreement, Figures
+from tests.validation.campaign.denials import check_denials
 from tests.validation.campaign.findings import check_causes
 
 _TARGET: Final = r"(?:the \w+'s (?:host|pod) \(|host |pod |the site )?([\w@.-]+)\)?"
@@ -74,7 +75,7 @@ def check_claims(case: Case) -> Figures:
                 claims.append((cost.when, cost.effect, [settings], cost.outcome.seeds))
             earlier = step.settings
         if residual := faults._plan.residual:
-            for _, cost, _ in residual.costs[:2]:
+            for cost in (remaining.regression for remaining in residual.costs[:2]):
                 settings = _place(path, earlier, cost.placement)
                 claims.append((cost.when, cost.effect, [settings], cost.outcome.seeds))
         for when, effect, variants, seeds in claims:
@@ -85,6 +86,7 @@ def check_claims(case: Case) -> Figures:
             worst = [_replay_worst(path, settings, orders, seeds) for settings in variants]
             if not any(_is_true(effect, harms) for harms in worst):
                 raise Disagreement("a claim does not replay", f"{when}, {effect}: {worst}")
+        counts["denials"] = check_denials(faults, path)
     return counts
 
 

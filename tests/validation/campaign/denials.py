@@ -1,0 +1,199 @@
+"""Each statement of the advice that something does not happen must withstand a search for it.
+
+The statements are read from the printed text. The search uses `inject`, `check` and annual
+estimates with another seed, and none of the rules that made them.
+"""
+
+from __future__ import annotations
+
+import re
+import shlex
+from collections.abc import Iterator, Sequence
+from dataclasses import replace
+from itertools import product
+from pathlib import Path
+from typing import Final
+
+import sengu
+from sengu.experiments.annual.estimate import YearlyTotal
+from sengu.experiments.api.display import render_text
+from sengu.experiments.commands.faults.answer import Faults
+from sengu.experiments.fixes.report import format_changes
+from sengu.experiments.fmea.findings import Finding
+from sengu.experiments.fmea.harm_groups import ANNUAL_HARMS
+from sengu.experiments.fmea.violations import list_violations
+from sengu.experiments.study.annual_study import estimate_year
+from sengu.models.base.changes import is_voter, merge_settings
+from sengu.models.base.override import format_names
+from tests.support import claim_audit
+from tests.validation.campaign.cases import Disagreement
+
+_OTHER_SEED: Final = 77
+
+_LASTING_S: Final = 1500.0
+"""Faults last 30 minutes, so a harm that waits for the repair is at least this long."""
+
+_SLOW_S: Final = 360.0
+"""A failover of over five minutes must be mentioned. This leaves a margin for chance."""
+
+_CRASHES: Final = 24
+"""The trials of a plain crash, against a cost that is said to have no rate."""
+
+
+def check_denials(faults: Faults, path: Path) -> int:
+    """Check the advice as the first screen prints it; return the number of denials."""
+    plan = faults._plan
+    unsearched = [each._replace(remedy=None, is_searched=False) for each in plan.findings]
+    screen = render_text(format_changes(replace(plan, findings=unsearched), brief=True))
+    text = " ".join(screen.split())
+
+    denials = [
+        *_check_unreduced(text, faults, path),
+        *_check_survival(text, path, plan.settings),
+        *_check_rates(text, faults, path),
+        *_check_needs(text, path, plan.settings),
+    ]
+    refuted = [f"“{words}”, but {refutation}" for words, refutation in denials if refutation]
+    if refuted:
+        raise Disagreement("a denial is false", "; ".join(refuted))
+    return len(denials)
+
+
+def _check_unreduced(text: str, faults: Faults, path: Path) -> Iterator[tuple[str, str]]:
+    """Yield each finding that no step is said to reduce, and any evidence that the steps do."""
+    match = re.search(r"No step reduces finding ([^;]+);", text)
+    for number in re.findall(r"\d+", match[1] if match else ""):
+        finding = faults._plan.findings[int(number) - 1]
+        refute = _find_annual_gain if finding.annual else _find_trial_gain
+        yield f"No step reduces finding {number}", refute(finding, faults, path)
+
+
+def _find_annual_gain(finding: Finding, faults: Faults, path: Path) -> str:
+    """Describe a gain on a finding's faults that leaves less than half of the finding's harm."""
+    assert finding.annual is not None
+    harm = ANNUAL_HARMS[finding.harm]
+    causes = {group.source.cause for group in finding.annual.groups}
+
+    def estimate(settings: Sequence[str]) -> YearlyTotal:
+        design = sengu.Design.of(path, settings).spec
+        year = estimate_year(design, faults._evaluator.profile, _OTHER_SEED)
+        return year.restrict_to(fault for fault in year.faults if fault.source.cause in causes)
+
+    before = estimate(())
+    after = estimate(faults._plan.settings)
+    is_halved = after.mean_of(harm) < finding.annual.amounts[finding.harm] / 2
+    if is_halved and after.reduction(harm, before).is_significantly_positive:
+        return f"{harm} falls from {before.mean_of(harm):.0f} to {after.mean_of(harm):.0f} a year"
+    return ""
+
+
+def _find_trial_gain(finding: Finding, faults: Faults, path: Path) -> str:
+    """Describe the gain if the steps halve the harm of a finding's fault in every trial."""
+    if finding.harm == "lost redundancy":
+        return ""  # `inject` has no such figure.
+
+    amounts = []
+    for settings in ((), faults._plan.settings):
+        moves = finding.placement.settings(sengu.Design.of(path, settings).spec)
+        placed = merge_settings(*settings, *moves)
+        orders = finding.outcome.mode.orders
+        trials = _inject(path, placed, orders, finding.outcome.seeds)
+        amounts.append([harms[finding.harm] for harms in trials])
+
+    before, after = amounts
+    is_halved = bool(before and after) and max(after) < min(before) / 2
+    return f"its trials fall from {before} to {after}" if is_halved else ""
+
+
+def _check_survival(text: str, path: Path, settings: Sequence[str]) -> Iterator[tuple[str, str]]:
+    """Yield each loss that the final design is said to survive, and any harm that it hides."""
+    match = re.search(r"Then it survives the loss of any host( or site)?(.*?)\.( |$)", text)
+    if match is None:
+        return
+
+    design = sengu.Design.of(path, settings).spec
+    targets = {program.host for program in design.programs() if program.text}
+    if match[1]:
+        targets.update(design.sites)
+    mentions_wait = re.search(r"takes|wait", match[2])
+
+    for target in sorted(targets):
+        # A sentence that rests on a few trials can miss a rare outcome, but not a usual one.
+        trials = _inject(path, settings, [f"down {target} at 60s for 30min"], range(3))
+        down_s = min(harms["outage"] for harms in trials)
+        split_s = min(harms["split brain"] for harms in trials)
+        is_hidden = down_s >= (_LASTING_S if mentions_wait else _SLOW_S) or split_s >= _LASTING_S
+        yield match[0].strip(), f"the loss of {target} gives {trials[0]}" if is_hidden else ""
+
+
+def _check_rates(text: str, faults: Faults, path: Path) -> Iterator[tuple[str, str]]:
+    """Yield each restart whose outage is said to have no rate, and a rated crash that does it."""
+    pattern = r"when (\S+) on (\S+) is restarted within 1 s[^,]*\(no rate\), nobody can write until"
+    for match in re.finditer(pattern, text):
+        target = f"{match[1]}@{match[2]}"
+        assert faults._plan.effect is not None
+        year = faults._plan.effect.after
+        causes = [each.source.cause for each in year.faults if each.source.target == target]
+        kinds = {faults._evaluator.profile.faults[cause].fault for cause in causes}
+
+        crashes = []
+        if "kill" in kinds:
+            order = f"kill {target} at 60s"
+            crashes = _inject(path, faults._plan.settings, [order], range(_CRASHES))
+        lasting = sum(harms["outage"] >= _SLOW_S for harms in crashes)
+        yield match[0], f"{lasting} of {_CRASHES} plain crashes do that" if lasting else ""
+
+
+def _check_needs(text: str, path: Path, settings: Sequence[str]) -> Iterator[tuple[str, str]]:
+    """Yield each error that is said to need a purchase, and a move of a voter that ends it."""
+    pattern = r"([\w-]+)(?: \([\w ]+\))? needs? (?:\d+ more hosts?|a \w+ site|another site)"
+    for match in re.finditer(pattern, text):
+        design = sengu.Design.of(path, settings)
+        cures = (move for move in _list_voter_moves(design) if _ends_error(design, move, match[1]))
+        yield match[0], next(cures, "")
+
+
+def _list_voter_moves(design: sengu.Design) -> Iterator[str]:
+    """Yield each setting that moves one voter without data to a host that has none of its group."""
+    groups: dict[tuple[str | int, ...], dict[str | int, str]] = {}
+    for program in design.spec.programs():
+        if program.text and is_voter(program.system) and not program.system.stores_data:
+            groups.setdefault(program.place[:-1], {})[program.place[-1]] = program.host
+
+    for place, hosts in groups.items():
+        path = ".".join(map(str, place))
+        spare = [name for name, host in design.spec.hosts.items() if not host.pod]
+        for key, host in product(hosts, spare):
+            if host in hosts.values():
+                continue
+            if isinstance(key, str):
+                yield f"{path}.{key}={host}"
+            else:
+                yield f"{path}={format_names((hosts | {key: host}).values())}"
+
+
+def _ends_error(design: sengu.Design, setting: str, rule: str) -> bool:
+    """Return whether a setting removes every error of a rule, and adds no other."""
+    try:
+        changed = sengu.Design.of(design, [setting])
+    except sengu.SpecError:
+        return False
+
+    def list_errors(each: sengu.Design) -> set[tuple[str, str]]:
+        rules = (violation.rule for violation in list_violations(each.spec))
+        return {(broken.name, broken.title) for broken in rules if broken.level == "error"}
+
+    left = list_errors(changed)
+    return left < list_errors(design) and all(name != rule for name, _ in left)
+
+
+def _inject(
+    path: Path, settings: Sequence[str], orders: Sequence[str], seeds: range
+) -> list[dict[str, float]]:
+    """Return the harms of each trial; nothing if `inject` refuses the faults."""
+    words = ["sengu", "inject", str(path), "--until", "41min"]
+    for order in orders:
+        words += ["--fault", order]
+    commands = (shlex.join([*words, "--seed", str(seed)]) for seed in seeds)
+    trials = (claim_audit.replay_command(command, *settings) for command in commands)
+    return [harms for harms in trials if harms]
