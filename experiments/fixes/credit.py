@@ -60,7 +60,7 @@ def credit_steps(
     harm = finding.annual.group.harm
     groups = [group for group in finding.groups if group.harm == harm]
     trend = judge_groups(groups, effect)
-    if trend == "seems to fall" and reduces(finding, evaluator, stages[-1]):
+    if trend == "seems to fall" and finding.reason and reduces(finding, evaluator, stages[-1]):
         trend = "falls"
     if trend != "falls":
         return Credit(persists=trend == "persists")
@@ -68,7 +68,7 @@ def credit_steps(
     if len(stages) == 1:
         return Credit(is_reduced=True, steps=(1,))
     steps = select_steps(_measure_sample(groups, sample, stages)) if sample else ()
-    if not steps:
+    if not steps and finding.reason:
         steps = select_steps(_measure_worst(finding, evaluator, stages))
     return Credit(is_reduced=True, steps=steps)
 

@@ -152,11 +152,11 @@ def attach_fixes(evaluator: FixEvaluator, plan: Plan) -> Iterator[Finding]:
 
 
 def _evaluate_steps(finding: Finding, change: ProposedChange, evaluator: FixEvaluator) -> Remedy:
-    """Return some steps as the fix of a finding, whose example they may have made impossible."""
-    if replay_worst(finding, evaluator, change.settings):
+    """Return some steps as the fix of a finding, even if it has no example that they can show."""
+    if finding.reason and replay_worst(finding, evaluator, change.settings):
         return evaluate(finding, change, evaluator)
     step = check_step(ChangedEvaluator(evaluator, ()), change, [])
-    return step.remedy._replace(result="this example no longer applies")
+    return step.remedy._replace(result="an average year has less of this harm")
 
 
 def estimate_effect(evaluator: FixEvaluator, settings: Settings) -> AnnualEffect:
@@ -270,7 +270,8 @@ def _match_findings(
     matched = [*findings]
     credits = {}
     for index, finding in enumerate(findings):
-        if not (stages and finding.reason):
+        has_evidence = finding.reason or (finding.annual and plan.effect)
+        if not (stages and has_evidence):
             continue
         credit = credit_steps(finding, evaluator, stages, plan.effect, sample)
         credits[index + 1] = credit

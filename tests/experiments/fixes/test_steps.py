@@ -15,6 +15,7 @@ from sengu.experiments.fixes.plan import (
     _confirm_fix,
     _drop_contradiction,
     _match_findings,
+    attach_fixes,
     plan_changes,
 )
 from sengu.experiments.fixes.proposals import (
@@ -31,6 +32,7 @@ from sengu.experiments.fmea.findings import describe_harm
 from sengu.experiments.fmea.remedy import Remedy
 from sengu.experiments.spec.shipped import shipped
 from sengu.experiments.study.annual_study import estimate_year
+from sengu.models.base.stores.cause import Cause
 from sengu.models.base.system import ProposedChange
 from tests.support.paths import ROOT
 
@@ -162,6 +164,16 @@ def test_a_step_is_not_credited_with_a_harm_that_remains(faults):
     unchanged = Plan(plan.steps, plan.effect._replace(after=plan.effect.before))
     assert _match_findings(evaluator, plan, plan.findings[:1]).reduced_by
     assert not _match_findings(evaluator, unchanged, plan.findings[:1]).reduced_by
+
+
+def test_a_finding_without_an_example_gets_its_credit(faults):
+    """A harm that only the year's incidents show would seem untouched by the steps that end it."""
+    plan, evaluator = faults._plan, faults._evaluator
+    finding = plan.findings[0]._replace(reason=Cause())
+    matched = _match_findings(evaluator, plan, [finding], IncidentSample(evaluator, faults._year))
+    assert matched.credits == {1: plan.credits[1]}
+    (fixed,) = attach_fixes(evaluator, matched)
+    assert fixed.remedy.result == "an average year has less of this harm"
 
 
 def test_a_brief_split_brain_of_another_store_earns_no_credit():
