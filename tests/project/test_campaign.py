@@ -103,8 +103,8 @@ def test_a_false_denial_is_caught(monkeypatch: pytest.MonkeyPatch) -> None:
     """If this fails, the campaign would accept "no step reduces" for a finding that one ends."""
     monkeypatch.setattr(credit, "judge_groups", lambda groups, effect: "persists")
     design = {
-        "hosts": ["a", "b", "c"],
-        "redis": {"db": {"master": "a", "replicas": ["b"], "restart": "100ms"}},
+        "hosts": {"a": "east", "b": "west", "c": "west"},
+        "redis": {"db": ["a", "b"]},
         "sentinel": {"db": ["a", "b", "c"]},
         "applications": {"web": ["a", "b"]},
     }

@@ -25,6 +25,7 @@ from tests.support.generated_designs import to_yaml
 from tests.validation.campaign.cases import Case, Disagreement, Figures
 from tests.validation.campaign.denials import check_denials
 from tests.validation.campaign.findings import check_causes
+from tests.validation.campaign.negations import count_unidentified
 
 _TARGET: Final = r"(?:the \w+'s (?:host|pod) \(|host |pod |the site )?([\w@.-]+)\)?"
 _LASTING: Final = "at {at}s for 30min"
@@ -86,6 +87,8 @@ def check_claims(case: Case) -> Figures:
             worst = [_replay_worst(path, settings, orders, seeds) for settings in variants]
             if not any(_is_true(effect, harms) for harms in worst):
                 raise Disagreement("a claim does not replay", f"{when}, {effect}: {worst}")
+        if faults._year:
+            counts["unexplained"] = count_unidentified(faults._analysis, faults._year)
         counts["denials"] = check_denials(faults, path)
     return counts
 

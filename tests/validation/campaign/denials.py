@@ -70,9 +70,9 @@ def _check_unreduced(text: str, faults: Faults, path: Path) -> Iterator[tuple[st
 
 def _find_annual_gain(finding: Finding, faults: Faults, path: Path) -> str:
     """Describe a gain on a finding's faults that leaves less than half of the finding's harm."""
-    assert finding.annual is not None
     harm = ANNUAL_HARMS[finding.harm]
-    causes = {group.source.cause for group in finding.annual.groups}
+    groups = [group for group in finding.groups if group.harm == finding.harm]
+    causes = {group.source.cause for group in groups}
 
     def estimate(settings: Sequence[str]) -> YearlyTotal:
         design = sengu.Design.of(path, settings).spec
@@ -81,7 +81,7 @@ def _find_annual_gain(finding: Finding, faults: Faults, path: Path) -> str:
 
     before = estimate(())
     after = estimate(faults._plan.settings)
-    is_halved = after.mean_of(harm) < finding.annual.amounts[finding.harm] / 2
+    is_halved = after.mean_of(harm) < sum(group.amount for group in groups) / 2
     if is_halved and after.reduction(harm, before).is_significantly_positive:
         return f"{harm} falls from {before.mean_of(harm):.0f} to {after.mean_of(harm):.0f} a year"
     return ""
