@@ -22,6 +22,7 @@ from sengu.experiments.figures.size import em
 from sengu.experiments.figures.style import figure_style, harm_colour, series_style
 from sengu.experiments.results.amounts import NONE_SEEN
 from sengu.experiments.spec.phrases import pluralise
+from sengu.experiments.study.analysis.sweep_conclusion import describe_no_failover
 from sengu.experiments.study.analysis.sweep_metrics import FAILOVER_LIMIT, to_display
 
 if TYPE_CHECKING:
@@ -122,7 +123,7 @@ def plot_curve(
             _insert_legend(ax, curves[0], footnote)
             placers = [LabelPlacer(panel) for panel in panels]
         for placer, metric, drawn in zip(placers, metrics, curves, strict=True):
-            _label_points(placer, drawn, record.format_of(metric), text, ticks, x_parameter)
+            _label_points(record, placer, drawn, record.format_of(metric), text, ticks, x_parameter)
     return ax
 
 
@@ -154,7 +155,8 @@ def _list_ticks(record: SweepRecord, parameter: str, own: Sequence[str]) -> list
         remarks = []
         if value == record.current.get(parameter):
             remarks.append("(current)")
-        if all(point.stays_down for point in record.points if point.values[parameter] == value):
+        points = [point for point in record.points if point.values[parameter] == value]
+        if all(map(record.lacks_failover, points)):
             remarks.append(NO_FAILOVER)
         ticks.append(Tick(value, value, remarks))
     return ticks
@@ -307,6 +309,7 @@ def _insert_legend(ax: Axes, curves: Sequence[_Curve], footnote: str) -> None:
 
 
 def _label_points(
+    record: SweepRecord,
     placer: LabelPlacer,
     curves: Sequence[_Curve],
     amounts: AmountFormat,
@@ -323,7 +326,9 @@ def _label_points(
             label = str(amounts.estimate(point.estimates[amounts.metric]))
             if label == NONE_SEEN:
                 label = text.zero
-            is_warning = point.stays_down and point.values[x_parameter] not in said_by_tick
+            is_warning = (
+                record.lacks_failover(point) and point.values[x_parameter] not in said_by_tick
+            )
             if is_warning:
                 label += f",\n{NO_FAILOVER}"
             is_needed = is_warning or point.name in text.named_points
@@ -346,6 +351,7 @@ def _compose_footnote(
         notes.append("Arrow: it extends further.")
     if any(map(_is_rough, values)):
         notes.append("Hollow: rough.")
-    if any(point.stays_down for point in record.points):
+    notes += describe_no_failover(record)
+    if any(map(record.lacks_failover, record.points)):
         notes.append(f"No failover: none within {FAILOVER_LIMIT} when {record.dead_host} dies.")
     return " ".join([*notes, *text.definitions, text.sample])

@@ -72,7 +72,15 @@ def plot_heat(
         fills = _shade_cells(ax, cells, metric, shape=(len(rows), len(columns)))
         has_bounds = max(len(rows), len(columns)) <= _MAX_WITH_BOUNDS
         for cell, point in cells.items():
-            _label_cell(ax, cell, point, amounts, text_colour(fills[cell]), has_bounds=has_bounds)
+            _label_cell(
+                ax,
+                cell,
+                point,
+                amounts,
+                text_colour(fills[cell]),
+                has_bounds=has_bounds,
+                lacks_failover=record.lacks_failover(point),
+            )
 
         ax.set_xticks(range(len(columns)), _mark_current(columns, record.current.get(x)))
         ax.set_yticks(range(len(rows)), _mark_current(rows, record.current.get(y)))
@@ -126,6 +134,7 @@ def _label_cell(
     colour: str,
     *,
     has_bounds: bool,
+    lacks_failover: bool,
 ) -> None:
     row, column = cell
     value = point.estimates[amounts.metric]
@@ -139,7 +148,7 @@ def _label_cell(
             estimate = "none"
         elif value.is_rough:
             estimate = f"~{estimate}"
-        if point.stays_down:
+        if lacks_failover:
             estimate += f"\n{NO_FAILOVER}"
         ax.text(column, row, estimate, va="center", size="small", **style)
         return
@@ -147,7 +156,7 @@ def _label_cell(
     remarks = ["rough"] if value.is_rough and value.estimate else []
     remarks += filter(None, [amounts.bounds(value)])
     below = [f"({', '.join(remarks)})"] if remarks else []
-    if point.stays_down:
+    if lacks_failover:
         below.append(NO_FAILOVER)
 
     style["textcoords"] = "offset points"

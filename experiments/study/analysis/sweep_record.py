@@ -269,6 +269,10 @@ class SweepRecord:
         """Return whether a point is the unchanged design under the unchanged profile."""
         return point.values == self.current
 
+    def lacks_failover(self, point: SweepPoint) -> bool:
+        """Return whether a point stays down where another recovers, so its values are to blame."""
+        return point.stays_down and not all(other.stays_down for other in self.points)
+
     def is_marked(self, point: SweepPoint, metric: Metric) -> bool:
         """Return whether a point's metric differs clearly from the reference's."""
         return point in self.marks and self.marks[point].direction_of(metric) != "unclear"

@@ -95,3 +95,10 @@ def test_a_point_without_a_failover_is_labelled_if_its_tick_cannot_be():
     """A failover that never completes on only one line would go unnoticed."""
     texts = read_texts(draw("two settings", staying_down=["x=1, y=5s"]))
     assert "40 min, no failover" in texts
+
+
+def test_no_value_is_blamed_if_all_stay_down():
+    """A client on the dead host would be shown as a fault of every quorum."""
+    texts = read_texts(draw("two values", staying_down=["x=2", "x=3"]))
+    assert {"2 (current)", "3"} <= set(texts)
+    assert any("With any of these values, no failover" in text for text in texts)
