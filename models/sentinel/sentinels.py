@@ -275,7 +275,8 @@ class Sentinels(ManagerOf[RedisStore]):
     def _needs_forced_failover(self) -> bool:
         """Return whether the master is down, and a Sentinel reaches a replica.
 
-        A master that an operator can simply start is not replaced.
+        A master that an operator can simply start is not replaced. One that has restarted as a
+        replica counts as down.
         """
         store = self.store
         if store.writable_masters or any(
@@ -283,12 +284,40 @@ class Sentinels(ManagerOf[RedisStore]):
             for server in store.servers.values()
         ):
             return False
-        return any(
+        return self._monitors_forgetful_master or any(
             self.network.route(sentinel.process.host.name, spare.process.host.name).open
             for sentinel in self.group.members
             if sentinel.process.running and not store.servers[sentinel.master].process.alive
             for spare in store.spares
         )
+
+    @property
+    def _monitors_forgetful_master(self) -> bool:
+        """Whether a Sentinel's master runs, but has restarted as a replica."""
+        if self.store.spec.forgets_role == "none":
+            return False
+
+        servers = self.store.servers
+        masters = (servers[each.master] for each in self.group.members if each.process.running)
+        return any(master.process.running and not master.is_master for master in masters)
+
+    def _promote_newest(self, operator: Operator) -> None:
+        """Promote the server with the newest data by REPLICAOF, and point all others to it.
+
+        Sentinel may reject every replica, since their links have been down since the restart.
+        """
+        running = [server for server in self.store.servers.values() if server.process.running]
+        reachable = self.access.select(running)
+        if not reachable:
+            return
+
+        master = max(reachable, key=lambda server: server.current_head().offset)
+        operator.record("promotes", server=master.address)
+        master.replicaof_no_one()
+        for server in reachable:
+            if server is not master:
+                server.replicaof(master)
+        self.restart(master)
 
     def _rescue(self, operator: Operator, retries: int = _MAX_RETYPES) -> bool:
         """Force a failover, and repeat the command if it is refused or aborts.
@@ -298,6 +327,10 @@ class Sentinels(ManagerOf[RedisStore]):
         """
         if not self._needs_forced_failover():
             return False
+        if self._monitors_forgetful_master:
+            self._promote_newest(operator)
+            return True
+
         running = (sentinel for sentinel in self.group.members if sentinel.process.running)
         is_promoting = any(sentinel.failover.stage == "wait-promotion" for sentinel in running)
         if not is_promoting and (server := self.force_failover()):

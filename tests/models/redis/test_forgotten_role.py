@@ -314,3 +314,16 @@ def test_a_restart_restores_the_initial_role(forgets_role: str, masters: str) ->
 
     naive = run_trial(replace(trial.config, engine="naive"))
     assert naive.world.trace.records == trial.world.trace.records
+
+
+def test_an_operator_promotes_if_sentinel_rejects_every_replica() -> None:
+    """If this fails, a master that returns as a replica stays one until its old master is back."""
+    design = sengu.parse_design(f"{DESIGN % 'all'}operator: {{alert-after: 2min}}\n")
+    faults = ["down a at 60s for 5d", "down b at 3000s for 20s"]
+
+    alone = run_faults(DESIGN % "all", *faults, until_s=86_400)
+    assert not alone.world.stores["shop"].writable_masters
+
+    helped = sengu.inject(design, faults, profile="cloud-2026", until="1d", trials=3, workers=1)
+    assert helped.frame["total_downtime_s"].max() < 6 * 3600
+    assert helped.frame["writes_lost"].max() < 10
