@@ -47,7 +47,8 @@ MIGRATIONS: Final[Mapping[int, Callable[[Document], Document]]] = {
 
 A release that adds design or profile options needs the next `FORMAT` and an entry here, so that
 earlier versions report that they cannot read the new files. The entry can be the identity if the
-defaults match the earlier behaviour. Additions to the tables need no new format; see
+defaults match the earlier behaviour. An option that few designs set may instead be stored only if
+it is set; see ``serialization.py``. Additions to the tables need no new format; see
 `sengu.experiments.results.schema.ADDED` and `ADDED_TABLES`.
 """
 

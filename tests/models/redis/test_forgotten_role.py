@@ -10,6 +10,7 @@ import pytest
 
 import sengu
 from sengu.experiments.simulation.trials.trial import run_trial
+from sengu.experiments.study.serialization import from_json, to_json
 from sengu.models.base.files.findings import Finding
 from tests.support.deployments import design_of, write
 from tests.support.short_trials import run_faults
@@ -327,3 +328,12 @@ def test_an_operator_promotes_if_sentinel_rejects_every_replica() -> None:
     helped = sengu.inject(design, faults, profile="cloud-2026", until="1d", trials=3, workers=1)
     assert helped.frame["total_downtime_s"].max() < 6 * 3600
     assert helped.frame["writes_lost"].max() < 10
+
+
+@pytest.mark.parametrize("forgets_role", ["none", "replicas"])
+def test_a_study_stores_the_option_only_if_it_is_set(forgets_role: str) -> None:
+    """If this fails, a study loses the option, or earlier releases of its format cannot read it."""
+    design = sengu.parse_design(DESIGN % forgets_role).spec
+    document = to_json(design)
+    assert ("forgets-role" in document["redis"]["shop"]) == (forgets_role != "none")
+    assert from_json(document, type(design)).redis["shop"].forgets_role == forgets_role
