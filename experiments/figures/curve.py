@@ -16,6 +16,7 @@ from sengu.experiments.figures.labels import (
 )
 from sengu.experiments.figures.panel_unit import PanelUnit
 from sengu.experiments.figures.panels import list_panels, split_into_panels
+from sengu.experiments.figures.parameter_names import describe_value
 from sengu.experiments.figures.picture import NotDrawable
 from sengu.experiments.figures.point_labels import LabelPlacer
 from sengu.experiments.figures.size import em
@@ -272,7 +273,7 @@ def _label_lines(record: SweepRecord, lines: Sequence[Line], text: CurveText) ->
         parts = []
         for name, value in line.conditions.items():
             remark = " (current)" if record.current.get(name) == value else ""
-            parts.append(f"{text.names[name]}: {value}{remark}")
+            parts.append(describe_value(text.names[name], value) + remark)
         generated.append(", ".join(parts))
 
     if text.legend is None:

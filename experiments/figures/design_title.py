@@ -126,12 +126,12 @@ def _word_trade_off(lead: _Lead, cost: Metric, rival: str | None) -> list[str]:
     without_names = f"Trade-off: {_less(gain)} or {_less(cost)}"
     if rival is not None:
         return [
-            f"{lead.design} has {_less(gain)} than {rival}, but {_more(cost)}",
-            f"{lead.design} has {_less(gain)}, but {_more(cost)}",
+            f"“{lead.design}” has {_less(gain)} than “{rival}”, but {_more(cost)}",
+            f"“{lead.design}” has {_less(gain)}, but {_more(cost)}",
             without_names,
         ]
     but_not = "but not" if lead.is_cost_general else "but not always"
-    return [f"{lead.design} has the {_least(gain)}, {but_not} the {_least(cost)}"]
+    return [f"“{lead.design}” has the {_least(gain)}, {but_not} the {_least(cost)}"]
 
 
 def _word_gains(lead: _Lead, rival: str | None) -> list[str]:
@@ -141,17 +141,19 @@ def _word_gains(lead: _Lead, rival: str | None) -> list[str]:
     if rival is None:
         superlatives = [f"the {_least(metric)}" for metric in main]
         return [
-            f"{lead.design} has {join_words(superlatives)}",
-            f"{lead.design} has the {_least(first)}",
+            f"“{lead.design}” has {join_words(superlatives)}",
+            f"“{lead.design}” has the {_least(first)}",
         ]
 
     gains = join_words([_less(metric) for metric in main])
-    titles = [f"{lead.design} has {gains} than {rival}", f"{lead.design} has {gains}"]
+    titles = [f"“{lead.design}” has {gains} than “{rival}”", f"“{lead.design}” has {gains}"]
     # A percentage of a percentage would be ambiguous.
     has_ratio = len(main) == 1 and first != SPLIT_BRAIN_RISK and not lead.is_rough
     if has_ratio and 1 - lead.ratio < _MAX_PERCENTAGE:
-        titles.insert(0, f"{lead.design} has {format_percent(1 - lead.ratio)} {gains} than {rival}")
-    return [*titles, f"{lead.design} has {_less(first)}"]
+        titles.insert(
+            0, f"“{lead.design}” has {format_percent(1 - lead.ratio)} {gains} than “{rival}”"
+        )
+    return [*titles, f"“{lead.design}” has {_less(first)}"]
 
 
 def _less(metric: Metric) -> str:
@@ -185,17 +187,17 @@ def _state_downtime(summaries: Sequence[DesignSummary], metrics: Sequence[Metric
     design = summaries[0].design
     means = [summary.numbers[DOWNTIME.number] for summary in summaries]
     if any(mean.needed for mean in means):
-        return f"Too few {summaries[0].period}s to estimate the downtime of {design}"
+        return f"Too few {summaries[0].period}s to estimate the downtime of “{design}”"
     minutes = [mean.estimate for mean in means]
     if not any(minutes):
-        return f"No downtime was seen with {design}"
+        return f"No downtime was seen with “{design}”"
 
     amount = PanelUnit.fit(DOWNTIME, minutes).range(min(minutes), max(minutes))
     if any(mean.is_rough for mean in means):
         amount = f"about {amount}"
     if len(summaries) > 1:
-        return f"{design} is down {amount} a year, depending on the profile"
-    return f"{design} is down {amount} a year"
+        return f"“{design}” is down {amount} a year, depending on the profile"
+    return f"“{design}” is down {amount} a year"
 
 
 def _describe(summaries: Sequence[DesignSummary], metrics: Sequence[Metric]) -> str:

@@ -21,6 +21,8 @@ _PHRASES: Final = {
 }
 """Whole names for the paths with these endings, whose keys mean little on their own."""
 
+_CLIENTS: Final = {"yes": "clients reconnect", "no": "clients stay on the old master"}
+
 _KEYS: Final = {"pings": "ping count", "ping-wait": "ping wait", "http-check": "HTTP check"}
 
 
@@ -81,6 +83,13 @@ def list_subjects(name: str, old: str, new: str) -> list[str]:
         return [plain]
     verb = "Increasing" if numbers[1] > numbers[0] else "Reducing"
     return [f"{verb} {as_noun(name)} to {new}", plain]
+
+
+def describe_value(name: str, value: str) -> str:
+    """Name a setting's value as the label of a line: ``Sentinel version: 7.0``."""
+    if name == _PHRASES["leaves-on-read-only"] and value in _CLIENTS:
+        return _CLIENTS[value]
+    return f"{name}: {value}"
 
 
 def as_noun(name: str) -> str:

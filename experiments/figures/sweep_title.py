@@ -12,18 +12,23 @@ from itertools import product
 from typing import TYPE_CHECKING, Final, NamedTuple
 
 from sengu.experiments.figures.labels import TITLE_COLUMNS
-from sengu.experiments.figures.parameter_names import as_noun, list_subjects
+from sengu.experiments.figures.parameter_names import as_noun, describe_value, list_subjects
 from sengu.experiments.results.amounts import AmountFormat
 from sengu.experiments.results.formatting import short_number
 from sengu.experiments.results.metrics import DOWNTIME, SPLIT_BRAIN_RISK, Metric
 from sengu.experiments.results.wrapping import count_columns
 from sengu.experiments.spec.phrases import capitalise_first, join_words
-from sengu.experiments.study.analysis.sweep_conclusion import format_bound
+from sengu.experiments.study.analysis.sweep_conclusion import describe_shift, format_bound
 from sengu.experiments.study.analysis.sweep_judging import judge_sweep
-from sengu.experiments.study.analysis.sweep_metrics import FAILOVER_OUTAGE, name_briefly
+from sengu.experiments.study.analysis.sweep_metrics import (
+    FAILOVER_LIMIT,
+    FAILOVER_OUTAGE,
+    name_briefly,
+)
 from sengu.experiments.study.analysis.sweep_record import FOUR_HARMS, bound_share
 
 if TYPE_CHECKING:
+    from sengu.experiments.results.statistics.interval import Interval
     from sengu.experiments.study.analysis.sweep_changes import SweptPoints
     from sengu.experiments.study.analysis.sweep_record import Line, Pair, Shift, SweepRecord
 
@@ -32,6 +37,9 @@ _MAX_FACTOR: Final = 100
 
 _MAX_BOUND_SHARE: Final = 0.25
 """Heuristic: a wider bound of a change does not show that a setting hardly matters."""
+
+_WIDE_SHARE: Final = 0.5
+"""Heuristic: a ratio gets one digit if an interval is wider than this share of its estimate."""
 
 
 class SweepTitle(NamedTuple):
@@ -74,7 +82,7 @@ def render_title(
             continue
         if text := _choose_fitting(_list_wordings(claim, words[line.parameter])):
             points = {point.name for pair in claim.pairs for point in (pair.start, pair.end)}
-            condition = _describe_condition(record, claim, metrics)
+            condition = _describe_condition(record, claim, metrics, words)
             return SweepTitle(text=text, condition=condition, points=frozenset(points))
 
     names = [axis] if axis else record.parameters
@@ -90,11 +98,12 @@ def _choose_fitting(wordings: Iterator[str]) -> str:
 
 
 def _find_claim(record: SweepRecord, line: Line, metrics: Sequence[Metric]) -> _Claim | None:
-    """Return the step to the best value if the figure shows it, or else its largest step."""
+    """Return the step to the best value if it changes a drawn harm, or else the largest step."""
     claims = [_generalise(record, line, pair, metrics) for pair in line.pairs]
     visible = [claim for claim in claims if claim.pair.clear]
     for claim in visible:
-        if line.to_best is not None and claim.pair.end is line.to_best.end:
+        shows_harm = any(shift.metric.total in FOUR_HARMS for shift in claim.pair.clear)
+        if shows_harm and line.best is not None and claim.pair.end is line.best.points[0]:
             return claim
     return max(visible, key=lambda claim: claim.pair.size, default=None)
 
@@ -175,45 +184,108 @@ def _describe_ratio(pair: Pair, metric: Metric) -> str:
     amounts = AmountFormat.fit(metric, [high])
     if amounts.unit == "%":  # A percentage of a percentage would be ambiguous.
         return f"to {amounts.round(after.estimate)}"
+
+    is_loose = any(_is_wide(value) for value in (before, after))
+    digits = 1 if is_loose else 2
+    about = "about " if is_loose else ""
     if after.estimate >= 2 * before.estimate:
-        return f"{short_number(high / low)}-fold"
-    return f"by {round(100 * (high - low) / before.estimate)} %"
+        return f"{about}{short_number(high / low, digits)}-fold"
+
+    percent = 100 * (high - low) / before.estimate
+    return f"by {about}{short_number(percent, digits if percent < 95 else 2)} %"
 
 
-def _describe_condition(record: SweepRecord, claim: _Claim, metrics: Sequence[Metric]) -> str:
+def _is_wide(value: Interval) -> bool:
+    if value.low is None or value.high is None:
+        return True
+    return value.high - value.low > _WIDE_SHARE * value.estimate
+
+
+def _describe_condition(
+    record: SweepRecord, claim: _Claim, metrics: Sequence[Metric], words: Mapping[str, str]
+) -> str:
     """Name the value that a claim compares with, and the main thing that the claim omits."""
+    remark = (
+        _describe_dependence(record, claim, metrics, words)
+        or _describe_other_side(claim)
+        or _describe_lost_failover(record, claim)
+        or _describe_tie(claim)
+    )
+
     line = claim.line
     reference = line.value_of(line.reference)
-    comparison = f"Compared with {reference}."
     if record.current.get(line.parameter) == reference:
-        comparison = f"Compared with the current value, {reference}."
+        return remark or f"Compared with the current value, {reference}."
+    return f"Compared with {reference}. {remark}".rstrip()
 
-    dependent = [
+
+def _describe_dependence(
+    record: SweepRecord, claim: _Claim, metrics: Sequence[Metric], words: Mapping[str, str]
+) -> str:
+    """Describe a drawn effect that differs between the lines, on two lines that disagree."""
+    parallel = record.list_parallel(claim.line, claim.pair)
+    for metric in metrics:
+        by_direction: dict[str, tuple[Line, Pair]] = {}
+        for line, pair in parallel:
+            by_direction.setdefault(pair.direction_of(metric), (line, pair))
+        is_measured = all(metric in pair.end.estimates for _, pair in parallel)
+        if len(by_direction) < 2 or not is_measured:
+            continue
+
+        first, second = (
+            _describe_on_line(record, line, pair, metric, words)
+            for line, pair in list(by_direction.values())[:2]
+        )
+        return f"{capitalise_first(name_briefly(metric))}: {first}, but {second}."
+    return ""
+
+
+def _describe_on_line(
+    record: SweepRecord, line: Line, pair: Pair, metric: Metric, words: Mapping[str, str]
+) -> str:
+    effect = "no clear change"
+    if pair.direction_of(metric) != "unclear":
+        shift = pair.shifts[metric]
+        levels = describe_shift(record, pair, shift, is_named=False)
+        effect = f"{'up' if shift.direction == 'higher' else 'down'} {levels}"
+
+    if line.conditions.items() <= record.current.items():
+        return f"{effect} today"
+    labels = [describe_value(words[name], value) for name, value in line.conditions.items()]
+    return f"{effect} ({', '.join(labels)})"
+
+
+def _describe_other_side(claim: _Claim) -> str:
+    """Name the harms that are not drawn, and move against a title with only one side."""
+    if claim.pair.gains and claim.pair.costs:
+        return ""
+
+    direction = "higher" if claim.pair.gains else "lower"
+    opposite = [
         name_briefly(metric)
-        for metric in metrics
-        if len({pair.direction_of(metric) for pair in claim.pairs}) > 1
+        for metric in FOUR_HARMS
+        if all(pair.direction_of(metric) == direction for pair in claim.pairs)
     ]
-    if dependent:
-        others = "the other settings" if len(line.conditions) > 1 else "the other setting"
-        return f"{comparison} The effect on {join_words(dependent)} depends on {others}."
+    verb = "raises" if claim.pair.gains else "cuts"
+    return f"But it {verb} {join_words(opposite)}." if opposite else ""
 
-    # A title that shows only one side must not hide the other.
-    if not (claim.pair.gains and claim.pair.costs):
-        direction = "higher" if claim.pair.gains else "lower"
-        opposite = [
-            name_briefly(metric)
-            for metric in FOUR_HARMS
-            if all(pair.direction_of(metric) == direction for pair in claim.pairs)
-        ]
-        if opposite:
-            verb = "raises" if claim.pair.gains else "cuts"
-            return f"{comparison} But it {verb} {join_words(opposite)}."
 
+def _describe_lost_failover(record: SweepRecord, claim: _Claim) -> str:
+    if not all(pair.loses_failover for pair in claim.pairs):
+        return ""
+    return f"If host {record.dead_host} dies, no failover completes within {FAILOVER_LIMIT}."
+
+
+def _describe_tie(claim: _Claim) -> str:
+    line = claim.line
+    end = claim.pair.end
     best = line.best.points if line.best and len(claim.pairs) == 1 else ()
-    if claim.pair.end in best and line.reference not in best and len(best) > 1:
-        tied = [line.value_of(p) for p in line.points if p in best and p is not claim.pair.end]
-        return f"{comparison} It is tied with {join_words(tied)}."
-    return comparison
+    if end not in best or line.reference in best or len(best) < 2:
+        return ""
+
+    tied = [line.value_of(point) for point in line.points if point in best and point is not end]
+    verb = "is" if len(tied) == 1 else "are"
+    return f"{join_words(tied)} {verb} tied with {line.value_of(end)}."
 
 
 # Without a claim ----------------------------------------------------------------------------------

@@ -45,8 +45,14 @@ _MAX_STEPS: Final = 5
 _MIN_STEP_SHARE: Final = 0.03
 """Heuristic: the number of parts in a waterfall, and their least share; the others are merged."""
 
-_TINTS: Final = (1.0, 0.4, 0.7, 0.18)
-"""The strength of the harm's colour in each part of a stacked bar; neighbours differ most."""
+_TINTS: Final = (1.0, 0.3, 0.52, 0.14)
+"""The strength of the harm's colour in each part of a stacked bar; neighbours differ most.
+
+The first is for the part that the title names.
+"""
+
+_UNNAMED_TINT: Final = 0.45
+"""The strength of that colour in the steps of a waterfall that the title does not name."""
 
 _MIN_STACKED_SHARE: Final = 0.05
 """Heuristic: a part of a stacked bar has at least this share of the longest bar."""
@@ -70,6 +76,13 @@ class _Segment(NamedTuple):
     length: float
     label: str
     number: str
+
+
+class _Title(NamedTuple):
+    """A title, and the keys of the parts that it names."""
+
+    text: str
+    keys: Sequence[str] = ()
 
 
 class _Fill(NamedTuple):
@@ -106,23 +119,26 @@ def plot_waterfall(
     unit = PanelUnit.fit(metric, (each.total.estimate for each in breakdowns.values()))
     keys = _select_parts(breakdowns, by)
     rest = f"other {by}s"
-    stacks = {name: _stack(each, keys, rest, unit) for name, each in breakdowns.items()}
     title = _compose_title(breakdowns, keys, unit, by)
+    by_emphasis = sorted(keys, key=lambda key: key not in title.keys)
+    if by == "cause":
+        keys = by_emphasis  # Bars are easiest to compare where they start together.
+    stacks = {name: _stack(each, keys, rest, unit) for name, each in breakdowns.items()}
 
     with figure_style(em(ax)):
         if len(breakdowns) == 1:
             ((name, breakdown),) = breakdowns.items()
-            rows = _list_steps(stacks[name], breakdown, rest, unit)
+            rows = _list_steps(stacks[name], breakdown, rest, unit, title.keys or keys)
             set_up_bar_axes(ax, rows, unit.heading)
-            set_heading(ax, title, f"Design: {name}. {sample.condition}".strip())
+            set_heading(ax, title.text, f"Design: {name}. {sample.condition}".strip())
             set_footnote(
                 ax, _compose_footnote(breakdowns, keys, "Thin line and small text", sample)
             )
             draw_bars(ax, rows, grow=grow)
         else:
             set_up_bar_axes(ax, [point.label() for point, _ in points], unit.heading)
-            set_heading(ax, title, sample.condition)
-            fills = _choose_fills(ax, keys, rest, metric)
+            set_heading(ax, title.text, sample.condition)
+            fills = _choose_fills(ax, by_emphasis, rest, metric)
             footnote = _compose_footnote(breakdowns, keys, "Below each total", sample)
             _draw_stacks(ax, stacks, breakdowns, fills, unit, footnote, grow=grow)
     return ax
@@ -192,12 +208,20 @@ def _compose_footnote(
 
 
 def _list_steps(
-    segments: Sequence[_Segment], breakdown: Breakdown, rest: str, unit: PanelUnit
+    segments: Sequence[_Segment],
+    breakdown: Breakdown,
+    rest: str,
+    unit: PanelUnit,
+    stressed: Sequence[str],
 ) -> dict[str, list[Bar]]:
-    """Return a row for each segment, and one for the total."""
+    """Return a row for each segment, and one for the total. The ``stressed`` keys stand out."""
     rows = {}
     for segment in segments:
-        colour = BASELINE if segment.name == rest else harm_colour(unit.metric.number)
+        colour = harm_colour(unit.metric.number)
+        if segment.name == rest:
+            colour = BASELINE
+        elif segment.name not in map(_name_part, stressed):
+            colour = tint(colour, _UNNAMED_TINT)
         rows[segment.name] = [Bar(segment.start, segment.length, segment.label, colour)]
 
     total = breakdown.total
@@ -320,24 +344,26 @@ def _label_total(ax: Axes, value: str, bounds: str, end: tuple[float, float]) ->
 
 def _compose_title(
     breakdowns: Mapping[str, Breakdown], keys: Sequence[str], unit: PanelUnit, by: By
-) -> str:
+) -> _Title:
     """Name the part in which the designs differ most, or else the largest part of the worst one."""
     metric = unit.metric
-    description = f"{capitalise_first(metric.name)} by {by}"
     if len(breakdowns) == 1:
         (breakdown,) = breakdowns.values()
-        return choose_title(_state_share(breakdown, metric, ""), description)
+        titles = [_state_share(breakdown, metric, "")]
+    else:
+        worst = max(breakdowns, key=lambda name: _sum_parts(breakdowns[name]))
+        titles = [
+            _state_common_part(breakdowns, keys, metric),
+            *_state_contrast(breakdowns, keys, unit),
+            _state_share(breakdowns[worst], metric, f" of “{worst}”"),
+        ]
+    titles.append(_Title(f"{capitalise_first(metric.name)} by {by}"))
 
-    worst = max(breakdowns, key=lambda name: _sum_parts(breakdowns[name]))
-    return choose_title(
-        _state_common_part(breakdowns, keys, metric),
-        *_state_contrast(breakdowns, keys, unit),
-        _state_share(breakdowns[worst], metric, f" of {worst}"),
-        description,
-    )
+    by_text = {title.text: title for title in titles}
+    return by_text[choose_title(*by_text)]
 
 
-def _state_share(breakdown: Breakdown, metric: Metric, owner: str) -> str:
+def _state_share(breakdown: Breakdown, metric: Metric, owner: str) -> _Title:
     """Give the share of the largest part, or of the largest two if neither clearly leads."""
     parts = breakdown.parts
     ranked = sorted(parts, key=lambda key: -parts[key].mean)
@@ -354,7 +380,7 @@ def _state_share(breakdown: Breakdown, metric: Metric, owner: str) -> str:
 
 def _state_common_part(
     breakdowns: Mapping[str, Breakdown], keys: Sequence[str], metric: Metric
-) -> str:
+) -> _Title:
     """Name the part that makes up most of each design's harm, with a similar amount; or ""."""
     for key in keys:
         parts = [
@@ -366,18 +392,18 @@ def _state_common_part(
         if len(parts) == len(breakdowns) and max(means) < _CONTRAST_FACTOR * min(means):
             scope = "In each case" if all(part.is_largest for part in parts) else "In this sample"
             return _blame(f"{scope}, most", metric, "", [key])
-    return ""
+    return _Title("")
 
 
-def _blame(share: str, metric: Metric, owner: str, keys: Sequence[str]) -> str:
+def _blame(share: str, metric: Metric, owner: str, keys: Sequence[str]) -> _Title:
     verb = "is" if metric.unit else "are"
     causes = join_words([_name_part(key) for key in keys])
-    return f"{share} of the {metric.name}{owner} {verb} due to {causes}"
+    return _Title(f"{share} of the {metric.name}{owner} {verb} due to {causes}", keys)
 
 
 def _state_contrast(
     breakdowns: Mapping[str, Breakdown], keys: Sequence[str], unit: PanelUnit
-) -> list[str]:
+) -> list[_Title]:
     """Return ever shorter claims on the part in which two designs differ most, if by much."""
 
     def read(name: str, key: str) -> float:
@@ -396,7 +422,8 @@ def _state_contrast(
     if breakdowns[most].parts[key].is_rough or breakdowns[most].total.needed:
         return []
 
-    claim = f"{most} has far more {unit.metric.name} from {_name_part(key)}"
+    claim = f"“{most}” has far more {unit.metric.name} from {_name_part(key)}"
+    titles = [_Title(f"{claim} than “{least}”", [key])]
     if len(breakdowns) == 2:
-        return [f"{claim} than {least}", claim]
-    return [f"{claim} than {least}"]
+        titles.append(_Title(claim, [key]))
+    return titles

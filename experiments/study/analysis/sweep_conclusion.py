@@ -246,7 +246,7 @@ def _describe_further_cost(record: SweepRecord, line: Line) -> Iterator[str]:
     if further:
         other, pair, cost = max(further, key=lambda found: found[2].weighted_s)
         subject = _name_values(record, other, [pair.end])
-        rise = _describe_shift(record, pair, cost)
+        rise = describe_shift(record, pair, cost)
         yield f"But with {format_values(other.conditions)}, {subject} raises {rise}."
 
 
@@ -290,10 +290,10 @@ def _list_sides(
 
 
 def _describe_shifts(record: SweepRecord, pair: Pair, shifts: Sequence[Shift]) -> str:
-    return "; ".join(_describe_shift(record, pair, shift) for shift in shifts)
+    return "; ".join(describe_shift(record, pair, shift) for shift in shifts)
 
 
-def _describe_shift(record: SweepRecord, pair: Pair, shift: Shift) -> str:
+def describe_shift(record: SweepRecord, pair: Pair, shift: Shift, *, is_named: bool = True) -> str:
     """Describe one difference with the table's numbers: ``downtime from 12 to 21 min``."""
     metric = shift.metric
     if is_failover_lost(pair.end, metric):
@@ -301,7 +301,7 @@ def _describe_shift(record: SweepRecord, pair: Pair, shift: Shift) -> str:
     if is_failover_lost(pair.start, metric):
         return f"it fails over when {record.dead_host} dies"
 
-    name = name_briefly(metric)
+    name = f"{name_briefly(metric)} " if is_named else ""
     before = pair.start.estimates[metric]
     after = pair.end.estimates[metric]
     years = ""
@@ -310,7 +310,7 @@ def _describe_shift(record: SweepRecord, pair: Pair, shift: Shift) -> str:
         period = "run" if after.period == "run" else "year"
         years = f"in {count} of {shift.years.years} paired {period}s"
     if before.needed or after.needed:
-        return f"{name} {shift.direction} {years}"
+        return f"{name}{shift.direction} {years}"
 
     amounts = record.format_of(metric)
     first = amounts.estimate(before)
@@ -322,7 +322,7 @@ def _describe_shift(record: SweepRecord, pair: Pair, shift: Shift) -> str:
     if after.is_rough and after.estimate:
         end = f"roughly {end}"
 
-    text = f"{name} from {start} to {end}"
+    text = f"{name}from {start} to {end}"
     return f"{text} ({years})" if years else text
 
 

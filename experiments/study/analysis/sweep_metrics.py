@@ -172,7 +172,9 @@ def define_metrics(
         SPLIT_BRAIN_RISK: f"Risk: a split brain of over {limit} in a {point.period}.",
     }
     if brief:
-        definitions[DETECTION_TIME] = "Detection time: the mean of true failovers with a wait."
+        definitions[DETECTION_TIME] = (
+            "Detection time: the mean wait for a needed failover to begin."
+        )
 
     totals = dict.fromkeys(metric.total for metric in metrics)
     return [definitions[metric] for metric in totals if metric in definitions]

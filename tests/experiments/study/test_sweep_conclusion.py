@@ -225,6 +225,17 @@ def test_a_title_with_one_side_of_a_trade_off_has_the_other_below_it() -> None:
     assert title.condition == "Compared with 1. But it raises split brain."
 
 
+def test_an_effect_that_differs_between_the_lines_is_stated_for_both() -> None:
+    """If this fails, a title about one harm hides that the other moves both ways."""
+    sweep = build_sweep([38, 27, 21, 27], [500, 5, 500, 5], names=GRID)
+    sweep = replace(sweep, current={"x": "1", "y": "1"})
+    title = compose_title(sweep, [SPLIT_BRAIN, DOWNTIME], {"x": "x", "y": "y"}, "x")
+    assert title.text == "Increasing the x to 2 cuts split brain"
+    assert title.condition == (
+        "Downtime: down from 38 to 27 min today, but up from 21 to 27 min (y: 2)."
+    )
+
+
 def test_gains_and_costs_are_both_named() -> None:
     """If this fails, a reader picks the value that lowers one harm and never sees the other."""
     assert conclusion([10, 20, 30], [900, 500, 100]) == [
