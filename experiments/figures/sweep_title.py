@@ -143,7 +143,12 @@ def _list_predicates(claim: _Claim) -> Iterator[str]:
     lower = _rank([shift for shift in pair.clear if shift.direction == "lower"])
     higher = _rank([shift for shift in pair.clear if shift.direction == "higher"])
 
-    if pair.loses_failover and FAILOVER_OUTAGE in pair.shifts:
+    is_stopped = pair.loses_failover and FAILOVER_OUTAGE in pair.shifts
+    if is_stopped:
+        # A drawn cost is easier to see. The subtitle then mentions the failover.
+        higher = [shift for shift in higher if shift.metric != FAILOVER_OUTAGE]
+
+    if is_stopped and not higher:
         gain = f"cuts {_name(lower[0].metric)}, but " if lower else ""
         yield f"{gain}stops automatic failover"
         yield f"{gain}stops failover"

@@ -60,9 +60,8 @@ def test_downtime_and_risk_stand_side_by_side_with_the_numbers_of_the_table():
     """A slide would lack the risk, or recommend a value that never fails over."""
     figure = draw("two values", staying_down=["x=3"])
 
-    assert read_title(figure) == (
-        "Sentinel quorum 3 cuts split-brain risk, but stops automatic failover"
-    )
+    assert read_title(figure) == "Sentinel quorum 3 cuts split-brain risk, but raises downtime"
+    assert "If host a dies, no failover completes within 30 min." in read_texts(figure)
     assert read_headings(figure) == ["Downtime, minutes a year", "Split-brain risk, %"]
     labels = {"12 min", "21 min", "12 %", "none seen", "2 (current)", "3 no failover"}
     assert labels <= set(read_texts(figure))
