@@ -150,15 +150,15 @@ def title_of(*profiles: Means, metrics: Sequence[Metric] = PANELS) -> DesignTitl
 @pytest.mark.parametrize(
     ("means", "title"),
     [
-        ({"a": (106, 0.5, 9)}, "a is down 106 min a year"),
-        ({"a": (100, 0.5, 9), "b": (60, 0.5, 9)}, "b has 40 % less downtime than a"),
+        ({"a": (106, 0.5, 9)}, "“a” is down 106 min a year"),
+        ({"a": (100, 0.5, 9), "b": (60, 0.5, 9)}, "“b” has 40 % less downtime than “a”"),
         (
             {"a": (100, 0.5, 900), "b": (60, 0.5, 9)},
-            "b has less downtime and fewer lost writes than a",
+            "“b” has less downtime and fewer lost writes than “a”",
         ),
         (
             {"a": (100, 0.01, 9), "b": (60, 0.5, 9)},
-            "a has a lower split-brain risk than b, but more downtime",
+            "“a” has a lower split-brain risk than “b”, but more downtime",
         ),
         (
             {"a" * 40: (100, 0.01, 9), "b" * 40: (60, 0.5, 9)},
@@ -170,7 +170,7 @@ def title_of(*profiles: Means, metrics: Sequence[Metric] = PANELS) -> DesignTitl
         ),
         (
             {"a": (100, 0.01, 9), "b": (60, 0.5, 9), "c": (61, 0.5, 9)},
-            "a has the lowest split-brain risk, but not the least downtime",
+            "“a” has the lowest split-brain risk, but not the least downtime",
         ),
         (
             {"a": (100, 0.5, 9), "b": (60, 0.5, 9), "c": (61, 0.5, 9)},
@@ -188,7 +188,7 @@ def test_a_drawback_that_is_not_drawn_is_in_the_subtitle() -> None:
     """If this fails, a figure of the downtime alone sells a design that loses more writes."""
     title = title_of({"a": (100, 0.5, 9), "b": (60, 0.5, 900)}, metrics=[DOWNTIME])
     assert title == (
-        "b has 40 % less downtime than a",
+        "“b” has 40 % less downtime than “a”",
         "But it does not have the fewest lost writes.",
     )
 
@@ -197,5 +197,5 @@ def test_a_claim_holds_under_every_profile() -> None:
     """If this fails, a title names the winner of one profile, which loses under the other."""
     first = {"a": (100, 0.5, 9), "b": (60, 0.5, 9)}
     second = {"a": (40, 0.5, 9), "b": (90, 0.5, 9)}
-    assert title_of(first, first).text == "b has the least downtime"
+    assert title_of(first, first).text == "“b” has the least downtime"
     assert title_of(first, second).text.endswith("by design and profile")

@@ -156,7 +156,7 @@ def test_each_harm_has_its_heading_and_colour(metric: Metric, heading: str, colo
         ({"a": {"crash": 30}}, "All of the downtime is due to crash"),
         (
             {"a": {"crash": 75, "flap": 86}, "b": {"crash": 134, "flap": 14}},
-            "a has far more downtime from flap than b",
+            "“a” has far more downtime from flap than “b”",
         ),
         (
             {"a": {"crash": 75, "flap": 9}, "b": {"crash": 80, "flap": 14}},

@@ -327,7 +327,7 @@ def test_an_effect_in_every_year_outweighs_the_allowance_for_unseen_outages() ->
     assert conclude_on(sweep) == [
         "x=30s is worse than 1s: downtime from 1.5 to 5 min (in 20 of 20 paired years)."
     ]
-    assert title_of(sweep, [DOWNTIME]) == "Increasing the x to 30s raises downtime 3.3-fold"
+    assert title_of(sweep, [DOWNTIME]) == "Increasing the x to 30s raises downtime about 3-fold"
 
 
 def wide_interval(estimate: float) -> Interval:
