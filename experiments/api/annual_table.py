@@ -6,13 +6,14 @@ from collections.abc import Iterator
 from typing import TYPE_CHECKING, Final
 
 from sengu.experiments.annual.estimate import YearlyFault, YearlyTotal
+from sengu.experiments.results.estimate_text import EstimateText, write_estimate
 from sengu.experiments.results.formatting import (
     Formatter,
     format_rate,
     format_seconds,
     short_number,
 )
-from sengu.experiments.results.number_table import number_table, undersampled_cell
+from sengu.experiments.results.number_table import number_table
 from sengu.experiments.results.schema import AFTERMATH
 from sengu.experiments.results.wording import is_informative
 from sengu.experiments.simulation.recording.driven_world import SERVICE_LIFE_YEARS
@@ -67,14 +68,15 @@ def format_mean(year: YearlyTotal, harm: str) -> str:
 
 def format_estimate(year: YearlyTotal, harm: str, separator: str = " ") -> str:
     """Format the mean of a harm with its confidence interval: ``2.6 min (2.4 to 2.8 min)``."""
-    interval, number = year.interval_of(harm), formatter_for(harm)
-    if year.is_undersampled(harm):
-        return undersampled_cell(interval, number, separator)
-    if not interval.estimate:
-        bound = f"{separator}(at most {number(interval.high)})" if interval.high else ""
-        return f"none seen{bound}"
-    mean, bounds = interval.text_parts(number, brief=True)
-    return f"{mean}{separator}({bounds})" if bounds else mean
+    return write_mean(year, harm).join(separator)
+
+
+def write_mean(year: YearlyTotal, harm: str) -> EstimateText:
+    """Write the mean of a harm, and its confidence interval."""
+    is_undersampled = year.is_undersampled(harm)
+    return write_estimate(
+        year.interval_of(harm), formatter_for(harm), is_undersampled=is_undersampled
+    )
 
 
 def format_rate_range(year: YearlyTotal, harm: str) -> str:

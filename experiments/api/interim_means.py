@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING
 
 from rich.text import Text
 
-from sengu.experiments.api.annual_table import HEADLINE, format_mean
+from sengu.experiments.api.annual_table import HEADLINE, write_mean
 
 if TYPE_CHECKING:
     from sengu.experiments.annual.estimate import YearlyTotal
@@ -32,10 +32,7 @@ class InterimMeans:
         name = point.design_name
         if self._has_several_profiles:
             name += f" under {point.profile_name}"
-        means = [
-            f"{label} {format_mean(year, harm) if year.mean_of(harm) else 'none seen'}"
-            for harm, label in HEADLINE.items()
-        ]
+        means = [f"{label} {write_mean(year, harm).estimate}" for harm, label in HEADLINE.items()]
         self._lines.append(f"{name}: {', '.join(means)}")
 
         text = Text("\n".join(self._lines))

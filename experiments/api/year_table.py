@@ -14,6 +14,7 @@ from sengu.experiments.api.annual_table import (
     format_wide_range,
     formatter_for,
 )
+from sengu.experiments.results.estimate_text import write_amount, write_estimate
 from sengu.experiments.results.formatting import format_percent, format_seconds
 from sengu.experiments.results.metrics import (
     DOWNTIME,
@@ -30,7 +31,6 @@ from sengu.experiments.results.number_table import (
     ROUGH_NOTE,
     compact_table,
     number_cell,
-    undersampled_cell,
 )
 from sengu.experiments.results.wording import format_probability
 from sengu.experiments.study.analysis.recommendation import BOTH_WRITTEN
@@ -133,7 +133,7 @@ def read_summary(summary: DesignSummary, *, has_stores: bool = True) -> YearColu
         estimates[metric] = number_cell(mean, number=metric.format)
         ranges[metric] = format_wide_range(summary.rate_range(metric.number), metric.format)
         if mean is not None and summary.is_undersampled(metric.number):
-            estimates[metric] = undersampled_cell(mean, metric.format)
+            estimates[metric] = write_estimate(mean, metric.format, is_undersampled=True).join()
             ranges[metric] = ""
         means[metric] = 0.0 if mean is None or mean.needed else mean.estimate
     estimates[SPLIT_BRAIN_RISK] = format_probability(summary.estimate(SPLIT_BRAIN_RISK.number))
@@ -245,10 +245,6 @@ def _select_stores(designs: Sequence[Mapping[str, float]]) -> list[str]:
 def _format_part(metric: Metric, amount: float | None) -> str:
     if amount is None:
         return "-"
-    if not amount:
-        return "none seen"
-    return (
-        format_percent(amount)
-        if metric == SPLIT_BRAIN_RISK
-        else formatter_for(HARM_OF[metric])(amount)
-    )
+    if metric == SPLIT_BRAIN_RISK:
+        return write_amount(amount, format_percent)
+    return write_amount(amount, formatter_for(HARM_OF[metric]))

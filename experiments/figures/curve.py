@@ -21,7 +21,8 @@ from sengu.experiments.figures.picture import NotDrawable
 from sengu.experiments.figures.point_labels import LabelPlacer
 from sengu.experiments.figures.size import em
 from sengu.experiments.figures.style import figure_style, harm_colour, series_style
-from sengu.experiments.results.amounts import NONE_SEEN
+from sengu.experiments.results.estimate_text import is_unseen
+from sengu.experiments.results.statistics.interval import NONE_SEEN
 from sengu.experiments.spec.phrases import pluralise
 from sengu.experiments.study.analysis.sweep_conclusion import describe_no_failover
 from sengu.experiments.study.analysis.sweep_metrics import FAILOVER_LIMIT, to_display
@@ -324,9 +325,8 @@ def _label_points(
     labels = []
     for curve in curves:
         for index, point in enumerate(curve.points):
-            label = str(amounts.estimate(point.estimates[amounts.metric]))
-            if label == NONE_SEEN:
-                label = text.zero
+            value = point.estimates[amounts.metric]
+            label = text.zero if is_unseen(value) else str(amounts.estimate(value))
             is_warning = (
                 record.lacks_failover(point) and point.values[x_parameter] not in said_by_tick
             )

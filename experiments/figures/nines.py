@@ -21,6 +21,7 @@ from sengu.experiments.figures.panels import split_into_panels
 from sengu.experiments.figures.picture import NotDrawable
 from sengu.experiments.figures.size import SMALL, cell_bbox, em, em_px, is_narrow
 from sengu.experiments.figures.style import figure_style, harm_colour
+from sengu.experiments.results.estimate_text import is_unseen
 from sengu.experiments.results.formatting import format_percent
 from sengu.experiments.results.metrics import DOWNTIME, Metric
 
@@ -150,7 +151,7 @@ def _read_column(points: Sequence[NamedPoint], metric: Metric) -> _Column:
 
 def _choose_remark(point: NamedPoint, value: Interval, unit: PanelUnit, end: float) -> str:
     """Return a bound that the bar does not show, or else the availability beside the downtime."""
-    if value.needed is not None or unit.is_unseen(value):
+    if value.needed is not None or is_unseen(value):
         return unit.bounds(value)
     if value.high is None:
         return "no upper bound"

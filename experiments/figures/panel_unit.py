@@ -7,7 +7,8 @@ from math import floor, log10
 from typing import TYPE_CHECKING, Final, NamedTuple
 
 from sengu.experiments.figures.labels import format_tick, log_tick_values
-from sengu.experiments.results.amounts import NONE_SEEN, AmountFormat
+from sengu.experiments.results.amounts import AmountFormat
+from sengu.experiments.results.estimate_text import is_unseen
 from sengu.experiments.results.formatting import short_number
 from sengu.experiments.results.metrics import SPLIT_BRAIN_RISK, Metric
 from sengu.experiments.spec.phrases import capitalise_first
@@ -78,13 +79,9 @@ class PanelUnit(NamedTuple):
             return self.text(high)
         return f"{self.number(low)} to {self.text(high)}"
 
-    def is_unseen(self, value: Interval) -> bool:
-        """Return whether the sample has no event."""
-        return self.amounts.estimate(value).number == NONE_SEEN
-
     def estimate(self, value: Interval) -> str:
         """Write an estimate: ``38 min``, ``about 1,100``, ``none seen``, ``too few years``."""
-        if value.needed is not None or self.is_unseen(value):
+        if value.needed is not None or is_unseen(value):
             return str(self.amounts.estimate(value))
         if self.metric.total == SPLIT_BRAIN_RISK and value.estimate > 0.99:
             return "over 99 %" if (value.low or 0.0) > 0.99 else "about 100 %"
@@ -97,10 +94,10 @@ class PanelUnit(NamedTuple):
 
     def bounds(self, value: Interval) -> str:
         """Write a confidence interval or an upper bound: ``34 to 42 min``, ``at most 3 min``."""
-        if self.is_unseen(value) and self.metric.unit_s and value.p_any_high is not None:
+        if is_unseen(value) and self.metric.unit_s and value.p_any_high is not None:
             smallest = _SMALLEST_TIME / self.amounts.factor
             return value.never_seen(lambda bound: self.text(max(bound, 1.01 * smallest)))
-        if value.needed is not None or self.is_unseen(value):
+        if value.needed is not None or is_unseen(value):
             return self.amounts.bounds(value)
         return value.ci(self.text, brief=True)
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator
 from typing import TYPE_CHECKING
 
-from sengu.experiments.api.annual_table import HEADLINE, format_estimate, format_mean
+from sengu.experiments.api.annual_table import HEADLINE, format_estimate, formatter_for
 from sengu.experiments.api.display import Verbatim
 from sengu.experiments.fixes.plan import Plan
 from sengu.experiments.fixes.proposals import (
@@ -17,6 +17,7 @@ from sengu.experiments.fixes.proposals import (
 )
 from sengu.experiments.fmea.annual_effect import AnnualEffect
 from sengu.experiments.fmea.table import count_columns, wrap_item
+from sengu.experiments.results.estimate_text import write_amount, write_probability
 from sengu.experiments.results.number_table import compact_table
 from sengu.experiments.results.wording import format_probability
 from sengu.models.base.instructions import Step, format_steps
@@ -79,10 +80,10 @@ def _format_effect(effect: AnnualEffect) -> Iterator[Table | str]:
     for harm, label in HEADLINE.items():
         if not (before.mean_of(harm) or after.mean_of(harm)):
             continue
-        now = format_mean(before, harm) if before.mean_of(harm) else "none seen"
+        now = write_amount(before.mean_of(harm), formatter_for(harm))
         rows.append([label, now, format_estimate(after, harm)])
         if harm == "split_brain_s" and (before.risk().estimate or after.risk().estimate):
-            now = format_probability(before.risk()).partition(" (")[0]
+            now = write_probability(before.risk()).estimate
             rows.append(["split-brain risk", now, format_probability(after.risk())])
     yield compact_table(
         ["In an average year", "now", "with all changes (95 % CI)"], *rows, text_columns=None

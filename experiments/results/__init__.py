@@ -10,6 +10,7 @@ estimates             the estimator of each metric of a summary
 summary               all estimates for a design; summary_table formats them
 downtime_breakdown    downtime by stage of the outage and by cause
 formatting            durations, rates and rounded numbers
+estimate_text         an estimate as text, with "rough" and "none seen"
 amounts               the numbers of one metric in a column or a panel
 wording               labels shared by tables, figures and the review page
 compact_table         a table without rules, wrapped to the terminal; block_table splits a wide one

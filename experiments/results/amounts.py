@@ -9,13 +9,13 @@ from __future__ import annotations
 from collections.abc import Iterable
 from typing import TYPE_CHECKING, Final, NamedTuple
 
+from sengu.experiments.results.estimate_text import is_unseen, write_estimate, write_probability
 from sengu.experiments.results.formatting import format_seconds, short_number
 from sengu.experiments.results.metrics import SPLIT_BRAIN_RISK, Metric
+from sengu.experiments.results.statistics.interval import NONE_SEEN
 
 if TYPE_CHECKING:
     from sengu.experiments.results.statistics.interval import Interval
-
-NONE_SEEN: Final = "none seen"
 
 _UNITS_S: Final = {"h": 3600.0, "min": 60.0, "s": 1.0}
 
@@ -99,11 +99,7 @@ class AmountFormat(NamedTuple):
         """Round an estimate, or say why there is none: ``none seen``, ``too few years``."""
         if value.needed is not None:
             return Amount(f"too few {value.period}s")
-        if self.metric.total == SPLIT_BRAIN_RISK:
-            is_seen = bool(value.events)
-        else:
-            is_seen = bool(value.estimate)
-        return self.round(value.estimate) if is_seen else Amount(NONE_SEEN)
+        return Amount(NONE_SEEN) if is_unseen(value) else self.round(value.estimate)
 
     def bounds(self, value: Interval) -> str:
         """Write a confidence interval, without the unit if that is the estimate's; may be empty."""
@@ -111,9 +107,9 @@ class AmountFormat(NamedTuple):
             return f"about {value.needed:,} needed"
         if value.low is None and value.high is None:
             return f"too few {value.period}s"
-        estimate = self.estimate(value)
-        if estimate.number == NONE_SEEN:
-            return self._bound_unseen(value)
+        if is_unseen(value):
+            write = write_probability if self.metric.total == SPLIT_BRAIN_RISK else write_estimate
+            return write(value, self._write).remark
         if value.low is None or value.high is None:
             return value.ci(self._write, brief=True)
 
@@ -121,14 +117,9 @@ class AmountFormat(NamedTuple):
         high = self.round(value.high)
         if low == high:
             return ""
-        if low.unit == high.unit == estimate.unit:
+        if low.unit == high.unit == self.estimate(value).unit:
             return f"{low.number} to {high.number}"
         return value.ci(self._write, brief=True)
-
-    def _bound_unseen(self, value: Interval) -> str:
-        if value.p_any_high is not None and self.metric.total != SPLIT_BRAIN_RISK:
-            return value.never_seen(self._write)
-        return f"at most {self.round(value.high)}" if value.high else ""
 
     def _write(self, value: float) -> str:
         return str(self.round(value))

@@ -96,12 +96,6 @@ def number_cell(value: Interval | None, unit: str = "", number: Formatter = shor
     return "-" if value is None else value.text(number, unit, brief=True)
 
 
-def undersampled_cell(value: Interval, number: Formatter = short_number, gap: str = " ") -> str:
-    """Format a mean that may lack a rare cause, without its interval: ``26 s (too few years)``."""
-    estimate = number(value.estimate) if value.estimate else "none seen"
-    return f"{estimate}{gap}(too few {value.period}s)"
-
-
 def stacked_cell(
     value: Interval | None, number: Formatter = short_number, mark: str = "", width: int = 19
 ) -> str:

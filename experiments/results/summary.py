@@ -153,8 +153,8 @@ class DesignSummary:
     def is_undersampled(self, name: str) -> bool:
         """Return whether a mean of split brain or lost writes may lack a rare cause.
 
-        Its interval then covers only the causes that occurred, so a table prints it with
-        `undersampled_cell`. The downtime has its own mark, `Interval.needed`.
+        Its interval then covers only the causes that occurred, so `write_estimate` leaves it
+        out. The downtime has its own mark, `Interval.needed`.
         """
         mean = self.numbers.get(name)
         if mean is None or mean.period == INCIDENT:  # Incident mode samples every cause.

@@ -7,10 +7,11 @@ from collections.abc import Iterator, Sequence
 from dataclasses import asdict, replace
 from typing import TYPE_CHECKING
 
+from sengu.experiments.results.estimate_text import write_estimate
 from sengu.experiments.results.estimates import FEW_YEARS
 from sengu.experiments.results.formatting import format_minutes, format_seconds, short_number
 from sengu.experiments.results.metrics import DOWNTIME, SPLIT_BRAIN
-from sengu.experiments.results.number_table import ROUGH_NOTE, number_cell, undersampled_cell
+from sengu.experiments.results.number_table import ROUGH_NOTE, number_cell
 from sengu.experiments.results.statistics.interval import INCIDENT, KNOWN_LONGEST, Interval
 from sengu.experiments.results.summary import DesignSummary
 from sengu.experiments.results.wording import (
@@ -32,7 +33,7 @@ _RATE_UNCERTAINTY_KEYS = ("unknown", "least_known", "range_told", "harm_by_cause
 
 def _cell(summary: DesignSummary, name: str, value: Interval | None) -> str:
     if value is not None and summary.is_undersampled(name):
-        return undersampled_cell(value, choose_formatter(name))
+        return write_estimate(value, choose_formatter(name), is_undersampled=True).join()
     if name.startswith("p_"):
         return format_probability(value)
     return number_cell(value, number=choose_formatter(name))

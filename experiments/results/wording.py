@@ -6,6 +6,7 @@ import math
 import re
 from typing import Final, NamedTuple
 
+from sengu.experiments.results.estimate_text import write_probability
 from sengu.experiments.results.formatting import (
     Formatter,
     format_minutes,
@@ -186,13 +187,7 @@ def choose_formatter(name: str) -> Formatter:
 
 def format_probability(value: Interval | None, gap: str = " ") -> str:
     """Format a probability as ``7.5 % (1.6 to 20 %)``, or as an upper bound if none occurred."""
-    if value is None:
-        return "-"
-    if not value.events:
-        return f"none seen{gap}(at most {format_percent(value.high or 0.0)})"
-    if (value.low or 0.0) > 0.99:
-        return "over 99 %"
-    return value.text(format_percent, brief=True).replace(" (", f"{gap}(")
+    return "-" if value is None else write_probability(value).join(gap)
 
 
 def risk_label(long_split_brain_s: float, period: str = "a year") -> str:

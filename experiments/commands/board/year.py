@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING, Any, Final
 from sengu.experiments.api.annual_table import (
     HEADLINE,
     format_rate_range,
-    formatter_for,
+    write_mean,
 )
 from sengu.experiments.api.prices import list_paid_hosts
 from sengu.experiments.results.formatting import (
@@ -48,10 +48,8 @@ def build_yearly_rows(
     rows = {}
 
     for harm, name in HEADLINE.items():
-        value, formatter = year.interval_of(harm), formatter_for(harm)
-        rows[name] = (
-            value.text_parts(formatter, brief=True) if value.estimate else ("none seen", "")
-        )
+        mean = write_mean(year, harm)
+        rows[name] = mean.estimate, mean.remark
         if harm == "down_s" and (rates := format_rate_range(year, harm)):
             rows["… with uncertain rates"] = "", rates
     if len(design.stores) > 1:

@@ -13,6 +13,7 @@ from sengu.experiments.api.annual_table import (
 from sengu.experiments.api.year_table import list_year_rows, read_year
 from sengu.experiments.fmea.annual_effect import BAD_YEAR, measure_year
 from sengu.experiments.fmea.changes import FEW_WRITES
+from sengu.experiments.results.estimate_text import write_amount, write_estimate
 from sengu.experiments.results.formatting import format_percent, format_seconds
 from sengu.experiments.results.metrics import SPLIT_BRAIN_RISK, WORST_YEAR, WRITES_LOST, Metric
 from sengu.experiments.spec.phrases import join_words
@@ -36,7 +37,7 @@ class HeadlineNumber(NamedTuple):
 
 def format_risk(risk: float) -> str:
     """Format a split-brain risk; one that is too small to matter is ``under 0.01 %``."""
-    return format_percent(risk) if risk >= 0.0001 else "under 0.01 %" if risk else "none seen"
+    return "under 0.01 %" if 0 < risk < 0.0001 else write_amount(risk, format_percent)
 
 
 def list_headline_numbers(review: Review, year: YearlyTotal) -> list[HeadlineNumber]:
@@ -89,12 +90,10 @@ def _build_mean(year: YearlyTotal, harm: str) -> HeadlineNumber:
 
 def build_number(label: str, value: Interval, formatter: Formatter) -> HeadlineNumber:
     """Format an estimate and its confidence interval."""
-    if not value.estimate:
-        bound = f"at most {formatter(value.high)}" if value.high else ""
-        return HeadlineNumber(label, "none seen", bound)
-    estimate, interval = value.text_parts(formatter, brief=True)
-    if interval == "rough":
-        interval += f", {value.ci(formatter, brief=True)}"
+    estimate, interval = write_estimate(value, formatter)
+    if value.is_rough and value.is_too_wide:
+        # A table omits so wide an interval, but a page has room for it.
+        interval = f"rough, {value.ci(formatter, brief=True)}"
     return HeadlineNumber(label, estimate, interval)
 
 

@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 from sengu.experiments.commands.review.annual_figures import format_risk, measure
 from sengu.experiments.commands.review.contrast_table import list_avoided_findings
 from sengu.experiments.fmea.contrast import QUOTED
+from sengu.experiments.results.estimate_text import write_amount
 from sengu.experiments.results.metrics import (
     DOWNTIME,
     HARM,
@@ -171,5 +172,5 @@ def _contrast(review: Review, name: str, other: str, metric: Metric) -> str:
     years = _name_years(review)
     number = format_risk if metric == SPLIT_BRAIN_RISK else metric.format
     own, others = (measure(review, years[each], metric) for each in (name, other))
-    text = f"{number(own) if own else 'none seen'} against {number(others)}"
+    text = f"{write_amount(own, number)} against {number(others)}"
     return f"{text} a year" if metric in HARM else text

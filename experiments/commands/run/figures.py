@@ -21,7 +21,6 @@ from sengu.experiments.figures.captions import Captions
 from sengu.experiments.figures.picture import NotDrawable, PlotTarget
 from sengu.experiments.figures.plot_options import PlotOptions
 from sengu.experiments.figures.stored_study import StoredStudy
-from sengu.experiments.results.amounts import NONE_SEEN
 from sengu.experiments.results.estimates import NUMBERS
 from sengu.experiments.results.metrics import (
     DOWNTIME,
@@ -38,6 +37,7 @@ from sengu.experiments.results.metrics import (
     canonical_spelling,
 )
 from sengu.experiments.results.schema import ResultsError
+from sengu.experiments.results.statistics.interval import NONE_SEEN
 from sengu.experiments.spec.phrases import join_words
 from sengu.experiments.study.analysis.sweep import list_swept_keys, swept_values
 from sengu.experiments.study.analysis.sweep_changes import SweptPoints

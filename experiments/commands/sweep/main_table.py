@@ -6,8 +6,8 @@ from collections.abc import Iterator, Sequence
 from typing import TYPE_CHECKING, Final
 
 from sengu.experiments.commands.sweep.tables import format_missing
-from sengu.experiments.results.amounts import NONE_SEEN
 from sengu.experiments.results.block_table import BlockTable
+from sengu.experiments.results.estimate_text import is_unseen
 from sengu.experiments.results.formatting import format_seconds
 from sengu.experiments.results.metrics import DOWNTIME, SPLIT_BRAIN_RISK, Metric
 from sengu.experiments.results.number_table import MAX_ROWS_WITH_INTERVALS
@@ -113,7 +113,7 @@ def _format_estimate(
         text = format_missing(metric)
     else:
         text = str(amounts.estimate(value))
-        if value.is_rough and text != NONE_SEEN:
+        if value.is_rough and not is_unseen(value):
             text = if_rough.format(text)
     return f"{text} *" if record.is_marked(point, metric) else text
 

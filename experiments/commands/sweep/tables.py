@@ -8,6 +8,7 @@ from functools import partial
 from math import isclose
 from typing import TYPE_CHECKING, Final
 
+from sengu.experiments.results.estimate_text import is_unseen, write_probability
 from sengu.experiments.results.metrics import HARM, SPLIT_BRAIN_RISK, Metric
 from sengu.experiments.results.number_table import fit_number_table, stacked_cell
 from sengu.experiments.results.scale import Scale
@@ -119,8 +120,8 @@ def _format_level(point: DesignSummary, metric: Metric, scale: Scale, width: int
         return format_missing(metric)
     value = to_display(value, metric)
     number = scale.refine(value.estimate or value.high or 0.0).number
-    if metric.total == SPLIT_BRAIN_RISK and not value.events:
-        return f"none seen\n(at most {number(value.high or 0.0)})"
+    if metric.total == SPLIT_BRAIN_RISK and is_unseen(value):
+        return write_probability(value, number).join("\n")
     return stacked_cell(value, number, width=width)
 
 

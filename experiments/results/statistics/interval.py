@@ -35,6 +35,9 @@ UNDERSAMPLED_CAUSES = "with room for causes that were hardly sampled"
 UNSEEN_OVERLAPS = "for unseen overlaps"
 """Marker in `Interval.method`: the upper bound allows for pairs (`unseen_overlaps.py`)."""
 
+NONE_SEEN = "none seen"
+"""The text of an estimate whose sample has no event."""
+
 INCIDENT = "incident"
 """The `Interval.period` of a mean that was estimated in incident mode."""
 
@@ -152,7 +155,7 @@ class Interval:
         if self.needed is not None:
             return f"too few {self.period}s", f"about {self.needed:,} needed"
         if self.p_any_high is not None:
-            return "none seen", self.never_seen(lambda bound: number(bound) + unit)
+            return NONE_SEEN, self.never_seen(lambda bound: number(bound) + unit)
         if self.thin and self.is_too_wide and UNSEEN_OVERLAPS not in self.method:
             return number(self.estimate) + unit, "rough"
         if not self.thin and self.ci(number, brief=True) == number(self.estimate):

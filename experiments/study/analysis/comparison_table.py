@@ -6,6 +6,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import asdict
 from typing import TYPE_CHECKING, Final
 
+from sengu.experiments.results.estimate_text import is_unseen
 from sengu.experiments.results.formatting import (
     Formatter,
     format_percent,
@@ -22,7 +23,7 @@ from sengu.experiments.results.metrics import (
 )
 from sengu.experiments.results.number_table import ROUGH_NOTE, number_table, stacked_cell
 from sengu.experiments.results.statistics.decision import CONFIDENCE, RISK
-from sengu.experiments.results.statistics.interval import INCIDENT, UNKNOWN_RATES
+from sengu.experiments.results.statistics.interval import INCIDENT, NONE_SEEN, UNKNOWN_RATES
 from sengu.experiments.results.summary_table import replace_infinities, small_sample_note
 from sengu.experiments.results.wording import choose_formatter, format_probability, strip_time_unit
 from sengu.experiments.study.analysis.paired_comparison import (
@@ -188,8 +189,7 @@ def render_rankings(
 def _standing_cells(standing: Standing, number: Formatter) -> tuple[str, str, str, str]:
     """Return a design's cells; each interval has its own line, so that no cell wraps."""
     name = f"  {standing.rank} {standing.design}"
-    is_unseen = standing.value.p_any_high is not None
-    value = "none seen" if is_unseen else stacked_cell(standing.value, number)
+    value = NONE_SEEN if is_unseen(standing.value) else stacked_cell(standing.value, number)
     if standing.difference is None:
         return name, value, "", ""
     difference = stacked_cell(standing.difference, number, " (!)" if standing.sure else "")

@@ -10,11 +10,12 @@ from typing import TYPE_CHECKING, Any, Final
 
 import numpy as np
 
+from sengu.experiments.results.estimate_text import is_unseen
 from sengu.experiments.results.formatting import format_minutes, short_number
 from sengu.experiments.results.number_table import number_cell, number_table
 from sengu.experiments.results.parquet import read_row_ranges, read_rows
 from sengu.experiments.results.statistics.clustering import widen_for_clustering
-from sengu.experiments.results.statistics.interval import MIN_RELIABLE_EVENTS, Interval
+from sengu.experiments.results.statistics.interval import MIN_RELIABLE_EVENTS, NONE_SEEN, Interval
 from sengu.experiments.results.statistics.means import mean
 from sengu.experiments.simulation.world.building import build_world
 from sengu.experiments.spec.phrases import join_words
@@ -218,7 +219,7 @@ def render_balances(balances: Sequence[Balance], points: Sequence[StudyPoint]) -
                 _shares_cell(balance.shares),
                 _level_cell(balance.busiest_percent, " %"),
                 _takeover_cell(balance.takeover_per_s, capacity_per_s),
-                number_cell(overload, number=format_minutes) if overload.estimate else "none seen",
+                NONE_SEEN if is_unseen(overload) else number_cell(overload, number=format_minutes),
             )
         yield table
 

@@ -1,0 +1,43 @@
+"""The one text of an estimate."""
+
+import pytest
+
+from sengu.experiments.results.estimate_text import write_amount, write_estimate, write_probability
+from sengu.experiments.results.formatting import format_seconds
+from sengu.experiments.results.statistics.interval import Interval
+
+
+@pytest.mark.parametrize(
+    ("value", "text"),
+    [
+        (Interval(12, 10, 16, "", 99, 99), "12 s (10 to 16 s)"),
+        (Interval(12, 1, 60, "", 99, 3, thin=True), "12 s (rough, 1 to 60 s)"),
+        (Interval(0, 0, 3, "", 99, 0), "none seen (at most 3 s)"),
+        (Interval(0, 0, 0, "", 99, 0), "none seen"),
+        (Interval(0, 0, 3e7, "", 99, 0, p_any_high=0.03), "none seen (at most 1 year in 33)"),
+        (Interval(0, 0, 3, "", 9, 0, needed=200), "too few years (about 200 needed)"),
+    ],
+)
+def test_a_mean_is_never_a_bare_zero(value, text):
+    """A lucky sample would read as a safe design, or a year as a useful bound."""
+    assert write_estimate(value, format_seconds).join() == text
+
+
+def test_an_undersampled_mean_has_no_interval():
+    """An interval that lacks a rare cause would look precise."""
+    text = write_estimate(Interval(26, 21, 32, "", 99, 99), format_seconds, is_undersampled=True)
+    assert text.join("\n") == "26 s\n(too few years)"
+    assert write_amount(0.0) == "none seen"
+
+
+@pytest.mark.parametrize(
+    ("bounds", "text"),
+    [
+        ((0.075, 0.016, 0.2), "7.5 % (1.6 to 20 %)"),
+        ((0, 0, 0.03), "none seen (at most 3 %)"),
+        ((1, 0.995, 1), "over 99 %"),
+    ],
+)
+def test_a_probability_claims_no_certainty(bounds, text):
+    """A risk would be printed as 0 % or 100 %."""
+    assert write_probability(Interval(*bounds, "", 99, 9)).join() == text
