@@ -38,7 +38,7 @@ class Credit(NamedTuple):
     Attributes:
         is_reduced: they reduce its harm.
         persists: its harm is shown to remain.
-        steps: the numbers of the steps with a large part of the gain, if those are known.
+        steps: the numbers of the steps with a large gain, the largest first; empty if not known.
     """
 
     is_reduced: bool = False
@@ -108,16 +108,17 @@ def _measure_remainder(groups: Sequence[HarmGroup], year: YearlyTotal) -> float:
 def select_steps(amounts: Sequence[float]) -> tuple[int, ...]:
     """Return the steps with a large gain, given a harm before the first step and after each.
 
-    A gain does not count if a later step takes it back, or if an earlier step has added that harm.
+    The largest gain comes first. One does not count if a later step takes it back, or if an earlier
+    step has added that harm.
     """
     levels = [min(amounts[0], max(amounts[index:])) for index in range(len(amounts))]
     total_gain = levels[0] - levels[-1]
     if total_gain <= MIN_EFFECT * levels[0]:
         return ()
 
-    gains = [before - after for before, after in pairwise(levels)]
-    least_gain = min(_LARGE_SHARE * total_gain, max(gains))
-    return tuple(number for number, gain in enumerate(gains, 1) if gain >= least_gain)
+    gains = {number: old - new for number, (old, new) in enumerate(pairwise(levels), 1)}
+    largest, *others = sorted(gains, key=gains.__getitem__, reverse=True)
+    return largest, *(number for number in others if gains[number] >= _LARGE_SHARE * total_gain)
 
 
 def _measure_sample(

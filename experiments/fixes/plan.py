@@ -55,9 +55,9 @@ class Plan:
 
     @property
     def reduced_by(self) -> dict[int, int]:
-        """For each finding that the steps reduce, the number of the last step that it needs."""
+        """For each finding that the steps reduce, the step that gains most, or else the last."""
         return {
-            finding: max(credit.steps, default=len(self.steps))
+            finding: credit.steps[0] if credit.steps else len(self.steps)
             for finding, credit in self.credits.items()
             if credit.is_reduced
         }

@@ -82,6 +82,7 @@ def test_a_finding_is_judged_by_its_own_fault(monkeypatch, after, groups_after, 
     ("amounts", "expected"),
     [
         ([1200, 400, 400, 0], (1, 3)),
+        ([1200, 800, 800, 0], (3, 1)),
         ([1200, 1100, 60, 60], (2,)),
         ([600, 1000, 2], (2,)),
         ([100, 10, 100, 10], (3,)),
@@ -95,8 +96,8 @@ def test_every_step_with_a_lasting_large_gain_is_credited(amounts, expected):
 
 
 def test_a_finding_has_one_step_in_json():
-    """`fixes[].set` would lack a step that the finding needs."""
-    credits = {1: Credit(is_reduced=True, steps=(1, 2)), 2: Credit(is_reduced=True)}
+    """`fixes[].step` would not be the one step that gains most."""
+    credits = {1: Credit(is_reduced=True, steps=(2, 1)), 2: Credit(is_reduced=True)}
     plan = Plan(STEPS, credits=credits)
     assert plan.reduced_by == {1: 2, 2: 3}
     titles = [step.title for step in describe_steps(plan)]
