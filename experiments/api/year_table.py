@@ -130,11 +130,14 @@ def read_summary(summary: DesignSummary, *, has_stores: bool = True) -> YearColu
     means = {}
     for metric in HARM:
         mean = summary.estimate(metric.number)
-        estimates[metric] = number_cell(mean, number=metric.format)
-        ranges[metric] = format_wide_range(summary.rate_range(metric.number), metric.format)
-        if mean is not None and summary.is_undersampled(metric.number):
-            estimates[metric] = write_estimate(mean, metric.format, is_undersampled=True).join()
-            ranges[metric] = ""
+        is_undersampled = summary.is_undersampled(metric.number)
+        estimates[metric] = "-"
+        if mean is not None:
+            text = write_estimate(mean, metric.format, is_undersampled=is_undersampled)
+            estimates[metric] = text.join()
+        ranges[metric] = ""
+        if not is_undersampled:
+            ranges[metric] = format_wide_range(summary.rate_range(metric.number), metric.format)
         means[metric] = 0.0 if mean is None or mean.needed else mean.estimate
     estimates[SPLIT_BRAIN_RISK] = format_probability(summary.estimate(SPLIT_BRAIN_RISK.number))
     if not has_stores:

@@ -9,7 +9,7 @@ from __future__ import annotations
 from typing import NamedTuple
 
 from sengu.experiments.results.formatting import Formatter, format_percent, short_number
-from sengu.experiments.results.statistics.interval import NONE_SEEN, Interval
+from sengu.experiments.results.statistics.interval import INCIDENT, NONE_SEEN, Interval
 
 
 class EstimateText(NamedTuple):
@@ -44,7 +44,8 @@ def write_estimate(
         return EstimateText(write_amount(value.estimate, number), f"too few {value.period}s")
     if not is_unseen(value):
         return EstimateText(*value.text_parts(number, brief=True))
-    if value.p_any_high is not None:
+    # A bound such as "1 incident in 200" would say nothing about a year.
+    if value.p_any_high is not None and value.period != INCIDENT:
         return EstimateText(NONE_SEEN, value.never_seen(number))
     return EstimateText(NONE_SEEN, _write_upper_bound(value, number))
 

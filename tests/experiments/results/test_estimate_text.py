@@ -15,6 +15,7 @@ from sengu.experiments.results.statistics.interval import Interval
         (Interval(0, 0, 3, "", 99, 0), "none seen (at most 3 s)"),
         (Interval(0, 0, 0, "", 99, 0), "none seen"),
         (Interval(0, 0, 3e7, "", 99, 0, p_any_high=0.03), "none seen (at most 1 year in 33)"),
+        (Interval(0, 0, None, "", 99, 0, p_any_high=0.03, period="incident"), "none seen"),
         (Interval(0, 0, 3, "", 9, 0, needed=200), "too few years (about 200 needed)"),
     ],
 )
