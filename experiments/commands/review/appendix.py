@@ -117,4 +117,5 @@ def _render_figure(review: Review, kind: str, **choice: Any) -> Iterator[Image]:
         picture = review.results.figure(kind, **choice)
         title = " ".join(picture.figure.axes[0].get_title(loc="left").split())
         data = b64encode(picture.png(_DPI)).decode("ascii")
-        yield Image(f"data:image/png;base64,{data}", title or picture.about)
+        # A title may only name the figure's subject.
+        yield Image(f"data:image/png;base64,{data}", f"{title}. Figure: {picture.about}.")

@@ -37,7 +37,7 @@ def test_help_imports_nothing_heavy() -> None:
     )
     assert (process.returncode, process.stderr) == (0, "")
     for command in ("list", "show", "check", "run", "resume", "inject", "faults", "explain"):
-        assert f" {command} " in process.stdout
+        assert command in process.stdout.replace(",", " ").split()
 
 
 def test_checking_a_file_loads_no_spec(tmp_path: Path) -> None:
