@@ -20,6 +20,7 @@ from sengu.experiments.simulation.trials.stale_names import (
     describe_lost_naming,
     describe_stale_master_name,
     describe_stale_name,
+    resolves_to_master,
 )
 from sengu.experiments.simulation.trials.store_history import StoreHistory
 from sengu.experiments.simulation.trials.trial import Trial
@@ -386,8 +387,7 @@ class CauseRecorder:
             return Cause("clients never refresh the slot map, and do not follow the failover")
         if proxy is None:
             is_fixed = pool.spec.resolver == "fixed" and not pool.spec.haproxy
-            is_stale = is_fixed and not {*masters} & {*pool.resolution.servers}
-            if is_stale:
+            if is_fixed and not resolves_to_master(self._world, pool):
                 return Cause("clients use a fixed address, and do not follow the failover")
             return describe_stale_master_name(self._world, pool)
         client = Cause(f"{blocker.instance.name} on {{}}", (pool.process.host.name,))

@@ -36,17 +36,30 @@ def describe_stale_name(world: World, backend: Process) -> Cause:
     return NO_CAUSE
 
 
+def resolves_to_master(world: World, pool: Pool) -> bool:
+    """Return whether a pool has the address of a writable master.
+
+    A replaced master beyond a partition does not count: only the new address would help.
+    """
+    manager = world.managers[pool.store]
+    masters = {*pool.resolution.servers} & {*manager.store.writable_masters}
+    for master in masters:
+        is_reachable = world.network.route(pool.process.host.name, master.process.host.name).open
+        if is_reachable or not manager.is_superseded(master):
+            return True
+    return False
+
+
 def describe_stale_master_name(world: World, pool: Pool) -> Cause:
     """Return why the name that a pool looks up is not that of the writable master, if so."""
-    servers, masters = pool.resolution.servers, world.stores[pool.store].writable_masters
-    if pool.spec.resolver not in ("consul", "system") or {*servers} & {*masters}:
+    if pool.spec.resolver not in ("consul", "system") or resolves_to_master(world, pool):
         return NO_CAUSE
     name = f"the name of {pool.store}"
     if pool.spec.runtime == "nginx":
         return Cause(f"clients resolve {name} only at start-up, and keep the old master's address")
     if _uses_static_hosts_file(world, pool):
         return Cause(f"the hosts file still lists the old master of {pool.store}")
-    state = "still points to the old master" if servers else "does not resolve"
+    state = "still points to the old master" if pool.resolution.servers else "does not resolve"
     text = f"a master accepts writes, but {name} {state}"
     if agent := describe_halted_agent(world, pool.process):
         return Cause(f"{text}, because {{}}", (agent,))

@@ -42,6 +42,25 @@ def test_a_master_that_refuses_writes_is_the_cause(store: str, verb: str) -> Non
     assert cause.startswith("the master on a acknowledges no writes while it waits for b and c")
 
 
+@pytest.mark.parametrize(
+    ("resolver", "expected"),
+    [
+        ("consul-template", "the name of db still points to the old master"),
+        ("{resolver: fixed}", "clients use a fixed address"),
+    ],
+)
+def test_a_failover_is_not_blamed_for_clients_that_miss_it(resolver: str, expected: str) -> None:
+    """If this fails, a user would turn the failover off, and have the same outage."""
+    design = f"""
+    hosts: {{east: [db1, web1], west: [db2, web2, admin]}}
+    mysql: {{db: [db1, db2]}}
+    orchestrator: {{db: [admin]}}
+    consul: [db1, web1, admin]
+    applications: {{shop: {{instances: [web1, web2], stores: {{db: {resolver}}}}}}}
+    """
+    assert expected in find_cause(design, "cut east-west")
+
+
 @pytest.mark.parametrize("servers", ["find1, find2, find3", "find1", "find2"])
 def test_consul_is_not_blamed_for_a_healthy_backend_out_of_reach(servers: str) -> None:
     """If this fails, a reader would move the Consul servers to no effect."""
