@@ -188,7 +188,7 @@ def _describe_split_brain(outcome: FaultOutcome) -> str:
         return "there is only one master"
     longest, others = _separate_stores(outcome)
     stores = f" of {join_words(longest)}" if longest else ""
-    duration = _duration(row.two_masters, outcome) + others
+    duration = _duration(row.two_masters) + others
     if round(outcome.trial_of("split brain").split_writes_lost) <= 1:
         use = "but only one is used" if row.worst.is_brief or row.share else "and users are down"
         return f"two masters{stores} are writable {duration}, {use}"
@@ -226,7 +226,7 @@ def describe_outage(outcome: FaultOutcome) -> str:
     users = "nobody can write" if is_total else f"{row.affected_users} are down"
     lasting = sum(trial.serving in LASTING_RETURNS for trial in outcome.trials)
     trials = f", in {lasting} of {len(outcome.trials)} trials" if row.down.is_brief else ""
-    return f"{users} {describe_relapse(outcome)}{_duration(row.worst, outcome)}{trials}"
+    return f"{users} {describe_relapse(outcome)}{_duration(row.worst)}{trials}"
 
 
 def explain_slow_failover(outcome: FaultOutcome) -> str:
@@ -248,7 +248,7 @@ def describe_relapse(outcome: FaultOutcome) -> str:
     return f"for {format_seconds(median(firsts_s))}, and again from the repair "
 
 
-def _duration(duration: OutageDuration, outcome: FaultOutcome) -> str:
+def _duration(duration: OutageDuration) -> str:
     """Describe the longest duration of a harm in an outcome's trials."""
     if duration.is_brief:
         return f"for {duration.text}"
@@ -256,8 +256,8 @@ def _duration(duration: OutageDuration, outcome: FaultOutcome) -> str:
         return "until an operator acts"
     if duration.seconds < SLOW_RECOVERY_S:
         return "until it is repaired"
-    extent = "at worst" if len(outcome.trials) > 1 else "in one trial"
-    return f"until it is repaired, and {extent} {format_seconds(duration.seconds)} longer"
+    # A few trials show no upper limit.
+    return f"until it is repaired, and in one trial {format_seconds(duration.seconds)} longer"
 
 
 def hosts_of_masters(design: DesignSpec, placement: Placement = INITIAL) -> dict[str, str]:
