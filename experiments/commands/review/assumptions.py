@@ -113,7 +113,7 @@ def list_caveats(review: Review) -> Iterator[tuple[str, str]]:
     yield from (("Safeguards", text) for text in review.designs[review.subject].safeguards)
     yield from _list_load_caveats(review)
     if any(0 < summary.years < FEW_YEARS - 0.5 for summary in review.summaries):
-        yield "Small sample", "The appendix and any SLO are based on few simulated years."
+        yield "Small sample", "The appendix and any SLO use few simulated years."
 
 
 def _list_load_caveats(review: Review) -> Iterator[tuple[str, str]]:

@@ -48,7 +48,9 @@ def build_contrast(review: Review) -> tuple[list[list[Cell]], list[str]]:
     table, explained, seen = [], set[int](), list[list[str]]()
     for fault, found in rows:
         cells = [*map(_summarise, found)]
-        if (texts := [cell.text for cell in cells]) in seen:
+        texts = [cell.text for cell in cells]
+        # The verdicts already name a loss that harms all designs alike.
+        if len({*texts}) == 1 or texts in seen:
             continue
         seen.append(texts)
         for index, cell in enumerate(cells):
