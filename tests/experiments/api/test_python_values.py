@@ -95,7 +95,9 @@ def test_completion_offers_no_internals() -> None:
         " ".join(list_public(trials)) == "csv design figure frame json logs milestones rows trace"
     )
     offered = " ".join(list_public(trials.design))
-    assert offered == "assumptions file name named read_as set short_yaml spec text title yaml"
+    assert offered == (
+        "assumptions figure file name named read_as set short_yaml spec text title yaml"
+    )
 
 
 @pytest.mark.parametrize(
