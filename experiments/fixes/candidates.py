@@ -23,8 +23,11 @@ if TYPE_CHECKING:
     from sengu.models.base.system import Harm, ProposedChange
 
 
-def proposed_changes(design: DesignSpec) -> list[ProposedChange]:
-    """Return the changes that the systems of a design propose, without duplicates."""
+def proposed_changes(design: DesignSpec, *, only_for_errors: bool = False) -> list[ProposedChange]:
+    """Return the changes that the systems of a design propose, without duplicates.
+
+    With ``only_for_errors``, return instead those that are reserved for errors of `sengu check`.
+    """
     used = {program.system for program in design.programs()}
     return _filter_supported(
         design,
@@ -34,6 +37,7 @@ def proposed_changes(design: DesignSpec) -> list[ProposedChange]:
             if system in used
             for propose in system.changes
             for change in propose(design, system)
+            if change.is_only_for_errors == only_for_errors
         ),
     )
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections import Counter
 from typing import TYPE_CHECKING, NamedTuple
 
-from sengu.experiments.fixes.candidates import candidate_fixes, undoes
+from sengu.experiments.fixes.candidates import candidate_fixes, proposed_changes, undoes
 from sengu.experiments.fixes.changed_design import ChangedEvaluator
 from sengu.experiments.fmea.evaluator import FixEvaluator, Scenario, Settings
 from sengu.experiments.fmea.violations import list_violations
@@ -78,7 +78,7 @@ def list_error_fixes(evaluator: FixEvaluator) -> list[ErrorFix]:
         return []
 
     fixes = []
-    for change in candidate_fixes(design, ()):
+    for change in (*proposed_changes(design, only_for_errors=True), *candidate_fixes(design, ())):
         changed = evaluator.build(Scenario(change.settings))
         if changed is not None and count_errors(changed) < errors:
             removed = errors - count_errors(changed)

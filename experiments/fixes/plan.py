@@ -184,8 +184,12 @@ def _rank_steps(
     plan = _confirm(evaluator, steps, search)
     if (fork := search.fork) is None:
         return plan
-    # The first choice stands if its gain since the fork is nearly that of the other branch.
+
+    # The ranked steps decide between the branches: either one can add the fixes of its errors.
     harm_s = weigh_year(plan.effect.after if plan.effect else year)
+    harm_s += search.measure_error_gain_s(plan.steps)
+
+    # The first choice stands if its gain since the fork is nearly that of the other branch.
     limit_s = min((1 - ANNUAL_SHARE) * harm_s, fork.left_s - (fork.left_s - harm_s) / NEARLY)
     if limit_s <= 0:
         return plan

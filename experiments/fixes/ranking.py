@@ -15,6 +15,7 @@ import numpy as np
 from sengu.experiments.annual.harm import NEGLIGIBLE, Floats
 from sengu.experiments.fixes.candidates import proposed_changes, undoes
 from sengu.experiments.fixes.changed_design import ChangedEvaluator
+from sengu.experiments.fixes.errors import adds_error
 from sengu.experiments.fixes.incident_sample import IncidentSample, draw_systematically
 from sengu.experiments.fixes.redundancy import find_new_fatal_losses, list_redundant_variants
 from sengu.experiments.fixes.tiebreakers import lacks_vote
@@ -44,22 +45,25 @@ class Finalist(NamedTuple):
         gain_s: its gross gain a year in the last heat; once measured, its net gain in the sample.
         is_fragile: it makes the loss of a site fatal; known once it is completed.
         stage: a completed change makes the loss of no host fatal.
+        adds_error: it gives the design an error of `sengu check`; known once it is completed.
     """
 
     change: ProposedChange
     gain_s: float
     is_fragile: bool = False
     stage: Literal["entered", "completed", "measured"] = "entered"
+    adds_error: bool = False
 
     @property
     def price(self) -> tuple[int, ...]:
-        """A sort key: a setting, then power control, a host, a site, and last a fatal loss."""
+        """A sort key: a setting, then a new error, power control, a host, a site, and last a fatal loss."""
         change = self.change
         return (
             self.is_fragile,
             change.adds_site,
             len(change.new_hosts),
             change.needs_power_control,
+            self.adds_error,
             bool(change.price or change.slower_ns),
         )
 
@@ -174,7 +178,13 @@ class Race:
             if variant != finalist.change and lacks_vote(evaluator, variant):
                 continue
             fatal = find_new_fatal_losses(evaluator, variant, evaluator.design.spec.sites)
-            yield Finalist(variant, finalist.gain_s, is_fragile=bool(fatal), stage="completed")
+            yield Finalist(
+                variant,
+                finalist.gain_s,
+                is_fragile=bool(fatal),
+                stage="completed",
+                adds_error=adds_error(evaluator, variant),
+            )
 
     def _measure(self, change: ProposedChange, numbers: Sequence[int] | None = None) -> Floats:
         evaluator = self._evaluator

@@ -98,6 +98,13 @@ class StepSearch:
             steps = (*steps, step)
         return steps
 
+    def measure_error_gain_s(self, steps: Steps) -> float:
+        """Return the weighted harm a year that the steps against errors remove, in the sample."""
+        ranked = tuple(step for step in steps if not step.fixed_rules)
+        before_s = self._sample.measure(self._apply(ranked).settings).sum()
+        after_s = self._sample.measure(self._apply(steps).settings).sum()
+        return float(before_s - after_s)
+
     def _find_error_step(self, steps: Steps, failures: Counter[CheckError]) -> PlanStep | None:
         evaluator = self._apply(steps)
         for fix in list_error_fixes(evaluator):

@@ -112,6 +112,8 @@ class ProposedChange(NamedTuple):
         new_hosts: the hosts that it adds.
         adds_site: it needs a site that the design does not have.
         needs_power_control: it needs a way to power hosts off during a partition.
+        is_only_for_errors: it is tried only against an error of `sengu check` that the other steps
+            leave. Earlier, it could displace a step that makes the design sound.
     """
 
     text: str
@@ -127,6 +129,7 @@ class ProposedChange(NamedTuple):
     new_hosts: tuple[str, ...] = ()
     adds_site: bool = False
     needs_power_control: bool = False
+    is_only_for_errors: bool = False
 
     @property
     def overrides(self) -> list[Override]:

@@ -37,26 +37,40 @@ def propose_majority_quorum(design: DesignSpec, system: System) -> Iterator[Prop
 def propose_separate_hosts(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
     """Propose a spare or else a new host for a Sentinel that shares its host with a second one.
 
-    It goes to a site without a Sentinel if possible, or else stays at its own.
+    If the first spare host is at another site, the majority may move with the Sentinel. A spare
+    host at its own site then fixes the error without that side effect.
     """
     for name, group in design.sentinel.items():
         hosts = [*group.processes.values()]
         sharing = [key for key, host in group.processes.items() if hosts.count(host) > 1]
-        for key in sharing[-1:]:
-            site = design.hosts[group.processes[key]].site
+        if not sharing:
+            continue
+
+        key = sharing[-1]
+        site = design.hosts[group.processes[key]].site
+        path = f"sentinel.{name}.processes.{key}"
+        text = f"Move one Sentinel of {name} from {group.processes[key]} to"
+        labels = ("a moved Sentinel",)
+
+        spares = list_spare_hosts(design, hosts)
+        if not spares:
             host, setting = new_host(site)
-            other_sites = {design.hosts[each].site for each in hosts} - {site}
-            spares = list_spare_hosts(design, hosts)
-            spares.sort(key=lambda spare: design.hosts[spare].site in other_sites)
-            spare = next(iter(spares), None)
-            move = f"sentinel.{name}.processes.{key}={quote_name(spare or host)}"
-            text = f"Move one Sentinel of {name} from {group.processes[key]}"
             yield ProposedChange(
-                f"{text} to {spare or 'a new host'}",
-                (move,) if spare else (setting, move),
-                labels=("a moved Sentinel",),
-                changes_topology=not spare,
-                new_hosts=() if spare else (host,),
+                f"{text} a new host",
+                (setting, f"{path}={quote_name(host)}"),
+                labels=labels,
+                changes_topology=True,
+                new_hosts=(host,),
+            )
+            continue
+
+        local = [spare for spare in spares if design.hosts[spare].site == site]
+        for spare in dict.fromkeys((spares[0], *local[:1])):
+            yield ProposedChange(
+                f"{text} {spare}",
+                (f"{path}={quote_name(spare)}",),
+                labels=labels,
+                is_only_for_errors=spare != spares[0],
             )
 
 

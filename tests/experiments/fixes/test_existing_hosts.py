@@ -106,8 +106,24 @@ def test_a_sentinel_that_shares_a_host_stays_at_its_site():
         sentinel: {kv: {processes: {s1: a, s2: b, s3: b}}}
         applications: {web: [a, b]}
     """)
-    texts = {change.text for change in proposed_changes(design.spec)}
-    assert "Move one Sentinel of kv from b to spare2" in texts
+    (change,) = proposed_changes(design.spec, only_for_errors=True)
+    assert change.text == "Move one Sentinel of kv from b to spare2"
+    assert change not in proposed_changes(design.spec)
+
+
+@pytest.mark.slow
+def test_a_voter_moves_to_the_site_that_leaves_no_error():
+    """The advice would move the fatal loss from one site to another."""
+    design = parse_design("""
+        hosts: {pg1: east, pg2: west, pg3: north, ops: east}
+        postgresql: {orders: [pg1, pg2, pg3]}
+        patroni: [orders]
+        consul: [pg1, ops, pg2]
+        applications: {shop: {instances: [pg2, pg3], stores: {orders: hosts}}}
+    """)
+    text = " ".join(str(sengu.faults(design, profile="two-regions")).split())
+    assert "Put ops at north" in text
+    assert "Then it survives the loss of any host or site." in text
 
 
 def test_a_witness_replaces_a_new_host_at_a_third_site():

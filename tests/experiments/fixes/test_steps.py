@@ -218,13 +218,14 @@ def test_the_cheapest_of_nearly_equal_changes_wins():
     """Users would buy a site for what a setting does, or save one by a fatal loss."""
     finalists = [
         Finalist(SETTING, 80),
+        Finalist(SETTING, 82, adds_error=True),
         Finalist(SETTING._replace(needs_power_control=True), 85),
         Finalist(SETTING._replace(new_hosts=("d",)), 90),
         Finalist(SETTING._replace(adds_site=True), 95),
         Finalist(SETTING, 100, is_fragile=True),
         Finalist(SETTING, 50),
     ]
-    assert [choose(finalists[first:]) for first in range(6)] == finalists
+    assert [choose(finalists[first:]) for first in range(7)] == finalists
 
 
 @pytest.mark.parametrize(
