@@ -56,7 +56,7 @@ class Finalist(NamedTuple):
 
     @property
     def price(self) -> tuple[int, ...]:
-        """A sort key: a setting, then a new error, power control, a host, a site, and last a fatal loss."""
+        """A sort key: a setting, a new error, power control, a host, a site, a fatal loss."""
         change = self.change
         return (
             self.is_fragile,
