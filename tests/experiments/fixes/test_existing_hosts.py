@@ -121,9 +121,10 @@ def test_a_voter_moves_to_the_site_that_leaves_no_error():
         consul: [pg1, ops, pg2]
         applications: {shop: {instances: [pg2, pg3], stores: {orders: hosts}}}
     """)
-    text = " ".join(str(sengu.faults(design, profile="two-regions")).split())
-    assert "Put ops at north" in text
-    assert "Then it survives the loss of any host or site." in text
+    faults = analyse_design(design, workers=1, profile=sengu.profile("two-regions").spec)
+    plan = plan_changes(faults._evaluator, faults._analysis.findings, faults._year)
+    assert plan.steps[-1].remedy.change.text == "Put ops at north"
+    assert not plan.residual.errors
 
 
 def test_a_witness_replaces_a_new_host_at_a_third_site():
