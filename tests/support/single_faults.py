@@ -1,5 +1,7 @@
 """Simulate chosen single faults of a design, for tests of findings and fixes."""
 
+from dataclasses import replace
+
 import sengu
 from sengu.experiments.annual.estimate import YearlyFault, YearlyTotal
 from sengu.experiments.annual.harm import coefficients_of
@@ -11,6 +13,7 @@ from sengu.experiments.fmea.analysis import (
     estimate_baseline,
     find_weaknesses,
 )
+from sengu.experiments.fmea.consequences import Consequences
 from sengu.experiments.fmea.evaluator import BASELINE, FixEvaluator
 from sengu.experiments.fmea.failure_modes import REPAIRED_NS, FailureMode, possible_faults
 from sengu.experiments.fmea.fault import Fault
@@ -35,6 +38,12 @@ def modes_of(design, *faults):
 def survey(design, *faults, trials=1):
     """Return the outcome of each named fault."""
     return survey_faults(design.spec, modes_of(design, *faults), trials=trials, seed=0, workers=1)
+
+
+def make_trial(lost=0, **harms):
+    """Return the consequences of a trial with these lost writes and other fields, and no more."""
+    harmless = Consequences(0.0, 0.0, lost, "never gone", "never gone", "never gone")
+    return replace(harmless, **harms)
 
 
 def make_outcome(name, *trials):
