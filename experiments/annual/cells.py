@@ -28,6 +28,7 @@ from sengu.experiments.annual.sampling import Injection, PointSequence, select_p
 from sengu.experiments.annual.sources import IncidentSource, list_chosen_servers
 from sengu.experiments.annual.strata import Ageing, Draw, Simulated, Stratum
 from sengu.experiments.annual.table import CellSample, weigh
+from sengu.experiments.results.metrics import DOWNTIME, FAILOVERS_NEEDLESS, INTERVENTIONS
 from sengu.experiments.simulation.recording.rest_state import RestState
 
 FIRST_SIZE: Final = 2
@@ -65,7 +66,7 @@ _SWITCHING_S: Final = 30.0
 _MIN_RESPONSES: Final = 8
 """Heuristic: fewer incidents do not show how much an operator's response time varies."""
 
-_INTERVENTIONS: Final = MEASURED.index("interventions")
+_INTERVENTIONS: Final = MEASURED.index(INTERVENTIONS.harm)
 
 Numbering = Callable[[RestState], int]
 """Returns the index of a state in the table."""
@@ -414,7 +415,7 @@ class Cell:
         if not self._has_random_hosts:
             mean_down_s = float(self.weights @ harms[:, DOWN])
             missed_s = max(0.0, missed_s - mean_down_s)
-        return {"down_s": missed_s + intervention_s}
+        return {DOWNTIME.harm: missed_s + intervention_s}
 
     def _hidden_split_brain(
         self, harms: Floats, fault_s: float, intervention_s: float, write_rates: dict[str, float]
@@ -432,7 +433,7 @@ class Cell:
             mean_down_s = float(self.weights @ harms[:, DOWN])
             written_s = min(mean_down_s, 1.0)
 
-        harm = dict.fromkeys((*COUNTS, "needless_failovers"), 1.0)
+        harm = dict.fromkeys((*COUNTS, FAILOVERS_NEEDLESS.harm), 1.0)
         for store, rate in write_rates.items():
             harm[f"split_brain_s:{store}"] = split_s
             harm[f"writes_lost:{store}"] = written_s * rate

@@ -25,10 +25,9 @@ from sengu.experiments.results.formatting import (
 )
 from sengu.experiments.results.metrics import (
     DOWNTIME,
+    HARM,
     LONG_SPLIT_BRAIN_S,
-    SPLIT_BRAIN,
     SPLIT_BRAIN_RISK,
-    WRITES_LOST,
     Metric,
 )
 from sengu.experiments.results.statistics.differences import difference_of_means
@@ -42,12 +41,7 @@ from sengu.models.assembly.design.design import DesignSpec
 from sengu.models.base.aliases import aliases, unlisted
 from sengu.sim.clock import YEAR_S
 
-HARM_OF: Final = {
-    DOWNTIME: "down_s",
-    SPLIT_BRAIN: "split_brain_s",
-    WRITES_LOST: "writes_lost",
-    SPLIT_BRAIN_RISK: "long_split_brains",
-}
+HARM_OF: Final = {metric: metric.harm for metric in (*HARM, SPLIT_BRAIN_RISK)}
 """The harm that measures each metric."""
 
 
@@ -100,7 +94,7 @@ class YearlyFault(NamedTuple):
     @property
     def unseen_variance_s2(self) -> float:
         """The variance of the downtime that a small sample may hide."""
-        return float(self.unseen @ coefficients_of("down_s", self.stores)) ** 2
+        return float(self.unseen @ coefficients_of(DOWNTIME.harm, self.stores)) ** 2
 
 
 def rank_by_harm(faults: Iterable[YearlyFault]) -> tuple[YearlyFault, ...]:
@@ -152,20 +146,20 @@ class YearlyTotal:
         """The annual downtime of each profile entry that causes any, the largest first."""
         seconds = defaultdict[str, float](float)
         for fault in self.faults:
-            seconds[fault.source.cause] += fault.mean_of("down_s")
+            seconds[fault.source.cause] += fault.mean_of(DOWNTIME.harm)
         ranked = sorted(seconds.items(), key=lambda item: -item[1])
         return {cause: down_s for cause, down_s in ranked if down_s}
 
     @property
     def availability(self) -> float:
         """The share of the time in which users are served."""
-        return 1.0 - self.mean_of("down_s") / YEAR_S
+        return 1.0 - self.mean_of(DOWNTIME.harm) / YEAR_S
 
     def assumed_share(self, design: DesignSpec) -> float:
         """Return the share of the downtime that comes from the assumed parts of a draft."""
         targets = assumed_targets(design)
         assumed = self.restrict_to(fault for fault in self.faults if fault.source.target in targets)
-        return assumed.mean_of("down_s") / (self.mean_of("down_s") or 1.0)
+        return assumed.mean_of(DOWNTIME.harm) / (self.mean_of(DOWNTIME.harm) or 1.0)
 
     def restrict_to(self, faults: Iterable[YearlyFault]) -> YearlyTotal:
         """Return the total of some of the faults."""

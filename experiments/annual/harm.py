@@ -9,7 +9,21 @@ from typing import Final, NamedTuple
 import numpy as np
 from numpy.typing import NDArray
 
-from sengu.experiments.results.metrics import LONG_SPLIT_BRAIN_S
+from sengu.experiments.results.metrics import (
+    BOTH_WRITTEN,
+    CLASS_DOWN,
+    DOWNTIME,
+    ESCALATED,
+    FAILOVERS_FALSE,
+    FAILOVERS_NEEDLESS,
+    FAILOVERS_TRUE,
+    LONG_SPLIT_BRAIN_S,
+    MODELLED_COUNTERS,
+    SPLIT_BRAIN,
+    SPLIT_BRAIN_RISK,
+    SPLIT_UNSERVED,
+    WRITES_LOST,
+)
 from sengu.experiments.simulation.recording.driven_world import SERVICE_LIFE_YEARS
 from sengu.experiments.simulation.recording.recorder import Recorder
 from sengu.models.base.stores.stages import STAGES
@@ -18,25 +32,18 @@ from sengu.sim.clock import YEAR_S, to_seconds
 Floats = NDArray[np.float64]
 Ints = NDArray[np.int64]
 
-COUNTS: Final = (
-    "failovers_true",
-    "failovers_false",
-    "failovers_missed",
-    "pages",
-    "interventions",
-    "false_removals",
-)
-"""The counters that have the same name as a harm and as a column of ``runs``."""
+COUNTS: Final = tuple(counter.harm for counter in MODELLED_COUNTERS)
+"""The harms that are counters, besides needless failovers."""
 
 MEASURED: Final = (
-    "down_s",
-    "split_brain_s",
-    "writes_lost",
-    "long_split_brains",
-    "needless_failovers",
-    "split_unserved_s",
-    "split_written_s",
-    "escalated_s",
+    DOWNTIME.harm,
+    SPLIT_BRAIN.harm,
+    WRITES_LOST.harm,
+    SPLIT_BRAIN_RISK.harm,
+    FAILOVERS_NEEDLESS.harm,
+    SPLIT_UNSERVED.harm,
+    BOTH_WRITTEN.harm,
+    ESCALATED.harm,
     *COUNTS,
     *(f"stage:{stage}" for stage in STAGES),
     "episode_s",
@@ -44,10 +51,8 @@ MEASURED: Final = (
 )
 """The first entries of a harm vector; `harm_names` adds those of the data stores.
 
-``down_s`` is the headline downtime, of which ``split_unserved_s`` fall into a split brain; the
-stages divide the rest. ``split_written_s`` is the part of a split brain in which clients write to
-both masters, and ``escalated_s`` the downtime after an escalation. ``long_split_brains`` is the
-result of `count_long_split_brains`.
+The stages divide `CLASS_DOWN`, the downtime outside a split brain. The entry of `SPLIT_BRAIN_RISK`
+is the result of `count_long_split_brains`.
 
 The last two do not add up. ``episode_s`` is the longest split-brain episode of one data store. In
 a result of `subtract_harms`, ``subtracted_episode_s`` is that of the subtracted incidents.
@@ -68,16 +73,16 @@ MEAN_AGE_S: Final = SERVICE_LIFE_YEARS * YEAR_S / 2
 DOWN, SPLIT, LOST, LONG = range(4)
 """The indices of the headline harms."""
 
-FAILOVERS: Final = [MEASURED.index(name) for name in ("failovers_true", "failovers_false")]
+FAILOVERS: Final = [MEASURED.index(FAILOVERS_TRUE.harm), MEASURED.index(FAILOVERS_FALSE.harm)]
 EPISODE: Final = MEASURED.index("episode_s")
 
 _DERIVED: Final = {
-    "class_down_s": {"down_s": 1.0, "split_unserved_s": -1.0},
-    "trouble_s": {"down_s": 1.0, "split_unserved_s": -1.0, "split_brain_s": 1.0},
+    CLASS_DOWN.harm: {DOWNTIME.harm: 1.0, SPLIT_UNSERVED.harm: -1.0},
+    "trouble_s": {DOWNTIME.harm: 1.0, SPLIT_UNSERVED.harm: -1.0, SPLIT_BRAIN.harm: 1.0},
 }
 """Downtime outside split brain, and time in which the service is down or split."""
 
-NEGLIGIBLE: Final = {"down_s": 6.0, "split_brain_s": 1.0, "writes_lost": 1.0}
+NEGLIGIBLE: Final = {DOWNTIME.harm: 6.0, SPLIT_BRAIN.harm: 1.0, WRITES_LOST.harm: 1.0}
 """Heuristic: nobody changes a design for less of a harm a year than this."""
 
 
@@ -214,15 +219,17 @@ def _find_columns(harms: Floats, name: str) -> list[int]:
 def read_harm(recorder: Recorder) -> Floats:
     """Return the harm that a closed recorder has measured, without the long split brains."""
     totals = recorder.totals()
-    harms = {name: totals[name] for name in COUNTS} | {
-        "down_s": recorder.unserved_s,
-        "split_brain_s": recorder.class_seconds("split-brain"),
-        "writes_lost": recorder.writes_lost,
-        "needless_failovers": totals["failovers_needless"],
-        "split_unserved_s": recorder.split_unserved_s,
-        "split_written_s": recorder.split_written_s,
-        "escalated_s": recorder.escalated_s,
+    harms = {
+        DOWNTIME.harm: recorder.unserved_s,
+        SPLIT_BRAIN.harm: recorder.class_seconds("split-brain"),
+        WRITES_LOST.harm: recorder.writes_lost,
+        SPLIT_UNSERVED.harm: recorder.split_unserved_s,
+        BOTH_WRITTEN.harm: recorder.split_written_s,
+        ESCALATED.harm: recorder.escalated_s,
     }
+    for counter in (FAILOVERS_NEEDLESS, *MODELLED_COUNTERS):
+        harms[counter.harm] = totals[counter.column]
+
     harms |= {f"stage:{stage}": to_seconds(ns) for stage, ns in recorder.stages.totals_ns.items()}
     for name, store in recorder.world.stores.items():
         split_ns = recorder.two_masters[name].totals_ns.get(True, 0)

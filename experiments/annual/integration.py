@@ -45,7 +45,12 @@ from sengu.experiments.annual.setup import Setup
 from sengu.experiments.annual.sources import IncidentSource
 from sengu.experiments.annual.strata import Ageing, Stratum
 from sengu.experiments.annual.table import CellSample, IncidentTable, OverlapSample, error_factor
-from sengu.experiments.results.metrics import LONG_SPLIT_BRAIN_S
+from sengu.experiments.results.metrics import (
+    DOWNTIME,
+    FALSE_REMOVALS,
+    LONG_SPLIT_BRAIN_S,
+    WRITES_LOST,
+)
 from sengu.experiments.simulation.maps import MapInOrder
 from sengu.experiments.simulation.recording.driven_world import SERVICE_LIFE_YEARS
 from sengu.experiments.simulation.recording.weights import MAX_UNDECIDED, Undecided
@@ -71,7 +76,7 @@ _OVERDRAFT: Final = 1.2
 _MIN_SHARE: Final = 1e-4
 """Heuristic: a sample with a smaller share of the variance is not refined."""
 
-_TARGETED: Final = [DOWN, SPLIT, LOST, LONG, MEASURED.index("false_removals")]
+_TARGETED: Final = [DOWN, SPLIT, LOST, LONG, MEASURED.index(FALSE_REMOVALS.harm)]
 _TOLERANCES: Final = np.array([1.0, 2.0, 3.0, 1.5, 3.0])
 """Heuristic: the acceptable error of each targeted harm, in multiples of `Effort.error_share`."""
 
@@ -351,7 +356,7 @@ class Integration:
             if not cell.moves_only:
                 allowed = MAX_UNDECIDED * sample.weights @ np.abs(sample.harms[:, [DOWN, LOST]])
                 excess[cell.source.cause] += model.frequency_of(sample) * (cell.undecided - allowed)
-        for index, harm in enumerate(("down_s", "writes_lost")):
+        for index, harm in enumerate((DOWNTIME.harm, WRITES_LOST.harm)):
             by_cause = {cause: float(own[index]) for cause, own in excess.items()}
             if sum(by_cause.values()) > MAX_UNDECIDED * NEGLIGIBLE[harm]:
                 return max(by_cause, key=by_cause.__getitem__)

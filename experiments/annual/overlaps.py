@@ -36,6 +36,7 @@ from sengu.experiments.annual.second_faults import (
 )
 from sengu.experiments.annual.strata import Stratum
 from sengu.experiments.annual.table import OverlapSample, PairDetails
+from sengu.experiments.results.metrics import DOWNTIME
 
 _FIRST_SIZES: Final = ((0.005, 4), (0.3, 8), (3.0, 16))
 """Heuristic: the first size of a sample whose pairs could add more than a share of some harm."""
@@ -123,7 +124,7 @@ class PairCell:
         for name, total in (("split_brain_s", split_s), ("writes_lost", writes_lost)):
             for key in (name, *(f"{name}:{store}" for store in stores)):
                 failover[key] = float(total / (failovers or 1.0))
-        outage = {"down_s": float(down_s / pairs)}
+        outage = {DOWNTIME.harm: float(down_s / pairs)}
         harms = np.array([to_vector(outage, stores), to_vector(failover, stores)])
         assume_single_episodes(harms)
         weights = np.array([pairs, failovers]) * self._hidden_share() / self._main_rate

@@ -9,29 +9,26 @@ import numpy as np
 from sengu.experiments.annual.bounds import Estimate
 from sengu.experiments.annual.distribution import DrawnYears
 from sengu.experiments.annual.estimate import YearlyTotal
-from sengu.experiments.annual.harm import COUNTS, MEASURED
+from sengu.experiments.annual.harm import MEASURED
 from sengu.experiments.results.estimates import PERCENTILES, StoreHarm, uptime_numbers
 from sengu.experiments.results.metrics import (
     CLASS_DOWN,
     DETECTION_TIME,
     DOWNTIME,
+    FAILOVERS_TRUE,
     HARM,
     LONG_SPLIT_BRAIN_S,
+    MODELLED,
     SPLIT_BRAIN,
     SPLIT_BRAIN_RISK,
+    SPLIT_UNSERVED,
     WRITES_LOST,
     Metric,
 )
 from sengu.experiments.results.statistics.interval import INCIDENT, Interval
 from sengu.experiments.results.summary import DesignSummary
 
-HARMS: Final = {
-    DOWNTIME.column: "down_s",
-    CLASS_DOWN.column: "class_down_s",
-    "split_brain_unserved_s": "split_unserved_s",
-    "split_brain_written_s": "split_written_s",
-    "failovers_needless": "needless_failovers",
-} | {name: name for name in ("split_brain_s", "writes_lost", "escalated_s", *COUNTS)}
+HARMS: Final = {metric.column: metric.harm for metric in MODELLED}
 """The harm behind each column of ``runs`` that the model estimates."""
 
 _DATA_METRICS: Final = (SPLIT_BRAIN, WRITES_LOST)
@@ -50,7 +47,7 @@ class AnnualSummary(DesignSummary):
 def minutes_by_stage(year: YearlyTotal) -> dict[str, Interval]:
     """Return the downtime in each stage; that during a split brain is ``split-brain``."""
     harms = {name.removeprefix("stage:"): name for name in MEASURED if "stage:" in name}
-    harms["split-brain"] = "split_unserved_s"
+    harms["split-brain"] = SPLIT_UNSERVED.harm
     means = {stage: year.interval_of(harm).scaled(1 / 60) for stage, harm in harms.items()}
     return {stage: mean for stage, mean in means.items() if mean.estimate}
 
@@ -64,7 +61,7 @@ def summarise_year(
     for metric in (DOWNTIME, CLASS_DOWN):
         numbers[metric.number] = numbers.pop(f"{metric.column}_per_year").scaled(1 / metric.scale)
     for metric in HARM:
-        ranged = year.rate_range_of(HARMS[metric.column])
+        ranged = year.rate_range_of(metric.harm)
         if ranged is not None:
             numbers[f"{metric.number}_with_unknown_rates"] = ranged.scaled(1 / metric.scale)
     for p in PERCENTILES:
@@ -98,7 +95,7 @@ def summarise_stores(
     for store in year.stores:
         numbers = {}
         for metric in _DATA_METRICS:
-            harm = f"{metric.column}:{store}"
+            harm = f"{metric.harm}:{store}"
             numbers[metric.number] = year.interval_of(harm)
             if ranged := year.rate_range_of(harm):
                 numbers[f"{metric.number}_with_unknown_rates"] = ranged
@@ -110,7 +107,7 @@ def summarise_stores(
 
 def _split_by_cause(year: YearlyTotal, metric: Metric) -> dict[str, Interval]:
     """Return each cause's part of a metric, the largest first."""
-    parts = year.intervals_by_cause(HARMS[metric.column])
+    parts = year.intervals_by_cause(metric.harm)
     ranked = sorted(parts, key=lambda cause: -parts[cause].estimate)
     return {cause: parts[cause].scaled(1 / metric.scale) for cause in ranked}
 
@@ -122,7 +119,7 @@ def _estimate_detection_time(years: DrawnYears) -> Interval | None:
     harms = model.harms[:singles]
     frequencies = model.frequencies[:singles]
     seconds = harms[:, _DETECTING].sum(axis=1)
-    failovers = harms[:, MEASURED.index("failovers_true")]
+    failovers = harms[:, MEASURED.index(FAILOVERS_TRUE.harm)]
     weights = np.logical_and(seconds, failovers)
     total = float(frequencies @ weights)
     if not total:

@@ -11,8 +11,12 @@ from sengu.experiments.api.answer import Answer
 from sengu.experiments.results.metrics import (
     DETECTION_TIME,
     DOWNTIME,
+    FAILOVERS_NEEDLESS,
+    PAGES,
+    REPORTED_COUNTERS,
     SPLIT_BRAIN,
     SPLIT_BRAIN_RISK,
+    WORST_YEAR,
     WRITES_LOST,
     Metric,
 )
@@ -25,7 +29,6 @@ from sengu.experiments.study.analysis.sweep import (
 )
 from sengu.experiments.study.analysis.sweep_metrics import (
     FAILOVER_OUTAGE,
-    FALSE_REMOVALS,
     LOAD_METRICS,
     SWEPT,
 )
@@ -37,22 +40,18 @@ if TYPE_CHECKING:
     from sengu.experiments.results.summary import DesignSummary
 
 _HEADLINE_COLUMNS: Final = {
-    "downtime_min_per_year": DOWNTIME.number,
-    "split_brain_risk": SPLIT_BRAIN_RISK.number,
-    "writes_lost_per_year": WRITES_LOST.number,
+    metric.frame_column: metric.number for metric in (DOWNTIME, SPLIT_BRAIN_RISK, WRITES_LOST)
 }
 """The first columns, with their keys in `DesignSummary.numbers`."""
 
 _OTHER_COLUMNS: Final = {
     "availability": "uptime",
-    "split_brain_s_per_year": SPLIT_BRAIN.number,
+    SPLIT_BRAIN.frame_column: SPLIT_BRAIN.number,
     "downtime_min_p50": "unserved_minutes_p50",
-    "downtime_min_p95": "unserved_minutes_p95",
-    "failovers_needless_per_year": "failovers_needless_per_year",
-    "pages_per_year": "pages_per_year",
+    **{metric.frame_column: metric.number for metric in (WORST_YEAR, FAILOVERS_NEEDLESS, PAGES)},
 }
 
-_OPTIONAL: Final = (DETECTION_TIME, FAILOVER_OUTAGE, FALSE_REMOVALS, *LOAD_METRICS)
+_OPTIONAL: Final = (DETECTION_TIME, FAILOVER_OUTAGE, *REPORTED_COUNTERS, *LOAD_METRICS)
 """The metrics that have a column only if they were measured."""
 
 
@@ -197,7 +196,7 @@ def _build_row(
         ranged = f"{name}_with_unknown_rates"
         return read_bounds(f"{column}_rates", ranged) if ranged in numbers else {}
 
-    measured = {metric.number: metric.number for metric in _OPTIONAL if metric.number in numbers}
+    measured = {each.frame_column: each.number for each in _OPTIONAL if each.number in numbers}
     others = _OTHER_COLUMNS | measured
     requested = {_name_column(each): each.number for each in metrics if each.number in numbers}
 

@@ -13,6 +13,14 @@ from sengu.experiments.results.formatting import (
     format_seconds,
     short_number,
 )
+from sengu.experiments.results.metrics import (
+    CLASS_DOWN,
+    DOWNTIME,
+    FAILOVERS_NEEDLESS,
+    HARM,
+    SPLIT_BRAIN,
+    WRITES_LOST,
+)
 from sengu.experiments.results.number_table import number_table
 from sengu.experiments.results.schema import AFTERMATH
 from sengu.experiments.results.wording import is_informative
@@ -32,11 +40,7 @@ if TYPE_CHECKING:
     from sengu.experiments.results.statistics.interval import Interval
 
 
-HEADLINE: Final = {
-    "down_s": "downtime",
-    "split_brain_s": "split brain",
-    "writes_lost": "lost writes",
-}
+HEADLINE: Final = {metric.harm: metric.name for metric in HARM}
 """The harms of the headline, with their labels."""
 
 MAX_STORES: Final = 3
@@ -45,14 +49,8 @@ MAX_STORES: Final = 3
 _MAX_ROWS: Final = 8
 """Heuristic: the table lists this many faults, and the others in one row."""
 
-_ROW_KEYS: Final = {
-    "down_s": "class_down_s",
-    "split_brain_s": "split_brain_s",
-    "writes_lost": "writes_lost",
-    "needless_failovers": "needless_failovers",
-    "unserved_s": "down_s",
-}
-"""The harm behind each key of a JSON row."""
+_ROW_METRICS: Final = (CLASS_DOWN, SPLIT_BRAIN, WRITES_LOST, FAILOVERS_NEEDLESS, DOWNTIME)
+"""The metrics of a JSON row, in order."""
 
 
 def formatter_for(harm: str) -> Formatter:
@@ -150,9 +148,10 @@ def yearly_row(year: YearlyTotal, fault: YearlyFault) -> dict[str, object]:
         "times_per_year": round(fault.source.per_year, 4),
     }
     alone = year.restrict_to([fault])
-    for key, harm in _ROW_KEYS.items():
-        row[f"{key}_per_year"] = round(alone.mean_of(harm), 4)
-        row |= bound_columns(alone, harm, f"{key}_per_year")
+    for metric in _ROW_METRICS:
+        key = f"{metric.row_key}_per_year"
+        row[key] = round(alone.mean_of(metric.harm), 4)
+        row |= bound_columns(alone, metric.harm, key)
     return row
 
 
@@ -167,14 +166,15 @@ def bound_columns(year: YearlyTotal, harm: str, column: str) -> dict[str, float]
 
 def yearly_table(year: YearlyTotal, title: str) -> Table:
     """Return a table of the most harmful faults, the others in one row, and the total."""
-    harmful = (f for f in year.faults if f.trouble_s >= 3 or f.mean_of("writes_lost") >= 1)
+    harmful = (f for f in year.faults if f.trouble_s >= 3 or f.mean_of(WRITES_LOST.harm) >= 1)
     shown = {fault.name: fault for fault in [*harmful][:_MAX_ROWS]}
     others = [fault for fault in year.faults if fault.name not in shown]
     heads = ("frequency", "downtime each", "downtime a year", "split brain", "lost writes")
     table = number_table(title, heads, "--json has a confidence interval for each figure.")
     for name, fault in shown.items():
-        rate, down_s = fault.source.per_year, fault.mean_of("down_s")
-        each = format_seconds(down_s / rate) if down_s else "-"
+        rate = fault.source.per_year
+        downtime_s = fault.mean_of(DOWNTIME.harm)
+        each = format_seconds(downtime_s / rate) if downtime_s else "-"
         table.add_row(name, format_rate(rate), each, *_cells(year.restrict_to([fault])))
     if others:
         table.add_row(f"{len(others)} others", "", "", *_cells(year.restrict_to(others)))

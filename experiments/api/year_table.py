@@ -17,6 +17,7 @@ from sengu.experiments.api.annual_table import (
 from sengu.experiments.results.estimate_text import write_amount, write_estimate
 from sengu.experiments.results.formatting import format_percent, format_seconds
 from sengu.experiments.results.metrics import (
+    BOTH_WRITTEN,
     DOWNTIME,
     HARM,
     LONG_SPLIT_BRAIN_S,
@@ -33,7 +34,6 @@ from sengu.experiments.results.number_table import (
     number_cell,
 )
 from sengu.experiments.results.wording import format_probability
-from sengu.experiments.study.analysis.recommendation import BOTH_WRITTEN
 from sengu.sim.clock import YEAR_S
 
 if TYPE_CHECKING:
@@ -117,7 +117,7 @@ def read_year(year: YearlyTotal, long_split_brain_s: float = LONG_SPLIT_BRAIN_S)
         ranges={metric: format_rate_range(year, HARM_OF[metric]) for metric in HARM},
         by_store=by_store,
         risk_label=_label_risk(long_split_brain_s),
-        down_s=year.mean_of("down_s"),
+        down_s=year.mean_of(DOWNTIME.harm),
         split_s=year.mean_of("split_brain_s"),
         written_s=year.mean_of("split_written_s"),
     )

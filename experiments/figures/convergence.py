@@ -27,7 +27,7 @@ from sengu.experiments.figures.picture import NotDrawable
 from sengu.experiments.figures.size import SMALL, em, figure_dpi
 from sengu.experiments.figures.style import figure_style, series_style
 from sengu.experiments.results.formatting import Formatter, short_number
-from sengu.experiments.results.metrics import HARM, Metric
+from sengu.experiments.results.metrics import HARM, RECOVERY_DEBT
 from sengu.experiments.results.statistics.interval import Interval
 from sengu.experiments.results.wording import choose_formatter, metric_title
 from sengu.experiments.spec.phrases import capitalise_first, join_words
@@ -38,18 +38,10 @@ if TYPE_CHECKING:
 
     from sengu.experiments.annual.harm import Floats
 
-_RECOVERY_DEBT: Final = Metric(
-    column="recovery_debt_s",
-    label="up without a replica, s/year",
-    number="recovery_debt_s_per_year",
-    word="recovery-debt",
-    name="time without a replica",
-    unit=" s",
-)
 _NUMBERS: Final = {
     **{metric.word: metric.number for metric in HARM},
     "availability": "availability",
-    _RECOVERY_DEBT.word: _RECOVERY_DEBT.number,
+    RECOVERY_DEBT.word: RECOVERY_DEBT.number,
 }
 LABELS: Final = {name: metric_title(number) for name, number in _NUMBERS.items()} | {
     "availability": "share of requests that failed"
@@ -215,7 +207,7 @@ def _draw_line(
 def _fit_unit(table: pd.DataFrame, metric: str) -> PanelUnit | None:
     """Return the unit that suits the final estimates; None for the availability."""
     final = table.groupby("name", sort=False).tail(1)["estimate"]
-    for each in (*HARM, _RECOVERY_DEBT):
+    for each in (*HARM, RECOVERY_DEBT):
         if each.word == metric:
             return PanelUnit.fit(each, final)
     return None

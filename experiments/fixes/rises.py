@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING, NamedTuple
 
 from sengu.experiments.api.annual_table import HEADLINE, formatter_for
 from sengu.experiments.fmea.annual_effect import AnnualEffect
+from sengu.experiments.results.metrics import COLUMN_OF_HARM
 from sengu.experiments.study.analysis.materiality import WEIGHTS_S, judge_harm
 
 if TYPE_CHECKING:
@@ -41,7 +42,7 @@ class AnnualRise(NamedTuple):
         """Convert to JSON data; the harm has its name in `AnnualEffect.to_json`."""
         return {
             "fault": self.cause,
-            "harm": "unserved_s" if self.harm == "down_s" else self.harm,
+            "harm": COLUMN_OF_HARM[self.harm],
             "before_per_year": round(self.before, 4),
             "after_per_year": round(self.after, 4),
             "text": self.text,

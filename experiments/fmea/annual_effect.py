@@ -11,7 +11,7 @@ from sengu.experiments.annual.estimate import HARM_OF
 from sengu.experiments.annual.harm import NEGLIGIBLE
 from sengu.experiments.api.annual_table import HEADLINE, format_mean, formatter_for
 from sengu.experiments.results.formatting import format_percent, format_seconds
-from sengu.experiments.results.metrics import WORST_YEAR
+from sengu.experiments.results.metrics import COLUMN_OF_HARM, WORST_YEAR
 from sengu.experiments.spec.phrases import join_words
 from sengu.experiments.study.analysis.materiality import WEIGHTS_S, judge_harm, may_gain
 from sengu.experiments.study.analysis.recommendation import recommend_by_year
@@ -170,10 +170,9 @@ class AnnualEffect(NamedTuple):
 
     def to_json(self) -> dict[str, object]:
         """Convert to JSON data: the means a year, in seconds or writes."""
-        keys = {"down_s": "unserved_s"}
         return {
             name: {
-                f"{keys.get(harm, harm)}_per_year": round(year.mean_of(harm), 4)
+                f"{COLUMN_OF_HARM[harm]}_per_year": round(year.mean_of(harm), 4)
                 for harm in HEADLINE
             }
             for name, year in (("before", self.before), ("after", self.after))

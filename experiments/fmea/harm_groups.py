@@ -22,6 +22,7 @@ from sengu.experiments.annual.incident_rows import (
     list_pairs,
 )
 from sengu.experiments.fmea.consequences import LONG_S
+from sengu.experiments.results.metrics import DOWNTIME, SPLIT_BRAIN, WRITES_LOST
 from sengu.experiments.study.analysis.materiality import MANY_WRITES, NOTEWORTHY
 from sengu.experiments.study.analysis.year_totals import SimulatedYears
 
@@ -31,9 +32,9 @@ if TYPE_CHECKING:
     from sengu.experiments.simulation.trials.causes import HarmKind
 
 ANNUAL_HARMS: Final[Mapping[HarmKind, str]] = {
-    "outage": "down_s",
-    "split brain": "split_brain_s",
-    "lost writes": "writes_lost",
+    "outage": DOWNTIME.harm,
+    "split brain": SPLIT_BRAIN.harm,
+    "lost writes": WRITES_LOST.harm,
 }
 """The annual figure that measures each harm of a trial."""
 

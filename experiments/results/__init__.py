@@ -5,7 +5,7 @@ tables                the tables as data frames
 parquet               the tables on disk
 aftermath             gives the late effects of a fault to that fault, when reading
 sample, outages       per-run data of one design, reduced to what a summary needs
-metrics               names and units of the metrics
+metrics               every metric, with its column, names, labels and unit
 estimates             the estimator of each metric of a summary
 summary               all estimates for a design; summary_table formats them
 downtime_breakdown    downtime by stage of the outage and by cause

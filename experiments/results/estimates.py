@@ -13,14 +13,18 @@ from typing import Final
 
 import numpy as np
 
-from sengu.experiments.results.outages import FAILING_CLASSES
-from sengu.experiments.results.sample import (
-    ATTRIBUTED_COLUMNS,
+from sengu.experiments.results.metrics import (
+    CLASS_DOWN,
+    COUNTERS,
+    DOWNTIME,
+    FAILOVER_COUNTERS,
+    SPLIT_BRAIN,
+    SPLIT_UNSERVED,
     STATE_DURATIONS,
-    WORK_COUNTS,
-    Causes,
-    Sample,
+    WRITES_LOST,
 )
+from sengu.experiments.results.outages import FAILING_CLASSES
+from sengu.experiments.results.sample import ATTRIBUTED_COLUMNS, Causes, Sample
 from sengu.experiments.results.schema import CLASS_COLUMNS
 from sengu.experiments.results.statistics.clustering import widen_for_clustering
 from sengu.experiments.results.statistics.interval import Interval
@@ -30,7 +34,6 @@ from sengu.models.base.aliases import aliases
 from sengu.sim.clock import YEAR_S
 
 MINUTES_PER_YEAR: Final = YEAR_S / 60.0
-FAILOVERS: Final = ("true", "false", "missed", "needless")
 PERCENTILES: Final = (0.5, 0.95, 0.99)
 
 FEW_YEARS: Final = 30
@@ -196,21 +199,21 @@ def _seconds_estimator(column: str) -> Callable[[Sample], Interval]:
 NUMBERS: Final[Mapping[str, Callable[[Sample], Interval]]] = {
     "availability": availability,
     "nines": lambda sample: replace(to_nines(availability(sample)), period="year"),
-    "downtime_minutes_per_year": downtime_minutes,
+    CLASS_DOWN.number: downtime_minutes,
     **{
-        f"downtime_minutes_p{100 * p:.0f}": _percentile_estimator("downtime_s", p)
+        f"downtime_minutes_p{100 * p:.0f}": _percentile_estimator(CLASS_DOWN.column, p)
         for p in PERCENTILES
     },
-    **{f"failovers_{k}_per_year": _rate_estimator(f"failovers_{k}") for k in FAILOVERS},
-    "split_brain_s_per_year": split_brain_s,
+    **{metric.number: _rate_estimator(metric.column) for metric in FAILOVER_COUNTERS},
+    SPLIT_BRAIN.number: split_brain_s,
     "p_split_brain": p_split_brain,
-    "writes_lost_per_year": writes_lost,
-    **{f"{name}_per_year": _rate_estimator(name) for name in WORK_COUNTS},
-    **{f"{name}_per_year": _seconds_estimator(name) for name in STATE_DURATIONS},
-    "split_brain_unserved_s_per_year": split_brain_unserved_s,
-    "unserved_minutes_per_year": unserved_minutes,
+    WRITES_LOST.number: writes_lost,
+    **{metric.number: _rate_estimator(metric.column) for metric in COUNTERS},
+    **{metric.number: _seconds_estimator(metric.column) for metric in STATE_DURATIONS},
+    SPLIT_UNSERVED.number: split_brain_unserved_s,
+    DOWNTIME.number: unserved_minutes,
     **{
-        f"unserved_minutes_p{100 * p:.0f}": _percentile_estimator("unserved_s", p)
+        f"unserved_minutes_p{100 * p:.0f}": _percentile_estimator(DOWNTIME.column, p)
         for p in PERCENTILES
     },
 }

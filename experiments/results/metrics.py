@@ -1,7 +1,11 @@
-"""The metrics that comparisons, sensitivity analyses and estimators report.
+"""The metrics, each with all its names: column, annual harm, labels, unit and released keys.
 
-Each is a column of ``runs``, scaled to a year. All are additive over incidents, and lower is
-better.
+Other modules derive their tables from these records. Most metrics are a column of ``runs``, scaled
+to a year; those are additive over incidents, and lower is better.
+
+The total downtime is `DOWNTIME`, and its part outside a split brain is `CLASS_DOWN`. Refer to them
+by these names, since the released name ``down_s`` means the first as a harm of the annual model,
+and the second as a key of a row.
 """
 
 from __future__ import annotations
@@ -10,22 +14,28 @@ from collections.abc import Collection
 from typing import Final, NamedTuple
 
 from sengu.experiments.results.formatting import format_seconds, short_number
-from sengu.experiments.results.wording import METRICS
 from sengu.models.base.spec.quantities import did_you_mean
 
 
 class Metric(NamedTuple):
-    """A column of ``runs``, with the names and the unit of its annual mean.
+    """The names and the unit of one annual figure. A name that it lacks is empty.
 
     Attributes:
         column: the column name in ``runs``.
         label: the name and unit in JSON output, which must remain stable across releases.
         scale: column units per reported unit, such as 60 for seconds reported as minutes.
-        number: the key of its mean in `DesignSummary.numbers`, if any.
-        word: its name on the command line, if any.
-        name: its name in sentences, if any.
+        number: the key of its mean in `DesignSummary.numbers`.
+        word: its name on the command line.
+        name: its name in sentences.
         unit: the suffix of a formatted mean; empty for counts.
-        store: the data store that it is restricted to, if any; its column is then in ``stores``.
+        store: the data store that it is restricted to; its column is then in ``stores``.
+        harm: the name of its total in the annual model, as in `YearlyTotal.mean_of`.
+        row_key: its key in a JSON row of the annual harm by fault, before ``_per_year``.
+        frame_key: its column in `Results.frame`, if that differs from ``number``.
+        heading: its name and unit in tables, if they differ from ``label``. ``{period}`` is a
+            placeholder for "year" or "run".
+        meaning: a short definition, for the review page.
+        hide_if_zero: whether a summary omits its row if it is 0 for every design.
     """
 
     column: str
@@ -36,6 +46,12 @@ class Metric(NamedTuple):
     name: str = ""
     unit: str = ""
     store: str = ""
+    harm: str = ""
+    row_key: str = ""
+    frame_key: str = ""
+    heading: str = ""
+    meaning: str = ""
+    hide_if_zero: bool = False
 
     def of_store(self, store: str) -> Metric:
         """Return one of `STORE_METRICS` for a single data store: ``split-brain:cache``."""
@@ -44,7 +60,13 @@ class Metric(NamedTuple):
             word=f"{self.word}:{store}",
             name=f"{self.name} in {store}",
             store=store,
+            frame_key=f"{self.frame_column}:{store}",
+            heading="",
         )
+
+    def with_label(self, label: str) -> Metric:
+        """Return the same metric with another label in JSON output, and the same title."""
+        return self._replace(label=label, heading=self.title)
 
     @property
     def total(self) -> Metric:
@@ -56,8 +78,12 @@ class Metric(NamedTuple):
     @property
     def title(self) -> str:
         """The name and unit shown in tables and figures."""
-        wording = METRICS.get(self.number or f"{self.column}_per_year")
-        return self.label.strip() if wording is None else wording.label
+        return self.heading or self.label
+
+    @property
+    def frame_column(self) -> str:
+        """The name of its column in `Results.frame`."""
+        return self.frame_key or self.number
 
     @property
     def unit_s(self) -> float | None:
@@ -83,6 +109,17 @@ class Metric(NamedTuple):
         return bool(self.column) and not self.unit
 
 
+LONG_FAULT_S: Final = 6 * 3600.0
+"""Heuristic: the intervals of whole years allow for unseen overlaps with faults this long."""
+
+LONG_SPLIT_BRAIN_S: Final = 60.0
+"""The duration above which a split brain counts as long (a design choice).
+
+Even in a good design, a former master accepts writes for about 10 s after it comes back.
+"""
+
+# Downtime ----------------------------------------------------------------------------------------
+
 DOWNTIME: Final = Metric(
     column="unserved_s",
     label="downtime, min/year",
@@ -91,11 +128,24 @@ DOWNTIME: Final = Metric(
     word="downtime",
     name="downtime",
     unit=" min",
+    harm="down_s",
+    row_key="unserved_s",
+    frame_key="downtime_min_per_year",
+    meaning="time during which too few requests succeed, including during a split brain",
 )
 """The headline downtime: all time in which users are not served, including split brain."""
 
-WORST_YEAR: Final = DOWNTIME._replace(
-    column="", number="unserved_minutes_p95", word="worst-year", name="downtime in a bad year"
+WORST_YEAR: Final = Metric(
+    column="",
+    label=DOWNTIME.label,
+    scale=DOWNTIME.scale,
+    number="unserved_minutes_p95",
+    word="worst-year",
+    name="downtime in a bad year",
+    unit=DOWNTIME.unit,
+    frame_key="downtime_min_p95",
+    heading="downtime, p95 {period}, min",
+    meaning="1 {period} in 20 has more downtime",
 )
 """The downtime that one year in twenty exceeds; it is in summaries, but has no column."""
 
@@ -107,8 +157,19 @@ CLASS_DOWN: Final = Metric(
     word="downtime",
     name="downtime outside split brain",
     unit=" min",
+    harm="class_down_s",
+    row_key="down_s",
 )
 """The time in the class "down" only, as in the columns and JSON keys named ``downtime_*``."""
+
+ESCALATED: Final = Metric(
+    column="escalated_s",
+    label="downtime after an escalation, s/year",
+    number="escalated_s_per_year",
+    harm="escalated_s",
+)
+
+# Split brain and lost writes ---------------------------------------------------------------------
 
 SPLIT_BRAIN: Final = Metric(
     column="split_brain_s",
@@ -117,6 +178,9 @@ SPLIT_BRAIN: Final = Metric(
     word="split-brain",
     name="split brain",
     unit=" s",
+    harm="split_brain_s",
+    row_key="split_brain_s",
+    meaning="two servers of one store accept writes",
 )
 SPLIT_BRAIN_RISK: Final = Metric(
     column="",
@@ -124,17 +188,31 @@ SPLIT_BRAIN_RISK: Final = Metric(
     number="p_long_split_brain",
     word="split-brain-risk",
     name="split-brain risk",
+    harm="long_split_brains",
+    frame_key="split_brain_risk",
+    heading="P(long split brain in a {period})",
+    meaning="the share of {period}s with such an incident",
 )
 """The probability of a long split brain in a year; it is in summaries, but has no column."""
 
-LONG_FAULT_S: Final = 6 * 3600.0
-"""Heuristic: the intervals of whole years allow for unseen overlaps with faults this long."""
-
-LONG_SPLIT_BRAIN_S: Final = 60.0
-"""The duration above which a split brain counts as long (a design choice).
-
-Even in a good design, a former master accepts writes for about 10 s after it comes back.
-"""
+SPLIT_UNSERVED: Final = Metric(
+    column="split_brain_unserved_s",
+    label="  split, unserved, s/year",
+    number="split_brain_unserved_s_per_year",
+    harm="split_unserved_s",
+    heading="split brain while down, s/year",
+    meaning="a split brain in which too few requests succeed",
+    hide_if_zero=True,
+)
+BOTH_WRITTEN: Final = Metric(
+    column="split_brain_written_s",
+    label="  both written to, s/year",
+    number="split_brain_written_s_per_year",
+    harm="split_written_s",
+    heading="split brain, both written to, s/year",
+    hide_if_zero=True,
+)
+"""The part of the split brain in which clients write to both masters."""
 
 WRITES_LOST: Final = Metric(
     column="writes_lost",
@@ -142,26 +220,50 @@ WRITES_LOST: Final = Metric(
     number="writes_lost_per_year",
     word="writes-lost",
     name="lost writes",
-)
-FAILOVERS_TRUE, FAILOVERS_FALSE, FAILOVERS_MISSED, FAILOVERS_NEEDLESS = (
-    Metric(
-        f"failovers_{kind}",
-        f"failovers/year, {kind}",
-        1.0,
-        f"failovers_{kind}_per_year",
-        f"failovers-{kind}",
-        f"{kind} failovers",
-    )
-    for kind in ("true", "false", "missed", "needless")
-)
-PAGES: Final = Metric("pages", "pages/year", 1.0, "pages_per_year", "pages")
-NAME_EMPTY: Final = Metric(
-    "name_empty_s", "name says nothing, s/year", number="name_empty_s_per_year"
-)
-NAME_WRONG: Final = Metric(
-    "name_wrong_s", "  leads to the wrong host", number="name_wrong_s_per_year"
+    harm="writes_lost",
+    row_key="writes_lost",
+    meaning="writes that were acknowledged to the client and then lost",
 )
 
+# Failovers ---------------------------------------------------------------------------------------
+
+FAILOVERS_TRUE: Final = Metric(
+    column="failovers_true",
+    label="failovers/year, true",
+    number="failovers_true_per_year",
+    word="failovers-true",
+    name="true failovers",
+    harm="failovers_true",
+    meaning="the old master accepted no writes",
+)
+FAILOVERS_FALSE: Final = Metric(
+    column="failovers_false",
+    label="failovers/year, false",
+    number="failovers_false_per_year",
+    word="failovers-false",
+    name="false failovers",
+    harm="failovers_false",
+    meaning="the old master still accepted writes",
+)
+FAILOVERS_MISSED: Final = Metric(
+    column="failovers_missed",
+    label="failovers/year, missed",
+    number="failovers_missed_per_year",
+    word="failovers-missed",
+    name="missed failovers",
+    harm="failovers_missed",
+    meaning="the master had failed, and no replica was promoted in time",
+)
+FAILOVERS_NEEDLESS: Final = Metric(
+    column="failovers_needless",
+    label="failovers/year, needless",
+    number="failovers_needless_per_year",
+    word="failovers-needless",
+    name="needless failovers",
+    harm="needless_failovers",
+    row_key="needless_failovers",
+    meaning="the master would have recovered on its own within 2 min",
+)
 DETECTION_TIME: Final = Metric(
     column="",
     label="detection time, s",
@@ -170,6 +272,95 @@ DETECTION_TIME: Final = Metric(
     name="detection time",
     unit=" s",
 )
+
+FAILOVER_COUNTERS: Final = (FAILOVERS_TRUE, FAILOVERS_FALSE, FAILOVERS_MISSED, FAILOVERS_NEEDLESS)
+
+# Time in other states ----------------------------------------------------------------------------
+
+NAME_EMPTY: Final = Metric(
+    column="name_empty_s",
+    label="name says nothing, s/year",
+    number="name_empty_s_per_year",
+    heading="DNS has no master, s/year",
+    meaning="the published name has no address",
+    hide_if_zero=True,
+)
+NAME_WRONG: Final = Metric(
+    column="name_wrong_s",
+    label="  leads to the wrong host",
+    number="name_wrong_s_per_year",
+    heading="DNS has a wrong master, s/year",
+    meaning="the published name has the address of another host",
+    hide_if_zero=True,
+)
+NAME_DOUBLE: Final = Metric(
+    column="name_double_s",
+    label="DNS has two masters, s/year",
+    number="name_double_s_per_year",
+    meaning="the published name has two addresses",
+    hide_if_zero=True,
+)
+RECOVERY_DEBT: Final = Metric(
+    column="recovery_debt_s",
+    label="up without a replica, s/year",
+    number="recovery_debt_s_per_year",
+    word="recovery-debt",
+    name="time without a replica",
+    unit=" s",
+    heading="no replica after outage, s/year",
+    meaning="the service works, but the next failure would take it down",
+)
+
+STATE_DURATIONS: Final = (SPLIT_UNSERVED, NAME_EMPTY, NAME_WRONG, NAME_DOUBLE, RECOVERY_DEBT)
+"""The times that a summary of whole years estimates, besides downtime and split brain."""
+
+# Other counters ----------------------------------------------------------------------------------
+
+PAGES: Final = Metric(
+    column="pages",
+    label="pages/year",
+    number="pages_per_year",
+    word="pages",
+    harm="pages",
+    meaning="alerts sent to the on-call operator",
+)
+INTERVENTIONS: Final = Metric(
+    column="interventions",
+    label="interventions/year",
+    number="interventions_per_year",
+    harm="interventions",
+    heading="manual interventions/year",
+)
+HOSTS_REWRITES: Final = Metric(
+    column="hosts_rewrites",
+    label="hosts files written/year",
+    number="hosts_rewrites_per_year",
+    hide_if_zero=True,
+)
+DNSMASQ_RESTARTS: Final = Metric(
+    column="dnsmasq_restarts",
+    label="dnsmasq restarts/year",
+    number="dnsmasq_restarts_per_year",
+    hide_if_zero=True,
+)
+FALSE_REMOVALS: Final = Metric(
+    column="false_removals",
+    label="false removals/year",
+    number="false_removals_per_year",
+    word="false-removals",
+    name="false removals",
+    harm="false_removals",
+    meaning="a Consul check timed out on an instance that answered again within 2 min",
+    hide_if_zero=True,
+)
+
+REPORTED_COUNTERS: Final = (FALSE_REMOVALS,)
+"""The counters that overviews, sweeps and frames report too. A new counter goes at the end."""
+
+COUNTERS: Final = (PAGES, INTERVENTIONS, HOSTS_REWRITES, DNSMASQ_RESTARTS, *REPORTED_COUNTERS)
+"""The counters of a summary, besides failovers."""
+
+# Groups ------------------------------------------------------------------------------------------
 
 HARM: Final = (DOWNTIME, SPLIT_BRAIN, WRITES_LOST)
 """The metrics that measure the impact on users."""
@@ -180,34 +371,51 @@ STORE_METRICS: Final = (SPLIT_BRAIN, SPLIT_BRAIN_RISK, WRITES_LOST)
 HARM_COLUMNS: Final = {metric.word: metric.column for metric in HARM}
 """Column names by command-line name; they are the same in ``runs`` and ``incidents``."""
 
-ESTIMATED: Final = (
-    *HARM,
-    *(FAILOVERS_TRUE, FAILOVERS_FALSE, FAILOVERS_MISSED, FAILOVERS_NEEDLESS, PAGES),
+MODELLED_COUNTERS: Final = (
+    FAILOVERS_TRUE,
+    FAILOVERS_FALSE,
+    FAILOVERS_MISSED,
+    *(counter for counter in COUNTERS if counter.harm),
 )
+"""The counters that follow each other in a harm vector; needless failovers come earlier."""
+
+MODELLED: Final = (
+    DOWNTIME,
+    CLASS_DOWN,
+    SPLIT_UNSERVED,
+    BOTH_WRITTEN,
+    FAILOVERS_NEEDLESS,
+    SPLIT_BRAIN,
+    WRITES_LOST,
+    ESCALATED,
+    *MODELLED_COUNTERS,
+)
+"""The columns of ``runs`` that the annual model estimates, in the order of its summary."""
+
+COLUMN_OF_HARM: Final = {metric.harm: metric.column for metric in MODELLED}
+"""The column of ``runs`` for each harm of the annual model that has one."""
+
+ESTIMATED: Final = (*HARM, *FAILOVER_COUNTERS, PAGES)
 """The metrics that incident mode and splitting can estimate; the first is the default."""
 
 COMPARED: Final = (
     DOWNTIME,
     SPLIT_BRAIN,
-    Metric(
-        column="split_brain_unserved_s",
-        label="  split, unserved, s/year",
-        number="split_brain_unserved_s_per_year",
-    ),
-    Metric("split_brain_written_s", "  both written to, s/year"),
+    SPLIT_UNSERVED,
+    BOTH_WRITTEN._replace(number=""),  # Summaries of whole years do not have its mean.
     WRITES_LOST,
     PAGES,
-    Metric("interventions", "interventions/year", 1.0, "interventions_per_year"),
+    INTERVENTIONS,
 )
 """The metrics by which designs are ranked."""
 
 ADJUSTED: Final = (
     *COMPARED,
     FAILOVERS_TRUE,
-    FAILOVERS_FALSE._replace(label="  false"),
+    FAILOVERS_FALSE.with_label("  false"),
     NAME_EMPTY,
     NAME_WRONG,
-    Metric("recovery_debt_s", "up without a replica, s/year", number="recovery_debt_s_per_year"),
+    RECOVERY_DEBT._replace(unit=""),  # A plain number, like the two above.
 )
 """The metrics that ``sengu adjust`` reports."""
 

@@ -14,7 +14,14 @@ from typing import Any, Final
 import numpy as np
 from numpy.typing import NDArray
 
-from sengu.experiments.results.metrics import LONG_FAULT_S
+from sengu.experiments.results.metrics import (
+    COUNTERS,
+    DOWNTIME,
+    FAILOVER_COUNTERS,
+    LONG_FAULT_S,
+    STATE_DURATIONS,
+    WRITES_LOST,
+)
 from sengu.experiments.results.outages import FAILING_CLASSES, Outages
 from sengu.experiments.results.schema import CLASS_COLUMNS
 from sengu.experiments.results.statistics.clustering import widen_for_clustering
@@ -29,33 +36,13 @@ Floats = NDArray[np.float64]
 Ints = NDArray[np.int64]
 Causes = dict[str, dict[str, Floats]]
 
-WORK_COUNTS: Final = (
-    "pages",
-    "interventions",
-    "hosts_rewrites",
-    "dnsmasq_restarts",
-    "false_removals",
-)
-STATE_DURATIONS: Final = (
-    "split_brain_unserved_s",
-    "name_empty_s",
-    "name_wrong_s",
-    "name_double_s",
-    "recovery_debt_s",
-)
 _MEASURED: Final = (
     "horizon_s",
     "service_year",
     "availability",
     *CLASS_COLUMNS.values(),
-    "unserved_s",
-    "failovers_true",
-    "failovers_false",
-    "failovers_missed",
-    "failovers_needless",
-    "writes_lost",
-    *WORK_COUNTS,
-    *STATE_DURATIONS,
+    DOWNTIME.column,
+    *(metric.column for metric in (*FAILOVER_COUNTERS, WRITES_LOST, *COUNTERS, *STATE_DURATIONS)),
 )
 
 NEEDED: Final = {

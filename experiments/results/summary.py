@@ -20,11 +20,13 @@ from sengu.experiments.results.estimates import (
 )
 from sengu.experiments.results.formatting import format_seconds
 from sengu.experiments.results.metrics import (
+    CLASS_DOWN,
     DOWNTIME,
     HARM,
     LONG_SPLIT_BRAIN_S,
     SPLIT_BRAIN,
     SPLIT_BRAIN_RISK,
+    SPLIT_UNSERVED,
     WRITES_LOST,
 )
 from sengu.experiments.results.named_values import NamedValues
@@ -40,7 +42,7 @@ from sengu.sim.clock import YEAR_S
 Point = tuple[str, str]
 """The names of a design and a profile."""
 
-_STORE_MEANS: Final = (SPLIT_BRAIN.number, "split_brain_unserved_s_per_year", WRITES_LOST.number)
+_STORE_MEANS: Final = (SPLIT_BRAIN.number, SPLIT_UNSERVED.number, WRITES_LOST.number)
 """The means that a rare cause may dominate. It changes a probability by at most its own rate."""
 
 
@@ -63,7 +65,7 @@ class DesignSummary:
             which excludes split brain. The other keys are `p_long_split_brain`, `availability`
             (share of the requests), `nines`, `failovers_true_per_year` (`_false_`, `_missed_`,
             `_needless_`), `split_brain_s_per_year`, `p_split_brain` (any split brain in a period),
-            `writes_lost_per_year`, and `..._per_year` of every column of `WORK_COUNTS` and
+            `writes_lost_per_year`, and `..._per_year` of every column of `COUNTERS` and
             `STATE_DURATIONS`. Empty if no run finished.
         downtime_minutes_by_cause: mean minutes a year in the class "down" by cause, largest first.
         seconds_by_class: mean seconds a year, by class, from good to split-brain.
@@ -133,7 +135,7 @@ class DesignSummary:
         """Return each cause's contribution to a metric; empty if that is not known."""
         if name == DOWNTIME.number:
             return self.unserved_minutes_by_cause
-        if name == "downtime_minutes_per_year":
+        if name == CLASS_DOWN.number:
             return self.downtime_minutes_by_cause
         return self.harm_by_cause.get(name, {})
 
@@ -211,7 +213,7 @@ def summarise_sample(
         period=sample.period,
         outages=sample.outages.count,
         numbers=numbers,
-        downtime_minutes_by_cause=estimate_minutes_by_cause(sample, "downtime_s"),
+        downtime_minutes_by_cause=estimate_minutes_by_cause(sample, CLASS_DOWN.column),
         seconds_by_class=seconds_by_class(sample),
         harm_by_cause=harm_by_cause(sample),
         stores=estimate_harm_by_store(sample),

@@ -14,6 +14,22 @@ from sengu.experiments.results.formatting import (
     format_seconds,
     short_number,
 )
+from sengu.experiments.results.metrics import (
+    BOTH_WRITTEN,
+    CLASS_DOWN,
+    COUNTERS,
+    DOWNTIME,
+    FAILOVER_COUNTERS,
+    INTERVENTIONS,
+    PAGES,
+    SPLIT_BRAIN,
+    SPLIT_BRAIN_RISK,
+    SPLIT_UNSERVED,
+    STATE_DURATIONS,
+    WORST_YEAR,
+    WRITES_LOST,
+    Metric,
+)
 from sengu.experiments.results.statistics.interval import (
     MIN_RELIABLE_EVENTS,
     UNDERSAMPLED_CAUSES,
@@ -36,6 +52,13 @@ class MetricText(NamedTuple):
     hide_if_zero: bool = False
 
 
+def _texts_of(*metrics: Metric) -> dict[str, MetricText]:
+    return {
+        metric.number: MetricText(metric.title, metric.meaning, metric.hide_if_zero)
+        for metric in metrics
+    }
+
+
 METRICS: Final = {
     "uptime": MetricText(
         "availability (of time)", "the share of time during which users are served"
@@ -43,87 +66,35 @@ METRICS: Final = {
     "uptime_nines": MetricText(
         "nines", "3 nines are 99.9 %, or 526 minutes a year; 4 nines are 53 minutes"
     ),
-    "unserved_minutes_per_year": MetricText(
-        "downtime, min/year",
-        "time during which too few requests succeed, including during a split brain",
-    ),
-    "unserved_minutes_per_year_with_unknown_rates": MetricText(
+    **_texts_of(DOWNTIME),
+    f"{DOWNTIME.number}_with_unknown_rates": MetricText(
         "downtime, uncertain rates, min/year", hide_if_zero=True
     ),
     "unserved_minutes_p50": MetricText(
         "downtime, median {period}, min", "half of all {period}s have more downtime"
     ),
-    "unserved_minutes_p95": MetricText(
-        "downtime, p95 {period}, min", "1 {period} in 20 has more downtime"
-    ),
+    **_texts_of(WORST_YEAR),
     "unserved_minutes_p99": MetricText(
         "downtime, p99 {period}, min", "1 {period} in 100 has more downtime"
     ),
-    "downtime_minutes_per_year": MetricText("downtime outside split brain, min/year"),
+    **_texts_of(CLASS_DOWN),
     "availability": MetricText(
         "availability (of requests)", "the share of the requests that succeed"
     ),
     "nines": MetricText("nines (of requests)"),
-    "failovers_true_per_year": MetricText(
-        "failovers/year, true", "the old master accepted no writes"
-    ),
-    "failovers_false_per_year": MetricText(
-        "failovers/year, false", "the old master still accepted writes"
-    ),
-    "failovers_missed_per_year": MetricText(
-        "failovers/year, missed", "the master had failed, and no replica was promoted in time"
-    ),
-    "failovers_needless_per_year": MetricText(
-        "failovers/year, needless", "the master would have recovered on its own within 2 min"
-    ),
-    "split_brain_s_per_year": MetricText(
-        "split brain, s/year", "two servers of one store accept writes"
-    ),
-    "split_brain_s_per_year_with_unknown_rates": MetricText(
+    **_texts_of(*FAILOVER_COUNTERS, SPLIT_BRAIN),
+    f"{SPLIT_BRAIN.number}_with_unknown_rates": MetricText(
         "split brain, uncertain rates, s/year", hide_if_zero=True
     ),
-    "split_brain_unserved_s_per_year": MetricText(
-        "split brain while down, s/year",
-        "a split brain in which too few requests succeed",
-        hide_if_zero=True,
-    ),
-    "split_brain_written_s_per_year": MetricText(
-        "split brain, both written to, s/year", hide_if_zero=True
-    ),
-    "p_long_split_brain": MetricText(
-        "P(long split brain in a {period})", "the share of {period}s with such an incident"
-    ),
+    **_texts_of(SPLIT_UNSERVED, BOTH_WRITTEN, SPLIT_BRAIN_RISK),
     "p_split_brain": MetricText("P(any split brain in a {period})"),
-    "writes_lost_per_year": MetricText(
-        "acked writes lost/year", "writes that were acknowledged to the client and then lost"
-    ),
-    "writes_lost_per_year_with_unknown_rates": MetricText(
+    **_texts_of(WRITES_LOST),
+    f"{WRITES_LOST.number}_with_unknown_rates": MetricText(
         "acked writes lost/year, uncertain rates", hide_if_zero=True
     ),
-    "pages_per_year": MetricText("pages/year", "alerts sent to the on-call operator"),
-    "interventions_per_year": MetricText("manual interventions/year"),
-    "name_empty_s_per_year": MetricText(
-        "DNS has no master, s/year", "the published name has no address", hide_if_zero=True
-    ),
-    "name_wrong_s_per_year": MetricText(
-        "DNS has a wrong master, s/year",
-        "the published name has the address of another host",
-        hide_if_zero=True,
-    ),
-    "name_double_s_per_year": MetricText(
-        "DNS has two masters, s/year", "the published name has two addresses", hide_if_zero=True
-    ),
-    "recovery_debt_s_per_year": MetricText(
-        "no replica after outage, s/year",
-        "the service works, but the next failure would take it down",
-    ),
-    "hosts_rewrites_per_year": MetricText("hosts files written/year", hide_if_zero=True),
-    "dnsmasq_restarts_per_year": MetricText("dnsmasq restarts/year", hide_if_zero=True),
-    "false_removals_per_year": MetricText(
-        "false removals/year",
-        "a Consul check timed out on an instance that answered again within 2 min",
-        hide_if_zero=True,
-    ),
+    **_texts_of(PAGES, INTERVENTIONS),
+    # A metric that is listed above keeps its place.
+    **_texts_of(*STATE_DURATIONS, *COUNTERS),
 }
 """The metrics of a summary, in table order."""
 

@@ -36,7 +36,7 @@ class Adjusted(Rows):
 
         In the former, downtime excludes the time in split brain.
         """
-        released_metrics = (CLASS_DOWN._replace(label=DOWNTIME.label), *ADJUSTED[1:])
+        released_metrics = (CLASS_DOWN.with_label(DOWNTIME.label), *ADJUSTED[1:])
         headline = (mean for mean in self.means if mean.metric == DOWNTIME)
         return [
             *map(build_adjusted_row, adjusted_means(self._directory, released_metrics)),

@@ -53,6 +53,7 @@ from sengu.experiments.results.metrics import (
     DOWNTIME,
     FAILOVERS_FALSE,
     HARM_COLUMNS,
+    REPORTED_COUNTERS,
     SPLIT_BRAIN,
     SPLIT_BRAIN_RISK,
     WRITES_LOST,
@@ -79,7 +80,6 @@ from sengu.experiments.study.analysis.sweep_changes import SweptPoints
 from sengu.experiments.study.analysis.sweep_conclusion import conclude
 from sengu.experiments.study.analysis.sweep_judging import judge_sweep
 from sengu.experiments.study.analysis.sweep_metrics import (
-    FALSE_REMOVALS,
     add_sweep_metrics,
     read_sweep_points,
 )
@@ -195,8 +195,8 @@ class Results(AnnualResults):
         setting; a duration is text such as ``30s``, and in seconds in a column that ends in ``_s``.
         Its other tables have that column too, so join on it. Where measured: failover_outage_s (a
         median), detection_time_s, failovers_true_per_year, failovers_false_per_year,
-        false_removals_per_year, the load (such as busiest_instance_percent), and a sweep's
-        ``metric``, such as ``split_brain_risk:cache``.
+        other counters (such as false_removals_per_year), the load (such as
+        busiest_instance_percent), and a sweep's ``metric``, such as ``split_brain_risk:cache``.
         """
         return self._tabulate(self._metrics)
 
@@ -662,7 +662,8 @@ class Overview(Summary):
 
     def parts(self) -> Iterable[Table | str]:
         points = self._list_rows()
-        seen = [metric for metric in (DETECTION_TIME, FALSE_REMOVALS) if _is_seen(metric, points)]
+        optional = (DETECTION_TIME, *REPORTED_COUNTERS)
+        seen = [metric for metric in optional if _is_seen(metric, points)]
         metrics = [DOWNTIME, *seen, FAILOVERS_FALSE, SPLIT_BRAIN, SPLIT_BRAIN_RISK, WRITES_LOST]
         for profile in dict.fromkeys(summary.profile for summary in points):
             rows = [summary for summary in points if summary.profile == profile]

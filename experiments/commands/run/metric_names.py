@@ -12,6 +12,7 @@ from sengu.experiments.results.metrics import (
     Metric,
     canonical_spelling,
 )
+from sengu.experiments.results.wording import METRICS
 from sengu.experiments.spec.phrases import join_words
 from sengu.experiments.study.analysis.sweep_metrics import SWEPT
 from sengu.models.base.spec.quantities import printable
@@ -45,7 +46,8 @@ def find_swept_metric(text: str, numbers: Collection[str] = ()) -> Metric:
 
 def _find_total(name: str, numbers: Collection[str]) -> Metric:
     if name in numbers:
-        other = Metric(column="", label=name, number=name, word=name, name=name)
+        heading = METRICS[name].label if name in METRICS else ""
+        other = Metric(column="", label=name, number=name, word=name, name=name, heading=heading)
         return next((metric for metric in SWEPT if metric.number == name), other)
     known = {metric.word: metric for metric in SWEPT}
     return known[read_choice("metric", canonical_spelling(name, known), list(known))]

@@ -55,6 +55,13 @@ from sengu.experiments.commands.tune.wording import (
     describe_result,
 )
 from sengu.experiments.fixes.report import indent_steps
+from sengu.experiments.results.metrics import (
+    CLASS_DOWN,
+    DOWNTIME,
+    FAILOVERS_NEEDLESS,
+    SPLIT_BRAIN,
+    WRITES_LOST,
+)
 from sengu.experiments.study.analysis.assumed_rates import describe_mistakes, describe_rates
 from sengu.experiments.study.analysis.sweep import read_variation
 from sengu.experiments.study.size_limit import refuse_large_design
@@ -73,11 +80,8 @@ if TYPE_CHECKING:
     from sengu.models.assembly.design.design import DesignSpec
 
 _INTERVAL_COLUMNS: Final = {
-    "downtime_s_per_year": "class_down_s",
-    "unserved_s_per_year": "down_s",
-    "split_brain_s_per_year": "split_brain_s",
-    "failovers_needless_per_year": "needless_failovers",
-    "writes_lost_per_year": "writes_lost",
+    f"{metric.column}_per_year": metric.harm
+    for metric in (CLASS_DOWN, DOWNTIME, SPLIT_BRAIN, FAILOVERS_NEEDLESS, WRITES_LOST)
 }
 """The yearly metrics that get a confidence interval, by their column."""
 

@@ -25,6 +25,7 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 
 from sengu.experiments.results.formatting import format_seconds, short_number
 from sengu.experiments.results.metrics import (
+    BOTH_WRITTEN,
     CLASS_DOWN,
     DOWNTIME,
     LONG_SPLIT_BRAIN_S,
@@ -47,11 +48,6 @@ if TYPE_CHECKING:
 
 HEADLINE: Final = (DOWNTIME, WORST_YEAR, SPLIT_BRAIN, SPLIT_BRAIN_RISK, WRITES_LOST)
 """The metrics of the default table."""
-
-BOTH_WRITTEN: Final = Metric(
-    "split_brain_written_s", "both written to, s/year", number="split_brain_written_s_per_year"
-)
-"""The part of the split brain in which clients write to both masters."""
 
 MeanOf = Callable[[Metric, str], float]
 """``mean_of(metric, design)``: the design's yearly mean, in the unit of the metric."""

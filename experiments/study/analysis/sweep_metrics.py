@@ -13,6 +13,7 @@ from sengu.experiments.results.metrics import (
     ESTIMATED,
     FAILOVERS_FALSE,
     FAILOVERS_TRUE,
+    REPORTED_COUNTERS,
     SPLIT_BRAIN,
     SPLIT_BRAIN_RISK,
     STORE_METRICS,
@@ -30,13 +31,6 @@ if TYPE_CHECKING:
     from sengu.experiments.study.analysis.sweep_changes import SweptPoints
     from sengu.experiments.study.result import StudyResult
 
-FALSE_REMOVALS: Final = Metric(
-    column="false_removals",
-    label="false removals/year",
-    number="false_removals_per_year",
-    word="false-removals",
-    name="false removals",
-)
 FAILOVER_OUTAGE: Final = Metric(
     column="",
     label="median outage per failover, s",
@@ -76,7 +70,13 @@ FAILOVER_LIMIT: Final = format_seconds(FAILURE_DURATION_S)
 LOAD_METRICS: Final = (BUSIEST_SHARE, PEAK_LOAD, OVERLOAD)
 """The metrics that only whole years measure."""
 
-SIDE_METRICS: Final = (FAILOVER_OUTAGE, BUSIEST_SHARE, OVERLOAD, FAILOVERS_FALSE, FALSE_REMOVALS)
+SIDE_METRICS: Final = (
+    FAILOVER_OUTAGE,
+    BUSIEST_SHARE,
+    OVERLOAD,
+    FAILOVERS_FALSE,
+    *REPORTED_COUNTERS,
+)
 """The metrics that a sweep mentions beside the four harms, if they matter."""
 
 _SHORT_NAMES: Final = {
@@ -86,7 +86,7 @@ _SHORT_NAMES: Final = {
 
 MEASURED_METRICS: Final = (
     *(DOWNTIME, SPLIT_BRAIN, WRITES_LOST, FAILOVER_OUTAGE, FAILOVERS_FALSE, DETECTION_TIME),
-    *(SPLIT_BRAIN_RISK, FAILOVERS_TRUE, FALSE_REMOVALS, *LOAD_METRICS),
+    *(SPLIT_BRAIN_RISK, FAILOVERS_TRUE, *REPORTED_COUNTERS, *LOAD_METRICS),
 )
 """The metrics of ``--all`` and JSON, in the order of their columns."""
 

@@ -17,6 +17,7 @@ from sengu.experiments.results.metrics import (
     DOWNTIME,
     ESTIMATED,
     LONG_SPLIT_BRAIN_S,
+    REPORTED_COUNTERS,
     SPLIT_BRAIN_RISK,
     Metric,
 )
@@ -62,8 +63,9 @@ class WholeYears(AnnualEstimates):
     @cached_property
     def runs(self) -> pd.DataFrame:
         """The columns of ``runs`` that comparisons need."""
-        columns = dict.fromkeys(metric.column for metric in (*RANKED, *ESTIMATED))
-        return self.stored.load_columns("runs", [*PAIRED_BY, *columns, "false_removals"])
+        metrics = (*RANKED, *ESTIMATED, *REPORTED_COUNTERS)
+        columns = dict.fromkeys(metric.column for metric in metrics)
+        return self.stored.load_columns("runs", [*PAIRED_BY, *columns])
 
     @cached_property
     def _by_point(self) -> dict[Point, DesignSummary]:

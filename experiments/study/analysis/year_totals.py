@@ -13,7 +13,6 @@ import numpy as np
 from sengu.experiments.annual.distribution import HarmDistribution, Measure, downtime_of
 from sengu.experiments.annual.estimate import YearlyFault, YearlyTotal, rank_by_harm
 from sengu.experiments.annual.harm import (
-    COUNTS,
     DOWN,
     LONG,
     SPLIT,
@@ -30,7 +29,11 @@ from sengu.experiments.annual.summary import HARMS
 from sengu.experiments.results.aftermath import IS_LATE, iter_attributed_points
 from sengu.experiments.results.metrics import (
     CLASS_DOWN,
+    ESCALATED,
     ESTIMATED,
+    FAILOVERS_FALSE,
+    FAILOVERS_TRUE,
+    HARM,
     LONG_SPLIT_BRAIN_S,
     SPLIT_BRAIN_RISK,
 )
@@ -51,8 +54,8 @@ if TYPE_CHECKING:
     from sengu.experiments.study.analysis.whole_years import WholeYears
     from sengu.experiments.study.stored_years import StoredYears
 
-_COLUMNS: Final = {"down_s": "unserved_s"} | {
-    name: name for name in ("split_brain_s", "writes_lost", "escalated_s", *COUNTS[:2])
+_COLUMNS: Final = {
+    metric.harm: metric.column for metric in (*HARM, ESCALATED, FAILOVERS_TRUE, FAILOVERS_FALSE)
 }
 """The column of ``incidents`` for each harm that has one."""
 

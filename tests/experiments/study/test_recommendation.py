@@ -9,11 +9,17 @@ from typing import Any
 
 import pytest
 
-from sengu.experiments.results.metrics import DOWNTIME, SPLIT_BRAIN, WORST_YEAR, WRITES_LOST, Metric
+from sengu.experiments.results.metrics import (
+    BOTH_WRITTEN,
+    DOWNTIME,
+    SPLIT_BRAIN,
+    WORST_YEAR,
+    WRITES_LOST,
+    Metric,
+)
 from sengu.experiments.results.statistics.interval import Interval
 from sengu.experiments.results.summary import Point
 from sengu.experiments.study.analysis.recommendation import (
-    BOTH_WRITTEN,
     Recommendation,
     recommend,
 )
