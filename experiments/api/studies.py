@@ -167,10 +167,10 @@ def load_estimates(
 ) -> StudyResult:
     """Call `estimate_study` with workers, and show its progress."""
     from sengu.experiments.api.interim_means import InterimMeans
-    from sengu.experiments.study.annual_tables import Workers, estimate_study, group_points
+    from sengu.experiments.study.annual_tables import TableMaps, estimate_study, group_points
 
     @contextmanager
-    def start_workers(missing: int) -> Iterator[Workers]:
+    def start_workers(missing: int) -> Iterator[TableMaps]:
         assert years.study is not None  # Otherwise no worker is needed.
         points = years.study.points
         is_side_by_side = missing >= max(2, min(_MIN_SIDE_BY_SIDE, execution.workers))
@@ -182,9 +182,9 @@ def load_estimates(
                 execution.workers, execution.dask, long=is_side_by_side, on_progress=progress
             ) as map_over:
                 if is_side_by_side:
-                    yield Workers(progress, map_tables=map_over, on_estimate=means.add)
+                    yield TableMaps(progress, map_tables=map_over, on_estimate=means.add)
                 else:
-                    yield Workers(progress, map_incidents=map_over, on_estimate=means.add)
+                    yield TableMaps(progress, map_incidents=map_over, on_estimate=means.add)
 
     return estimate_study(years, context, start_workers)
 

@@ -14,7 +14,7 @@ import typer
 
 from sengu.experiments.api.argument_types import YEARS
 from sengu.experiments.cli.cache_option import add_cache_option
-from sengu.experiments.cli.options import Workers, is_given
+from sengu.experiments.cli.options import WorkersOption, is_given
 from sengu.experiments.cli.output import show
 from sengu.experiments.cli.reporting import print_note, stream_output
 from sengu.experiments.results.atomic_write import atomic_write
@@ -61,7 +61,7 @@ def register(app: typer.Typer) -> None:
 def demo(
     context: typer.Context,
     years: _Years = YEARS,
-    workers: Workers = 0,
+    workers: WorkersOption = 0,
     out: Annotated[
         Path,
         typer.Option("--out", metavar="DIR", help="The directory for the results and two figures."),

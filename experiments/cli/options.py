@@ -41,7 +41,7 @@ Seed = Annotated[
 ]
 Overrides = Annotated[list[str] | None, typer.Option("--set", metavar="PATH=VALUE", help=_SET)]
 AsJson = Annotated[bool, typer.Option("--json", help="Print JSON.")]
-Workers = Annotated[
+WorkersOption = Annotated[
     int,
     typer.Option(
         "--workers",

@@ -12,7 +12,7 @@ from sengu.experiments.cli.options import (
     MORE_OPTIONS_PANEL,
     Overrides,
     Seed,
-    Workers,
+    WorkersOption,
 )
 
 _STOPPING: Final = "Stopping rules"
@@ -29,7 +29,7 @@ def _build_option(usage: str, kind: Any, help_text: str, **options: Any) -> Any:
 
 SHARED: Final = {
     "seed": Seed,
-    "workers": Workers,
+    "workers": WorkersOption,
     "settings": Overrides,
     "sites": Sites,
     "places": Places,

@@ -8,7 +8,7 @@ from typing import Annotated, Final
 import typer
 
 from sengu.experiments.cli.errors import UsageError
-from sengu.experiments.cli.options import Workers
+from sengu.experiments.cli.options import WorkersOption
 from sengu.experiments.cli.reporting import report_early_end
 
 NAMES: Final = {
@@ -102,7 +102,7 @@ def validate(
     trials: _Trials = None,
     data: _Data = None,
     seed: _Seed = None,
-    workers: Workers = 0,
+    workers: WorkersOption = 0,
 ) -> None:
     """Run a validation, and print its report."""
     from rich.console import Console

@@ -34,7 +34,7 @@ if TYPE_CHECKING:
     from sengu.experiments.results.amounts import AmountFormat
     from sengu.experiments.results.metrics import Metric
     from sengu.experiments.results.statistics.interval import Interval
-    from sengu.experiments.study.analysis.sweep_record import Line, SweepPoint, SweepRecord
+    from sengu.experiments.study.analysis.sweep_record import SweepLine, SweepPoint, SweepRecord
 
 MARKERS: Final = "osD^vPX*"
 """The marker of each line. More lines than this would be indistinguishable."""
@@ -130,7 +130,7 @@ def plot_curve(
 
 
 def _require_drawable(
-    record: SweepRecord, lines: Sequence[Line], metrics: Sequence[Metric]
+    record: SweepRecord, lines: Sequence[SweepLine], metrics: Sequence[Metric]
 ) -> None:
     if len(lines) > len(MARKERS):
         raise NotDrawable(
@@ -193,7 +193,7 @@ def _set_y_axis(ax: Axes, record: SweepRecord, metric: Metric, headroom: float) 
 def _draw_lines(
     ax: Axes,
     record: SweepRecord,
-    lines: Sequence[Line],
+    lines: Sequence[SweepLine],
     metric: Metric,
     positions: Mapping[str, float],
     is_joined: bool,
@@ -248,7 +248,7 @@ def _draw_interval(ax: Axes, x: float, value: Interval, style: Mapping[str, Any]
     mark_clipped(ax, x, value.high, style["color"], transform=style["transform"], alpha=0.5)
 
 
-def _choose_colours(record: SweepRecord, lines: Sequence[Line], metric: Metric) -> list[str]:
+def _choose_colours(record: SweepRecord, lines: Sequence[SweepLine], metric: Metric) -> list[str]:
     """Give the line through the reference the colour of its harm, and the others neutral ones."""
     if len(lines) > _MAX_LABELLED_LINES:
         return [series_style(number)[0] for number in range(len(lines))]
@@ -267,7 +267,7 @@ def _is_rough(value: Interval) -> bool:
 # Labels -------------------------------------------------------------------------------------------
 
 
-def _label_lines(record: SweepRecord, lines: Sequence[Line], text: CurveText) -> Sequence[str]:
+def _label_lines(record: SweepRecord, lines: Sequence[SweepLine], text: CurveText) -> Sequence[str]:
     """Return the label of each line; none if the figure needs none."""
     generated = []
     for line in lines:

@@ -30,7 +30,12 @@ from sengu.experiments.study.analysis.sweep_record import FOUR_HARMS, bound_shar
 if TYPE_CHECKING:
     from sengu.experiments.results.statistics.interval import Interval
     from sengu.experiments.study.analysis.sweep_changes import SweptPoints
-    from sengu.experiments.study.analysis.sweep_record import Line, Pair, Shift, SweepRecord
+    from sengu.experiments.study.analysis.sweep_record import (
+        PointPair,
+        Shift,
+        SweepLine,
+        SweepRecord,
+    )
 
 _MAX_FACTOR: Final = 100
 """Heuristic: a larger ratio says more about the sample than about the design."""
@@ -56,9 +61,9 @@ class _Claim(NamedTuple):
     ``pairs`` are that step on each line; ``pair`` is the first, with only the common shifts.
     """
 
-    line: Line
-    pair: Pair
-    pairs: Sequence[Pair]
+    line: SweepLine
+    pair: PointPair
+    pairs: Sequence[PointPair]
 
 
 def compose_title(
@@ -97,7 +102,7 @@ def _choose_fitting(wordings: Iterator[str]) -> str:
 # The claim ----------------------------------------------------------------------------------------
 
 
-def _find_claim(record: SweepRecord, line: Line, metrics: Sequence[Metric]) -> _Claim | None:
+def _find_claim(record: SweepRecord, line: SweepLine, metrics: Sequence[Metric]) -> _Claim | None:
     """Return the step to the best value if it changes a drawn harm, or else the largest step."""
     claims = [_generalise(record, line, pair, metrics) for pair in line.pairs]
     visible = [claim for claim in claims if claim.pair.clear]
@@ -108,7 +113,9 @@ def _find_claim(record: SweepRecord, line: Line, metrics: Sequence[Metric]) -> _
     return max(visible, key=lambda claim: claim.pair.size, default=None)
 
 
-def _generalise(record: SweepRecord, line: Line, pair: Pair, metrics: Sequence[Metric]) -> _Claim:
+def _generalise(
+    record: SweepRecord, line: SweepLine, pair: PointPair, metrics: Sequence[Metric]
+) -> _Claim:
     """Keep the shifts of a pair that are drawn, and are the same on all lines."""
     pairs = [parallel for _, parallel in record.list_parallel(line, pair)]
 
@@ -177,7 +184,7 @@ def _rank(shifts: Sequence[Shift]) -> list[Shift]:
     return sorted(shifts, key=lambda shift: shift.metric.total not in (DOWNTIME, SPLIT_BRAIN_RISK))
 
 
-def _describe_ratio(pair: Pair, metric: Metric) -> str:
+def _describe_ratio(pair: PointPair, metric: Metric) -> str:
     """Describe a change: ``6-fold``, ``by 40 %``, ``to 3 %``; empty if that would mislead."""
     before = pair.start.estimates[metric]
     after = pair.end.estimates[metric]
@@ -230,7 +237,7 @@ def _describe_dependence(
     """Describe a drawn effect that differs between the lines, on two lines that disagree."""
     parallel = record.list_parallel(claim.line, claim.pair)
     for metric in metrics:
-        by_direction: dict[str, tuple[Line, Pair]] = {}
+        by_direction: dict[str, tuple[SweepLine, PointPair]] = {}
         for line, pair in parallel:
             by_direction.setdefault(pair.direction_of(metric), (line, pair))
         is_measured = all(metric in pair.end.estimates for _, pair in parallel)
@@ -246,7 +253,7 @@ def _describe_dependence(
 
 
 def _describe_on_line(
-    record: SweepRecord, line: Line, pair: Pair, metric: Metric, words: Mapping[str, str]
+    record: SweepRecord, line: SweepLine, pair: PointPair, metric: Metric, words: Mapping[str, str]
 ) -> str:
     effect = "no clear change"
     if pair.direction_of(metric) != "unclear":

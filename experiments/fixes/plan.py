@@ -18,7 +18,7 @@ from sengu.experiments.fixes.ranking import NEARLY
 from sengu.experiments.fixes.remedies import add_fixes, evaluate
 from sengu.experiments.fixes.residual import Residual, find_residual
 from sengu.experiments.fixes.screening import reduces, replay_worst
-from sengu.experiments.fixes.search import MAX_STEPS, Steps, StepSearch, search_finding
+from sengu.experiments.fixes.search import MAX_STEPS, PlanSteps, StepSearch, search_finding
 from sengu.experiments.fixes.steps import PlanStep, check_step
 from sengu.experiments.fixes.tiebreakers import find_witness_move
 from sengu.experiments.fmea.annual_effect import AnnualEffect, weigh_year
@@ -45,7 +45,7 @@ class Plan:
         errors: the errors of `sengu check` if there is no step; otherwise ``residual`` has them.
     """
 
-    steps: Steps = ()
+    steps: PlanSteps = ()
     effect: AnnualEffect | None = None
     findings: Sequence[Finding] = ()
     credits: Mapping[int, Credit] = field(default_factory=dict)
@@ -174,7 +174,7 @@ def _rank_steps(
 ) -> Plan:
     """Return the steps of the first choice, or of the other branch if that is much better."""
 
-    def on_step(steps: Steps) -> None:
+    def on_step(steps: PlanSteps) -> None:
         set_share(len(steps) / (MAX_STEPS + 1))
         on_plan(Plan(steps))
 
@@ -232,7 +232,7 @@ def _is_worth_making(steps: Sequence[PlanStep], effect: AnnualEffect) -> bool:
 
 
 def _confirm(
-    evaluator: FixEvaluator, steps: Steps, search: StepSearch | None = None, least: int = 1
+    evaluator: FixEvaluator, steps: PlanSteps, search: StepSearch | None = None, least: int = 1
 ) -> Plan:
     """Estimate a year with some steps, and drop the last until they are worth making together."""
     for attempt in _list_attempts(steps, search, least):
@@ -242,7 +242,7 @@ def _confirm(
     return Plan()
 
 
-def _list_attempts(steps: Steps, search: StepSearch | None, least: int) -> Iterator[Steps]:
+def _list_attempts(steps: PlanSteps, search: StepSearch | None, least: int) -> Iterator[PlanSteps]:
     """Yield ever fewer of some steps: first with the fixes of the errors that they leave."""
     for count in range(len(steps), least - 1, -1):
         first_steps = steps[:count]
@@ -294,9 +294,9 @@ def _fix_others(evaluator: FixEvaluator, plan: Plan) -> Plan:
     return replace(plan, findings=findings)
 
 
-def _join_fixes(evaluator: FixEvaluator, findings: Sequence[Finding]) -> Steps:
+def _join_fixes(evaluator: FixEvaluator, findings: Sequence[Finding]) -> PlanSteps:
     """Return the fixes of findings with an annual cost as steps, as far as they are compatible."""
-    steps: Steps = ()
+    steps: PlanSteps = ()
     for finding in findings:
         if finding.annual and finding.remedy:
             steps = _add_fix(evaluator, steps, finding, finding.remedy.change)
@@ -304,8 +304,8 @@ def _join_fixes(evaluator: FixEvaluator, findings: Sequence[Finding]) -> Steps:
 
 
 def _add_fix(
-    evaluator: FixEvaluator, steps: Steps, finding: Finding, change: ProposedChange
-) -> Steps:
+    evaluator: FixEvaluator, steps: PlanSteps, finding: Finding, change: ProposedChange
+) -> PlanSteps:
     """Add a finding's fix to some steps. Before it buys a host at a third site, a witness moves."""
     settings = steps[-1].settings if steps else ()
     changed = ChangedEvaluator(evaluator, settings)

@@ -30,10 +30,10 @@ MAX_STEPS: Final = 4
 _MAX_CHECKS: Final = 3
 """Heuristic: the winners of one race, or the fixes of one error, that may fail their checks."""
 
-Steps = tuple[PlanStep, ...]
+PlanSteps = tuple[PlanStep, ...]
 
 
-class Fork(NamedTuple):
+class SiteFork(NamedTuple):
     """The race that a new site has won. Only an annual estimate can judge that change.
 
     Attributes:
@@ -42,7 +42,7 @@ class Fork(NamedTuple):
         check_other: returns the step that was not taken, with the site or without it.
     """
 
-    steps: Steps
+    steps: PlanSteps
     left_s: float
     check_other: Callable[[], PlanStep | None]
 
@@ -55,7 +55,7 @@ class StepSearch:
         evaluator: FixEvaluator,
         sample: IncidentSample,
         findings: Sequence[Finding],
-        on_step: Callable[[Steps], object] = lambda steps: None,
+        on_step: Callable[[PlanSteps], object] = lambda steps: None,
     ) -> None:
         self._evaluator = evaluator
         self._sample = sample
@@ -64,21 +64,21 @@ class StepSearch:
         self._ineffective: Ineffective = set()
         self._unsearched = _select_searchable(findings)
         self._compounds: list[ProposedChange] = []
-        self.fork: Fork | None = None
+        self.fork: SiteFork | None = None
 
-    def extend(self, steps: Steps = ()) -> Steps:
+    def extend(self, steps: PlanSteps = ()) -> PlanSteps:
         """Add steps while they are worth making."""
         while len(steps) < MAX_STEPS and (step := self._find_step(steps)):
             steps = (*steps, step)
             self._on_step(steps)
         return steps
 
-    def follow(self, fork: Fork) -> Steps:
+    def follow(self, fork: SiteFork) -> PlanSteps:
         """Return the steps on the other branch of the fork."""
         step = fork.check_other()
         return self.extend((*fork.steps, step)) if step else ()
 
-    def find_repair(self, steps: Steps) -> PlanStep | None:
+    def find_repair(self, steps: PlanSteps) -> PlanStep | None:
         """Return one more step on the existing sites, even beyond `MAX_STEPS`."""
         evaluator = self._apply(steps)
         race = Race(self._sample, evaluator, self._ineffective)
@@ -88,7 +88,7 @@ class StepSearch:
         race.enter(change for change in local if not adds_error(evaluator, change))
         return self._check_winners(race, evaluator)
 
-    def fix_errors(self, steps: Steps) -> Steps:
+    def fix_errors(self, steps: PlanSteps) -> PlanSteps:
         """Add a step for each error of `sengu check` that a free and harmless change removes.
 
         Such a step needs no gain, and may exceed `MAX_STEPS`.
@@ -98,14 +98,14 @@ class StepSearch:
             steps = (*steps, step)
         return steps
 
-    def measure_error_gain_s(self, steps: Steps) -> float:
+    def measure_error_gain_s(self, steps: PlanSteps) -> float:
         """Return the weighted harm a year that the steps against errors remove, in the sample."""
         ranked = tuple(step for step in steps if not step.fixed_rules)
         before_s = self._sample.measure(self._apply(ranked).settings).sum()
         after_s = self._sample.measure(self._apply(steps).settings).sum()
         return float(before_s - after_s)
 
-    def _find_error_step(self, steps: Steps, failures: Counter[CheckError]) -> PlanStep | None:
+    def _find_error_step(self, steps: PlanSteps, failures: Counter[CheckError]) -> PlanStep | None:
         evaluator = self._apply(steps)
         for fix in list_error_fixes(evaluator):
             is_given_up = all(failures[error] >= _MAX_CHECKS for error in fix.errors)
@@ -130,10 +130,10 @@ class StepSearch:
         rules = dict.fromkeys(error.rule for error in fix.errors)
         return step._replace(fixed_rules=tuple(rules))
 
-    def _apply(self, steps: Steps) -> ChangedEvaluator:
+    def _apply(self, steps: PlanSteps) -> ChangedEvaluator:
         return ChangedEvaluator(self._evaluator, steps[-1].settings if steps else ())
 
-    def _find_step(self, steps: Steps) -> PlanStep | None:
+    def _find_step(self, steps: PlanSteps) -> PlanStep | None:
         evaluator = self._apply(steps)
         race = Race(self._sample, evaluator, self._ineffective)
         if not race.can_gain:
@@ -150,9 +150,9 @@ class StepSearch:
         winner = race.find_winner(with_sites=False)
         is_safer = winner and winner.is_fragile and not best.is_fragile
         if is_safer and self._is_acceptable(step := with_site(), best.gain_s):
-            self.fork = Fork(steps, race.left_s, without_site)
+            self.fork = SiteFork(steps, race.left_s, without_site)
             return step
-        self.fork = Fork(steps, race.left_s, with_site)
+        self.fork = SiteFork(steps, race.left_s, with_site)
         return without_site()
 
     def _check_site(self, race: Race, evaluator: ChangedEvaluator, best: Finalist) -> PlanStep:

@@ -26,7 +26,7 @@ _CLEAR_SHARE: Final = 0.2
 """Heuristic: a trial can be the example of a step that changes one of its harms by this share."""
 
 
-class Example(NamedTuple):
+class StepExample(NamedTuple):
     """One trial before and after a step; ``before`` has the harm that falls most."""
 
     before: Finding
@@ -58,7 +58,7 @@ class PlanStep(NamedTuple):
 
     remedy: Remedy
     settings: Settings
-    example: Example | None
+    example: StepExample | None
     completed_by: int = 0
     annual_cost: str = ""
     fixed_rules: tuple[str, ...] = ()
@@ -119,7 +119,7 @@ class _Trial(NamedTuple):
 
 def _find_example(
     evaluator: FixEvaluator, change: ProposedChange, findings: Sequence[Finding]
-) -> Example | None:
+) -> StepExample | None:
     """Return the trial that gains most in a year: a finding's if possible, or a single fault's."""
     sources = _replay_findings(evaluator, change, findings), _replay_table(evaluator, change)
     for trials in sources:
@@ -131,7 +131,7 @@ def _find_example(
             finding = describe_harm(
                 best.before, harm, evaluator.design.spec, best.placement, with_duration=is_timed
             )
-            return Example(finding, best.after)
+            return StepExample(finding, best.after)
     return None
 
 

@@ -16,7 +16,7 @@ from sengu.experiments.simulation.maps import MapInOrder
 from sengu.experiments.simulation.recording.driven_world import SERVICE_LIFE_YEARS
 from sengu.experiments.spec.profile import ProfileSpec
 from sengu.experiments.study.analysis.year_totals import read_total
-from sengu.experiments.study.annual_tables import Workers, estimate_study
+from sengu.experiments.study.annual_tables import TableMaps, estimate_study
 from sengu.experiments.study.context import StudyContext
 from sengu.experiments.study.frequent_faults import refuse_frequent_faults
 from sengu.experiments.study.pace import TaskProgress
@@ -48,7 +48,7 @@ def estimate_year(
     years = count_fallback_years(sources, rough=rough)
     study = Study((point,), years, seed, life_runs=SERVICE_LIFE_YEARS, estimator="annual")
     planned = PlannedYears(study, partial(_simulate_years, on_progress=on_progress))
-    workers = Workers(TaskProgress(1, on_progress), map_incidents=map_over)
+    workers = TableMaps(TaskProgress(1, on_progress), map_incidents=map_over)
     levels = tuple(map(relative_to.mean_of, MEASURED[: LONG + 1])) if relative_to else ()
     result = estimate_study(
         planned,

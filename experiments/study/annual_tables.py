@@ -60,7 +60,7 @@ _SOURCE_FIELDS: Final = (
 """The fields of a source that are stored; its uptimes or its schedule are in the profile."""
 
 
-class Workers(NamedTuple):
+class TableMaps(NamedTuple):
     """The maps that simulate several tables at once, or spread the incidents of each table.
 
     ``on_estimate`` is called with each point's estimate as soon as that is final.
@@ -72,7 +72,7 @@ class Workers(NamedTuple):
     on_estimate: Callable[[StudyPoint, YearlyTotal], object] = lambda point, year: None
 
 
-StartWorkers = Callable[[int], AbstractContextManager[Workers]]
+StartWorkers = Callable[[int], AbstractContextManager[TableMaps]]
 """Called with the number of tables that are neither saved nor cached."""
 
 
@@ -119,7 +119,7 @@ def group_points(points: Sequence[StudyPoint]) -> list[list[int]]:
 def estimate_study(
     years: StoredYears | PlannedYears,
     context: StudyContext,
-    start_workers: StartWorkers = lambda tables: nullcontext(Workers(TaskProgress())),
+    start_workers: StartWorkers = lambda tables: nullcontext(TableMaps(TaskProgress())),
     *,
     rough: bool = False,
     min_levels: tuple[float, ...] = (),
@@ -202,7 +202,7 @@ def _estimate_points(
     directory: Path | None,
     tasks: Mapping[tuple[int, ...], Tabulation | TableTask],
     missing: Mapping[tuple[int, ...], TableTask],
-    workers: Workers,
+    workers: TableMaps,
     *,
     rough: bool,
 ) -> list[YearlyTotal]:

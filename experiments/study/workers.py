@@ -149,7 +149,7 @@ class _CancellableFuture(Future[Any]):
             super().set_exception(exception)
 
 
-class Workers(ProcessPoolExecutor):
+class WorkerPool(ProcessPoolExecutor):
     """A process pool whose running work can be aborted.
 
     With ``patient``, the workers run at a low priority.
@@ -195,7 +195,7 @@ class LocalFirstExecutor(Executor):
     Many studies finish before new processes could start.
     """
 
-    def __init__(self, pool: Workers) -> None:
+    def __init__(self, pool: WorkerPool) -> None:
         self._pool = pool
         self._spent_s = 0.0
 
@@ -237,7 +237,7 @@ def _hide_main_script() -> Iterator[None]:
 
 
 @contextmanager
-def process_pool(workers: int) -> Iterator[Workers]:
+def process_pool(workers: int) -> Iterator[WorkerPool]:
     """Yield a process pool whose work is aborted if the block raises.
 
     The workers are not killed, because one that dies while sending a result would block this
@@ -245,7 +245,7 @@ def process_pool(workers: int) -> Iterator[Workers]:
     forever. Raises StudyError if a worker died.
     """
     stop_shared_workers()  # The memory budget allows for only one set of workers.
-    pool = Workers(workers)
+    pool = WorkerPool(workers)
     try:
         yield pool
     except BaseException as error:

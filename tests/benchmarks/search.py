@@ -14,9 +14,9 @@ from statistics import geometric_mean
 from typing import Final, NamedTuple
 
 from sengu.experiments.api.designs import Design
-from sengu.experiments.commands.faults.search.chain import Chain, Step
+from sengu.experiments.commands.faults.search.chain import Chain, ChainStep
 from sengu.experiments.commands.faults.search.experiment import WORLDS, Experiment
-from sengu.experiments.commands.faults.search.explore import Search
+from sengu.experiments.commands.faults.search.explore import ChainSearch
 from sengu.experiments.commands.faults.search.goals import GOALS
 from sengu.experiments.commands.faults.search.space import VARIANTS, FaultSpace
 from sengu.experiments.fmea.failure_modes import BEGINS_NS
@@ -84,7 +84,9 @@ def run_blind_search(experiment: Experiment, space: FaultSpace) -> Cost:
         steps, at_ns = [], BEGINS_NS
         for _ in range(random.choice((1, 2, 3))):
             fault = random.choice(random.choice([*space.candidates.values()]))
-            steps.append(Step(fault, at_ns, random.between(2, 180) * NS_PER_S * fault.has_duration))
+            steps.append(
+                ChainStep(fault, at_ns, random.between(2, 180) * NS_PER_S * fault.has_duration)
+            )
             at_ns += random.between(1, 90) * NS_PER_S
         hits += experiment.causes_harm(Chain(tuple(steps), random.choice(experiment.seeds)))
         trials += 1
@@ -95,7 +97,7 @@ def run_guided_search(experiment: Experiment, space: FaultSpace) -> Cost:
     """Search with several seeds, each time until the first chain is found and shrunk."""
     trials, hits, began_s = 0, 0, time.process_time()
     for seed in range(0, GUIDED_SEEDS * WORLDS, WORLDS):
-        search = Search(experiment._replace(seed=seed), space, 3)
+        search = ChainSearch(experiment._replace(seed=seed), space, 3)
         while not search.harmful_runs and (chains := search.next_round(GUIDED_BUDGET)):
             search.evaluate(chains)
         trials += search.searched.total()

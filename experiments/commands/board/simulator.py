@@ -20,7 +20,7 @@ from sengu.experiments.simulation.maps import MapInOrder
 from sengu.experiments.study.annual_study import estimate_year
 from sengu.experiments.study.workers import (
     InlineExecutor,
-    Workers,
+    WorkerPool,
     WorkStopped,
     count_processors,
 )
@@ -32,7 +32,7 @@ if TYPE_CHECKING:
 
 T = TypeVar("T")
 R = TypeVar("R")
-Pool = Workers | InlineExecutor
+Pool = WorkerPool | InlineExecutor
 
 _CACHED_BATCHES: Final = 20_000
 """Heuristic: the cache size. A batch takes a few hundred bytes; a design has about 50 batches."""
@@ -49,9 +49,9 @@ def make_fingerprint(design: DesignSpec) -> str:
 
 
 class Simulator:
-    """The worker pools and result cache of one board; ``pool`` is a factory such as `Workers`."""
+    """The worker pools and result cache of a board; ``pool`` is a factory such as `WorkerPool`."""
 
-    def __init__(self, trials: int = TRIALS, pool: Callable[..., Pool] = Workers) -> None:
+    def __init__(self, trials: int = TRIALS, pool: Callable[..., Pool] = WorkerPool) -> None:
         self.seeds, self._new_pool = range(trials), pool
         self._pools = {"faults": pool(count_processors())}
         self._shutdown_threads: list[threading.Thread] = []

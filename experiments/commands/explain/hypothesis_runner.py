@@ -9,7 +9,11 @@ from typing import Final, NamedTuple
 from sengu.experiments.commands.explain.hypotheses import FAULT_START_S, FaultHypothesis
 from sengu.experiments.commands.explain.inferred_design import InferredDesign
 from sengu.experiments.commands.explain.log_events import LogSource, Span, merge_spans
-from sengu.experiments.simulation.logs.entries import Entry, build_log_entries, find_silent_periods
+from sengu.experiments.simulation.logs.entries import (
+    LogEntry,
+    build_log_entries,
+    find_silent_periods,
+)
 from sengu.experiments.simulation.logs.listener import Listener
 from sengu.experiments.simulation.logs.observed_events import programs_of
 from sengu.experiments.simulation.trials.fault_script import parse_fault
@@ -138,7 +142,7 @@ class HypothesisRunner:
         )
 
     def _find_first_log_events(
-        self, entries: Sequence[Entry]
+        self, entries: Sequence[LogEntry]
     ) -> Iterator[tuple[EventKey, tuple[float, LogLine]]]:
         for entry in reversed(entries):
             if entry.at_s >= FAULT_START_S - 0.01:
@@ -146,7 +150,7 @@ class HypothesisRunner:
                 yield key, (entry.at_s - FAULT_START_S, entry.line)
 
     def _find_silent_periods(
-        self, trial: Trial, entries: Sequence[Entry], end_of_trial_s: float
+        self, trial: Trial, entries: Sequence[LogEntry], end_of_trial_s: float
     ) -> Iterator[tuple[LogSource, Span]]:
         programs = programs_of(trial)
         for entity, spans in find_silent_periods(trial, entries, end_of_trial_s).items():

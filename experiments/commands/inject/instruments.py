@@ -27,7 +27,7 @@ _P_EXTRA_POLL: Final = 0.75
 
 
 @dataclass(frozen=True)
-class Setup:
+class MeasurementSetup:
     """The measurement setup of one configuration.
 
     Attributes:
@@ -42,14 +42,14 @@ class Setup:
     writer_stops_s: float = math.inf
 
 
-DEFAULT_SETUP: Final = Setup()
+DEFAULT_SETUP: Final = MeasurementSetup()
 """The default setup, which most measured configurations use."""
 
 
 class Instruments:
     """The instruments of one trial. Times are seconds since its first fault."""
 
-    def __init__(self, kernel: Kernel, setup: Setup) -> None:
+    def __init__(self, kernel: Kernel, setup: MeasurementSetup) -> None:
         self.setup = setup
         stream = kernel.stream("inject", "instruments")
         self._address_phase_s = stream.uniform() * ADDRESS_POLL_S

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from typing import Final
 
-from sengu.experiments.commands.inject.instruments import DEFAULT_SETUP, Setup
+from sengu.experiments.commands.inject.instruments import DEFAULT_SETUP, MeasurementSetup
 from sengu.experiments.commands.inject.redis_milestones import (
     list_redis_columns,
     measure_redis_milestones,
@@ -26,7 +26,7 @@ _LOGGED_EVENTS: Final = {
 }
 
 
-def milestones(trial: Trial, setup: Setup = DEFAULT_SETUP) -> Milestones:
+def milestones(trial: Trial, setup: MeasurementSetup = DEFAULT_SETUP) -> Milestones:
     """Return a trial's row as the instruments of ``setup`` would have measured it.
 
     Columns that begin with ``db_`` describe a store that is not Redis, and the others a Redis

@@ -26,7 +26,7 @@ _CHECKPOINTS: Final = 200
 """How often a running trial is compared with the budget."""
 
 
-class Measure(NamedTuple):
+class TrialMeasure(NamedTuple):
     """A column of a trial's row, and what counts as a different ending.
 
     One value is clearly larger than another if it is more than twice as large plus ``margin``.
@@ -48,11 +48,11 @@ class Measure(NamedTuple):
         return self.read(row) > 2 * self.read(other) + self.margin
 
 
-SPLIT_BRAIN: Final = Measure("split_brain_s")
-LASTING_SPLIT_BRAIN: Final = Measure("split_brain_at_end")
-LASTING_OUTAGE: Final = Measure("unserved_at_end")
-LOST_WRITES: Final = Measure("lost_in_the_end", least=2, margin=100)
-DOWNTIME: Final = Measure("unserved_s", least=1, margin=10)
+SPLIT_BRAIN: Final = TrialMeasure("split_brain_s")
+LASTING_SPLIT_BRAIN: Final = TrialMeasure("split_brain_at_end")
+LASTING_OUTAGE: Final = TrialMeasure("unserved_at_end")
+LOST_WRITES: Final = TrialMeasure("lost_in_the_end", least=2, margin=100)
+DOWNTIME: Final = TrialMeasure("unserved_s", least=1, margin=10)
 """Heuristic: the margins exclude what timer phases alone change, such as a write in flight."""
 
 _MEASURES: Final = (SPLIT_BRAIN, LASTING_OUTAGE, LASTING_SPLIT_BRAIN, LOST_WRITES, DOWNTIME)
@@ -62,7 +62,7 @@ _MEASURES: Final = (SPLIT_BRAIN, LASTING_OUTAGE, LASTING_SPLIT_BRAIN, LOST_WRITE
 class Difference(NamedTuple):
     """The trials that have clearly more, or clearly less, of one harm, with its value by seed."""
 
-    measure: Measure
+    measure: TrialMeasure
     is_worse: bool
     values: Mapping[int, float]
 

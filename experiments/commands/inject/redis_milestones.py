@@ -10,7 +10,7 @@ from __future__ import annotations
 from collections.abc import Iterable
 from typing import Final
 
-from sengu.experiments.commands.inject.instruments import Instruments, Setup
+from sengu.experiments.commands.inject.instruments import Instruments, MeasurementSetup
 from sengu.experiments.simulation.trials.event_log import EventLog, Milestones
 from sengu.experiments.simulation.trials.trial import Trial
 from sengu.models.sentinel.sentinel import Sentinel
@@ -61,7 +61,7 @@ def list_redis_columns(sentinels: Iterable[str]) -> list[str]:
     ]
 
 
-def measure_redis_milestones(trial: Trial, log: EventLog, setup: Setup) -> Milestones:
+def measure_redis_milestones(trial: Trial, log: EventLog, setup: MeasurementSetup) -> Milestones:
     """Return the measured columns as the instruments of ``setup`` would have recorded them."""
     instruments = Instruments(trial.world.kernel, setup)
     row = _build_failover_columns(trial, log) | _build_sentinel_columns(trial, log)
@@ -188,7 +188,7 @@ def _build_master_columns(
     return row
 
 
-def _build_write_columns(trial: Trial, log: EventLog, setup: Setup) -> Milestones:
+def _build_write_columns(trial: Trial, log: EventLog, setup: MeasurementSetup) -> Milestones:
     """Count acknowledged and lost writes before the fault, after the fault and after a restart.
 
     The most recently acknowledged writes are lost first: those after the restart (``ret_lost``),

@@ -22,7 +22,7 @@ from sengu.experiments.simulation.trials.trial import (
 from sengu.experiments.simulation.world.planned_rounds import (
     RolloutPolicy,
     Round,
-    Step,
+    StartedStep,
     Work,
     consul_leader_host,
 )
@@ -75,7 +75,7 @@ class RolloutResult(NamedTuple):
         two_masters: the periods in which two masters of a store accepted writes.
     """
 
-    steps: tuple[Step, ...]
+    steps: tuple[StartedStep, ...]
     starts_s: tuple[float, ...]
     took_s: float
     given_up: bool

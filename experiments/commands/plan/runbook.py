@@ -11,7 +11,7 @@ from typing import NamedTuple
 
 from sengu.experiments.commands.plan.rollout import RolloutResult
 from sengu.experiments.commands.plan.strategies import RolloutStrategy, compute_longest_wait_s
-from sengu.experiments.simulation.world.planned_rounds import Step
+from sengu.experiments.simulation.world.planned_rounds import StartedStep
 from sengu.models.assembly.design.design import DesignSpec
 from sengu.models.assembly.systems import SYSTEMS
 
@@ -61,7 +61,7 @@ def build_runbook(
     )
 
 
-def _measure_write_stop_s(trial: RolloutResult, step: Step) -> float:
+def _measure_write_stop_s(trial: RolloutResult, step: StartedStep) -> float:
     """Return the seconds for which users could not write in the same step of another trial."""
     ends_s = (*trial.starts_s[1:], float("inf"))
     return sum(
@@ -71,7 +71,7 @@ def _measure_write_stop_s(trial: RolloutResult, step: Step) -> float:
     )
 
 
-def _describe_step(step: Step) -> str:
+def _describe_step(step: StartedStep) -> str:
     if step.kind == "switchover":
         old, new = (server.partition("@")[2] for server in (step.old, step.to))
         # A Sentinel chooses the new master itself.

@@ -63,7 +63,7 @@ _EFFECTS: Final = {
 """Verb phrases for the common fault kinds; other kinds are shown by name."""
 
 
-class Assumption(NamedTuple):
+class ProfileAssumption(NamedTuple):
     """An entry of a profile, described in plain language, with its source."""
 
     name: str
@@ -178,23 +178,25 @@ def main_cause(year: YearlyTotal, profile: ProfileSpec) -> str:
 
 def list_profile_entries(
     profile: ProfileSpec, review: Review | None = None
-) -> Iterator[Assumption]:
+) -> Iterator[ProfileAssumption]:
     """Yield the faults, planned work and operators of a profile.
 
     With a ``review``, faults that affect nothing in its designs are omitted.
     """
     for name, fault in profile.faults.items():
         if review is None or any(resolve_targets(fault, d.spec) for d in review.designs.values()):
-            yield Assumption(name, _describe_fault(fault), find_provenance(name, fault))
+            yield ProfileAssumption(name, _describe_fault(fault), find_provenance(name, fault))
     for name, planned in profile.planned.items():
-        yield Assumption(name, f"planned work {planned.summary}", find_provenance(name, planned))
+        yield ProfileAssumption(
+            name, f"planned work {planned.summary}", find_provenance(name, planned)
+        )
     if people := profile.people:
         tasks = [
             f"{task} in {_format_typical(duration)}"
             for task, duration in list_operator_tasks(people).items()
         ]
         text = f"a crew of {people.crew}; they {join_words(tasks)}"
-        yield Assumption("operators", text, find_provenance("people", people))
+        yield ProfileAssumption("operators", text, find_provenance("people", people))
 
 
 def list_operator_tasks(people: PeopleSpec) -> dict[str, Distribution]:

@@ -28,7 +28,7 @@ _HARMS: Final = ("down_s", BAD_YEAR, "long_split_brains", "writes_lost")
 """The harm of each column."""
 
 
-class Cell(NamedTuple):
+class ChangeCell(NamedTuple):
     """A figure, "better" or "worse" if its row's change has that effect, and its bar's length."""
 
     number: HeadlineNumber
@@ -42,7 +42,9 @@ class _Row(NamedTuple):
     effect: AnnualEffect
 
 
-def list_change_rows(review: Review, profile: str) -> Iterator[tuple[Proposal | None, list[Cell]]]:
+def list_change_rows(
+    review: Review, profile: str
+) -> Iterator[tuple[Proposal | None, list[ChangeCell]]]:
     """Yield the row of the unchanged design, that of each step, and that of each separate fix."""
     rows = [*_list_rows(review, profile)]
     longest = {
@@ -71,13 +73,13 @@ def _measure(review: Review, year: YearlyTotal, harm: str) -> float:
     return measure_year(year, harm)
 
 
-def _list_cells(review: Review, row: _Row, longest: dict[str, float]) -> Iterator[Cell]:
+def _list_cells(review: Review, row: _Row, longest: dict[str, float]) -> Iterator[ChangeCell]:
     year = row.effect.after
     marks = dict.fromkeys(row.effect.gains, "better") | dict.fromkeys(row.effect.losses, "worse")
     downtime, risk, lost = list_headline_numbers(review, year)
     numbers = downtime, build_bad_year(year), risk, lost
     for number, harm in zip(numbers, _HARMS, strict=True):
         share = _measure(review, year, harm) / (longest[harm] or 1.0)
-        yield Cell(number, marks.get(harm, ""), share)
+        yield ChangeCell(number, marks.get(harm, ""), share)
     if (prices := review.plan.prices).host or prices.minute:
-        yield Cell(build_cost(year, len(list_paid_hosts(row.design)), prices)[1])
+        yield ChangeCell(build_cost(year, len(list_paid_hosts(row.design)), prices)[1])

@@ -45,7 +45,7 @@ _HARM_COLOURS: Final = {
 _LOG_FROM_RATIO: Final = 8
 """Heuristic: on a linear axis with a wider span, the best designs would be hard to tell apart."""
 
-Point = tuple[float, float]
+ChartPoint = tuple[float, float]
 
 
 class Axis(NamedTuple):
@@ -60,8 +60,8 @@ class Series(NamedTuple):
     """The lines of one design, and the point that carries its label."""
 
     colour: str
-    lines: Sequence[Sequence[Point]]
-    point: Point | None = None
+    lines: Sequence[Sequence[ChartPoint]]
+    point: ChartPoint | None = None
     label: str = ""
 
 
@@ -74,7 +74,7 @@ class Chart(NamedTuple):
     series: Sequence[Series]
 
 
-class Bar(NamedTuple):
+class CauseBar(NamedTuple):
     """A design's bar of a cause; ``length`` is relative to the longest one."""
 
     length: float
@@ -177,7 +177,7 @@ def plot_trade_off(years: Mapping[str, YearlyTotal], long_s: float) -> Chart | N
     return Chart(f"Downtime against {name}", x, y, series)
 
 
-def _mark_clipped(across: list[Point], up: list[Point]) -> list[list[Point]]:
+def _mark_clipped(across: list[ChartPoint], up: list[ChartPoint]) -> list[list[ChartPoint]]:
     """Return two error bars, and an arrowhead for each one that extends beyond its axis."""
     lines, (right, y), (x, top) = [across, up], across[-1], up[-1]
     if right >= RIGHT:
@@ -187,12 +187,12 @@ def _mark_clipped(across: list[Point], up: list[Point]) -> list[list[Point]]:
     return lines
 
 
-def place_labels(series: Sequence[Series]) -> list[tuple[Series, Point, str]]:
+def place_labels(series: Sequence[Series]) -> list[tuple[Series, ChartPoint, str]]:
     """Return each label's position and text anchor.
 
     A label moves to the left of its point, and then up, until it is clear of all others.
     """
-    placed: list[tuple[Series, Point, str]] = []
+    placed: list[tuple[Series, ChartPoint, str]] = []
     boxes: list[tuple[float, float, float]] = []
     points = [(item.point, item) for item in series if item.point]
     for (x, y), item in sorted(points, key=lambda pair: -pair[0][1]):
@@ -219,13 +219,13 @@ def place_labels(series: Sequence[Series]) -> list[tuple[Series, Point, str]]:
 
 def list_source_bars(
     years: Sequence[YearlyTotal], findings: Sequence[Finding] = ()
-) -> dict[str, dict[str, list[Bar]]]:
+) -> dict[str, dict[str, list[CauseBar]]]:
     """Return the table of sources by fault and harm, with a bar for each design.
 
     One design has shares. Several have amounts, since their totals differ.
     """
     labels, amounts = split_by_source(years, findings=findings)
-    table = {label: {HEADLINE[harm]: list[Bar]() for harm in amounts} for label in labels}
+    table = {label: {HEADLINE[harm]: list[CauseBar]() for harm in amounts} for label in labels}
     for harm, columns in amounts.items():
         longest = max(map(max, columns))
         for index, column in enumerate(columns):
@@ -234,7 +234,7 @@ def list_source_bars(
             else:
                 colour, texts = choose_colour(index), [*map(formatter_for(harm), column)]
             for label, amount, text in zip(labels, column, texts, strict=True):
-                table[label][HEADLINE[harm]].append(Bar(amount / longest, text, colour))
+                table[label][HEADLINE[harm]].append(CauseBar(amount / longest, text, colour))
     return table
 
 

@@ -29,7 +29,7 @@ _BY_WEIGHT: Final = (DOWNTIME, SPLIT_BRAIN_RISK, WRITES_LOST, WORST_YEAR, SPLIT_
 """The headline metrics, in the order in which a title prefers them."""
 
 
-class Verdict(NamedTuple):
+class PageVerdict(NamedTuple):
     """The title of the page, and the lines below it, each with a label such as "Why"."""
 
     title: str
@@ -45,26 +45,26 @@ class _Side(NamedTuple):
     is_decisive: bool
 
 
-def choose_design(review: Review) -> Verdict:
+def choose_design(review: Review) -> PageVerdict:
     """Return the design to take, or the trade-off, with the reasons."""
     advice, *other_profiles = review.recommendations.values()
     if other_profiles:
         lines = [(f"Under {name}", each.text) for name, each in review.recommendations.items()]
-        return Verdict(_summarise_profiles(review), lines)
+        return PageVerdict(_summarise_profiles(review), lines)
     differences = explain_differences(advice, _name_years(review))
     reasons = [("Why", f"{source.describe(name, rival)}.") for name, rival, source in differences]
     if reasons and advice.cost:
         reasons.append(("Cost", f"{advice.cost}."))
     if advice.design:
         title, lines = _recommend_design(review, advice)
-        return Verdict(title, (reasons or [("Why", capitalise_first(advice.reason))]) + lines)
+        return PageVerdict(title, (reasons or [("Why", capitalise_first(advice.reason))]) + lines)
     if advice.outcome != "trade-off":
-        return Verdict(_summarise_profiles(review), [("Why", capitalise_first(advice.reason))])
+        return PageVerdict(_summarise_profiles(review), [("Why", capitalise_first(advice.reason))])
     sides = "; ".join(_describe_side(review, side) for side in _choose_sides(review, advice))
     defeats = [
         ("Ruled out", _describe_defeat(review, advice, name)) for name in _list_beaten(review)
     ]
-    return Verdict(f"A trade-off: {sides}", reasons + defeats)
+    return PageVerdict(f"A trade-off: {sides}", reasons + defeats)
 
 
 def _summarise_profiles(review: Review) -> str:
@@ -126,7 +126,7 @@ def _describe_defeat(review: Review, advice: Recommendation, name: str) -> str:
     return f"{name}, because {winner} has {join_words(leads)}."
 
 
-def _recommend_design(review: Review, advice: Recommendation) -> Verdict:
+def _recommend_design(review: Review, advice: Recommendation) -> PageVerdict:
     """Recommend a design by its leads, and name a harm that the figures omit and a rival avoids."""
     title, avoided = f"Take {advice.design}", list_avoided_findings(review)
     leads = _list_leads(review, advice)[: 1 if avoided else 2]
@@ -139,7 +139,7 @@ def _recommend_design(review: Review, advice: Recommendation) -> Verdict:
         ("Not in these figures", f"{each.finding.title} Not so in {join_words(each.rivals)}.")
         for each in avoided
     ]
-    return Verdict(title, lines)
+    return PageVerdict(title, lines)
 
 
 def _list_leads(review: Review, advice: Recommendation) -> list[str]:

@@ -6,7 +6,7 @@ from collections.abc import Sequence
 from itertools import product
 from typing import TYPE_CHECKING, NamedTuple
 
-from sengu.experiments.commands.review.fault_table import Cell
+from sengu.experiments.commands.review.fault_table import FaultCell
 from sengu.experiments.fmea.clauses import build_clause
 from sengu.experiments.fmea.contrast import (
     QUOTED,
@@ -32,7 +32,7 @@ class AvoidedFinding(NamedTuple):
     rivals: list[str]
 
 
-def build_contrast(review: Review) -> tuple[list[list[Cell]], list[str]]:
+def build_contrast(review: Review) -> tuple[list[list[FaultCell]], list[str]]:
     """Return a row for each fault that distinguishes the designs, and any other remarks.
 
     The cells are the fault, and its effect on each design.
@@ -60,7 +60,7 @@ def build_contrast(review: Review) -> tuple[list[list[Cell]], list[str]]:
                 explained.add(index)
             else:
                 cells[index] = cell._replace(note="")
-        table.append([Cell(fault), *cells])
+        table.append([FaultCell(fault), *cells])
     return table, [each.text for each in contrasts if not each.outcomes]
 
 
@@ -101,12 +101,12 @@ def _avoids(finding: Finding, outcome: FaultOutcome, own: Sequence[Finding]) -> 
     )
 
 
-def _summarise(outcome: FaultOutcome | None) -> Cell:
+def _summarise(outcome: FaultOutcome | None) -> FaultCell:
     """Return the harms of a fault in one cell, with the cause of a lasting one."""
     text = summarise_harms(outcome)
     if outcome is None:
-        return Cell(text)
+        return FaultCell(text)
     row = fault_row(outcome)
     colour = "split" if not row.two_masters.is_brief else "" if row.worst.is_brief else "down"
     cause = colour and outcome.cause_of("split brain" if colour == "split" else "outage")
-    return Cell(text, colour, cause and f"Why: {cause}")
+    return FaultCell(text, colour, cause and f"Why: {cause}")

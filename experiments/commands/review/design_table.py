@@ -25,7 +25,7 @@ if TYPE_CHECKING:
     from sengu.models.assembly.design.design import DesignSpec
 
 
-class Row(NamedTuple):
+class DesignRow(NamedTuple):
     """A design under a profile. Each cell has a value, of which less is better, and its text."""
 
     design: str
@@ -33,17 +33,17 @@ class Row(NamedTuple):
     cells: list[tuple[float, HeadlineNumber]]
 
 
-def build_rows(review: Review) -> list[Row]:
+def build_rows(review: Review) -> list[DesignRow]:
     """Return a row for each design under each profile."""
     points = [(*point, review.designs[point[0]].spec, y) for point, y in review.annual.items()]
-    rows = [Row(point[0], point[1], [*_list_cells(review, *point)]) for point in points]
+    rows = [DesignRow(point[0], point[1], [*_list_cells(review, *point)]) for point in points]
     if len({*(hosts := [len(list_paid_hosts(point[2])) for point in points])}) > 1:
         for each, count in zip(rows, hosts, strict=True):
             each.cells.append((count, HeadlineNumber("hosts", str(count))))
     return rows
 
 
-def is_best(rows: list[Row], row: Row, column: int) -> bool:
+def is_best(rows: list[DesignRow], row: DesignRow, column: int) -> bool:
     """Return whether a cell has the least value under its profile, and another cell does not.
 
     Values that print the same, or whose difference is too small to matter, are equal.
@@ -57,7 +57,7 @@ def is_best(rows: list[Row], row: Row, column: int) -> bool:
     return row.cells[column] in best and len(best) < len(known)
 
 
-def has_heavy_tail(rows: list[Row]) -> bool:
+def has_heavy_tail(rows: list[DesignRow]) -> bool:
     """Return whether a row has more downtime on average than in a bad year."""
     return any(row.cells[0][0] > row.cells[1][0] for row in rows)
 

@@ -28,7 +28,7 @@ MAX_TARGETS: Final = 3
 """Heuristic: the number of targets that a row names; further ones are only counted."""
 
 
-class Cell(NamedTuple):
+class FaultCell(NamedTuple):
     """A cell's text, its CSS class, and a note below the text; each may be empty."""
 
     text: str
@@ -36,7 +36,9 @@ class Cell(NamedTuple):
     note: str = ""
 
 
-def build_fault_rows(review: Review, name: str, limit: int | None = None) -> Iterator[list[Cell]]:
+def build_fault_rows(
+    review: Review, name: str, limit: int | None = None
+) -> Iterator[list[FaultCell]]:
     """Yield a row for each group of harmful faults with equal effects, the most frequent first.
 
     A ``limit`` keeps the faults of the printed findings, the loss of a master or of its host or
@@ -60,28 +62,28 @@ def build_fault_rows(review: Review, name: str, limit: int | None = None) -> Ite
         row = _build_row(group[0])
         outage = row.downtime_cell + (f" ({row.affected_users})" if row.share_suffix else "")
         yield [
-            Cell(_describe_group(group, design)),
+            FaultCell(_describe_group(group, design)),
             _build_rate_cell(group, rates),
-            Cell(outage, _colour_outage(row), explain_slow_failover(group[0])),
-            Cell(
+            FaultCell(outage, _colour_outage(row), explain_slow_failover(group[0])),
+            FaultCell(
                 row.two_masters.text + row.stores_suffix,
                 "" if row.two_masters.is_brief else "split",
             ),
-            Cell(short_number(row.writes_lost) if row.writes_lost else ""),
-            Cell(row.recovery_cell),
+            FaultCell(short_number(row.writes_lost) if row.writes_lost else ""),
+            FaultCell(row.recovery_cell),
         ]
 
 
-def build_verdict_rows(table: VerdictTable) -> Iterator[list[Cell]]:
+def build_verdict_rows(table: VerdictTable) -> Iterator[list[FaultCell]]:
     """Yield the rows of a verdict's table, with the lasting and the slow ones in colour."""
     for row in table.rows:
         harms = fault_row(row.outcome)
         outage, split_brain, lost = row.cells
         yield [
-            Cell(row.label, "detail" if row.label.startswith(" ") else "", row.remark),
-            Cell(outage, _colour_outage(harms)),
-            Cell(split_brain, "" if harms.two_masters.is_brief else "split"),
-            Cell(lost),
+            FaultCell(row.label, "detail" if row.label.startswith(" ") else "", row.remark),
+            FaultCell(outage, _colour_outage(harms)),
+            FaultCell(split_brain, "" if harms.two_masters.is_brief else "split"),
+            FaultCell(lost),
         ]
 
 
@@ -104,13 +106,13 @@ def _explain_rate(group: Sequence[FaultOutcome], rates: FaultRates) -> tuple[flo
     return rates.explain([outcome.mode.fault for outcome in group])
 
 
-def _build_rate_cell(group: Sequence[FaultOutcome], rates: FaultRates) -> Cell:
+def _build_rate_cell(group: Sequence[FaultOutcome], rates: FaultRates) -> FaultCell:
     per_year, counted = _explain_rate(group, rates)
     if per_year:
-        return Cell(format_rate(per_year), "rate", counted)
+        return FaultCell(format_rate(per_year), "rate", counted)
     faults = (outcome.mode.fault for outcome in group)
     is_brief = any(rates.covers(fault) and not rates.per_year(fault) for fault in faults)
-    return Cell("only for seconds" if is_brief else "rate unknown", "rate")
+    return FaultCell("only for seconds" if is_brief else "rate unknown", "rate")
 
 
 def _describe_group(group: Sequence[FaultOutcome], design: DesignSpec) -> str:

@@ -6,7 +6,7 @@ from typing import TYPE_CHECKING, Final
 
 from sengu.experiments.api.annual_table import format_mean
 from sengu.experiments.commands.compare.commits import describe_commit_latency
-from sengu.experiments.commands.review.choice import Verdict, choose_design
+from sengu.experiments.commands.review.choice import PageVerdict, choose_design
 from sengu.experiments.fmea.fault import lose_host
 from sengu.experiments.fmea.verdict_table import MAX_NAMED
 from sengu.experiments.fmea.wording import fault_row
@@ -30,13 +30,13 @@ _HIGH_RISK: Final = 0.05
 """Heuristic: the split-brain risks from which the title names them, without and with an SLO."""
 
 
-def build_verdict(review: Review) -> Verdict:
+def build_verdict(review: Review) -> PageVerdict:
     """Return the verdict on a single design or, for several designs, the recommendation."""
     if len(review.designs) == 1:
         return _judge_design(review)
     title, lines = choose_design(review)
     lines += ((name, design.verdict.text) for name, design in review.designs.items())
-    return Verdict(title, lines)
+    return PageVerdict(title, lines)
 
 
 def list_commit_costs(review: Review) -> list[tuple[str, str]]:
@@ -61,7 +61,7 @@ def describe_slo(slo: Promise) -> str:
     return f"Undecided. {rate} But {doubt}."
 
 
-def _judge_design(review: Review) -> Verdict:
+def _judge_design(review: Review) -> PageVerdict:
     design, years = review.designs[review.subject], [*review.annual.values()]
     if len(years) > 1:
         means_s = [year.mean_of("down_s") for year in years]
@@ -85,7 +85,7 @@ def _judge_design(review: Review) -> Verdict:
         verb = "are single points" if len(hosts) > 1 else "is a single point"
         title = f"{named} {verb} of failure. {title}"
     lines = [("SLO", describe_slo(slo)) for slo in review.results.slo_results if len(years) == 1]
-    return Verdict(title, lines)
+    return PageVerdict(title, lines)
 
 
 def _name_slo_verdict(slo: Promise) -> str:

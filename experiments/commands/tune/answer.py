@@ -40,7 +40,11 @@ from sengu.experiments.commands.tune.patch import (
     find_timeout_edits,
     wrap_long_command,
 )
-from sengu.experiments.commands.tune.search import Goal, find_extreme_settings, search_timeouts
+from sengu.experiments.commands.tune.search import (
+    TuningGoal,
+    find_extreme_settings,
+    search_timeouts,
+)
 from sengu.experiments.commands.tune.timeouts import (
     TunableOption,
     Values,
@@ -122,7 +126,7 @@ def tune_timeouts(
         evaluator.find_sensitive(find_extreme_settings(evaluator, timeouts))
         (baseline,) = evaluator.measure([current_values])
         emit(describe_baseline(baseline, choose_master_term(design.spec)))
-        goal = Goal(baseline, bounds)
+        goal = TuningGoal(baseline, bounds)
         best, tried = search_timeouts(evaluator, timeouts, goal)
         choices = select_choices(evaluator, best, tried)
         unreachable_rate = estimate_unreachable_rate(design.spec, evaluator, choices, goal)

@@ -8,7 +8,7 @@ from typing import Final, NamedTuple
 from sengu.experiments.annual.harm import NEGLIGIBLE
 from sengu.experiments.annual.sources import IncidentSource
 from sengu.experiments.commands.tune.measuring import CandidateEvaluator, Measured
-from sengu.experiments.commands.tune.search import Goal
+from sengu.experiments.commands.tune.search import TuningGoal
 from sengu.experiments.commands.tune.timeouts import STEPS
 from sengu.experiments.simulation.recording.failovers import SHORT_NS
 from sengu.experiments.simulation.trials.waits import find_master_hosts
@@ -77,7 +77,10 @@ def select_choices(
 
 
 def estimate_unreachable_rate(
-    design: DesignSpec, evaluator: CandidateEvaluator, choices: Mapping[str, Measured], goal: Goal
+    design: DesignSpec,
+    evaluator: CandidateEvaluator,
+    choices: Mapping[str, Measured],
+    goal: TuningGoal,
 ) -> UnreachableRate | None:
     """Estimate how often masters are briefly unreachable; return None if that is negligible."""
     best = choices.get(BEST, choices[CURRENT])

@@ -33,7 +33,7 @@ _SIGNIFICANCE_Z: Final = 2.5
 
 
 @dataclass(frozen=True)
-class Goal:
+class TuningGoal:
     """The objective: the least annual impact, or the shortest outage within some bounds.
 
     A candidate that loses more acknowledged writes than the current values is never accepted.
@@ -77,7 +77,7 @@ class Goal:
 
 
 def search_timeouts(
-    evaluator: CandidateEvaluator, timeouts: Sequence[TunableOption], goal: Goal
+    evaluator: CandidateEvaluator, timeouts: Sequence[TunableOption], goal: TuningGoal
 ) -> tuple[Measured, list[Measured]]:
     """Return the best candidate and all screening results, starting with the current values."""
     evaluator.set_remaining_count(sum(len(timeout.tried) + 1 for timeout in timeouts))
@@ -115,7 +115,7 @@ def search_timeouts(
     return _revert_minor_changes(evaluator, goal, start, best), [*screened.values()]
 
 
-def _find_min_gain_s(goal: Goal, start: Measured, best: Measured) -> float:
+def _find_min_gain_s(goal: TuningGoal, start: Measured, best: Measured) -> float:
     """Return the smallest gain that is worth a further change, given the gain so far."""
     return max(
         NOTABLE_S.amount, _MIN_GAIN_SHARE * (goal.sort_key(start)[1] - goal.sort_key(best)[1])
@@ -123,7 +123,7 @@ def _find_min_gain_s(goal: Goal, start: Measured, best: Measured) -> float:
 
 
 def _revert_minor_changes(
-    evaluator: CandidateEvaluator, goal: Goal, start: Measured, best: Measured
+    evaluator: CandidateEvaluator, goal: TuningGoal, start: Measured, best: Measured
 ) -> Measured:
     """Revert the changes that contribute little to the gain."""
     threshold_s = _find_min_gain_s(goal, start, best)

@@ -22,7 +22,7 @@ from sengu.experiments.figures.drawings.layout import (
 )
 from sengu.experiments.figures.drawings.scene import (
     MASTER,
-    Pair,
+    AddressPair,
     ProcessState,
     Scene,
     find_initial_requests,
@@ -168,7 +168,7 @@ def build_arrows(drawing: Drawing, scene: Scene) -> Iterator[Arrow]:
     topology, flowing = drawing.topology, scene.replication
     connected = {*flowing, *((target, source) for source, target in flowing)}
     replicating = {target for _, target in flowing}
-    pairs: dict[ArrowKind, Collection[Pair]] = {
+    pairs: dict[ArrowKind, Collection[AddressPair]] = {
         "monitoring": topology.monitoring if drawing.spacing.named else (),
         "requests": scene.requests,
         "stopped": [
@@ -191,7 +191,9 @@ def build_arrows(drawing: Drawing, scene: Scene) -> Iterator[Arrow]:
                 yield _build_arrow(drawing, kind, pair, source, target)
 
 
-def _build_arrow(drawing: Drawing, kind: ArrowKind, pair: Pair, source: str, target: str) -> Arrow:
+def _build_arrow(
+    drawing: Drawing, kind: ArrowKind, pair: AddressPair, source: str, target: str
+) -> Arrow:
     layout = drawing.layout
     start, end = layout.hosts[source], layout.hosts[target]
     # An endpoint that is not a drawn program attaches to the host's name.

@@ -25,7 +25,7 @@ if TYPE_CHECKING:
     from sengu.models.base.stores.store import Store
 
 HostState = Literal["down", "hung", "partitioned", "slow"]
-Pair = tuple[str, str]
+AddressPair = tuple[str, str]
 
 MASTER: Final = "master"
 """The state of a server that acknowledges writes, whatever term its own documentation uses."""
@@ -64,12 +64,12 @@ class Scene(NamedTuple):
     at_s: float = 0.0
     service: AvailabilityClass = "good"
     hosts: Mapping[str, HostState] = MappingProxyType({})
-    broken_links: frozenset[Pair] = frozenset()
-    broken_routes: frozenset[Pair] = frozenset()
+    broken_links: frozenset[AddressPair] = frozenset()
+    broken_routes: frozenset[AddressPair] = frozenset()
     processes: Mapping[str, ProcessState] = MappingProxyType({})
     masters: Mapping[str, tuple[str, ...]] = MappingProxyType({})
-    replication: frozenset[Pair] = frozenset()
-    requests: frozenset[Pair] = frozenset()
+    replication: frozenset[AddressPair] = frozenset()
+    requests: frozenset[AddressPair] = frozenset()
     notes: tuple[str, ...] = ()
 
 
@@ -120,7 +120,7 @@ def record_scenes(config: TrialConfig) -> tuple[Trial, list[Scene]]:
     return trial, recorders[0].scenes
 
 
-def find_initial_requests(design: DesignSpec) -> frozenset[Pair]:
+def find_initial_requests(design: DesignSpec) -> frozenset[AddressPair]:
     """Return the request paths before any fault, by simulating the design briefly.
 
     The result is empty for a design with scripts, because drawing must not run a user's code.
@@ -159,7 +159,7 @@ def _infrastructure_scene(world: World) -> Scene:
     routes = set(combinations(site_of, 2))
     closed = {pair for pair in routes if not world.network.route(*pair).open}
 
-    def site_pair(route: Pair) -> Pair:
+    def site_pair(route: AddressPair) -> AddressPair:
         first, second = sorted(site_of[host] for host in route)
         return first, second
 
@@ -210,7 +210,7 @@ def _server_state(store: Store, server: Server) -> ProcessState:
     return ProcessState(label, look)
 
 
-def _request_hops(world: World) -> Iterator[Pair]:
+def _request_hops(world: World) -> Iterator[AddressPair]:
     for instance in world.instances:
         routes = [
             (connection.relay and connection.relay.process, pool.write_target.address)
@@ -228,7 +228,7 @@ def _request_hops(world: World) -> Iterator[Pair]:
             yield from pairwise([instance.process.path, *([proxy.path] if proxy else []), server])
 
 
-def _replication_pairs(world: World, store: Store) -> Iterator[Pair]:
+def _replication_pairs(world: World, store: Store) -> Iterator[AddressPair]:
     for source in store.servers.values():
         if source.process.running and source.is_master:
             for target in store.in_sync_replicas(source):

@@ -10,14 +10,14 @@ from sengu.experiments.simulation.trials.trial import Trial
 from sengu.models.application.log_lines import DRIVER_MESSAGES
 from sengu.sim.clock import to_seconds
 
-Style = Literal["line", "traceback", "json"]
+MessageStyle = Literal["line", "traceback", "json"]
 
 WORKERS: Final = 3
 EVERY_S: Final = 0.5
 """The retry interval of a worker whose write is refused. After a timeout it retries at once."""
 
 
-class Failure(NamedTuple):
+class FailedWrite(NamedTuple):
     """A failed write: its time, instance and worker, and the driver's message."""
 
     at_s: float
@@ -27,7 +27,7 @@ class Failure(NamedTuple):
     message: str
 
 
-def find_failed_writes(trial: Trial, listener: Listener) -> Iterator[Failure]:
+def find_failed_writes(trial: Trial, listener: Listener) -> Iterator[FailedWrite]:
     """Yield the failed writes that each instance logs."""
     listener.close()
     design = trial.world.service.design
@@ -47,5 +47,5 @@ def find_failed_writes(trial: Trial, listener: Listener) -> Iterator[Failure]:
         for worker in range(WORKERS):
             at_s = start_s + wait_s + EVERY_S * worker / WORKERS
             while at_s < end_s:
-                yield Failure(at_s, process.rpartition("@")[2], process, worker, message)
+                yield FailedWrite(at_s, process.rpartition("@")[2], process, worker, message)
                 at_s += wait_s

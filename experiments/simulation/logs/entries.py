@@ -17,7 +17,7 @@ from sengu.sim.clock import to_seconds
 from sengu.sim.trace import Record
 
 
-class Entry(NamedTuple):
+class LogEntry(NamedTuple):
     """A line that a program logs.
 
     Attributes:
@@ -53,13 +53,13 @@ Stories = Mapping[str, Story]
 
 def build_log_entries(
     trial: Trial, listener: Listener, stories: Stories = MappingProxyType({})
-) -> list[Entry]:
+) -> list[LogEntry]:
     """Return the log lines in order; ``stories`` gives the reasons why some processes fail."""
     return [*_EntryWriter(trial).lines(collect_events(trial, listener), stories)]
 
 
 def find_silent_periods(
-    trial: Trial, entries: Iterable[Entry], until_s: float
+    trial: Trial, entries: Iterable[LogEntry], until_s: float
 ) -> dict[str, list[Span]]:
     """Return the periods in which each process or host logs nothing because it is down or hung."""
     since: dict[str, float] = {}
@@ -95,7 +95,7 @@ class _EntryWriter:
     def _address_of(self, host: str) -> str:
         return self._addresses.get(host, "10.0.0.9")
 
-    def lines(self, records: Iterable[Record], stories: Stories) -> Iterator[Entry]:
+    def lines(self, records: Iterable[Record], stories: Stories) -> Iterator[LogEntry]:
         """Yield the log lines for these events."""
         for record in records:
             program = self._programs.get(record.entity)
@@ -125,7 +125,7 @@ class _EntryWriter:
 
     def _start_failure_entries(
         self, record: Record, program: PlacedProgram | None, host: str
-    ) -> Iterator[Entry]:
+    ) -> Iterator[LogEntry]:
         if program is not None and program.system.log is not None:
             log = program.system.log
             yield from self._build_entries(log, "refuses-file", record, program, host, {})
@@ -139,7 +139,7 @@ class _EntryWriter:
         program: PlacedProgram | None,
         host: str,
         event_fields: Mapping[str, str],
-    ) -> Iterator[Entry]:
+    ) -> Iterator[LogEntry]:
         lines = log.lines_at(event_text)
         if not lines:
             return
@@ -152,7 +152,7 @@ class _EntryWriter:
         values |= {**fields, **log.values(fields, context)}
         for line in lines:
             at_s = to_seconds(record.time_ns)
-            yield Entry(at_s, host, record.entity, log, line, values, leader == host)
+            yield LogEntry(at_s, host, record.entity, log, line, values, leader == host)
 
 
 def _extract_host(value: str) -> str:

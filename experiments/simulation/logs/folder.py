@@ -18,9 +18,9 @@ from sengu.experiments.simulation.logs.background import (
     host_lines,
     periodic_times,
 )
-from sengu.experiments.simulation.logs.clients import Failure, Style, find_failed_writes
+from sengu.experiments.simulation.logs.clients import FailedWrite, MessageStyle, find_failed_writes
 from sengu.experiments.simulation.logs.entries import (
-    Entry,
+    LogEntry,
     Stories,
     build_log_entries,
     find_silent_periods,
@@ -70,7 +70,7 @@ class LogLayout:
     ahead_s: Mapping[str, float] = field(default_factory=dict)
     zones: Mapping[str, Zone] = field(default_factory=dict)
     traditional: bool = False
-    style: Style = "line"
+    style: MessageStyle = "line"
     left_out: Sequence[str] = ()
     stories: Stories = field(default_factory=dict)
 
@@ -151,13 +151,13 @@ class _LogGenerator:
     def _time(self, at_s: float, host: str) -> datetime:
         return self._layout.began + timedelta(seconds=at_s + self._layout.ahead_s.get(host, 0.0))
 
-    def _format(self, entry: Entry) -> LogRecord:
+    def _format(self, entry: LogEntry) -> LogRecord:
         zone = self._layout.zones.get(entry.host, Zone())
         return format_line(entry, self._time(entry.at_s, entry.host), zone)
 
-    def _repeated_entries(self) -> Iterator[Entry]:
+    def _repeated_entries(self) -> Iterator[LogEntry]:
         """Yield the periodic status lines that a process repeats between its other log lines."""
-        by_process: dict[str, list[Entry]] = defaultdict(list)
+        by_process: dict[str, list[LogEntry]] = defaultdict(list)
         for entry in self._entries:
             if entry.program.name != "host":
                 by_process[entry.process].append(entry)
@@ -196,7 +196,7 @@ class _LogGenerator:
                         at_ns = self._trial.start_ns + max(at_s, 0.0) * 1e9
                         is_master = any(start <= at_ns < end for start, end in tenures)
                         yield self._format(
-                            Entry(at_s, host, address, log, LogLine("", text), {}, is_master)
+                            LogEntry(at_s, host, address, log, LogLine("", text), {}, is_master)
                         )
 
     def _application_lines(self) -> Iterator[LogRecord]:
@@ -219,7 +219,7 @@ class _LogGenerator:
             if symptom.process == process:
                 yield (symptom.start_ns - start_ns) / 1e9, (symptom.end_ns - start_ns) / 1e9
 
-    def _failure_line(self, name: str, failure: Failure) -> LogRecord:
+    def _failure_line(self, name: str, failure: FailedWrite) -> LogRecord:
         thread = f"worker-{failure.worker + 1}"
         message = f"order not saved: {failure.message}"
         if self._layout.style == "traceback":

@@ -7,7 +7,7 @@ from datetime import datetime, timedelta
 from typing import Final, Literal, NamedTuple
 from uuid import NAMESPACE_DNS, uuid5
 
-from sengu.experiments.simulation.logs.entries import Entry
+from sengu.experiments.simulation.logs.entries import LogEntry
 from sengu.models.base.hosts.log_lines import HOST_LOG, KERNEL
 
 Form = Literal["syslog", "journal", "docker", "kubectl", "cri"]
@@ -41,7 +41,7 @@ class LogRecord(NamedTuple):
     service: str = ""
 
 
-def format_line(entry: Entry, at: datetime, zone: Zone) -> LogRecord:
+def format_line(entry: LogEntry, at: datetime, zone: Zone) -> LogRecord:
     """Format a log entry as its program would write it; ``at`` is UTC."""
     log, line = entry.program, entry.line
     local = at + timedelta(hours=zone.utc_offset_h)

@@ -7,7 +7,7 @@ from collections import Counter, defaultdict
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import TYPE_CHECKING, Final
 
-from sengu.experiments.simulation.timeline.selection import Row, is_eventful
+from sengu.experiments.simulation.timeline.selection import LaneInterval, is_eventful
 from sengu.models.assembly.systems import SYSTEMS
 
 if TYPE_CHECKING:
@@ -29,7 +29,7 @@ _TITLES: Final = {
 def find_named_lanes(
     world: World,
     causes: Iterable[Factor],
-    rows: Mapping[str, Sequence[Row]],
+    rows: Mapping[str, Sequence[LaneInterval]],
     marks: Iterable[MarkedEvent],
 ) -> list[str]:
     """Return a lane for each program that a cause names.

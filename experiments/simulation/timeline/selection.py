@@ -23,7 +23,7 @@ MAX_LANES_WITH_PARTITIONS: Final = 14
 """With more lanes than this, a partition is shown only on the host lane that has its mark."""
 
 
-class Row(NamedTuple):
+class LaneInterval(NamedTuple):
     """One interval of a lane in one state."""
 
     lane: str
@@ -33,11 +33,11 @@ class Row(NamedTuple):
     end_ns: int
 
 
-def clip_rows(collector: Collector, start_ns: int, end_ns: int) -> dict[str, list[Row]]:
+def clip_rows(collector: Collector, start_ns: int, end_ns: int) -> dict[str, list[LaneInterval]]:
     """Return the bars of each lane, clipped to a time range, with the lanes in drawing order."""
     return {
         lane: [
-            Row(lane, collector.kinds[lane], state, max(start, start_ns), min(end, end_ns))
+            LaneInterval(lane, collector.kinds[lane], state, max(start, start_ns), min(end, end_ns))
             for state, start, end in collector.bars(lane)
             if end > start_ns and start < end_ns
         ]
@@ -46,8 +46,8 @@ def clip_rows(collector: Collector, start_ns: int, end_ns: int) -> dict[str, lis
 
 
 def select_rows(
-    rows: Mapping[str, list[Row]], groups: Mapping[str, str], marked: Collection[str]
-) -> list[Row]:
+    rows: Mapping[str, list[LaneInterval]], groups: Mapping[str, str], marked: Collection[str]
+) -> list[LaneInterval]:
     """Return the bars of the lanes to show, in drawing order. The ``marked`` lanes always stay.
 
     If there are too many lanes, uneventful ones are dropped, and then hosts that duplicate an
@@ -66,7 +66,7 @@ def select_rows(
     return [row for lane in lanes for row in rows[lane]]
 
 
-def is_eventful(rows: Sequence[Row]) -> bool:
+def is_eventful(rows: Sequence[LaneInterval]) -> bool:
     """Return whether a lane changes its state, is unhealthy, or is that of the users."""
     styles = [STATES[row.kind].get(row.state) for row in rows]
     is_calm = all(style in HEALTHY_STYLES for style in styles)
@@ -78,7 +78,7 @@ def is_eventful(rows: Sequence[Row]) -> bool:
 
 
 def _drop_duplicate_hosts(
-    lanes: Sequence[str], rows: Mapping[str, list[Row]], marked: Collection[str]
+    lanes: Sequence[str], rows: Mapping[str, list[LaneInterval]], marked: Collection[str]
 ) -> list[str]:
     """Drop the lanes of unmarked hosts whose history equals that of an earlier host."""
     seen: set[tuple[object, ...]] = set()
@@ -93,7 +93,7 @@ def _drop_duplicate_hosts(
     return distinct
 
 
-def _is_only_partitioned(rows: Sequence[Row]) -> bool:
+def _is_only_partitioned(rows: Sequence[LaneInterval]) -> bool:
     """Return whether a lane is a host that is healthy apart from a partial partition."""
     return all(row.kind == "host" and row.state in ("up", "cut") for row in rows)
 
@@ -106,10 +106,10 @@ TOLERANCE_NS: Final = NS_PER_S
 
 
 def merge_identical_lanes(
-    rows: Mapping[str, list[Row]],
+    rows: Mapping[str, list[LaneInterval]],
     marks: Iterable[MarkedEvent],
     applications: Mapping[str, Sequence[Application]],
-) -> tuple[dict[str, list[Row]], list[MarkedEvent]]:
+) -> tuple[dict[str, list[LaneInterval]], list[MarkedEvent]]:
     """Merge the lanes of an application's instances that have the same history.
 
     Of simultaneous identical marks on merged lanes, only the first is kept.
@@ -122,7 +122,7 @@ def merge_identical_lanes(
             if len(group) >= MIN_MERGED:
                 hosts = format_host_range(lane.partition("@")[2] for lane in group)
                 merged_names |= dict.fromkeys(group, f"{name} on {hosts}")
-    merged: dict[str, list[Row]] = {}
+    merged: dict[str, list[LaneInterval]] = {}
     for lane, lane_rows in rows.items():
         merged_lane = merged_names.get(lane, lane)
         merged.setdefault(merged_lane, [row._replace(lane=merged_lane) for row in lane_rows])
@@ -139,7 +139,7 @@ def merge_identical_lanes(
 
 
 def _group_equal(
-    lanes: Iterable[str], rows: Mapping[str, list[Row]], labels: Mapping[str, set[str]]
+    lanes: Iterable[str], rows: Mapping[str, list[LaneInterval]], labels: Mapping[str, set[str]]
 ) -> list[list[str]]:
     """Group the lanes that have the same history and the same marks."""
     groups: list[list[str]] = []
@@ -157,7 +157,7 @@ def _group_equal(
     return groups
 
 
-def _is_same_history(first: Sequence[Row], other: Sequence[Row]) -> bool:
+def _is_same_history(first: Sequence[LaneInterval], other: Sequence[LaneInterval]) -> bool:
     return [row.state for row in first] == [row.state for row in other] and all(
         abs(row.start_ns - other_row.start_ns) <= TOLERANCE_NS
         for row, other_row in zip(first, other, strict=True)

@@ -113,7 +113,7 @@ class Work(NamedTuple):
     leader: str = ""
 
 
-class Step(NamedTuple):
+class StartedStep(NamedTuple):
     """A step that has started, with ``kind`` and ``target`` as in a fault.
 
     ``masters`` lists the stores whose master is affected, and ``old`` and ``to`` are the old and
@@ -143,7 +143,7 @@ class Round:
     ) -> None:
         """Prepare a round whose consequences are attributed to ``cause``."""
         self.world, self.work, self.policy, self.cause = world, work, policy, cause
-        self.steps: list[Step] = []
+        self.steps: list[StartedStep] = []
         self.over = self.given_up = False
         self.ended_ns = 0
         self.addresses: Final = ManualAddressMoves(world, cause)
@@ -299,7 +299,7 @@ class Round:
         old: str = "",
         to: str = "",
     ) -> None:
-        self.steps.append(Step(kind, target, self.world.kernel.now, masters, old, to, typed))
+        self.steps.append(StartedStep(kind, target, self.world.kernel.now, masters, old, to, typed))
 
     # Between two steps -------------------------------------------------------------------------
 

@@ -64,7 +64,7 @@ VERDICT_CONFIDENCE: Final = 0.99
 PERIODS_A_YEAR: Final = {"month": 12, "year": 1}
 """The periods that an SLO can have."""
 
-Answer = Literal["yes", "no", "not sure yet"]
+SloAnswer = Literal["yes", "no", "not sure yet"]
 
 _INCIDENT_COLUMNS: Final = ("design", "profile", "replication", "cause", "start_s", "end_s", *HARMS)
 """The columns that the analysis reads from ``incidents``."""
@@ -135,7 +135,7 @@ class Promise(NamedTuple):
     causes: dict[str, int]
     too_few: str
     at_most: float = AT_MOST
-    answer: Answer = "not sure yet"
+    answer: SloAnswer = "not sure yet"
     years_needed: int | None = None
     to_count: str = ""
     planned: str = ""
@@ -355,7 +355,7 @@ def error_budget_s(period: str, share: float) -> float:
     return (1 - share) * PERIODS[period]
 
 
-def judge_slo(missed: Interval, at_most: float) -> Answer:
+def judge_slo(missed: Interval, at_most: float) -> SloAnswer:
     """Return whether an estimated share of missed periods is within ``at_most``."""
     if (missed.high or 0.0) <= at_most:
         return "yes"
@@ -364,7 +364,7 @@ def judge_slo(missed: Interval, at_most: float) -> Answer:
 
 def _decide(
     bad: BadPeriodCounts, at_most: float, per: str, *, is_known: bool
-) -> tuple[Answer, int | None]:
+) -> tuple[SloAnswer, int | None]:
     """Return whether the SLO is met, and the years needed if that is undecided.
 
     ``is_known`` says whether the sample includes the rare causes. Without them the answer is never

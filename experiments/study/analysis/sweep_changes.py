@@ -28,7 +28,7 @@ if TYPE_CHECKING:
     from sengu.experiments.study.result import StudyResult
 
 
-class Change(NamedTuple):
+class MetricChange(NamedTuple):
     """One metric at two points; ``years`` is the sign test, if only that is significant."""
 
     metric: Metric
@@ -73,7 +73,7 @@ class SweptPoints:
     outages: FailoverOutages | None = None
     settings: Sequence[str] = ()
     inputs: Mapping[str, StudyPoint] = field(default_factory=dict)
-    _changes: dict[object, Change | None] = field(default_factory=dict, init=False)
+    _changes: dict[object, MetricChange | None] = field(default_factory=dict, init=False)
 
     @classmethod
     def of(cls, result: StudyResult) -> SweptPoints:
@@ -111,18 +111,22 @@ class SweptPoints:
         values = (point.estimate(metric.number) for point in self.summaries)
         return Scale.fit(metric, (to_display(value, metric).estimate for value in values if value))
 
-    def compare(self, metric: Metric, start: DesignSummary, end: DesignSummary) -> Change | None:
+    def compare(
+        self, metric: Metric, start: DesignSummary, end: DesignSummary
+    ) -> MetricChange | None:
         """Return the change of a metric; None if either point lacks it."""
         if (key := (metric, start.point, end.point)) not in self._changes:
             self._changes[key] = self._measure(metric, start, end)
         return self._changes[key]
 
-    def _measure(self, metric: Metric, start: DesignSummary, end: DesignSummary) -> Change | None:
+    def _measure(
+        self, metric: Metric, start: DesignSummary, end: DesignSummary
+    ) -> MetricChange | None:
         before = start.estimate(metric.number)
         after = end.estimate(metric.number)
         if before is None or after is None:
             return None
-        change = Change(metric, before, after, self._subtract(metric, start, end))
+        change = MetricChange(metric, before, after, self._subtract(metric, start, end))
         if change.is_significant or before.estimate == after.estimate:
             return change
         # The interval of whole years allows for a long outage that was not observed, so it can

@@ -15,9 +15,9 @@ from sengu.experiments.study.analysis.sweep_record import FOUR_HARMS, bound_shar
 if TYPE_CHECKING:
     from sengu.experiments.study.analysis.sweep_record import (
         Caveat,
-        Line,
-        Pair,
+        PointPair,
         Shift,
+        SweepLine,
         SweepPoint,
         SweepRecord,
     )
@@ -61,13 +61,13 @@ def _bound_all(record: SweepRecord) -> Iterator[str]:
         yield f"No value of {names} makes a clear difference. Downtime changes by {bound}."
 
 
-def format_bound(pairs: Sequence[Pair], metric: Metric) -> str:
+def format_bound(pairs: Sequence[PointPair], metric: Metric) -> str:
     """Bound the relative change of a metric in all these pairs: ``under 2 %``; may be empty."""
     share = bound_share(pairs, metric)
     return "" if share is None else f"under {max(1, ceil(100 * share)):,} %"
 
 
-def _needs_weights(line: Line) -> bool:
+def _needs_weights(line: SweepLine) -> bool:
     if line.best is None:
         return False
     caveat = line.best.caveat
@@ -77,7 +77,7 @@ def _needs_weights(line: Line) -> bool:
 # One parameter ------------------------------------------------------------------------------------
 
 
-def _describe_line(record: SweepRecord, line: Line) -> Iterator[str]:
+def _describe_line(record: SweepRecord, line: SweepLine) -> Iterator[str]:
     """Yield the best values, and then how each of the others differs from the reference."""
     # Only the first sentence has the condition.
     condition = f" (with {format_values(line.conditions)})" if line.conditions else ""
@@ -94,7 +94,7 @@ def _describe_line(record: SweepRecord, line: Line) -> Iterator[str]:
         yield f"With any of these values, downtime changes by {bound}."
 
 
-def _describe_best(record: SweepRecord, line: Line, condition: str) -> Iterator[str]:
+def _describe_best(record: SweepRecord, line: SweepLine, condition: str) -> Iterator[str]:
     assert line.best is not None
     sentence = f"{_state_best(record, line)}{condition}."
 
@@ -111,7 +111,7 @@ def _describe_best(record: SweepRecord, line: Line, condition: str) -> Iterator[
         yield f"  {_describe_caveat(line, line.best.caveat)}"
 
 
-def _state_best(record: SweepRecord, line: Line, *, is_detailed: bool = True) -> str:
+def _state_best(record: SweepRecord, line: SweepLine, *, is_detailed: bool = True) -> str:
     """Name the best values. Only a statement whose costs follow may call one a trade-off."""
     assert line.best is not None
     harm = "weighted harm" if line.best.is_weighted else "annual harm"
@@ -131,7 +131,7 @@ def _state_best(record: SweepRecord, line: Line, *, is_detailed: bool = True) ->
     return f"{subject} has the least {harm}"
 
 
-def _describe_caveat(line: Line, caveat: Caveat) -> str:
+def _describe_caveat(line: SweepLine, caveat: Caveat) -> str:
     rival = line.value_of(caveat.rival)
     if caveat.kind == "unpunished":
         return "Caution: this profile has no pause or partition to punish faster detection."
@@ -140,7 +140,7 @@ def _describe_caveat(line: Line, caveat: Caveat) -> str:
     return f"The gain over {rival} comes mostly from guessed rates: {join_first(caveat.causes, 2)}."
 
 
-def _group_others(line: Line) -> list[list[Pair]]:
+def _group_others(line: SweepLine) -> list[list[PointPair]]:
     """Group the pairs that the best values' sentence does not cover, by their clear shifts.
 
     The groups with the largest effect come first.
@@ -148,7 +148,7 @@ def _group_others(line: Line) -> list[list[Pair]]:
     best = line.best.points if line.best else ()
     described = line.to_best
 
-    groups: dict[object, list[Pair]] = {}
+    groups: dict[object, list[PointPair]] = {}
     for pair in line.pairs:
         is_covered = pair is described
         if pair.end in best and not pair.costs:
@@ -159,14 +159,14 @@ def _group_others(line: Line) -> list[list[Pair]]:
     return sorted(groups.values(), key=lambda group: max(p.size for p in group), reverse=True)
 
 
-def _list_directions(pair: Pair | None) -> tuple[object, ...]:
+def _list_directions(pair: PointPair | None) -> tuple[object, ...]:
     if pair is None or not pair.clear:
         return ()
     return pair.loses_failover, *((shift.metric, shift.direction) for shift in pair.clear)
 
 
 def _describe_group(
-    record: SweepRecord, line: Line, group: Sequence[Pair], condition: str
+    record: SweepRecord, line: SweepLine, group: Sequence[PointPair], condition: str
 ) -> Iterator[str]:
     """Describe values that differ from the reference in the same respects, by the extreme one."""
     extreme = max(group, key=_rank_in_group)
@@ -190,7 +190,7 @@ def _describe_group(
         yield f"{sentence}: {_describe_shifts(record, extreme, shifts)}."
 
 
-def _abridge(record: SweepRecord, pair: Pair, shifts: Sequence[Shift]) -> Sequence[Shift]:
+def _abridge(record: SweepRecord, pair: PointPair, shifts: Sequence[Shift]) -> Sequence[Shift]:
     """Return the harms, the asked metrics and a lost failover; other metrics only stand in."""
     main = [
         shift
@@ -200,12 +200,12 @@ def _abridge(record: SweepRecord, pair: Pair, shifts: Sequence[Shift]) -> Sequen
     return main or shifts
 
 
-def _rank_in_group(pair: Pair) -> tuple[float, ...]:
+def _rank_in_group(pair: PointPair) -> tuple[float, ...]:
     """Return a sort key that puts the largest rise last, or else the largest effect."""
     return max((cost.weighted_s for cost in pair.costs), default=0.0), *pair.size
 
 
-def _compare_in_words(pair: Pair, *, is_plural: bool) -> str:
+def _compare_in_words(pair: PointPair, *, is_plural: bool) -> str:
     be = "are" if is_plural else "is"
     if pair.gains and pair.costs:
         return f"{'have' if is_plural else 'has'} gains and costs against"
@@ -216,7 +216,7 @@ def _compare_in_words(pair: Pair, *, is_plural: bool) -> str:
     return f"{be} different from" if pair.clear else f"{be} not clearly different from"
 
 
-def _name_values(record: SweepRecord, line: Line, points: Collection[SweepPoint]) -> str:
+def _name_values(record: SweepRecord, line: SweepLine, points: Collection[SweepPoint]) -> str:
     """Name some values in the order of the sweep: ``quorum=1 and 2 (current)``."""
     current = record.current.get(line.parameter)
     values = [line.value_of(point) for point in line.points if point in points]
@@ -232,7 +232,7 @@ def format_values(values: Mapping[str, str]) -> str:
 # Two parameters -----------------------------------------------------------------------------------
 
 
-def _describe_further_cost(record: SweepRecord, line: Line) -> Iterator[str]:
+def _describe_further_cost(record: SweepRecord, line: SweepLine) -> Iterator[str]:
     """Name the largest harm that the best value raises only at other values of the others."""
     if line.to_best is None:
         return
@@ -250,7 +250,7 @@ def _describe_further_cost(record: SweepRecord, line: Line) -> Iterator[str]:
         yield f"But with {format_values(other.conditions)}, {subject} raises {rise}."
 
 
-def _find_other_best(record: SweepRecord, line: Line) -> Line | None:
+def _find_other_best(record: SweepRecord, line: SweepLine) -> SweepLine | None:
     """Return a line of the same parameter with other best values, or else one that is tied."""
     if line.best is None or line.is_tied:
         return None
@@ -263,7 +263,7 @@ def _find_other_best(record: SweepRecord, line: Line) -> Line | None:
     return next((other for other in others if other.is_tied), None)
 
 
-def _describe_dependence(record: SweepRecord, line: Line, other: Line) -> str:
+def _describe_dependence(record: SweepRecord, line: SweepLine, other: SweepLine) -> str:
     differing = {
         name: value for name, value in other.conditions.items() if value != line.conditions[name]
     }
@@ -276,24 +276,26 @@ def _describe_dependence(record: SweepRecord, line: Line, other: Line) -> str:
 # One pair -----------------------------------------------------------------------------------------
 
 
-def _split_sides(pair: Pair) -> dict[str, list[Shift]]:
+def _split_sides(pair: PointPair) -> dict[str, list[Shift]]:
     neutral = [shift for shift in pair.clear if not (shift.is_gain or shift.is_cost)]
     sides = {"Better": pair.gains, "Worse": pair.costs, "Also": neutral}
     return {label: shifts for label, shifts in sides.items() if shifts}
 
 
 def _list_sides(
-    record: SweepRecord, pair: Pair, sides: Mapping[str, Sequence[Shift]]
+    record: SweepRecord, pair: PointPair, sides: Mapping[str, Sequence[Shift]]
 ) -> Iterator[str]:
     for label, shifts in sides.items():
         yield f"  {label}: {_describe_shifts(record, pair, shifts)}."
 
 
-def _describe_shifts(record: SweepRecord, pair: Pair, shifts: Sequence[Shift]) -> str:
+def _describe_shifts(record: SweepRecord, pair: PointPair, shifts: Sequence[Shift]) -> str:
     return "; ".join(describe_shift(record, pair, shift) for shift in shifts)
 
 
-def describe_shift(record: SweepRecord, pair: Pair, shift: Shift, *, is_named: bool = True) -> str:
+def describe_shift(
+    record: SweepRecord, pair: PointPair, shift: Shift, *, is_named: bool = True
+) -> str:
     """Describe one difference with the table's numbers: ``downtime from 12 to 21 min``."""
     metric = shift.metric
     if is_failover_lost(pair.end, metric):

@@ -15,16 +15,16 @@ from sengu.experiments.study.analysis.sweep_record import (
     FOUR_HARMS,
     BestValues,
     Direction,
-    Line,
-    Pair,
+    PointPair,
     Shift,
+    SweepLine,
     SweepPoint,
     SweepRecord,
 )
 
 if TYPE_CHECKING:
     from sengu.experiments.results.summary import DesignSummary
-    from sengu.experiments.study.analysis.sweep_changes import Change, SweptPoints
+    from sengu.experiments.study.analysis.sweep_changes import MetricChange, SweptPoints
 
 _Points = Mapping[str, SweepPoint]
 """The points of a sweep, by name."""
@@ -96,7 +96,7 @@ def _build_line(
     summaries: Sequence[DesignSummary],
     ranked: Ranked | None,
     metrics: Sequence[Metric],
-) -> Line:
+) -> SweepLine:
     on_line = [points[summary.design] for summary in summaries]
     reference = sweep.find_reference(summaries)
 
@@ -106,7 +106,7 @@ def _build_line(
         caveat = find_caveat(sweep, parameter, on_line, best_points, points[reference.design])
         best = BestValues(points=best_points, is_weighted=ranked.is_weighted, caveat=caveat)
 
-    return Line(
+    return SweepLine(
         parameter=parameter,
         points=on_line,
         reference=points[reference.design],
@@ -121,7 +121,7 @@ def _compare_with(
     reference: DesignSummary,
     summaries: Sequence[DesignSummary],
     metrics: Sequence[Metric],
-) -> list[Pair]:
+) -> list[PointPair]:
     """Return the pair from the reference to each of the other summaries."""
     start = points[reference.design]
     pairs = []
@@ -137,11 +137,11 @@ def _compare_with(
                 shifts[metric] = Shift(metric, "higher" if end.stays_down else "lower")
             elif change := sweep.compare(metric, reference, summary):
                 shifts[metric] = _judge_change(change, has_model=bool(sweep.estimates.totals))
-        pairs.append(Pair(start=start, end=end, shifts=shifts))
+        pairs.append(PointPair(start=start, end=end, shifts=shifts))
     return pairs
 
 
-def _judge_change(change: Change, *, has_model: bool) -> Shift:
+def _judge_change(change: MetricChange, *, has_model: bool) -> Shift:
     before = change.before.estimate
     after = change.after.estimate
     amount = abs(after - before)

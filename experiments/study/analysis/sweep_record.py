@@ -100,7 +100,7 @@ def _is_bad(metric: Metric) -> bool:
 
 
 @dataclass(frozen=True, eq=False)
-class Pair:
+class PointPair:
     """Two points, and the shift of each metric that both have."""
 
     start: SweepPoint
@@ -170,7 +170,7 @@ class BestValues(NamedTuple):
 
 
 @dataclass(frozen=True, eq=False)
-class Line:
+class SweepLine:
     """The points that differ only in one parameter.
 
     Attributes:
@@ -182,7 +182,7 @@ class Line:
     parameter: str
     points: Sequence[SweepPoint]
     reference: SweepPoint
-    pairs: Sequence[Pair]
+    pairs: Sequence[PointPair]
     best: BestValues | None = None
 
     @property
@@ -202,7 +202,7 @@ class Line:
         return self.best is not None and len(self.best.points) == len(self.points)
 
     @property
-    def to_best(self) -> Pair | None:
+    def to_best(self) -> PointPair | None:
         """The pair that ends at the best point; None if the reference is among the best."""
         if self.best is None or self.reference in self.best.points:
             return None
@@ -230,8 +230,8 @@ class SweepRecord:
     points: Sequence[SweepPoint]
     current: Mapping[str, str]
     reference: SweepPoint
-    marks: Mapping[SweepPoint, Pair]
-    lines: Mapping[str, Sequence[Line]]
+    marks: Mapping[SweepPoint, PointPair]
+    lines: Mapping[str, Sequence[SweepLine]]
     metrics: Sequence[Metric]
     asked: Sequence[Metric] = ()
     dead_host: str = ""
@@ -242,20 +242,20 @@ class SweepRecord:
         return list(self.reference.values)
 
     @property
-    def pairs(self) -> list[Pair]:
+    def pairs(self) -> list[PointPair]:
         """All pairs that were compared."""
         lines = [line for lines in self.lines.values() for line in lines]
         return [*self.marks.values(), *(pair for line in lines for pair in line.pairs)]
 
     @property
-    def main_lines(self) -> list[Line]:
+    def main_lines(self) -> list[SweepLine]:
         """The first line on which each parameter has an effect; the largest effect first."""
         firsts = []
         for lines in self.lines.values():
             firsts += [line for line in lines if line.has_effect][:1]
         return sorted(firsts, key=lambda line: max(pair.size for pair in line.pairs), reverse=True)
 
-    def list_parallel(self, line: Line, pair: Pair) -> list[tuple[Line, Pair]]:
+    def list_parallel(self, line: SweepLine, pair: PointPair) -> list[tuple[SweepLine, PointPair]]:
         """Return the pair between the same two values on each line of a parameter."""
         step = line.value_of(pair.start), line.value_of(pair.end)
         return [
@@ -300,7 +300,7 @@ class SweepRecord:
         return AmountFormat.fit(metric, values.values()).distinguish(different)
 
 
-def bound_share(pairs: Sequence[Pair], metric: Metric) -> float | None:
+def bound_share(pairs: Sequence[PointPair], metric: Metric) -> float | None:
     """Return the largest relative change that any of the pairs may have; None if it is unknown."""
     shares = []
     for pair in pairs:

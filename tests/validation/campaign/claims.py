@@ -15,7 +15,7 @@ from tempfile import TemporaryDirectory
 from typing import Final
 
 import sengu
-from sengu.experiments.fixes.steps import Example
+from sengu.experiments.fixes.steps import StepExample
 from sengu.experiments.fmea import table
 from sengu.experiments.fmea.findings import SHOWN, Finding
 from sengu.experiments.fmea.placements import Placement
@@ -98,7 +98,7 @@ def _place(path: Path, settings: Sequence[str], placement: Placement) -> tuple[s
 
 
 def _check_example(
-    example: Example, path: Path, before: Sequence[str], after: Sequence[str]
+    example: StepExample, path: Path, before: Sequence[str], after: Sequence[str]
 ) -> None:
     """Replay the trial of a step without and with it, and compare both sides of each arrow."""
     changes = re.findall(r"(downtime|split brain|lost writes) ([^;]+) -> ([^;]+)[;.]", example.text)

@@ -10,7 +10,7 @@ from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import Final
 
-from sengu.experiments.commands.inject.instruments import DEFAULT_SETUP, Setup
+from sengu.experiments.commands.inject.instruments import DEFAULT_SETUP, MeasurementSetup
 from sengu.experiments.commands.inject.milestones import milestones
 from sengu.experiments.simulation.trials.event_log import Milestones
 from sengu.experiments.simulation.trials.trial import Attach, TrialConfig, parse_script, run_trial
@@ -43,7 +43,7 @@ class Configuration:
     faults: tuple[str, ...]
     observed_s: float
     overrides: tuple[str, ...] = ()
-    setup: Setup = DEFAULT_SETUP
+    setup: MeasurementSetup = DEFAULT_SETUP
     restarts: bool = False
     settled_briefly: bool = False
 
@@ -91,7 +91,7 @@ CONFIGURATIONS: Final[dict[str, Configuration]] = {
             "sentinel-3-hosts",
             ("hang redis@a at 1s for 3s",),
             observed_s=15,
-            setup=Setup(role_poll_s=0.02, writer_stops_s=12.07),
+            setup=MeasurementSetup(role_poll_s=0.02, writer_stops_s=12.07),
         ),
         Configuration(
             "C6, 6 s",
@@ -100,7 +100,7 @@ CONFIGURATIONS: Final[dict[str, Configuration]] = {
             "sentinel-3-hosts",
             ("hang redis@a at 1s for 6s",),
             observed_s=30,
-            setup=Setup(role_poll_s=0.02, writer_stops_s=12.07),
+            setup=MeasurementSetup(role_poll_s=0.02, writer_stops_s=12.07),
         ),
         Configuration(
             "C7",
@@ -118,7 +118,7 @@ CONFIGURATIONS: Final[dict[str, Configuration]] = {
             ("restart redis@a at 1s after 1s",),
             observed_s=40,
             overrides=("applications.app.stores.foo.retry-interval=10ms",),
-            setup=Setup(writer_stops_s=26.01),
+            setup=MeasurementSetup(writer_stops_s=26.01),
         ),
         Configuration(
             "C10",
@@ -136,7 +136,7 @@ _STOPPED: Final = CONFIGURATIONS["C6, 6 s"]
 _KILLED: Final = replace(
     CONFIGURATIONS["C1"], observed_s=40, overrides=(), restarts=False, settled_briefly=False
 )
-_LOGGED: Final = Setup(role_poll_s=0.01)
+_LOGGED: Final = MeasurementSetup(role_poll_s=0.01)
 """Role changes are read from the server's own log."""
 _STARTED_APART: Final = ("sentinel.foo.started-apart=null", "sentinel.foo.started-ago=0s")
 

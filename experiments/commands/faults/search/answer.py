@@ -10,10 +10,10 @@ from sengu.experiments.api.answer import ExitStatus, Rows
 from sengu.experiments.api.display import WIDTH, Verbatim
 from sengu.experiments.commands.faults.search.chain import Chain, format_as_seconds
 from sengu.experiments.commands.faults.search.experiment import WORLDS, Run
-from sengu.experiments.commands.faults.search.explore import Search
+from sengu.experiments.commands.faults.search.explore import ChainSearch
 from sengu.experiments.commands.faults.search.goals import Goal
 from sengu.experiments.commands.faults.search.rate import YearlyRate
-from sengu.experiments.commands.faults.search.remedy import Remedy
+from sengu.experiments.commands.faults.search.remedy import ChainRemedy
 from sengu.experiments.commands.faults.search.shrinking import mechanism_of
 from sengu.experiments.commands.faults.search.story import build_story
 from sengu.experiments.commands.faults.search.window import Window
@@ -36,7 +36,7 @@ SHOWN_CHAINS: Final = 3
 """Heuristic: the number of chains printed without ``--all``. Only the first gets a timeline."""
 
 
-class Finding(NamedTuple):
+class ChainFinding(NamedTuple):
     """A harmful chain and its analysis.
 
     ``harmful_seeds`` is the number of the search's seeds with which the chain causes the harm.
@@ -47,7 +47,7 @@ class Finding(NamedTuple):
     window: Window | None
     rate: YearlyRate
     cause: Cause
-    remedy: Remedy | None = None
+    remedy: ChainRemedy | None = None
 
 
 class FaultChains(Rows):
@@ -66,8 +66,8 @@ class FaultChains(Rows):
     def __init__(
         self,
         design: Design,
-        search: Search,
-        findings: Sequence[Finding],
+        search: ChainSearch,
+        findings: Sequence[ChainFinding],
         profile: str,
         called: Sequence[str],
     ) -> None:
@@ -189,9 +189,9 @@ class FaultChains(Rows):
     def remarks(self) -> Iterable[str]:
         return self.design.remarks()
 
-    def _first_of_each_cause(self) -> list[Finding]:
+    def _first_of_each_cause(self) -> list[ChainFinding]:
         """Return the first finding of each cause."""
-        by_cause: dict[object, Finding] = {}
+        by_cause: dict[object, ChainFinding] = {}
         for finding in self._findings:
             key = finding.cause.mechanism if finding.cause else finding.run.chain
             by_cause.setdefault(key, finding)
@@ -204,11 +204,11 @@ class FaultChains(Rows):
                 for leaf, written in leaves(path, value):
                     yield f"{'.'.join(map(str, leaf))}={written}"
 
-    def _title(self, finding: Finding) -> str:
+    def _title(self, finding: ChainFinding) -> str:
         return f"{finding.run.chain.name}: {self._goal.amount_text(finding.run.harm)}"
 
     def _details(
-        self, finding: Finding, earlier: Sequence[Finding], *, everything: bool
+        self, finding: ChainFinding, earlier: Sequence[ChainFinding], *, everything: bool
     ) -> Iterator[str]:
         in_full = everything or not earlier
         if in_full:
@@ -230,7 +230,7 @@ class FaultChains(Rows):
             yield from _remedy_lines(remedy, self._goal, with_steps=everything)
         yield f"Replay: {self._command(finding.run.chain)}"
 
-    def _row(self, finding: Finding) -> dict[str, Any]:
+    def _row(self, finding: ChainFinding) -> dict[str, Any]:
         run, harmful_seeds, window, rate, cause, remedy = finding
         return {
             "faults": [*run.chain.texts],
@@ -266,7 +266,7 @@ class FaultChains(Rows):
         return f"<{len(self.chains)} chains to {self._goal.name} in {self.design.name}>"
 
 
-def scope_text(search: Search) -> str:
+def scope_text(search: ChainSearch) -> str:
     """Return what was searched, such as ``2,000 chains of up to 3 faults``."""
     total = search.searched.total()
     return (
@@ -299,7 +299,7 @@ def _rate_text(rate: YearlyRate, profile: str) -> str:
     return f"{frequency} under {profile} (order of magnitude, for independent faults)"
 
 
-def _remedy_lines(remedy: Remedy, goal: Goal, *, with_steps: bool) -> Iterator[str]:
+def _remedy_lines(remedy: ChainRemedy, goal: Goal, *, with_steps: bool) -> Iterator[str]:
     change, remaining = remedy.change, remedy.remaining
     yield f"Fix:    {change.text}"
     steps = (step for step in remedy.steps if with_steps or step.is_risk)
@@ -322,7 +322,7 @@ def _remedy_lines(remedy: Remedy, goal: Goal, *, with_steps: bool) -> Iterator[s
         yield f"Note:   {change.note}"
 
 
-def describe_interrupted(search: Search, called: Sequence[str]) -> Iterator[str]:
+def describe_interrupted(search: ChainSearch, called: Sequence[str]) -> Iterator[str]:
     """Yield the harmful chains of an unfinished search, each with its replay command."""
     if not search.searched:
         return

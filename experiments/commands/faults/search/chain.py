@@ -52,7 +52,7 @@ class Candidate(NamedTuple):
         return (self.kind, self.options, self.program) == (other.kind, other.options, other.program)
 
 
-class Step(NamedTuple):
+class ChainStep(NamedTuple):
     """One fault of a chain; ``lasts_ns`` is 0 if it has no duration."""
 
     fault: Candidate
@@ -82,7 +82,7 @@ class Step(NamedTuple):
 class Chain(NamedTuple):
     """A sequence of faults in order of start time, and the seed with which it is simulated."""
 
-    steps: tuple[Step, ...]
+    steps: tuple[ChainStep, ...]
     seed: int
 
     @property
@@ -100,7 +100,7 @@ class Chain(NamedTuple):
         """A short name, such as ``isolate db1, then down db3``."""
         return ", then ".join(f"{step.fault.kind} {step.fault.target}" for step in self.steps)
 
-    def with_step(self, index: int, *steps: Step) -> Chain:
+    def with_step(self, index: int, *steps: ChainStep) -> Chain:
         """Return a copy with the step at ``index`` replaced by ``steps``, which may be empty."""
         changed = (*self.steps[:index], *steps, *self.steps[index + 1 :])
         return Chain(tuple(sorted(changed, key=lambda step: step.at_ns)), self.seed)

@@ -19,12 +19,12 @@ from sengu.experiments.api.design_input import choose_profile
 from sengu.experiments.api.designs import Design
 from sengu.experiments.api.progress import emit, print_status, show_progress
 from sengu.experiments.commands.faults.search.answer import (
+    ChainFinding,
     FaultChains,
-    Finding,
     describe_interrupted,
 )
 from sengu.experiments.commands.faults.search.experiment import Experiment, Run, release_worlds
-from sengu.experiments.commands.faults.search.explore import Search
+from sengu.experiments.commands.faults.search.explore import ChainSearch
 from sengu.experiments.commands.faults.search.goals import GOALS, Goal
 from sengu.experiments.commands.faults.search.rate import yearly_rate
 from sengu.experiments.commands.faults.search.remedy import find_remedies
@@ -77,7 +77,7 @@ def find_chains(
     design = Design.of(of, for_design).require_service()
     rates = choose_profile(design, profile, for_profile)
     experiment = Experiment(design.spec, goal, read_integer("seed", seed))
-    search = Search(experiment, FaultSpace(design.spec), depth, singles_first=True)
+    search = ChainSearch(experiment, FaultSpace(design.spec), depth, singles_first=True)
     budget = budget or max(BUDGET, search.untried_single_count + BEYOND_SINGLES)
     called = design_arguments(design.word, for_design)
     with (
@@ -102,7 +102,7 @@ def find_chains(
 
 
 @contextmanager
-def _partial_result(search: Search, called: Sequence[str]) -> Iterator[None]:
+def _partial_result(search: ChainSearch, called: Sequence[str]) -> Iterator[None]:
     """Print the chains found so far if the ``with`` block is interrupted."""
     try:
         yield
@@ -111,7 +111,9 @@ def _partial_result(search: Search, called: Sequence[str]) -> Iterator[None]:
         raise
 
 
-def _verify_cause(finding: Finding, experiment: Experiment, evaluator: FixEvaluator) -> Finding:
+def _verify_cause(
+    finding: ChainFinding, experiment: Experiment, evaluator: FixEvaluator
+) -> ChainFinding:
     """Remove any setting that does not affect a chain's harm from the explanation of its cause."""
 
     def measure_harm(settings: tuple[str, ...]) -> float | None:
@@ -140,7 +142,7 @@ def _read_goal(find: str, threshold: str | int | None) -> Goal:
     return goal.with_threshold(max(read_integer("threshold", threshold), 0.01))
 
 
-def _analyse(profile: ProfileSpec, experiment: Experiment, run: Run) -> Finding:
+def _analyse(profile: ProfileSpec, experiment: Experiment, run: Run) -> ChainFinding:
     # The shorter faults are preferred, unless they make the harm depend more on chance.
     runs = (drop_faults(experiment, shorten_faults(experiment, run)), run)
     counts = [experiment.count_harmful_seeds(candidate.chain) for candidate in runs]
@@ -148,4 +150,4 @@ def _analyse(profile: ProfileSpec, experiment: Experiment, run: Run) -> Finding:
     window = find_window(experiment, run.chain)
     lingers = window is not None and window.latest_s is None
     rate = yearly_rate(experiment, profile, run.chain, lingers=lingers)
-    return Finding(run, max(counts), window, rate, cause_of(experiment, run.chain))
+    return ChainFinding(run, max(counts), window, rate, cause_of(experiment, run.chain))

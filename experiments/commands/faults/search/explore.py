@@ -11,7 +11,12 @@ from collections.abc import Callable, Iterator, Sequence
 from itertools import cycle
 from typing import Final
 
-from sengu.experiments.commands.faults.search.chain import Candidate, Chain, Step, round_to_seconds
+from sengu.experiments.commands.faults.search.chain import (
+    Candidate,
+    Chain,
+    ChainStep,
+    round_to_seconds,
+)
 from sengu.experiments.commands.faults.search.experiment import Experiment, Run
 from sengu.experiments.commands.faults.search.frontier import Frontier
 from sengu.experiments.commands.faults.search.shrinking import drop_faults, subsumes
@@ -38,7 +43,7 @@ ALL_WORLDS_WEIGHT: Final = 3
 """Heuristic: a long single fault of at least this weight is tried with every seed."""
 
 
-class Search:
+class ChainSearch:
     """A guided search for harmful chains.
 
     Attributes:
@@ -89,7 +94,7 @@ class Search:
         budget: int,
         map_over: MapInOrder = map,
         on_progress: Callable[[int], object] = lambda chains: None,
-    ) -> Search:
+    ) -> ChainSearch:
         """Search until ``budget`` chains have been tried; report each round to ``on_progress``."""
         while chains := self.next_round(budget):
             self.evaluate(chains, map_over)
@@ -156,7 +161,7 @@ def _single_faults(space: FaultSpace, seeds: Sequence[int]) -> Iterator[Chain]:
     detection_ns = space.detection_ns
     durations = {space.long_ns: 1.0, round_to_seconds(detection_ns / 3): 0.2}
     durations |= {round_to_seconds(detection_ns * 1.2): 0.1, REPAIRED_NS: 0.02}
-    steps: dict[Step, float] = {}
+    steps: dict[ChainStep, float] = {}
     for fault in distinct.values():
         weight = fault.weight
         if fault.target in space.design.sites:
@@ -165,7 +170,7 @@ def _single_faults(space: FaultSpace, seeds: Sequence[int]) -> Iterator[Chain]:
             weight /= 10
         for lasts_ns, share in durations.items():
             if share == 1.0 or weight * share >= 0.02:
-                step = Step(fault, BEGINS_NS, lasts_ns * fault.has_duration)
+                step = ChainStep(fault, BEGINS_NS, lasts_ns * fault.has_duration)
                 steps.setdefault(step, weight * share)
     firsts = [*zip(sorted(steps, key=lambda step: -steps[step]), cycle(seeds), strict=False)]
     yield from (Chain((step,), seed) for step, seed in firsts)

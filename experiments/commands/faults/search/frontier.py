@@ -22,7 +22,7 @@ from sengu.experiments.commands.faults.search.chain import (
     TICK_NS,
     Candidate,
     Chain,
-    Step,
+    ChainStep,
     round_to_seconds,
 )
 from sengu.experiments.commands.faults.search.experiment import Experiment, Run
@@ -184,7 +184,7 @@ class Frontier:
         for faults in self._space.candidates.values():
             for fault in faults:
                 if fault.is_same_except_target(last.fault) and {*fault.hosts} == masters:
-                    following = Step(fault, at_ns, last.lasts_ns)
+                    following = ChainStep(fault, at_ns, last.lasts_ns)
                     # Earlier faults that have a duration last until the new one ends.
                     extended = (
                         step._replace(lasts_ns=step.lasts_ns and following.end_ns - step.at_ns)
@@ -211,7 +211,7 @@ class Frontier:
             if step.is_active(at_ns):
                 ends = (at_ns, at_ns + self._draw_duration(), at_ns + self._space.long_ns)
                 chain = _with_repair_at(chain, index, self._random.choice(ends))
-        return chain._replace(steps=(*chain.steps, Step(fault, at_ns, lasts_ns)))
+        return chain._replace(steps=(*chain.steps, ChainStep(fault, at_ns, lasts_ns)))
 
     def _draw_duration(self) -> int:
         """Draw a duration near one of the design's timeouts, usually the failure detection time."""

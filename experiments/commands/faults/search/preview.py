@@ -9,10 +9,10 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 from sengu.experiments.commands.faults.search.answer import replay_command, scope_text
 from sengu.experiments.commands.faults.search.chain import Chain
 from sengu.experiments.commands.faults.search.experiment import Experiment, release_worlds
-from sengu.experiments.commands.faults.search.explore import Search
+from sengu.experiments.commands.faults.search.explore import ChainSearch
 from sengu.experiments.commands.faults.search.goals import ANY_HARM, GOALS
 from sengu.experiments.commands.faults.search.space import FaultSpace
-from sengu.experiments.commands.faults.search.story import Event, build_story
+from sengu.experiments.commands.faults.search.story import StoryEvent, build_story
 from sengu.experiments.fmea.consequences import simulate_consequences
 from sengu.experiments.fmea.failure_modes import FailureMode
 from sengu.experiments.fmea.fault import Fault
@@ -48,7 +48,7 @@ class Preview(NamedTuple):
     text: str
     chain: Finding | None
     scope: str
-    story: Sequence[Event]
+    story: Sequence[StoryEvent]
     replay: str
     search: str
 
@@ -57,7 +57,7 @@ def preview(design: DesignSpec, called: Sequence[str], seed: int = 0) -> Preview
     """Run a quick search; ``called`` lists the command-line arguments that select the design."""
     experiment = Experiment(design, ANY_HARM, seed)
     budget = max(1, BUDGET * HOSTS // max(HOSTS, len(design.hosts)))
-    search = Search(experiment, FaultSpace(design), DEPTH).run(budget)
+    search = ChainSearch(experiment, FaultSpace(design), DEPTH).run(budget)
     scope = f"a short search ({scope_text(search)})"
     failed = f" The simulator failed on {len(search.crashes)} of them." if search.crashes else ""
     worst = max(

@@ -18,7 +18,7 @@ from sengu.experiments.commands.faults.search.chain import (
     TICK_NS,
     Candidate,
     Chain,
-    Step,
+    ChainStep,
 )
 from sengu.experiments.commands.faults.search.experiment import Experiment
 from sengu.experiments.commands.faults.search.shrinking import drop_faults
@@ -161,9 +161,9 @@ def _sample(
     space: FaultSpace,
     exposed_ns: int,
     random: Stream,
-) -> tuple[tuple[Step, ...], float]:
+) -> tuple[tuple[ChainStep, ...], float]:
     """Draw a sequence of faults similar to ``chain``; also return its weight in events a year."""
-    steps: list[Step] = []
+    steps: list[ChainStep] = []
     weight = 1.0
     for index, (model, sources) in enumerate(zip(chain.steps, similar, strict=True)):
         source = random.choice(sources)
@@ -183,7 +183,7 @@ def _sample(
             share, ratio = _draw_tail(random, 1 - duration.cdf(to_seconds(model.lasts_ns)))
             lasts_ns = _round_to_tick(min(duration.quantile(1 - share) * NS_PER_S, LONGEST_NS))
             weight *= ratio
-        steps.append(Step(source.fault, at_ns, lasts_ns))
+        steps.append(ChainStep(source.fault, at_ns, lasts_ns))
     return tuple(steps), weight
 
 

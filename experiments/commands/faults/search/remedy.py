@@ -11,9 +11,9 @@ from itertools import cycle, islice, pairwise
 from math import inf
 from typing import Final, NamedTuple
 
-from sengu.experiments.commands.faults.search.chain import Chain, Step, round_to_seconds
+from sengu.experiments.commands.faults.search.chain import Chain, ChainStep, round_to_seconds
 from sengu.experiments.commands.faults.search.experiment import Experiment, Run
-from sengu.experiments.commands.faults.search.explore import Search
+from sengu.experiments.commands.faults.search.explore import ChainSearch
 from sengu.experiments.commands.faults.search.space import FaultSpace
 from sengu.experiments.fixes.candidates import candidate_fixes, guessed_fixes
 from sengu.experiments.fixes.redundancy import preserve_redundancy
@@ -36,7 +36,7 @@ LIMITED: Final = 1 / 3
 """Heuristic: a change limits a chain if at most this share of the harm remains."""
 
 
-class Remedy(NamedTuple):
+class ChainRemedy(NamedTuple):
     """A change that removes or limits a chain.
 
     Attributes:
@@ -68,15 +68,19 @@ class Remedy(NamedTuple):
 
 
 def find_remedies(
-    evaluator: FixEvaluator, search: Search, runs: Sequence[Run], budget: int, map_over: MapInOrder
-) -> dict[Chain, Remedy]:
+    evaluator: FixEvaluator,
+    search: ChainSearch,
+    runs: Sequence[Run],
+    budget: int,
+    map_over: MapInOrder,
+) -> dict[Chain, ChainRemedy]:
     """Return a remedy for each chain that has one.
 
     Each remedy is verified by a new search of at most ``budget`` chains.
     """
     experiment = search.experiment
-    remedies: dict[Chain, Remedy] = {}
-    searches: dict[ProposedChange, Search] = {}
+    remedies: dict[Chain, ChainRemedy] = {}
+    searches: dict[ProposedChange, ChainSearch] = {}
     for run, changes in zip(runs, _screen(evaluator, experiment, runs, map_over), strict=True):
         evaluated = []
         for remedy in islice(
@@ -93,7 +97,7 @@ def find_remedies(
             assert design is not None
             space = FaultSpace(design, search.space.variants)
             changed = experiment._replace(design=design)
-            searches[best.change] = Search(changed, space, search.depth).run(budget, map_over)
+            searches[best.change] = ChainSearch(changed, space, search.depth).run(budget, map_over)
         verification = searches[best.change]
         remedies[run.chain] = best._replace(
             steps=evaluator.list_steps(best.change),
@@ -142,7 +146,7 @@ def _run_each(runs: Sequence[Run], experiment: Experiment, design: DesignSpec) -
 
 def _evaluate(
     evaluator: FixEvaluator, experiment: Experiment, run: Run, changes: Sequence[ProposedChange]
-) -> Iterator[Remedy]:
+) -> Iterator[ChainRemedy]:
     """Yield a remedy for each change that keeps redundancy and helps at all timings of a chain."""
     random = Streams(experiment.seed, 0).stream("search", "retiming")
     timings = [run.chain] * len(experiment.seeds)
@@ -161,7 +165,7 @@ def _evaluate(
             evaluator, change, lambda combined: measure_harm(combined, [run.chain]) < inf
         )
         if safe is not None and (harm := measure_harm(safe, chains)) < inf:
-            yield Remedy(safe, harm, tuple(evaluator.regressions(safe)))
+            yield ChainRemedy(safe, harm, tuple(evaluator.regressions(safe)))
 
 
 def _worst_harm(
@@ -193,7 +197,7 @@ def _retime(chain: Chain, random: Stream) -> Chain:
         factor = low * (high / low) ** random.uniform()
         moved[after_ns] = moved[before_ns] + round_to_seconds(factor * (after_ns - before_ns))
     steps = (
-        Step(step.fault, moved[step.at_ns], moved[step.end_ns] - moved[step.at_ns])
+        ChainStep(step.fault, moved[step.at_ns], moved[step.end_ns] - moved[step.at_ns])
         for step in chain.steps
     )
     return Chain(tuple(steps), chain.seed)

@@ -5,7 +5,12 @@ from __future__ import annotations
 from collections import Counter
 from typing import Final, NamedTuple
 
-from sengu.experiments.commands.faults.search.chain import FAMILY_OF, Family, Step, round_to_seconds
+from sengu.experiments.commands.faults.search.chain import (
+    FAMILY_OF,
+    ChainStep,
+    Family,
+    round_to_seconds,
+)
 from sengu.experiments.commands.faults.search.experiment import Experiment, Run
 from sengu.experiments.commands.faults.search.space import SHORTEST_LONG_NS
 from sengu.experiments.commands.faults.search.states import State
@@ -50,12 +55,12 @@ def _is_far_worse(run: Run, other: Run) -> bool:
     return run.harm > FAR_WORSE * other.harm * max(1.0, length_ns / other_ns)
 
 
-def state_before(run: Run, step: Step) -> State:
+def state_before(run: Run, step: ChainStep) -> State:
     """Return the state just before a fault begins."""
     return [phase for phase in run.phases if phase.start_ns < step.at_ns][-1].state
 
 
-def _cause(step: Step, state: State) -> Cause:
+def _cause(step: ChainStep, state: State) -> Cause:
     fault = step.fault
     servers = [server for server in state.servers if server.host in fault.hosts]
     others = [server for server in state.servers if server not in servers]

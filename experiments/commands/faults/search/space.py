@@ -20,7 +20,7 @@ from sengu.sim.clock import NS_PER_S
 from sengu.sim.engine import Kernel
 
 
-class Variant(NamedTuple):
+class FaultVariant(NamedTuple):
     """A fault kind on one type of target, and its weight in the search."""
 
     kind: str
@@ -30,43 +30,43 @@ class Variant(NamedTuple):
 
 
 VARIANTS: Final = (
-    Variant("down", "host", 4),
-    Variant("isolate", "host", 4),
-    Variant("cut", "pair", 3),
-    Variant("partition", "group", 2),
-    Variant("hang", "host", 1.5),
-    Variant("hang", "process", 2),
-    Variant("kill", "process", 2),
-    Variant("reboot", "host", 1),
-    Variant("shutdown", "host", 1),
-    Variant("down", "site", 0.5),
-    Variant("restart", "process", 0.5),
-    Variant("down", "process", 0.5),
-    Variant("switchover", "store", 0.5),
-    Variant("cut", "pair", 0.4, "one-way"),
-    Variant("loss", "host", 0.3, "p 40%"),
-    Variant("drain", "host", 0.3),
-    Variant("evict", "host", 0.3),
-    Variant("disk-stall", "host", 0.3),
-    Variant("flap", "host", 0.2, "every 10s"),
-    Variant("kill-backend", "process", 0.2),
-    Variant("swap", "store", 0.2),
-    Variant("flap", "pair", 0.1, "every 10s"),
-    Variant("loss", "pair", 0.1, "p 40%"),
-    Variant("isolate", "host", 0.1, "inbound"),
-    Variant("isolate", "host", 0.1, "outbound"),
-    Variant("isolate", "host", 0.1, "refuse"),
-    Variant("isolate", "site", 0.1),
-    Variant("slow", "host", 0.1, "fsync 3s"),
-    Variant("disk-full", "process", 0.1),
-    Variant("logins", "process", 0.1),
-    Variant("latent", "process", 0.1),
-    Variant("fence", "process", 0.1),
-    Variant("reload", "process", 0.05),
-    Variant("starve", "host", 0.05, "by 20 fsync 2s"),
-    Variant("delay", "host", 0.05, "by 500ms"),
-    Variant("detour", "pair", 0.05, "by 200ms p 10%"),
-    Variant("resolv-conf", "host", 0.05),
+    FaultVariant("down", "host", 4),
+    FaultVariant("isolate", "host", 4),
+    FaultVariant("cut", "pair", 3),
+    FaultVariant("partition", "group", 2),
+    FaultVariant("hang", "host", 1.5),
+    FaultVariant("hang", "process", 2),
+    FaultVariant("kill", "process", 2),
+    FaultVariant("reboot", "host", 1),
+    FaultVariant("shutdown", "host", 1),
+    FaultVariant("down", "site", 0.5),
+    FaultVariant("restart", "process", 0.5),
+    FaultVariant("down", "process", 0.5),
+    FaultVariant("switchover", "store", 0.5),
+    FaultVariant("cut", "pair", 0.4, "one-way"),
+    FaultVariant("loss", "host", 0.3, "p 40%"),
+    FaultVariant("drain", "host", 0.3),
+    FaultVariant("evict", "host", 0.3),
+    FaultVariant("disk-stall", "host", 0.3),
+    FaultVariant("flap", "host", 0.2, "every 10s"),
+    FaultVariant("kill-backend", "process", 0.2),
+    FaultVariant("swap", "store", 0.2),
+    FaultVariant("flap", "pair", 0.1, "every 10s"),
+    FaultVariant("loss", "pair", 0.1, "p 40%"),
+    FaultVariant("isolate", "host", 0.1, "inbound"),
+    FaultVariant("isolate", "host", 0.1, "outbound"),
+    FaultVariant("isolate", "host", 0.1, "refuse"),
+    FaultVariant("isolate", "site", 0.1),
+    FaultVariant("slow", "host", 0.1, "fsync 3s"),
+    FaultVariant("disk-full", "process", 0.1),
+    FaultVariant("logins", "process", 0.1),
+    FaultVariant("latent", "process", 0.1),
+    FaultVariant("fence", "process", 0.1),
+    FaultVariant("reload", "process", 0.05),
+    FaultVariant("starve", "host", 0.05, "by 20 fsync 2s"),
+    FaultVariant("delay", "host", 0.05, "by 500ms"),
+    FaultVariant("detour", "pair", 0.05, "by 200ms p 10%"),
+    FaultVariant("resolv-conf", "host", 0.05),
 )
 """Every fault kind but ``stop-replication``, which occurs only where a user asks for it.
 
@@ -96,7 +96,7 @@ class FaultSpace:
         bystanders: hosts that run only applications and proxies.
     """
 
-    def __init__(self, design: DesignSpec, variants: tuple[Variant, ...] = VARIANTS) -> None:
+    def __init__(self, design: DesignSpec, variants: tuple[FaultVariant, ...] = VARIANTS) -> None:
         world = build_world(design, no_faults(), Kernel(), traced=False)
         self.design, self.variants = design, variants
         self.names, self._network = world.targets.names, world.network
@@ -128,7 +128,7 @@ class FaultSpace:
         sites = len({self.names.site_of[host] for host in fault.hosts})
         return fault.kind, fault.options, fault.program, sites, *roles
 
-    def _candidates(self, variant: Variant) -> Iterator[Candidate]:
+    def _candidates(self, variant: FaultVariant) -> Iterator[Candidate]:
         for target, hosts in self._targets(variant):
             try:
                 resolved = resolve_target(variant.kind, target, self.names)
@@ -140,7 +140,7 @@ class FaultSpace:
                     variant.kind, target, variant.options, hosts, program, variant.weight
                 )
 
-    def _targets(self, variant: Variant) -> list[tuple[str, tuple[str, ...]]]:
+    def _targets(self, variant: FaultVariant) -> list[tuple[str, tuple[str, ...]]]:
         """Return the targets of the variant's target type, each with its hosts."""
         names, hosts = self.names, self._hosts
         sites = [(site, names.hosts_of(site)) for site in self.design.sites]

@@ -6,7 +6,7 @@ from collections.abc import Iterator
 from itertools import groupby, pairwise, takewhile
 from typing import Final, NamedTuple
 
-from sengu.experiments.commands.faults.search.chain import Chain, Step
+from sengu.experiments.commands.faults.search.chain import Chain, ChainStep
 from sengu.experiments.commands.faults.search.experiment import Experiment, Run
 from sengu.experiments.commands.faults.search.shrinking import state_before
 from sengu.experiments.commands.faults.search.states import Phase, ServerState
@@ -25,14 +25,14 @@ _HARMS: Final = (_TWO_MASTERS, _STALE)
 """The endings of the events that show the harm. A story never omits them."""
 
 
-class Event(NamedTuple):
+class StoryEvent(NamedTuple):
     """One line of a story; the time is in whole seconds since the start of the script."""
 
     at_s: int
     text: str
 
 
-def build_story(run: Run) -> list[Event]:
+def build_story(run: Run) -> list[StoryEvent]:
     """Return the events of a run in chronological order, merging those in the same second."""
     events = [event for step in run.chain.steps for event in _fault_events(run, step)]
     reactions = [
@@ -52,7 +52,7 @@ def build_story(run: Run) -> list[Event]:
         [*events, *reactions, *_lasting_outage(run.phases)], key=lambda event: event[0]
     )
     return [
-        Event(at_s, "; ".join(text for _, text in together))
+        StoryEvent(at_s, "; ".join(text for _, text in together))
         for at_s, together in groupby(ordered, key=lambda event: event[0] // NS_PER_S)
     ]
 
@@ -68,7 +68,7 @@ def cause_of(experiment: Experiment, chain: Chain) -> Cause:
     return recorders[0].causes(trial).get(experiment.goal.kind, NO_CAUSE)
 
 
-def _fault_events(run: Run, step: Step) -> Iterator[tuple[int, str]]:
+def _fault_events(run: Run, step: ChainStep) -> Iterator[tuple[int, str]]:
     fault = step.fault
     name = f"{fault.kind} {fault.target}"
     masters = [server for server in state_before(run, step).servers if server.accepts]

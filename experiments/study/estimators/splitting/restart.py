@@ -136,7 +136,7 @@ class _BranchRunner:
         self.counted_s = total_s
 
 
-Harm = Literal["down", "split-brain"]
+TargetState = Literal["down", "split-brain"]
 
 
 class Trajectory(Protocol):
@@ -159,7 +159,7 @@ class Trajectory(Protocol):
 class WorldTrajectory:
     """A simulation of a design under a profile; ``harm`` selects downtime or split brain."""
 
-    def __init__(self, config: RunConfig, harm: Harm) -> None:
+    def __init__(self, config: RunConfig, harm: TargetState) -> None:
         self._world, self._recorder = build_run(config)
         self.kernel = self._world.kernel
         self._harm = harm

@@ -24,8 +24,8 @@ from sengu.experiments.simulation.recording.driven_world import RunConfig
 from sengu.experiments.simulation.recording.garbage import collect_after_run
 from sengu.experiments.spec.profile import ProfileSpec
 from sengu.experiments.study.estimators.splitting.restart import (
-    Harm,
     Splits,
+    TargetState,
     Tree,
     WorldTrajectory,
     simulate_tree,
@@ -33,7 +33,7 @@ from sengu.experiments.study.estimators.splitting.restart import (
 from sengu.models.assembly.design.design import DesignSpec
 from sengu.sim.clock import YEAR_NS, to_seconds
 
-HARMS: Final[dict[str, Harm]] = {"unserved_s": "down", "split_brain_s": "split-brain"}
+HARMS: Final[dict[str, TargetState]] = {"unserved_s": "down", "split_brain_s": "split-brain"}
 """The kinds of outage that splitting can estimate, by column of ``runs``."""
 
 SPLITS: Final = (1, 8, 8)

@@ -7,7 +7,11 @@ import math
 import pytest
 
 import sengu
-from sengu.experiments.commands.inject.instruments import DEFAULT_SETUP, Instruments, Setup
+from sengu.experiments.commands.inject.instruments import (
+    DEFAULT_SETUP,
+    Instruments,
+    MeasurementSetup,
+)
 from sengu.experiments.commands.inject.milestones import milestones, outcome
 from sengu.experiments.commands.inject.tables import (
     compute_quantiles,
@@ -121,7 +125,7 @@ def test_instrument_delays_match_the_measured_ones() -> None:
         assert 0.02 <= tools.observe_first_write_s(5.4) - 5.4 <= 0.065
         assert 0.05 <= tools.observe_role_s(20.0, killed=True) - 20.0 <= 0.1
         assert 0 <= tools.observe_role_s(20.0) - 20.0 <= 0.05
-    assert math.isinf(Setup().writer_stops_s)
+    assert math.isinf(MeasurementSetup().writer_stops_s)
 
 
 def test_events_that_did_not_occur_are_left_empty(tmp_path) -> None:

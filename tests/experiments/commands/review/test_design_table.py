@@ -3,12 +3,12 @@
 import pytest
 
 from sengu.experiments.commands.review.annual_figures import HeadlineNumber
-from sengu.experiments.commands.review.design_table import Row, is_best
+from sengu.experiments.commands.review.design_table import DesignRow, is_best
 
 
 @pytest.mark.parametrize("status", ["met", "not met"])
 def test_a_missed_slo_is_not_the_best(status: str) -> None:
     """If this fails, a design that misses its SLO is shaded green."""
-    better = Row("a", "rooms", [(0.01, HeadlineNumber("SLO", "1 month in 100", status))])
-    worse = Row("b", "rooms", [(0.1, HeadlineNumber("SLO", "1 month in 10", "not met"))])
+    better = DesignRow("a", "rooms", [(0.01, HeadlineNumber("SLO", "1 month in 100", status))])
+    worse = DesignRow("b", "rooms", [(0.1, HeadlineNumber("SLO", "1 month in 10", "not met"))])
     assert is_best([better, worse], better, 0) == (status == "met")

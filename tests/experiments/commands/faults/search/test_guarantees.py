@@ -8,7 +8,7 @@ import pytest
 
 import sengu
 from sengu.experiments.commands.faults.search.experiment import Experiment
-from sengu.experiments.commands.faults.search.explore import Search
+from sengu.experiments.commands.faults.search.explore import ChainSearch
 from sengu.experiments.commands.faults.search.goals import GOALS, Goal
 from sengu.experiments.commands.faults.search.space import VARIANTS, FaultSpace
 from sengu.experiments.simulation.trials.trial import Trial, TrialConfig, parse_script, run_trial
@@ -48,7 +48,7 @@ def test_no_chain_breaks_a_guarantee(guarantee: str, budget: int) -> None:
     design = sengu.Design.of(name, settings).spec
     experiment = Experiment(design, goal._replace(after_ns=180 * NS_PER_S))
     space = FaultSpace(design, NO_HANGS if settings == STRICT else VARIANTS)
-    search = Search(experiment, space, 3).run(budget)
+    search = ChainSearch(experiment, space, 3).run(budget)
     assert [
         (run.chain.texts, run.chain.seed, run.error)
         for run in (*search.harmful_runs, *search.crashes)
@@ -90,5 +90,5 @@ def test_commits_wait_for_a_standby_in_crash_recovery() -> None:
 def test_the_same_search_finds_the_loss_without_synchronous_mode() -> None:
     """The guarantees above would hold only because the search is too weak to break anything."""
     design = sengu.Design.of("patroni-3-hosts").spec
-    search = Search(Experiment(design, GOALS["lost-writes"]), FaultSpace(design), 3, wanted=1)
+    search = ChainSearch(Experiment(design, GOALS["lost-writes"]), FaultSpace(design), 3, wanted=1)
     assert search.run(80).harmful_runs

@@ -9,7 +9,7 @@ import pytest
 
 import sengu
 from sengu.experiments.commands.faults.search.experiment import Experiment
-from sengu.experiments.commands.faults.search.explore import Search
+from sengu.experiments.commands.faults.search.explore import ChainSearch
 from sengu.experiments.commands.faults.search.goals import GOALS
 from sengu.experiments.commands.faults.search.space import FaultSpace
 
@@ -59,7 +59,7 @@ def test_a_published_mechanism_is_found(name: str) -> None:
     """The search would miss what has happened to real clusters, or what their makers warn of."""
     text, harm, chain = REPORTS[name]
     design = sengu.design(text).spec
-    search = Search(Experiment(design, GOALS[harm]), FaultSpace(design), 3)
+    search = ChainSearch(Experiment(design, GOALS[harm]), FaultSpace(design), 3)
     while not any(re.fullmatch(chain, run.chain.name) for run in search.harmful_runs):
         chains = search.next_round(200)
         assert chains, [run.chain.texts for run in search.harmful_runs]

@@ -7,7 +7,7 @@ from itertools import product
 import pytest
 
 import sengu
-from sengu.experiments.commands.faults.search.chain import Candidate, Chain, Step
+from sengu.experiments.commands.faults.search.chain import Candidate, Chain, ChainStep
 from sengu.experiments.commands.faults.search.experiment import Experiment
 from sengu.experiments.commands.faults.search.goals import GOALS
 from sengu.experiments.commands.faults.search.rate import yearly_rate
@@ -24,8 +24,8 @@ applications: {web: {instances: [w], stores: {shop: {write-rate: 50/s}}}}
 # The master dies while the replica is cut off, and the replica returns first, with old data.
 CHAIN = Chain(
     (
-        Step(Candidate("isolate", "b", hosts=("b",)), 60 * NS_PER_S, 60 * NS_PER_S),
-        Step(Candidate("down", "a", hosts=("a",)), 85 * NS_PER_S, 200 * NS_PER_S),
+        ChainStep(Candidate("isolate", "b", hosts=("b",)), 60 * NS_PER_S, 60 * NS_PER_S),
+        ChainStep(Candidate("down", "a", hosts=("a",)), 85 * NS_PER_S, 200 * NS_PER_S),
     ),
     0,
 )

@@ -12,9 +12,9 @@ import pytest
 import sengu
 from sengu.experiments.cli import main
 from sengu.experiments.commands.faults.search import goals
-from sengu.experiments.commands.faults.search.chain import FAMILY_OF, Candidate, Chain, Step
+from sengu.experiments.commands.faults.search.chain import FAMILY_OF, Candidate, Chain, ChainStep
 from sengu.experiments.commands.faults.search.experiment import Experiment
-from sengu.experiments.commands.faults.search.explore import Search
+from sengu.experiments.commands.faults.search.explore import ChainSearch
 from sengu.experiments.commands.faults.search.goals import GOALS
 from sengu.experiments.commands.faults.search.preview import preview
 from sengu.experiments.commands.faults.search.remedy import find_remedies
@@ -65,7 +65,7 @@ redis: {shop: {master: a, replicas: [b, c, d], min-replicas-to-write: 1, min-rep
 sentinel: {shop: {processes: [a, b, c, d, e], quorum: 3, down-after-milliseconds: 5s}}
 applications: {web: {instances: [a, c], stores: [shop]}}
 """
-BLIP = Step(Candidate("isolate", "a", hosts=("a",)), 60 * NS_PER_S, 90 * NS_PER_S)
+BLIP = ChainStep(Candidate("isolate", "a", hosts=("a",)), 60 * NS_PER_S, 90 * NS_PER_S)
 QUICK = ["--budget", "12", "--workers", "1"]
 
 
@@ -74,8 +74,8 @@ def shop() -> sengu.Design:
     return sengu.design(SHOP)
 
 
-def step(kind: str, host: str, at_s: int, lasts_s: int) -> Step:
-    return Step(Candidate(kind, host, hosts=(host,)), at_s * NS_PER_S, lasts_s * NS_PER_S)
+def step(kind: str, host: str, at_s: int, lasts_s: int) -> ChainStep:
+    return ChainStep(Candidate(kind, host, hosts=(host,)), at_s * NS_PER_S, lasts_s * NS_PER_S)
 
 
 def test_every_kind_of_fault_is_searched() -> None:
@@ -123,11 +123,11 @@ def test_an_empty_result_says_what_was_searched(capsys: pytest.CaptureFixture[st
     ids=["proposed", "reset", "no-weakening", "cluster", "safeguard"],
 )
 @pytest.mark.usefixtures("few_trials")
-def test_a_remedy_removes_the_chain(design: str, harm: str, fault: Step, setting: str) -> None:
+def test_a_remedy_removes_the_chain(design: str, harm: str, fault: ChainStep, setting: str) -> None:
     """Users would miss the obvious fix, or be told to change a setting that does not help."""
     loaded, chain = sengu.design(design), Chain((fault,), 0)
     experiment = Experiment(loaded.spec, GOALS[harm]._replace(after_ns=120 * NS_PER_S))
-    search, run = Search(experiment, FaultSpace(loaded.spec), 1), experiment.run(chain)
+    search, run = ChainSearch(experiment, FaultSpace(loaded.spec), 1), experiment.run(chain)
     assert experiment.is_harmful(run)
     settings = find_remedies(FixEvaluator(loaded, map), search, [run], 2, map)[
         chain
@@ -141,7 +141,10 @@ def test_a_remedy_keeps_redundancy_and_states_its_cost() -> None:
     """With one replica, min-replicas-to-write alone would stop all writes when a host dies."""
     design = sengu.design(SHOP.replace("replicas: [b, c]", "replicas: [b]"))
     experiment = Experiment(design.spec, GOALS["split-brain"])
-    search, run = Search(experiment, FaultSpace(design.spec), 1), experiment.run(Chain((BLIP,), 0))
+    search, run = (
+        ChainSearch(experiment, FaultSpace(design.spec), 1),
+        experiment.run(Chain((BLIP,), 0)),
+    )
     evaluator = FixEvaluator(design, map)
     remedy = find_remedies(evaluator, search, [run], 1, map)[run.chain]
     changed = sengu.Design.of(design, remedy.change.settings).spec.redis["shop"]
@@ -153,14 +156,14 @@ def test_an_interrupted_search_prints_its_chains(
     monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
     """Ctrl-C would discard the chains that a long search has already found."""
-    next_round = Search.next_round
+    next_round = ChainSearch.next_round
 
-    def interrupt(search: Search, budget: int) -> list[Chain]:
+    def interrupt(search: ChainSearch, budget: int) -> list[Chain]:
         if search.harmful_runs:
             raise KeyboardInterrupt
         return next_round(search, budget)
 
-    monkeypatch.setattr(Search, "next_round", interrupt)
+    monkeypatch.setattr(ChainSearch, "next_round", interrupt)
     assert main(["faults", "sentinel-3-hosts", "--find", "split-brain", "--workers", "1"]) == 130
     out = capsys.readouterr().out
     assert out.startswith("Interrupted after 12 chains")
@@ -181,7 +184,7 @@ def test_a_remedy_does_not_turn_failover_off() -> None:
     hangs = (("a", 60, 120), ("b", 125, 60), ("c", 125, 60))
     chain = Chain(tuple(step("hang", f"postgresql@{host}", *times) for host, *times in hangs), 0)
     experiment = Experiment(design.spec, GOALS["lost-writes"]._replace(after_ns=60 * NS_PER_S))
-    search, run = Search(experiment, FaultSpace(design.spec), 1), experiment.run(chain)
+    search, run = ChainSearch(experiment, FaultSpace(design.spec), 1), experiment.run(chain)
     assert experiment.is_harmful(run)
     remedies = find_remedies(FixEvaluator(design, map), search, [run], 1, map)
     assert not any("pause" in remedy.change.text for remedy in remedies.values())
@@ -191,9 +194,9 @@ def test_a_blip_does_not_hide_a_long_split_brain() -> None:
     """Five seconds of an isolated master would hide the minutes of a partitioned site."""
     design = sengu.design(FOUR_SITES).spec
     experiment = Experiment(design, GOALS["split-brain"].with_threshold(1))
-    site = Step(Candidate("partition", "east", hosts=("a", "b")), 60 * NS_PER_S, 90 * NS_PER_S)
+    site = ChainStep(Candidate("partition", "east", hosts=("a", "b")), 60 * NS_PER_S, 90 * NS_PER_S)
     chains = [Chain((fault,), 2) for fault in (BLIP, BLIP._replace(lasts_ns=80 * NS_PER_S), site)]
-    search = Search(experiment, FaultSpace(design), 3)
+    search = ChainSearch(experiment, FaultSpace(design), 3)
     search.evaluate(chains)
     assert [run.chain for run in search.harmful_runs] == [chains[2], chains[0]]
     assert (
@@ -204,7 +207,7 @@ def test_a_blip_does_not_hide_a_long_split_brain() -> None:
 def test_all_single_faults_come_before_longer_chains(shop: sengu.Design) -> None:
     """A chain of two would be called the shortest while one fault that was not tried suffices."""
     experiment = Experiment(shop.spec, GOALS["outage"])
-    search = Search(experiment, FaultSpace(shop.spec, VARIANTS[:2]), 3, singles_first=True)
+    search = ChainSearch(experiment, FaultSpace(shop.spec, VARIANTS[:2]), 3, singles_first=True)
     singles = search.untried_single_count
     assert search.run(singles).searched == {1: singles}
     assert not search.untried_single_count
@@ -219,7 +222,7 @@ def test_the_order_in_which_workers_finish_changes_nothing(shop: sengu.Design) -
 
     experiment = Experiment(shop.spec, GOALS["lost-writes"].with_threshold(3000))
     in_order, out_of_order = (
-        Search(experiment, FaultSpace(shop.spec), 3).run(48, map_over)
+        ChainSearch(experiment, FaultSpace(shop.spec), 3).run(48, map_over)
         for map_over in (map, backwards)
     )
     assert in_order.searched.keys() > {1}
@@ -308,7 +311,7 @@ def test_a_crash_while_shrinking_is_reported(shop: sengu.Design) -> None:
         return 100.0
 
     experiment = Experiment(shop.spec, GOALS["split-brain"]._replace(measure=crashes_alone))
-    search = Search(experiment, FaultSpace(shop.spec), 2)
+    search = ChainSearch(experiment, FaultSpace(shop.spec), 2)
     search.evaluate([Chain((step("hang", "c", 60, 1), step("isolate", "a", 90, 30)), 0)])
     assert [run.chain.name for run in search.crashes] == ["isolate a", "hang c"]
     assert len(search.harmful_runs[0].chain.steps) == 2
