@@ -23,7 +23,8 @@ from sengu.experiments.fmea.evaluator import (
     Regression,
     Scenario,
 )
-from sengu.experiments.fmea.findings import Finding, weaknesses_of
+from sengu.experiments.fmea.findings import Finding
+from sengu.experiments.fmea.harm_rules import weaknesses_of
 from sengu.experiments.fmea.placements import INITIAL
 from sengu.experiments.fmea.wording import fault_row
 from sengu.experiments.simulation.maps import count_local_workers

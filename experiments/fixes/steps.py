@@ -11,7 +11,8 @@ from sengu.experiments.fixes.changed_design import ChangedEvaluator
 from sengu.experiments.fixes.screening import list_moves, list_regressions, replay_worst
 from sengu.experiments.fmea.changes import measure_alike
 from sengu.experiments.fmea.evaluator import BASELINE, FixEvaluator, Scenario, Settings
-from sengu.experiments.fmea.findings import SHOWN, Finding, describe_harm
+from sengu.experiments.fmea.finding_builder import describe_harm
+from sengu.experiments.fmea.findings import SHOWN, Finding
 from sengu.experiments.fmea.harm_groups import ANNUAL_HARMS
 from sengu.experiments.fmea.placements import INITIAL, Placement
 from sengu.experiments.fmea.remedy import Remedy

@@ -7,7 +7,9 @@ survey.py            injects each fault with several seeds
 consequences.py      the effects of a fault in one trial
 table.py             the FMEA table; wording.py: its cells
 source_table.py      the share of each fault of the profile in the annual figures
-analysis.py          explains the annual figures by findings; findings.py: one finding
+analysis.py          explains the annual figures by findings
+findings.py          one finding; finding_wording.py: its words; annual_share.py: its part of a year
+finding_builder.py   makes a finding from a fault's trials; harm_rules.py: the harms that they show
 ranking.py           orders the findings; worst_loss.py: the fatal loss that is always among them
 harm_groups.py       the annual incidents by source and harm; examples.py: a trial for each group
 pair_examples.py     a trial for each group of overlapping faults

@@ -14,22 +14,20 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import TYPE_CHECKING, Final, NamedTuple
 
 from sengu.experiments.api.annual_table import formatter_for
+from sengu.experiments.fmea.annual_share import AnnualShare
 from sengu.experiments.fmea.clauses import describe_any
 from sengu.experiments.fmea.evaluator import FixEvaluator, Scenario
 from sengu.experiments.fmea.examples import SIMILAR, Example, find_example
 from sengu.experiments.fmea.fault import Fault
-from sengu.experiments.fmea.findings import (
-    AnnualShare,
-    Finding,
-    describe_harm,
-    is_lost_by_split_brain,
-)
+from sengu.experiments.fmea.finding_builder import describe_harm
+from sengu.experiments.fmea.findings import Finding
 from sengu.experiments.fmea.harm_groups import (
     ANNUAL_HARMS,
     HarmGroup,
     group_incidents,
     is_negligible,
 )
+from sengu.experiments.fmea.harm_rules import is_lost_by_split_brain
 from sengu.experiments.fmea.incident_causes import IncidentCauses
 from sengu.experiments.fmea.pair_examples import find_pair_example
 from sengu.experiments.fmea.ranking import covers, explains, is_example_for, rank_findings

@@ -7,7 +7,7 @@ from statistics import median
 from typing import TYPE_CHECKING, Final, NamedTuple
 
 from sengu.experiments.fmea.consequences import LASTING_RETURNS, LONG_S
-from sengu.experiments.fmea.failure_modes import QUICK_RESTART, UPGRADE
+from sengu.experiments.fmea.failure_modes import QUICK_RESTART, UPGRADE, FailureMode
 from sengu.experiments.fmea.placements import INITIAL, Placement
 from sengu.experiments.fmea.wording import PERSON, OutageDuration, fault_row
 from sengu.experiments.results.formatting import format_seconds, short_number
@@ -15,6 +15,7 @@ from sengu.experiments.spec.phrases import join_first, join_words
 from sengu.models.assembly.faults.kinds import POD_KINDS
 from sengu.models.base.spec.host_ranges import compress_names
 from sengu.models.base.stores.cause import NO_CAUSE
+from sengu.sim.clock import to_seconds
 
 if TYPE_CHECKING:
     from sengu.experiments.fmea.fault import Fault
@@ -146,6 +147,13 @@ def describe_fault(
             target = f"the {leader}'s {noun} ({target})" if leader else f"{noun} {target}"
         texts.append(template.format(target))
     return ", and then ".join(texts)
+
+
+def describe_fault_duration(mode: FailureMode) -> str:
+    """Return a suffix for a fault's clause, such as `` for 2 min``; empty without a duration."""
+    if not mode.lasts_ns:
+        return ""
+    return f" for {format_seconds(to_seconds(mode.lasts_ns))}"
 
 
 def describe_effect(outcome: FaultOutcome, harm: HarmKind) -> str:

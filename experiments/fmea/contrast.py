@@ -15,8 +15,8 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 from sengu.experiments.fmea.changes import Change, is_serious, worsened_harm
 from sengu.experiments.fmea.clauses import FaultClause, build_clause, describe_effect
 from sengu.experiments.fmea.counterparts import MatchedFault, match_faults
-from sengu.experiments.fmea.findings import harms_of
 from sengu.experiments.fmea.harm_cells import summarise_harms
+from sengu.experiments.fmea.harm_rules import harms_of
 from sengu.experiments.fmea.verdict_table import list_stores_by_master
 from sengu.experiments.fmea.wording import LONG, fault_row
 from sengu.experiments.spec.phrases import join_words

@@ -9,7 +9,8 @@ from typing import TYPE_CHECKING, Final
 from sengu.experiments.api.display import WIDTH, Verbatim, width
 from sengu.experiments.api.progress import is_command_line
 from sengu.experiments.fmea.changes import Change
-from sengu.experiments.fmea.findings import SHOWN, Finding, harms_of
+from sengu.experiments.fmea.findings import SHOWN, Finding
+from sengu.experiments.fmea.harm_rules import harms_of
 from sengu.experiments.fmea.survey import FaultOutcome, sort_worst_first
 from sengu.experiments.fmea.wording import FaultRow, fault_row
 from sengu.experiments.results.number_table import number_table

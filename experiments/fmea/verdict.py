@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING, NamedTuple
 
 from sengu.experiments.fmea.changes import FEW_WRITES
 from sengu.experiments.fmea.failure_modes import STOP_ALL
-from sengu.experiments.fmea.findings import describe_harm
+from sengu.experiments.fmea.finding_builder import describe_harm
 from sengu.experiments.fmea.placements import INITIAL
 from sengu.experiments.fmea.survival import (
     FatalLosses,

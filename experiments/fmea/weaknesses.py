@@ -12,7 +12,9 @@ from sengu.experiments.fmea.clauses import hosts_of_masters
 from sengu.experiments.fmea.evaluator import BASELINE, FixEvaluator, Scenario
 from sengu.experiments.fmea.failure_modes import STOP_ALL
 from sengu.experiments.fmea.fault import lose_host
-from sengu.experiments.fmea.findings import Finding, describe_harm, weaknesses_of
+from sengu.experiments.fmea.finding_builder import describe_harm
+from sengu.experiments.fmea.findings import Finding
+from sengu.experiments.fmea.harm_rules import weaknesses_of
 from sengu.experiments.fmea.placements import INITIAL, Placement, host_signature, reached_placements
 from sengu.experiments.fmea.rates import FaultRates
 from sengu.experiments.fmea.wording import LONG, PERSON, SOME_TIME, OutageDuration, fault_row

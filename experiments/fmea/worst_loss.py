@@ -7,7 +7,8 @@ from typing import TYPE_CHECKING, NamedTuple
 
 from sengu.experiments.fmea.examples import Example
 from sengu.experiments.fmea.failure_modes import resolve_faults
-from sengu.experiments.fmea.findings import Finding, describe_harm
+from sengu.experiments.fmea.finding_builder import describe_harm
+from sengu.experiments.fmea.findings import Finding
 from sengu.experiments.fmea.placements import INITIAL
 from sengu.experiments.fmea.weaknesses import measure_severity
 from sengu.experiments.fmea.wording import fault_row

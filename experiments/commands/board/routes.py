@@ -36,7 +36,8 @@ from sengu.experiments.fixes.proposals import Proposal
 from sengu.experiments.fixes.remedies import complete_findings
 from sengu.experiments.fmea.analysis import Analysis, analyse, find_weaknesses
 from sengu.experiments.fmea.evaluator import FixEvaluator
-from sengu.experiments.fmea.findings import SHOWN, build_finding
+from sengu.experiments.fmea.finding_builder import build_finding
+from sengu.experiments.fmea.findings import SHOWN
 from sengu.experiments.fmea.remedy import Remedy
 from sengu.experiments.fmea.source_table import list_share_rows
 from sengu.experiments.fmea.survey import FaultOutcome, survey_with

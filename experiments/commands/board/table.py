@@ -22,11 +22,8 @@ from sengu.experiments.fmea.failure_modes import (
     possible_faults,
 )
 from sengu.experiments.fmea.fault import lose_host
-from sengu.experiments.fmea.findings import (
-    SHOWN,
-    Finding,
-    build_finding,
-)
+from sengu.experiments.fmea.finding_builder import build_finding
+from sengu.experiments.fmea.findings import SHOWN, Finding
 from sengu.experiments.fmea.ranking import rank_findings
 from sengu.experiments.fmea.survey import FaultOutcome, survey_with
 from sengu.experiments.fmea.verdict import design_verdict

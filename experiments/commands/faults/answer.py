@@ -45,11 +45,8 @@ from sengu.experiments.fmea.failure_modes import (
     possible_pairs,
 )
 from sengu.experiments.fmea.fault import lose_host
-from sengu.experiments.fmea.findings import (
-    SHOWN,
-    Finding,
-    harms_of,
-)
+from sengu.experiments.fmea.findings import SHOWN, Finding
+from sengu.experiments.fmea.harm_rules import harms_of
 from sengu.experiments.fmea.safeguards import describe_safeguards
 from sengu.experiments.fmea.source_table import format_sources
 from sengu.experiments.fmea.survey import (

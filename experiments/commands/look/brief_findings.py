@@ -6,7 +6,8 @@ from collections.abc import Iterator, Sequence
 from math import isfinite
 from typing import Final
 
-from sengu.experiments.fmea.findings import Finding, describe_shares
+from sengu.experiments.fmea.annual_share import describe_shares
+from sengu.experiments.fmea.findings import Finding
 from sengu.experiments.fmea.placements import UNTIL_MOVED
 from sengu.experiments.fmea.table import wrap_item
 from sengu.experiments.fmea.wording import fault_row

@@ -14,7 +14,7 @@ from sengu.experiments.fixes.report import format_changes
 from sengu.experiments.fixes.steps import PlanStep
 from sengu.experiments.fmea.annual_effect import AnnualEffect
 from sengu.experiments.fmea.evaluator import FixEvaluator, Scenario
-from sengu.experiments.fmea.findings import build_finding
+from sengu.experiments.fmea.finding_builder import build_finding
 from sengu.experiments.fmea.remedy import Remedy
 from sengu.experiments.fmea.table import design_arguments
 from sengu.experiments.fmea.violations import count_violations

@@ -18,7 +18,7 @@ from sengu.experiments.fixes.residual import find_residual
 from sengu.experiments.fixes.steps import PlanStep, check_step
 from sengu.experiments.fixes.unlisted import find_unlisted
 from sengu.experiments.fmea.evaluator import FixEvaluator, Scenario
-from sengu.experiments.fmea.findings import build_finding
+from sengu.experiments.fmea.finding_builder import build_finding
 from sengu.experiments.fmea.remedy import Remedy
 from sengu.models.base.instructions import describe_risks
 from sengu.models.base.system import ProposedChange

@@ -28,7 +28,7 @@ from sengu.experiments.fixes.remedies import evaluate
 from sengu.experiments.fixes.steps import PlanStep, check_step
 from sengu.experiments.fmea.annual_effect import AnnualEffect, weigh_year
 from sengu.experiments.fmea.evaluator import BASELINE, FixEvaluator
-from sengu.experiments.fmea.findings import describe_harm
+from sengu.experiments.fmea.finding_builder import describe_harm
 from sengu.experiments.fmea.remedy import Remedy
 from sengu.experiments.spec.shipped import shipped
 from sengu.experiments.study.annual_study import estimate_year

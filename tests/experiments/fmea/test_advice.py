@@ -12,7 +12,7 @@ from sengu.experiments.fixes.remedies import complete_findings, verify_cause
 from sengu.experiments.fixes.screening import list_candidates, select_helpful
 from sengu.experiments.fmea.annual_effect import AnnualEffect
 from sengu.experiments.fmea.evaluator import FixEvaluator, Scenario
-from sengu.experiments.fmea.findings import build_finding
+from sengu.experiments.fmea.finding_builder import build_finding
 from sengu.models.assembly.instructions import list_steps
 from sengu.models.base.changes import combine
 from sengu.models.mysqlfailover import system as mysqlfailover

@@ -17,10 +17,10 @@ from sengu.experiments.annual.sources import IncidentSource
 from sengu.experiments.api.designs import Design, parse_design
 from sengu.experiments.commands.look.brief_findings import format_by_fault
 from sengu.experiments.fixes.remedies import find_remedy
+from sengu.experiments.fmea.annual_share import AnnualShare
 from sengu.experiments.fmea.clauses import hosts_of_masters
 from sengu.experiments.fmea.evaluator import FixEvaluator
 from sengu.experiments.fmea.fault import Fault
-from sengu.experiments.fmea.findings import AnnualShare
 from sengu.experiments.fmea.harm_groups import HarmGroup
 from sengu.experiments.fmea.ranking import rank_findings
 from sengu.experiments.fmea.rates import FaultRates

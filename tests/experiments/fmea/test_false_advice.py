@@ -13,7 +13,8 @@ from sengu.experiments.fixes.remedies import complete_findings
 from sengu.experiments.fmea.annual_effect import AnnualEffect
 from sengu.experiments.fmea.evaluator import FixEvaluator
 from sengu.experiments.fmea.failure_modes import STOP_ALL
-from sengu.experiments.fmea.findings import build_finding, harms_of
+from sengu.experiments.fmea.finding_builder import build_finding
+from sengu.experiments.fmea.harm_rules import harms_of
 from sengu.experiments.fmea.remedy import Remedy
 from sengu.experiments.fmea.verdict import design_verdict
 from sengu.models.assembly.instructions import list_steps

@@ -14,7 +14,8 @@ from sengu.experiments.fixes.redundancy import preserve_redundancy
 from sengu.experiments.fixes.remedies import complete_findings, verify_cause
 from sengu.experiments.fmea.evaluator import FixEvaluator
 from sengu.experiments.fmea.failure_modes import REPAIRED_NS, possible_faults
-from sengu.experiments.fmea.findings import SHOWN, build_finding
+from sengu.experiments.fmea.finding_builder import build_finding
+from sengu.experiments.fmea.findings import SHOWN
 from sengu.experiments.fmea.survey import survey_faults
 from sengu.experiments.fmea.verdict import design_verdict
 from sengu.experiments.fmea.weaknesses import survey_placements
@@ -297,7 +298,7 @@ def test_the_verdict_names_a_split_brain_of_an_assumed_host(monkeypatch):
     design = Design.of(UNANIMOUS, ["sentinel.shop.quorum=2", "redis.shop.save=''"])
     outcomes = survey(design, "isolate a", "kill redis@a", "cut east-west", "logins redis@a")
     monkeypatch.setattr(
-        "sengu.experiments.fmea.findings.affects_only",
+        "sengu.experiments.fmea.finding_builder.affects_only",
         lambda outcome, hosts, design: outcome.fault == "isolate a",
     )
     findings = ranked(design, outcomes)

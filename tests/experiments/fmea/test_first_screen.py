@@ -12,8 +12,10 @@ from sengu.experiments.commands.review.fault_table import build_verdict_rows
 from sengu.experiments.figures.timeline import MAX_ROWS
 from sengu.experiments.figures.timeline_layout import select_lanes
 from sengu.experiments.fmea.analysis import analyse, find_weaknesses
+from sengu.experiments.fmea.annual_share import AnnualShare
 from sengu.experiments.fmea.evaluator import FixEvaluator
-from sengu.experiments.fmea.findings import SHOWN, AnnualShare, build_finding
+from sengu.experiments.fmea.finding_builder import build_finding
+from sengu.experiments.fmea.findings import SHOWN
 from sengu.experiments.fmea.harm_groups import HarmGroup
 from sengu.experiments.fmea.ranking import rank_findings
 from sengu.experiments.fmea.source_table import list_share_rows

@@ -11,7 +11,7 @@ from sengu.experiments.fixes.remedies import complete_findings, verify_cause
 from sengu.experiments.fixes.screening import extend
 from sengu.experiments.fmea.annual_effect import AnnualEffect, describe_gain
 from sengu.experiments.fmea.evaluator import TRIALS, FixEvaluator, Scenario
-from sengu.experiments.fmea.findings import build_finding
+from sengu.experiments.fmea.finding_builder import build_finding
 from sengu.experiments.fmea.remedy import Remedy
 from sengu.experiments.fmea.verdict import design_verdict
 from sengu.models.assembly.instructions import list_steps

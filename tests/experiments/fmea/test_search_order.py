@@ -8,7 +8,7 @@ from sengu.experiments.api.designs import Design, parse_design
 from sengu.experiments.fixes.remedies import complete_findings
 from sengu.experiments.fixes.screening import list_candidates, select_helpful
 from sengu.experiments.fmea.evaluator import FixEvaluator
-from sengu.experiments.fmea.findings import build_finding
+from sengu.experiments.fmea.finding_builder import build_finding
 from tests.support.single_faults import HOST_CRASHES, rank_weaknesses, survey
 
 pytestmark = pytest.mark.usefixtures("few_trials")

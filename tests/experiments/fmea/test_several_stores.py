@@ -12,7 +12,9 @@ from sengu.experiments.fixes.remedies import RemedySearch, verify_cause
 from sengu.experiments.fixes.screening import propose_tiebreakers
 from sengu.experiments.fmea.evaluator import FixEvaluator, Scenario
 from sengu.experiments.fmea.fault import Fault, lose_site
-from sengu.experiments.fmea.findings import NO_FIX, SHOWN, BlamedOption, build_finding
+from sengu.experiments.fmea.finding_builder import build_finding
+from sengu.experiments.fmea.finding_wording import NO_FIX
+from sengu.experiments.fmea.findings import SHOWN, BlamedOption
 from sengu.experiments.fmea.rates import FaultRates
 from sengu.experiments.fmea.remedy import Remedy
 from sengu.experiments.fmea.weaknesses import explain_inherent

@@ -7,8 +7,9 @@ import pytest
 from sengu.experiments.api.designs import Design, parse_design
 from sengu.experiments.fmea.clauses import describe_effect
 from sengu.experiments.fmea.consequences import Consequences
-from sengu.experiments.fmea.findings import build_finding, weaknesses_of
+from sengu.experiments.fmea.finding_builder import build_finding
 from sengu.experiments.fmea.harm_cells import list_lost_writes
+from sengu.experiments.fmea.harm_rules import weaknesses_of
 from tests.support.single_faults import make_outcome, survey
 from tests.support.store_causes import list_false_causes
 

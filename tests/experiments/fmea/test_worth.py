@@ -14,7 +14,7 @@ from sengu.experiments.fixes.screening import list_moves
 from sengu.experiments.fmea.annual_effect import AnnualEffect
 from sengu.experiments.fmea.contrast import contrast_designs
 from sengu.experiments.fmea.evaluator import BASELINE, FixEvaluator, Scenario
-from sengu.experiments.fmea.findings import build_finding
+from sengu.experiments.fmea.finding_builder import build_finding
 from sengu.experiments.fmea.remedy import NO_RATE
 from sengu.experiments.fmea.table import format_findings
 from sengu.experiments.fmea.verdict import design_verdict

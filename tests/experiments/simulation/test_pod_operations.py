@@ -6,7 +6,7 @@ import pytest
 
 import sengu
 from sengu.experiments.fmea.failure_modes import REPAIRED_NS, possible_faults
-from sengu.experiments.fmea.findings import build_finding
+from sengu.experiments.fmea.finding_builder import build_finding
 from sengu.experiments.fmea.survey import survey_faults
 from sengu.experiments.simulation.trials.trial import TrialConfig, parse_script, run_trial
 from sengu.sim.clock import from_seconds

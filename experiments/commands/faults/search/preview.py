@@ -16,7 +16,8 @@ from sengu.experiments.commands.faults.search.story import StoryEvent, build_sto
 from sengu.experiments.fmea.consequences import simulate_consequences
 from sengu.experiments.fmea.failure_modes import FailureMode
 from sengu.experiments.fmea.fault import Fault
-from sengu.experiments.fmea.findings import Finding, build_finding
+from sengu.experiments.fmea.finding_builder import build_finding
+from sengu.experiments.fmea.findings import Finding
 from sengu.experiments.fmea.survey import FaultOutcome
 from sengu.experiments.results.formatting import format_seconds
 from sengu.experiments.simulation.trials.trial import list_targets

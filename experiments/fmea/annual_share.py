@@ -1,0 +1,137 @@
+"""The part of a design's annual figures that one fault of a finding accounts for."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from math import isfinite
+from typing import TYPE_CHECKING, NamedTuple
+
+from sengu.experiments.annual.estimate import HARM_OF
+from sengu.experiments.api.annual_table import HEADLINE, formatter_for
+from sengu.experiments.fmea.harm_groups import ANNUAL_HARMS, HarmGroup
+from sengu.experiments.results.formatting import format_rate
+from sengu.experiments.spec.phrases import join_words
+from sengu.experiments.study.analysis.materiality import WEIGHTS_S
+
+if TYPE_CHECKING:
+    from sengu.experiments.simulation.trials.causes import HarmKind
+    from sengu.experiments.study.analysis.difference_sources import DifferenceSource
+
+
+class AnnualShare(NamedTuple):
+    """A finding's part of the annual figures.
+
+    Attributes:
+        group: the incidents of its example, which have one fault, target, harm and severity.
+        totals: the annual figures of the whole design, in seconds or writes.
+        others: the same incidents on other targets, and the writes that its split brains lose.
+        event: the fault and all its targets, as a clause.
+        second_event: the same for the second of two overlapping faults.
+    """
+
+    group: HarmGroup
+    totals: Mapping[HarmKind, float]
+    others: tuple[HarmGroup, ...] = ()
+    event: str = ""
+    second_event: str = ""
+
+    @property
+    def groups(self) -> tuple[HarmGroup, ...]:
+        """All its incidents."""
+        return self.group, *self.others
+
+    @property
+    def targets(self) -> list[str]:
+        """The hosts, processes, sites or links that its fault affects, one at a time."""
+        return sorted({target for group in self.groups for target in group.targets})
+
+    @property
+    def faults(self) -> str:
+        """Its one or two faults as a clause, each with its name in the profile."""
+        first = f"{self.event} ({self.group.causes[0]})"
+        if not self.second_event:
+            return first
+
+        second = f"{self.second_event} ({self.group.causes[1]})"
+        if second == first:
+            second = "a second such fault occurs"
+        return f"{first}, and meanwhile {second}"
+
+    @property
+    def amounts(self) -> dict[HarmKind, float]:
+        """Its harms in a year, in seconds or writes."""
+        return sum_amounts(self.groups)
+
+    @property
+    def per_year(self) -> float:
+        """The annual frequency of its incidents."""
+        return sum(group.per_year for group in self.groups if group.harm == self.group.harm)
+
+    @property
+    def faults_per_year(self) -> float:
+        """The annual frequency of its fault, whether or not it does this harm."""
+        return sum(group.rate for group in self.groups if group.harm == self.group.harm)
+
+    @property
+    def frequency(self) -> str:
+        """`per_year` in words, with what is counted unless every fault does this harm."""
+        harm_rate = format_rate(self.per_year)
+        fault_rate = self.faults_per_year
+        if isfinite(fault_rate) and format_rate(fault_rate) == harm_rate:
+            return f"about {harm_rate}"
+        return f"in {self.group.noun} about {harm_rate}"
+
+    @property
+    def weighted_s(self) -> float:
+        """Its harm in a year, as seconds of downtime."""
+        return sum(WEIGHTS_S[ANNUAL_HARMS[group.harm]] * group.amount for group in self.groups)
+
+    def amount_from(self, source: DifferenceSource) -> float:
+        """Return its part of the annual harm that explains a difference between two designs."""
+        return sum(
+            group.amount
+            for group in self.groups
+            if ANNUAL_HARMS[group.harm] == HARM_OF[source.metric] and source.includes(group.source)
+        )
+
+    def share_of(self, harm: HarmKind) -> float:
+        """Return its share of the design's annual total of a harm, from 0 to 1."""
+        amount = self.amounts.get(harm, 0.0)
+        total = self.totals[harm] or 1.0
+        return min(1.0, amount / total)
+
+    @property
+    def share(self) -> str:
+        """Its share of the figure for each of its harms: ``62 % of the downtime``."""
+        return describe_shares([self])
+
+    @property
+    def text(self) -> str:
+        """The share and the amount of its main harm."""
+        harm = self.group.harm
+        format_amount = formatter_for(ANNUAL_HARMS[harm])
+        share = _describe_share(harm, self.share_of(harm))
+        return f"{share}, {format_amount(self.amounts[harm])} a year"
+
+
+def sum_amounts(groups: Sequence[HarmGroup]) -> dict[HarmKind, float]:
+    """Return the annual total of each harm that the groups do, in seconds or writes."""
+    amounts: dict[HarmKind, float] = {}
+    for group in groups:
+        amounts[group.harm] = amounts.get(group.harm, 0.0) + group.amount
+    return amounts
+
+
+def describe_shares(shares: Sequence[AnnualShare]) -> str:
+    """Return the combined share of each harm: ``62 % of the downtime``."""
+    combined: dict[HarmKind, float] = {}
+    for share in shares:
+        for harm in share.amounts:
+            combined[harm] = min(1.0, combined.get(harm, 0.0) + share.share_of(harm))
+
+    return join_words([_describe_share(harm, share) for harm, share in combined.items()])
+
+
+def _describe_share(harm: HarmKind, share: float) -> str:
+    percent = round(100 * share) or "under 1"
+    return f"{percent} % of the {HEADLINE[ANNUAL_HARMS[harm]]}"

@@ -1,0 +1,166 @@
+"""Put a finding into words: its heading, its labelled details, and its advice."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Final
+
+from sengu.experiments.fmea.annual_share import AnnualShare, describe_shares
+from sengu.experiments.fmea.clauses import describe_any, describe_fault_duration
+from sengu.experiments.results.formatting import format_seconds
+from sengu.experiments.spec.phrases import capitalise_first, join_words, lowercase_first
+from sengu.sim.clock import to_seconds
+
+if TYPE_CHECKING:
+    from sengu.experiments.fmea.findings import Finding
+
+NOT_IDENTIFIED: Final = "not identified"
+
+NO_FIX: Final = "A short search found none; sengu improve tries more changes."
+
+NOT_SEARCHED: Final = "No search for a fix was run."
+
+HANG_ADVICE: Final = (
+    "Add a watchdog that restarts the process if it stops answering (not simulated)."
+)
+
+
+def describe_heading(finding: Finding) -> str:
+    """Return a sentence with the annual share and frequency; without a rate, with the effect."""
+    annual = finding.annual
+    if annual is None:
+        return f"{finding.when}, {finding.effect} ({finding.origin})."
+    return f"{capitalise_first(annual.faults)}: {annual.share}, {annual.frequency}."
+
+
+def list_details(finding: Finding) -> list[tuple[str, str]]:
+    """Return the lines below the heading, each as a label and a text."""
+    details = []
+    if finding.annual and finding.reason:
+        details.append(_describe_example(finding, finding.annual))
+
+    details += list_explanations(finding)
+
+    other_faults = [
+        f"{name} ({describe_shares(shares)})" for name, shares in finding.other_faults.items()
+    ]
+    if other_faults:
+        details.append(("Same cause", f"{join_words(other_faults)}."))
+
+    loss = finding.fatal_loss
+    if loss and not finding.has_example_of(loss):
+        details.append(("Not survived", lowercase_first(loss.title)))
+    return details
+
+
+def _describe_example(finding: Finding, annual: AnnualShare) -> tuple[str, str]:
+    """Return a label and the trial's effect, with its fault unless the heading states that."""
+    mode = finding.outcome.mode
+    if finding.is_pair:
+        delay_s = to_seconds(mode.script[-1].at_ns - mode.script[0].at_ns)
+        label = f"Example, {format_seconds(delay_s)} apart"
+        return label, f"{lowercase_first(finding.when)}, {finding.effect}."
+
+    label = "Example"
+    if mode.lasts_ns:
+        label += f", lasting {format_seconds(to_seconds(mode.lasts_ns))}"
+
+    heading_has_fault = annual.event == describe_any(mode.faults[:1])
+    if heading_has_fault and not finding.placement.moves:
+        return label, f"{finding.effect}."
+
+    # The label already gives the duration.
+    when = finding.when.removesuffix(describe_fault_duration(mode))
+    return label, f"{lowercase_first(when)}, {finding.effect}."
+
+
+def list_explanations(finding: Finding) -> list[tuple[str, str]]:
+    """Return the causes, each as a label and a text. Remarks on the finding follow the last."""
+    explanations = _list_causes(finding)
+    label, text = explanations.pop()
+
+    if finding.inherent and finding.annual:
+        text += " Sound designs share this limit."
+    elif finding.inherent:
+        text += f" {_describe_limit(finding)}"
+    if finding.assumed:
+        text += " It affects only assumed hosts."
+
+    return [*explanations, (label, text)]
+
+
+def describe_cause(finding: Finding) -> str:
+    """Return the mechanism as a sentence, with the options that are shown to cause it."""
+    mechanism = finding.known_cause.describe(_list_blamed_settings(finding))
+    return f"{mechanism or NOT_IDENTIFIED}."
+
+
+def _list_causes(finding: Finding) -> list[tuple[str, str]]:
+    """Return a label and a sentence for each blocked data store, and each further blocker."""
+    factors = finding.known_cause.describe_factors(_list_blamed_settings(finding))
+    if not factors:
+        return [(_label_sole_cause(finding), describe_cause(finding))]
+
+    causes: list[tuple[str, str]] = []
+    for stores, text in factors:
+        if stores and finding.outcome.several_stores:
+            label = f"Cause for {stores}"
+        elif causes:
+            label = "Also"
+        else:
+            label = "Cause"
+        causes.append((label, f"{text}."))
+    return causes
+
+
+def _label_sole_cause(finding: Finding) -> str:
+    """Return the label of a finding's only cause. If one of several stores is harmed, name it."""
+    if not finding.known_cause or finding.harm == "lost redundancy":
+        return "Cause"
+
+    if finding.incident:
+        harmed_stores = list(finding.incident.stores)
+    else:
+        worst_trial = finding.outcome.trial_of(finding.harm)
+        harmed_stores = list(worst_trial.stores_of(finding.harm))
+
+    if finding.outcome.several_stores and len(harmed_stores) == 1:
+        return f"Cause for {harmed_stores[0]}"
+    return "Cause"
+
+
+def _list_blamed_settings(finding: Finding) -> dict[str, tuple[str, ...]]:
+    """Return the blamed options that the cause does not name itself, each with its stores."""
+    named_options = {finding.reason.root.option}
+    named_options.update(factor.cause.root.option for factor in finding.reason.factors)
+
+    stores_by_label: dict[str, tuple[str, ...]] = {}
+    for option in finding.blamed:
+        if option.key not in named_options:
+            stores_by_label[option.label] = stores_by_label.get(option.label, ()) + option.stores
+    return stores_by_label
+
+
+def describe_advice(finding: Finding) -> str:
+    """Return the fix, or why there is none, as sentences."""
+    if finding.remedy:
+        return finding.remedy.text
+    if finding.inherent:
+        return f"None is proposed. {_describe_limit(finding)}"
+    if finding.rejected:
+        return f"None is worth making. The best change, {finding.rejected.rejection}."
+    if not finding.reason:
+        return "None was tried, since sengu has no example to try it on."
+    if not finding.is_searched:
+        return NOT_SEARCHED
+
+    process_hangs = finding.fault.kind == "hang" and finding.fault.sort == "process"
+    if process_hangs and finding.harm == "outage" and finding.is_lasting:
+        return f"{NO_FIX} {HANG_ADVICE}"
+    return NO_FIX
+
+
+def _describe_limit(finding: Finding) -> str:
+    """Say that sound designs share a weakness, and why, unless its cause already says that."""
+    if finding.inherent in describe_cause(finding):
+        return "Sound designs share this limit."
+    return f"Sound designs share this limit: {finding.inherent}."
