@@ -8,6 +8,7 @@ consequences.py      the effects of a fault in one trial
 table.py             the FMEA table; wording.py: its cells
 source_table.py      the share of each fault of the profile in the annual figures
 analysis.py          explains the annual figures by findings
+explanation.py       some annual incidents and their trial; merging.py: one finding for each cause
 findings.py          one finding; finding_wording.py: its words; annual_share.py: its part of a year
 finding_builder.py   makes a finding from a fault's trials; harm_rules.py: the harms that they show
 ranking.py           orders the findings; worst_loss.py: the fatal loss that is always among them

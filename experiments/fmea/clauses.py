@@ -6,7 +6,7 @@ from collections.abc import Sequence, Set
 from statistics import median
 from typing import TYPE_CHECKING, Final, NamedTuple
 
-from sengu.experiments.fmea.consequences import LASTING_RETURNS, LONG_S
+from sengu.experiments.fmea.consequences import LASTING_RETURNS, LONG_S, Consequences
 from sengu.experiments.fmea.failure_modes import QUICK_RESTART, UPGRADE, FailureMode
 from sengu.experiments.fmea.placements import INITIAL, Placement
 from sengu.experiments.fmea.wording import PERSON, OutageDuration, fault_row
@@ -80,11 +80,13 @@ class FaultClause(NamedTuple):
 def build_clause(fault: Fault, design: DesignSpec) -> FaultClause:
     """Describe a single fault, such as ``kill redis@a``."""
     kind, sort, names = fault
-    template = _CLAUSES.get(kind, f"{kind} affects {{}}")
+    template = _template_of(kind)
+
+    # Faults with words of their own
     if kind == UPGRADE:
         systems = (program.system for program in design.programs())
-        name = next(system.away for system in systems if system.name == fault.target)
-        return FaultClause("{} is unavailable, as in an upgrade", name)
+        upgraded = next(system for system in systems if system.name == fault.target)
+        return FaultClause("{} is unavailable, as in an upgrade", upgraded.away)
     if fault.is_loss and sort == "site":
         site = "the only site ({})" if len(design.sites) == 1 else "the site {}"
         return FaultClause(f"{site} is lost", fault.target)
@@ -94,11 +96,12 @@ def build_clause(fault: Fault, design: DesignSpec) -> FaultClause:
         return FaultClause("{} are partitioned from the rest", join_words(names))
     if kind == "partition" and fault.target not in design.hosts:
         return FaultClause(f"the site {template}", fault.target)
+
+    # The usual template, with the target in words
     if sort == "group" and kind != "partition":
-        return FaultClause(
-            f"{template} at the same time", f"each of {join_words(names)}".replace("@", " on ")
-        )
-    if sort == "pair" and kind != "flap":
+        members = [name.replace("@", " on ") for name in names]
+        return FaultClause(f"{template} at the same time", f"each of {join_words(members)}")
+    if sort == "pair" and kind != "flap":  # The template of a flap already says "the link".
         return FaultClause(template, f"the link {fault.target}")
     if sort == "site":
         return FaultClause(template, f"each host at {fault.target}")
@@ -108,28 +111,37 @@ def build_clause(fault: Fault, design: DesignSpec) -> FaultClause:
     return FaultClause(template, fault.target)
 
 
+def _template_of(kind: str) -> str:
+    return _CLAUSES.get(kind, kind + " affects {}")
+
+
 def describe_any(faults: Sequence[Fault], *, is_partial: bool = False) -> str:
     """Describe a fault on any one of several targets as a clause: ``host a or b dies``.
 
     ``is_partial``: the fault of a site may spare some of its hosts. No clause begins with a name.
     """
-    kind, sort, _ = faults[0]
+    kind = faults[0].kind
+    sort = faults[0].sort
+
     if sort == "pair":
         names = [f"between {join_words(fault.names)}" for fault in faults]
     else:
         names = compress_names([fault.target for fault in faults])
     targets = join_words(names, "or") if len(names) <= _MAX_NAMES else join_first(names)
-    template = _CLAUSES.get(kind, f"{kind} affects {{}}")
+
+    template = _template_of(kind)
     if kind in ("cut", "flap", *POD_KINDS):  # Their clauses have a noun.
         return template.format(targets)
-    noun = _TARGET_NOUNS.get(sort, sort)
-    if sort == "site":
-        if kind == "down":
-            template = "{} is lost"
-        if is_partial:
-            noun = "all or part of site"
-        elif kind not in ("down", "partition"):
-            noun = "each host at"
+
+    if sort == "site" and kind == "down":
+        template = "{} is lost"
+
+    if sort == "site" and is_partial:
+        noun = "all or part of site"
+    elif sort == "site" and kind not in ("down", "partition"):
+        noun = "each host at"
+    else:
+        noun = _TARGET_NOUNS.get(sort, sort)
     return template.format(f"{noun} {targets}")
 
 
@@ -137,16 +149,19 @@ def describe_fault(
     outcome: FaultOutcome, design: DesignSpec, placement: Placement = INITIAL
 ) -> str:
     """Describe a fault or a chain as a clause: ``the master's host (a) dies``."""
-    masters, texts = hosts_of_masters(design, placement), []
-    for number, part in enumerate(outcome.mode.faults):
-        template, target = build_clause(part, design)
-        if target in design.hosts and part.kind not in POD_KINDS:
+    masters = hosts_of_masters(design, placement)
+
+    clauses = []
+    for fault in outcome.mode.faults:
+        template, target = build_clause(fault, design)
+        if target in design.hosts and fault.kind not in POD_KINDS:
             noun = "pod" if design.hosts[target].pod else "host"
-            # After a first fault, the master may be elsewhere.
-            leader = masters.get(target) if number == 0 else None
+            leader = masters.get(target)
             target = f"the {leader}'s {noun} ({target})" if leader else f"{noun} {target}"
-        texts.append(template.format(target))
-    return ", and then ".join(texts)
+        clauses.append(template.format(target))
+
+        masters = {}  # After a first fault, the master may be elsewhere.
+    return ", and then ".join(clauses)
 
 
 def describe_fault_duration(mode: FailureMode) -> str:
@@ -158,35 +173,43 @@ def describe_fault_duration(mode: FailureMode) -> str:
 
 def describe_effect(outcome: FaultOutcome, harm: HarmKind) -> str:
     """Describe one harm of a fault, or its absence, as a clause."""
-    row = fault_row(outcome)
     if harm == "lost writes":
         return _describe_loss(outcome)
     if harm == "outage":
         return describe_outage(outcome)
-    if harm == "lost redundancy" and row.requires_operator:
+    if harm == "split brain":
+        return _describe_split_brain(outcome)
+
+    if fault_row(outcome).requires_operator:
         return "redundancy stays lost until an operator acts"
-    if harm == "lost redundancy":
-        return "redundancy returns by itself"
-    return _describe_split_brain(outcome)
+    return "redundancy returns by itself"
 
 
 def _describe_loss(outcome: FaultOutcome) -> str:
+    """Describe the worst loss of writes, or of all data."""
     if not outcome.erased:
-        return _count_lost(fault_row(outcome).writes_lost)
+        return _describe_lost_writes(fault_row(outcome).writes_lost)
     if not outcome.several_stores:
         return "all data is lost"
+
+    partial_losses = []
+    for store, lost in outcome.trial_of("lost writes").writes_lost_of.items():
+        writes = round(lost)
+        if store not in outcome.erased and writes > 1:
+            partial_losses.append(f"{short_number(writes)} writes of {store}")
+
     text = f"all data of {join_words(outcome.erased)} is lost"
-    others = [
-        f"{short_number(round(lost))} writes of {store}"
-        for store, lost in outcome.trial_of("lost writes").writes_lost_of.items()
-        if store not in outcome.erased and round(lost) > 1
-    ]
-    return f"{text}, as are {join_words(others)}" if others else text
+    if partial_losses:
+        text += f", as are {join_words(partial_losses)}"
+    return text
 
 
-def _count_lost(writes: int) -> str:
-    few = {0: "no write is lost", 1: "one acknowledged write is lost"}
-    return few.get(writes, f"up to {short_number(writes)} acknowledged writes are lost")
+def _describe_lost_writes(writes: int) -> str:
+    if writes == 0:
+        return "no write is lost"
+    if writes == 1:
+        return "one acknowledged write is lost"
+    return f"up to {short_number(writes)} acknowledged writes are lost"
 
 
 def _describe_split_brain(outcome: FaultOutcome) -> str:
@@ -194,69 +217,96 @@ def _describe_split_brain(outcome: FaultOutcome) -> str:
     row = fault_row(outcome)
     if not row.two_masters.ends:
         return "there is only one master"
-    longest, others = _separate_stores(outcome)
-    stores = f" of {join_words(longest)}" if longest else ""
-    duration = _duration(row.two_masters) + others
-    if round(outcome.trial_of("split brain").split_writes_lost) <= 1:
-        use = "but only one is used" if row.worst.is_brief or row.share else "and users are down"
-        return f"two masters{stores} are writable {duration}, {use}"
-    text = f"two masters{stores} accept writes {duration}"
+
+    longest_stores, shorter_splits_s = _separate_stores(outcome)
+    masters = "two masters"
+    if longest_stores:
+        masters += f" of {join_words(longest_stores)}"
+
+    duration = _describe_duration(row.two_masters)
+    if shorter_splits_s:
+        other_stores = join_words(list(shorter_splits_s))
+        other_duration = format_seconds(max(shorter_splits_s.values()))
+        duration += f" (of {other_stores} for up to {other_duration})"
+
+    loses_writes = round(outcome.trial_of("split brain").split_writes_lost) > 1
+    if not loses_writes:
+        is_serving = row.worst.is_brief or bool(row.share)
+        impact = "but only one is used" if is_serving else "and users are down"
+        return f"{masters} are writable {duration}, {impact}"
+
     if row.two_masters.is_brief:
-        lost = max(trial.split_writes_lost for trial in outcome.trials)
-        return f"{text}, and {_count_lost(round(lost))}"
-    return f"{text}, and one of them loses its writes"
+        most_lost = max(trial.split_writes_lost for trial in outcome.trials)
+        loss = _describe_lost_writes(round(most_lost))
+    else:
+        loss = "one of them loses its writes"
+    return f"{masters} accept writes {duration}, and {loss}"
 
 
-def _separate_stores(outcome: FaultOutcome) -> tuple[list[str], str]:
-    """Return the stores whose split brain ends last, and a parenthesis about the others."""
-    times_s = {
-        name: max(trial.two_masters_s_of.get(name, 0.0) for trial in outcome.trials)
-        for name in outcome.two_masters_of
-    }
-    last = [name for name in times_s if any(name in each.still_split for each in outcome.trials)]
-    last = last or [name for name in times_s if times_s[name] > max(times_s.values()) - LONG_S]
-    others = {name: time_s for name, time_s in times_s.items() if name not in last}
-    if not others:
-        return last, ""
-    return last, f" (of {join_words([*others])} for up to {format_seconds(max(others.values()))})"
+def _separate_stores(outcome: FaultOutcome) -> tuple[list[str], dict[str, float]]:
+    """Return the stores whose split brain ends last, and the seconds of each other store's."""
+    splits_s = {}
+    never_ending = []
+    for store in outcome.two_masters_of:
+        splits_s[store] = max(trial.two_masters_s_of.get(store, 0.0) for trial in outcome.trials)
+        if any(store in trial.still_split for trial in outcome.trials):
+            never_ending.append(store)
+
+    longest_s = max(splits_s.values(), default=0.0)
+    nearly_longest = [store for store, split_s in splits_s.items() if split_s > longest_s - LONG_S]
+    last = never_ending or nearly_longest
+
+    others_s = {store: split_s for store, split_s in splits_s.items() if store not in last}
+    return last, others_s
 
 
 def describe_outage(outcome: FaultOutcome) -> str:
     """Describe the impact of a fault on users as a clause."""
     row = fault_row(outcome)
     if row.worst.is_brief:
-        return (
-            f"{row.affected_users} wait {row.downtime_cell}"
-            if row.downtime_cell
-            else "no request fails"
-        )
+        if not row.downtime_cell:
+            return "no request fails"
+        return f"{row.affected_users} wait {row.downtime_cell}"
+
     is_total = outcome.masterless and not row.share
-    users = "nobody can write" if is_total else f"{row.affected_users} are down"
-    lasting = sum(trial.serving in LASTING_RETURNS for trial in outcome.trials)
-    trials = f", in {lasting} of {len(outcome.trials)} trials" if row.down.is_brief else ""
-    return f"{users} {describe_relapse(outcome)}{_duration(row.worst)}{trials}"
+    impact = "nobody can write" if is_total else f"{row.affected_users} are down"
+    text = f"{impact} {describe_relapse(outcome)}{_describe_duration(row.worst)}"
+
+    # The median outage is brief, so only some trials have the lasting one.
+    if row.down.is_brief:
+        text += f", in {len(_list_lasting_trials(outcome))} of {len(outcome.trials)} trials"
+    return text
 
 
 def explain_slow_failover(outcome: FaultOutcome) -> str:
     """Return the cause of the median outage in a few words; empty unless that one is slow."""
-    if not fault_row(outcome).is_slow:
+    row = fault_row(outcome)
+    if not row.is_slow:
         return ""
 
-    waits = [trial for trial in outcome.trials if trial.serving not in LASTING_RETURNS]
-    median_s = fault_row(outcome).down.seconds
-    typical = min(waits or outcome.trials, key=lambda trial: abs(trial.unserved_s - median_s))
+    recovered = [trial for trial in outcome.trials if trial.serving not in LASTING_RETURNS]
+    median_s = row.down.seconds
+    typical = min(recovered or outcome.trials, key=lambda trial: abs(trial.unserved_s - median_s))
     return typical.reasons.get("outage", NO_CAUSE).summary
 
 
 def describe_relapse(outcome: FaultOutcome) -> str:
     """Describe the first outage if a lasting one always begins after the repair; or return ""."""
-    firsts_s = [each.first_outage_s for each in outcome.trials if each.serving in LASTING_RETURNS]
-    if fault_row(outcome).worst.ends != PERSON or min(firsts_s) < 1:
+    if fault_row(outcome).worst.ends != PERSON:
         return ""
-    return f"for {format_seconds(median(firsts_s))}, and again from the repair "
+
+    first_outages_s = [trial.first_outage_s for trial in _list_lasting_trials(outcome)]
+    if min(first_outages_s) < 1:
+        return ""
+    return f"for {format_seconds(median(first_outages_s))}, and again from the repair "
 
 
-def _duration(duration: OutageDuration) -> str:
+def _list_lasting_trials(outcome: FaultOutcome) -> list[Consequences]:
+    """Return the trials in which the outage lasts until the repair, or an operator acts."""
+    return [trial for trial in outcome.trials if trial.serving in LASTING_RETURNS]
+
+
+def _describe_duration(duration: OutageDuration) -> str:
     """Describe the longest duration of a harm in an outcome's trials."""
     if duration.is_brief:
         return f"for {duration.text}"
@@ -270,11 +320,13 @@ def _duration(duration: OutageDuration) -> str:
 
 def hosts_of_masters(design: DesignSpec, placement: Placement = INITIAL) -> dict[str, str]:
     """Return the host of each data store's master, with that system's term for a master."""
-    return {
-        placement.moves.get(program.group, program.copies): program.system.leader
-        for program in design.programs()
-        if program.copies and program.system.stores_data
-    }
+    terms_by_host = {}
+    for program in design.programs():
+        # A replica names the host that it copies, which is that of the initial master.
+        if program.copies and program.system.stores_data:
+            master_host = placement.moves.get(program.group, program.copies)
+            terms_by_host[master_host] = program.system.leader
+    return terms_by_host
 
 
 def affects_only(outcome: FaultOutcome, hosts: Set[str], design: DesignSpec) -> bool:

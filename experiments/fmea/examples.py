@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
-from itertools import chain, islice, product
+from itertools import islice
 from typing import TYPE_CHECKING, Final, NamedTuple
 
 from sengu.experiments.fmea.consequences import LONG_S
@@ -27,11 +27,15 @@ if TYPE_CHECKING:
     from sengu.experiments.annual.incident_rows import IncidentRow
     from sengu.experiments.fmea.incident_causes import IncidentCause
     from sengu.experiments.fmea.survey import FaultOutcome
+    from sengu.experiments.simulation.trials.causes import HarmKind
     from sengu.experiments.spec.profile import FaultSpec
+    from sengu.models.assembly.design.design import DesignSpec
 
 MAX_ATTEMPTS: Final = 8
+"""Heuristic: the number of ways in which the incidents of one group are tried."""
+
 SIMILAR: Final = 3.0
-"""Heuristic: the trials for one group, and the factor by which one may miss the incident's harm."""
+"""Heuristic: the factor by which a trial may miss the harm of its incident."""
 
 OPERATORS: Final = "evidence-2026"
 """The profile whose operators act in an example. It is shipped, so anyone can replay the trial."""
@@ -63,27 +67,50 @@ class _Attempt(NamedTuple):
     operators: str = ""
 
 
+class StartState(NamedTuple):
+    """An incident, and where the masters may have been when it began.
+
+    Attributes:
+        stand_ins: the targets that replace those of the incident; see `locate_masters`.
+        weight: the states with the greatest weight are tried first.
+    """
+
+    row: IncidentRow
+    placement: Placement
+    stand_ins: Mapping[str, str]
+    weight: float
+
+
 def find_example(group: HarmGroup, year: YearlyTotal, evaluator: FixEvaluator) -> Example | None:
     """Return a trial that does a group's harm, if possible; None if no fault can be injected.
 
     One seed of each attempt is tried first, and then all seeds of the likeliest.
     """
-    attempts = [*islice(_list_attempts(group, year, evaluator), MAX_ATTEMPTS)]
-    plans = chain(
-        product(attempts, [evaluator.seeds[:1]]), product(attempts[:1], [evaluator.seeds])
-    )
-    planned, example = evaluator.profile.planned.get(group.source.cause), None
-    for attempt, seeds in plans:
-        if outcome := _run(attempt, evaluator, seeds):
-            if planned and planned.care:  # Its switchovers are no single fault.
-                return Example(outcome, attempt.placement, shows_harm=False)
-            if _shows(outcome, group, attempt.row):
-                simplest = _simplify(attempt, outcome, group, evaluator)
-                return Example(simplest, attempt.placement, shows_harm=True)
-            example = Example(outcome, attempt.placement, shows_harm=False)
-    if example and (attended := _find_attended_example(attempts[0], group, evaluator)):
-        return attended
-    return example
+    attempts = list(islice(_list_attempts(group, year, evaluator), MAX_ATTEMPTS))
+    if not attempts:
+        return None
+
+    likeliest = attempts[0]
+    runs = [(attempt, evaluator.seeds[:1]) for attempt in attempts]
+    runs.append((likeliest, evaluator.seeds))
+    planned_work = evaluator.profile.planned.get(group.source.cause)
+
+    fallback = None
+    for attempt, seeds in runs:
+        outcome = _run(attempt, evaluator, seeds)
+        if outcome is None:
+            continue
+
+        fallback = Example(outcome, attempt.placement, shows_harm=False)
+        if planned_work and planned_work.care:  # Its switchovers are no single fault.
+            return fallback
+        if _shows_harm(outcome, group, attempt.row):
+            simplest = _simplify(attempt, outcome, group, evaluator)
+            return Example(simplest, attempt.placement, shows_harm=True)
+
+    if fallback is None:
+        return None
+    return _find_attended_example(likeliest, group, evaluator) or fallback
 
 
 def _find_attended_example(
@@ -92,14 +119,16 @@ def _find_attended_example(
     """Return a trial in which an operator's promotion leads to lost writes or a split brain."""
     if evaluator.profile.people is None or group.harm == "outage":
         return None
+
     spec = evaluator.profile.faults.get(attempt.row.source.cause)
     lasts_ns = _choose_duration_ns(attempt, spec)
-    alert_ns = (evaluator.design.spec.operator or DEFAULT_OPERATOR).alert_after
-    if lasts_ns is None or lasts_ns <= alert_ns:
+    operator = evaluator.design.spec.operator or DEFAULT_OPERATOR
+    if lasts_ns is None or lasts_ns <= operator.alert_after:
         return None
+
     attended = attempt._replace(operators=OPERATORS)
-    outcome = _run(attended, evaluator, evaluator.seeds, max(lasts_ns, ATTENDED_NS))
-    if outcome and _shows(outcome, group, attempt.row):
+    outcome = _run(attended, evaluator, evaluator.seeds, lasts_ns=max(lasts_ns, ATTENDED_NS))
+    if outcome and _shows_harm(outcome, group, attempt.row):
         return Example(outcome, attempt.placement, shows_harm=True)
     return None
 
@@ -108,29 +137,34 @@ def _run(
     attempt: _Attempt, evaluator: FixEvaluator, seeds: range, lasts_ns: int | None = None
 ) -> FaultOutcome | None:
     """Simulate an attempt, by default with the duration of its incident."""
-    design, spec = evaluator.design.spec, evaluator.profile.faults.get(attempt.row.source.cause)
+    design = evaluator.design.spec
+    spec = evaluator.profile.faults.get(attempt.row.source.cause)
     lasts_ns = lasts_ns or _choose_duration_ns(attempt, spec)
+
     mode = build_failure_mode(design, attempt.faults, lasts_ns, spec)
     mode = mode._replace(passes=mode.lasts_ns < from_seconds(LONG_S))
     if spec and spec.at_boot:
         mode = build_boot_failure(design, attempt.faults[0], lasts_ns, spec)
     mode = mode._replace(operators=attempt.operators)
+
     return evaluator.replay_one(Scenario((), attempt.placement), mode, seeds)
 
 
-def _shows(outcome: FaultOutcome, group: HarmGroup, row: IncidentRow) -> bool:
-    """Return whether a trial does about as much of a group's harm as its typical incident.
-
-    A trial holds few writes, and usually has no operator, so it cannot measure every harm in full.
-    """
-    amount, expected = outcome.amount_of(group.harm), group.measure(row)
-    if not outcome.reason_of(group.harm):
+def _shows_harm(outcome: FaultOutcome, group: HarmGroup, row: IncidentRow) -> bool:
+    """Return whether a trial does about as much of a group's harm as its typical incident."""
+    harm = group.harm
+    if not outcome.reason_of(harm):
         return False
+
+    amount = outcome.amount_of(harm)
+    least_amount = group.measure(row) / SIMILAR
     if not group.is_severe:
-        return expected / SIMILAR <= amount < SIMILAR * SEVERE[group.harm]
-    duration = fault_row(outcome).duration_of(group.harm)
-    is_total = group.harm == "lost writes" and bool(outcome.erased)
-    return is_total or duration.ends == PERSON or amount >= expected / SIMILAR
+        return least_amount <= amount < SIMILAR * SEVERE[harm]
+
+    # A trial holds few writes, and usually has no operator, so it cannot measure these in full.
+    loses_all_data = harm == "lost writes" and bool(outcome.erased)
+    needs_operator = fault_row(outcome).duration_of(harm).ends == PERSON
+    return loses_all_data or needs_operator or amount >= least_amount
 
 
 def _simplify(
@@ -141,88 +175,143 @@ def _simplify(
     It has no needless faults, and if possible the table's duration. The fault of a whole site
     replaces those of several of its hosts, since a fix may move one of them elsewhere.
     """
-    harm, seeds, sites = group.harm, outcome.seeds, evaluator.design.spec.sites
+    harm = group.harm
+    seeds = outcome.seeds
     mechanism = outcome.reason_of(harm).mechanism
 
-    def try_faults(faults: Sequence[Fault]) -> None:
-        nonlocal attempt, outcome
-        simpler = attempt._replace(faults=faults)
-        trial = _run(simpler, evaluator, seeds) if faults else None
-        is_alike = trial and trial.reason_of(harm).mechanism == mechanism
-        if trial and is_alike and _shows(trial, group, attempt.row):
+    def reproduce(simpler: _Attempt) -> FaultOutcome | None:
+        """Return the trial of a simpler attempt, if it has the same harm and cause."""
+        if not simpler.faults:
+            return None
+        trial = _run(simpler, evaluator, seeds)
+        if trial is None or trial.reason_of(harm).mechanism != mechanism:
+            return None
+        return trial if _shows_harm(trial, group, simpler.row) else None
+
+    # Try without each fault in turn.
+    original_faults = attempt.faults
+    for omitted in original_faults:
+        simpler = attempt._replace(faults=[fault for fault in attempt.faults if fault != omitted])
+        if trial := reproduce(simpler):
             attempt, outcome = simpler, trial
 
-    for fault in attempt.faults:
-        try_faults([each for each in attempt.faults if each != fault])
-    if len(attempt.faults) > 1 and len(sites) > 1 and group.source.target in sites:
-        try_faults([Fault(attempt.faults[0].kind, "site", (group.source.target,))])
-    usual = _run(attempt, evaluator, seeds, evaluator.lasts_ns) if outcome.mode.lasts_ns else None
-    if usual is None:
-        return outcome
-    is_alike = 0.5 < usual.amount_of(harm) / outcome.amount_of(harm) < 2
-    if not (duration := fault_row(outcome).duration_of(harm)).is_brief:
-        is_alike = fault_row(usual).duration_of(harm).ends == duration.ends
-    return usual if is_alike and usual.reason_of(harm).mechanism == mechanism else outcome
+    # Try the whole site instead of several hosts.
+    sites = evaluator.design.spec.sites
+    target = group.source.target
+    if len(attempt.faults) > 1 and len(sites) > 1 and target in sites:
+        site_fault = Fault(kind=attempt.faults[0].kind, sort="site", names=(target,))
+        simpler = attempt._replace(faults=[site_fault])
+        if trial := reproduce(simpler):
+            attempt, outcome = simpler, trial
+
+    # Try the table's duration.
+    if outcome.mode.lasts_ns:
+        usual = _run(attempt, evaluator, seeds, lasts_ns=evaluator.lasts_ns)
+        if usual and _has_similar_harm(usual, outcome, harm):
+            has_same_cause = usual.reason_of(harm).mechanism == mechanism
+            return usual if has_same_cause else outcome
+    return outcome
+
+
+def _has_similar_harm(trial: FaultOutcome, original: FaultOutcome, harm: HarmKind) -> bool:
+    """Return whether a brief harm is within a factor of two, or a lasting one ends the same way."""
+    duration = fault_row(original).duration_of(harm)
+    if duration.is_brief:
+        return 0.5 < trial.amount_of(harm) / original.amount_of(harm) < 2
+    return fault_row(trial).duration_of(harm).ends == duration.ends
 
 
 def _list_attempts(
     group: HarmGroup, year: YearlyTotal, evaluator: FixEvaluator
 ) -> Iterator[_Attempt]:
     """Yield the ways in which a typical incident may have happened, the likeliest first."""
-    design, starts = evaluator.design.spec, []
-    for row, amount in group.list_typical_rows():
-        shares = year.placements if row.masters is None else {row.masters: 1.0}
-        for masters, share in shares.items():
-            placement, stand_ins = locate_masters(design, masters)
-            # Of two similar examples, that with fewer moved masters is easier to follow.
-            weight = amount * share / 2 ** (len(placement.moves) + bool(stand_ins))
-            starts.append((weight, row, placement, stand_ins))
-    for _, row, placement, stand_ins in sorted(starts, key=lambda start: -start[0]):
-        for faults in list_faults(row, stand_ins, evaluator):
-            yield _Attempt(row, placement, faults)
+    starts: list[StartState] = []
+    for row, annual_harm in group.list_typical_rows():
+        starts += list_start_states(row, annual_harm, year, evaluator.design.spec)
+    starts.sort(key=lambda start: -start.weight)
+
+    for start in starts:
+        for faults in list_faults(start.row, start.stand_ins, evaluator):
+            yield _Attempt(row=start.row, placement=start.placement, faults=faults)
+
+
+def list_start_states(
+    row: IncidentRow, row_weight: float, year: YearlyTotal, design: DesignSpec
+) -> Iterator[StartState]:
+    """Yield the placement of an incident's masters; if it is unknown, each one of the year."""
+    shares = year.placements if row.masters is None else {row.masters: 1.0}
+    for masters, share in shares.items():
+        placement, stand_ins = locate_masters(design, masters)
+
+        # Of two similar examples, that with fewer moved masters is easier to follow.
+        moves = len(placement.moves)
+        if stand_ins:
+            moves += 1
+        weight = row_weight * share / 2**moves
+        yield StartState(row=row, placement=placement, stand_ins=stand_ins, weight=weight)
 
 
 def list_faults(
     row: IncidentRow, stand_ins: Mapping[str, str], evaluator: FixEvaluator
 ) -> Iterator[list[Fault]]:
     """Yield the faults of an incident: a profile's, a step of planned work, or a switchover."""
-    design, profile, source = evaluator.design.spec, evaluator.profile, row.source
-    if spec := profile.faults.get(source.cause):
-        for targets in _list_targets(row):
-            texts = dict.fromkeys(stand_ins.get(target, target) for target in targets)
-            yield [Fault.resolve(spec.fault, text, list_targets(design)) for text in texts]
-    elif work := profile.planned.get(source.cause):
-        yield from ([fault] for fault in resolve_faults(work, design))
+    design = evaluator.design.spec
+    source = row.source
+    spec = evaluator.profile.faults.get(source.cause)
+    planned_work = evaluator.profile.planned.get(source.cause)
+
+    if spec:
+        for targets in _list_target_sets(row):
+            distinct_targets = dict.fromkeys(stand_ins.get(target, target) for target in targets)
+            known_targets = list_targets(design)
+            yield [Fault.resolve(spec.fault, target, known_targets) for target in distinct_targets]
+    elif planned_work:
+        for fault in resolve_faults(planned_work, design):
+            yield [fault]
     elif source.target in design.swapped_stores:
-        yield [Fault("swap", "store", (source.target,))]
+        yield [Fault(kind="swap", sort="store", names=(source.target,))]
 
 
-def _list_targets(row: IncidentRow) -> list[Sequence[str]]:
+def _list_target_sets(row: IncidentRow) -> list[Sequence[str]]:
     """Return the targets that an incident affected together, or else each possibility."""
     source = row.source
-    whole = source.target.split(", ")
-    if row.spared is None:
-        return [whole, *([host] for host in source.exposed_hosts)]
-    hit = [host for host in source.exposed_hosts if host not in row.spared]
-    return [hit if row.spared or len(hit) == 1 else whole]
+    whole_target = source.target.split(", ")
+    if row.spared is None:  # The affected hosts are not known.
+        single_hosts = [[host] for host in source.exposed_hosts]
+        return [whole_target, *single_hosts]
+
+    affected_hosts = [host for host in source.exposed_hosts if host not in row.spared]
+    if row.spared or len(affected_hosts) == 1:
+        return [affected_hosts]
+    return [whole_target]
 
 
 def _choose_duration_ns(attempt: _Attempt, spec: FaultSpec | None) -> int | None:
     """Return a fault's duration, rounded for the reader; None for that of a boot."""
-    seconds = attempt.row.lasts_s
-    if seconds is None and spec and spec.lasts:
-        seconds = spec.lasts.mean_s
-    if seconds is None:
-        return default_duration_ns(attempt.faults[0])
-    return round_duration_ns(seconds)
+    if attempt.row.lasts_s is not None:
+        return round_duration_ns(attempt.row.lasts_s)
+    if spec and spec.lasts:
+        return round_duration_ns(spec.lasts.mean_s)
+    return default_duration_ns(attempt.faults[0])
 
 
 def default_duration_ns(fault: Fault) -> int | None:
     """Return the duration of a fault for which the profile has none; None for that of a boot."""
-    return {"reboot": None, "restart": 5 * NS_PER_S}.get(fault.kind, REPAIRED_NS)
+    if fault.kind == "reboot":
+        return None
+    if fault.kind == "restart":
+        return 5 * NS_PER_S
+    return REPAIRED_NS
 
 
 def round_duration_ns(seconds: float) -> int:
-    """Round the duration of an example's fault for the reader."""
-    unit_s = 60 if seconds > 3 * LONG_S else 1 if seconds > 3 else 0.1
-    return from_seconds(max(1, round(seconds / unit_s)) * unit_s)
+    """Round the duration of an example's fault for the reader, but never to zero."""
+    if seconds > 3 * LONG_S:
+        unit_s = 60.0
+    elif seconds > 3:
+        unit_s = 1.0
+    else:
+        unit_s = 0.1
+
+    units = max(1, round(seconds / unit_s))
+    return from_seconds(units * unit_s)

@@ -82,12 +82,15 @@ class HarmGroup(NamedTuple):
     @property
     def causes(self) -> tuple[str, ...]:
         """The names of its one or two faults in the profile."""
-        return self.source.cause, *(pair.second.cause for pair in self.pairs[:1])
+        if self.pairs:
+            return self.source.cause, self.pairs[0].second.cause
+        return (self.source.cause,)
 
     @property
     def noun(self) -> str:
         """The name of its incidents, such as ``long outages``."""
-        return _NOUNS[self.harm][self.is_severe]
+        mild, severe = _NOUNS[self.harm]
+        return severe if self.is_severe else mild
 
     @property
     def family(self) -> tuple[tuple[str, ...], HarmKind, bool]:
@@ -104,6 +107,7 @@ class HarmGroup(NamedTuple):
         by_masters = defaultdict[object, list[IncidentRow]](list)
         for row in sorted(self.rows, key=self.measure):
             by_masters[row.masters].append(row)
+
         return [
             (self.find_typical(rows), _sum_harm(rows, self.harm)) for rows in by_masters.values()
         ]
@@ -114,8 +118,10 @@ class HarmGroup(NamedTuple):
         Unlike the costliest incident, it hardly depends on the sample.
         """
         ordered = sorted(rows, key=self.measure)
-        sums = [*accumulate(row.per_year * self.measure(row) for row in ordered)]
-        return ordered[bisect_left(sums, sums[-1] / 2)]
+        cumulative_harm = list(accumulate(row.per_year * self.measure(row) for row in ordered))
+
+        half = cumulative_harm[-1] / 2
+        return ordered[bisect_left(cumulative_harm, half)]
 
     def measure(self, row: IncidentRow) -> float:
         """Return the harm of one incident, in seconds or writes."""
@@ -124,25 +130,29 @@ class HarmGroup(NamedTuple):
 
 def group_incidents(year: YearlyTotal) -> list[HarmGroup]:
     """Return the groups of an annual estimate; within each harm, the costliest comes first."""
-    by_source = defaultdict[str, list[IncidentRow]](list)
+    rows_by_source = defaultdict[str, list[IncidentRow]](list)
     for row in _list_rows(year):
         if row.per_year > 0:
-            by_source[row.source.name].append(row)
-    by_causes = defaultdict[object, list[FaultPair]](list)
+            rows_by_source[row.source.name].append(row)
+
+    pairs_by_causes = defaultdict[object, list[FaultPair]](list)
     if isinstance(year.distribution, DrawnYears):  # Whole years do not record pairs.
         for pair in list_pairs(year.distribution):
-            by_causes[pair.row.source.cause, pair.second.cause].append(pair)
-    faults = _collect_interchangeable(year)
+            pairs_by_causes[pair.row.source.cause, pair.second.cause].append(pair)
+
+    faults_by_source = _collect_interchangeable(year)
+
     groups: list[HarmGroup] = []
     for harm in ANNUAL_HARMS:
-        own: list[HarmGroup] = []
-        for name, rows in by_source.items():
-            own += _group(rows, harm, faults[name])
-        for pairs in by_causes.values():
-            own += _group_pairs(pairs, harm, year)
-        own.sort(key=lambda group: -group.amount)
-        scale = _find_net_share(year, harm)
-        groups += (group._replace(amount=scale * group.amount) for group in own)
+        harm_groups: list[HarmGroup] = []
+        for source, rows in rows_by_source.items():
+            harm_groups += _group_rows(rows, harm, faults_by_source[source])
+        for pairs in pairs_by_causes.values():
+            harm_groups += _group_pairs(pairs, harm, year)
+        harm_groups.sort(key=lambda group: -group.amount)
+
+        net_share = _find_net_share(year, harm)
+        groups += [group._replace(amount=net_share * group.amount) for group in harm_groups]
     return groups
 
 
@@ -152,76 +162,117 @@ def is_negligible(harm: HarmKind, totals: Mapping[HarmKind, float]) -> bool:
 
 
 def _find_net_share(year: YearlyTotal, harm: HarmKind) -> float:
-    """Return the share of a harm that no other fault prevents, as a dead monitor a split brain."""
-    means = [fault.mean_of(ANNUAL_HARMS[harm]) for fault in year.faults]
+    """Return the share of a harm that remains, since some faults reduce it.
+
+    For example, a dead monitor prevents a split brain, and so has a negative mean.
+    """
+    figure = ANNUAL_HARMS[harm]
+    means = [fault.mean_of(figure) for fault in year.faults]
     gross = sum(mean for mean in means if mean > 0)
-    return min(1.0, year.mean_of(ANNUAL_HARMS[harm]) / gross) if gross else 1.0
+    if not gross:
+        return 1.0
+    return min(1.0, year.mean_of(figure) / gross)
 
 
 def _collect_interchangeable(year: YearlyTotal) -> Mapping[str, Sequence[YearlyFault]]:
     """Return the faults that each simulated source stands for, by its name."""
-    simulated = {}
+    representatives = {}
     if isinstance(year.distribution, DrawnYears):
         model = year.distribution.model
-        for source, number in zip(model.sources, model.table.representatives, strict=True):
-            simulated[source.name] = model.sources[number].name
+        for source, index in zip(model.sources, model.table.representatives, strict=True):
+            representatives[source.name] = model.sources[index].name
+
     faults = defaultdict[str, list["YearlyFault"]](list)
     for fault in year.faults:
-        faults[simulated.get(fault.name, fault.name)].append(fault)
+        representative = representatives.get(fault.name, fault.name)
+        faults[representative].append(fault)
     return faults
 
 
 def _list_rows(year: YearlyTotal) -> Iterable[IncidentRow]:
+    """Return the incidents behind an estimate, by either annual method."""
     years = year.distribution
     if isinstance(years, SimulatedYears):
         return years.list_incident_rows()
-    return list_incident_rows(years) if isinstance(years, DrawnYears) else ()
+    if isinstance(years, DrawnYears):
+        return list_incident_rows(years)
+    return ()
+
+
+def _group_rows(
+    rows: Sequence[IncidentRow], harm: HarmKind, faults: Sequence[YearlyFault]
+) -> Iterator[HarmGroup]:
+    """Yield the severe and the other incidents of one source, which stands for ``faults``."""
+    rows_by_severity = defaultdict[bool, list[IncidentRow]](list)
+    for row in rows:
+        if _measure(row, harm) >= _LEAST:
+            rows_by_severity[_is_severe(row, harm)].append(row)
+
+    total = sum(fault.mean_of(ANNUAL_HARMS[harm]) for fault in faults)
+    if not total or not rows_by_severity:
+        return
+
+    # Faults that overlap can do less harm than each alone; the groups share that saving.
+    gross = sum(_sum_harm(members, harm) for members in rows_by_severity.values())
+    scale = min(1.0, total / gross)
+
+    targets = tuple(sorted(fault.source.target for fault in faults))
+    rate = sum(fault.source.per_year for fault in faults) or math.inf
+    for is_severe, members in rows_by_severity.items():
+        yield HarmGroup(
+            source=rows[0].source,
+            harm=harm,
+            is_severe=is_severe,
+            amount=scale * _sum_harm(members, harm),
+            rows=members,
+            targets=targets,
+            rate=rate,
+        )
 
 
 def _group_pairs(
     pairs: Sequence[FaultPair], harm: HarmKind, year: YearlyTotal
 ) -> Iterator[HarmGroup]:
     """Yield the severe and the other overlaps of two faults, if they have a major share."""
-    name = ANNUAL_HARMS[harm]
-    least = max(MAJOR_SHARE * year.mean_of(name), NOTEWORTHY[name])
-    source = pairs[0].row.source
-    booked = sum(each.mean_of(name) for each in year.faults if each.source.cause == source.cause)
-    net = min(booked, _sum_harm((pair.row for pair in pairs), harm))
+    figure = ANNUAL_HARMS[harm]
+    least_amount = max(MAJOR_SHARE * year.mean_of(figure), NOTEWORTHY[figure])
+
+    # The estimate counts an overlap towards its first fault, so that fault's total is a limit.
+    first_cause = pairs[0].row.source.cause
+    first_faults = [fault for fault in year.faults if fault.source.cause == first_cause]
+    first_total = sum(fault.mean_of(figure) for fault in first_faults)
+    net = min(first_total, _sum_harm((pair.row for pair in pairs), harm))
+
     harmful = [pair for pair in pairs if _measure(pair.row, harm) >= _LEAST]
-    if net < least or not harmful:
+    if net < least_amount or not harmful:
         return
-    scale = min(1.0, net / _sum_harm((pair.row for pair in harmful), harm))
+
+    gross = _sum_harm((pair.row for pair in harmful), harm)
+    scale = min(1.0, net / gross)
+
     for is_severe in (True, False):
-        own = [each for each in harmful if (_measure(each.row, harm) >= SEVERE[harm]) == is_severe]
-        rows = [pair.row for pair in own]
-        if (amount := scale * _sum_harm(rows, harm)) >= least:
-            targets = tuple(sorted({row.source.target for row in rows}))
-            yield HarmGroup(rows[0].source, harm, is_severe, amount, rows, targets, pairs=own)
+        members = [pair for pair in harmful if _is_severe(pair.row, harm) == is_severe]
+        rows = [pair.row for pair in members]
+        amount = scale * _sum_harm(rows, harm)
+        if amount >= least_amount:
+            yield HarmGroup(
+                source=rows[0].source,
+                harm=harm,
+                is_severe=is_severe,
+                amount=amount,
+                rows=rows,
+                targets=tuple(sorted({row.source.target for row in rows})),
+                pairs=members,
+            )
 
 
 def _sum_harm(rows: Iterable[IncidentRow], harm: HarmKind) -> float:
+    """Return the harm of some incidents in a year, in seconds or writes."""
     return sum(row.per_year * _measure(row, harm) for row in rows)
 
 
-def _group(
-    rows: Sequence[IncidentRow], harm: HarmKind, faults: Sequence[YearlyFault]
-) -> Iterator[HarmGroup]:
-    """Yield the severe and the other incidents of one source."""
-    members = defaultdict[bool, list[IncidentRow]](list)
-    for row in rows:
-        if (amount := _measure(row, harm)) >= _LEAST:
-            members[amount >= SEVERE[harm]].append(row)
-    amounts = {is_severe: _sum_harm(group, harm) for is_severe, group in members.items()}
-    total = sum(fault.mean_of(ANNUAL_HARMS[harm]) for fault in faults)
-    if not (total and members):
-        return
-    # Faults that overlap can do less harm than each alone; the groups share that saving.
-    scale = min(1.0, total / sum(amounts.values()))
-    targets = tuple(sorted(fault.source.target for fault in faults))
-    rate = sum(fault.source.per_year for fault in faults) or math.inf
-    for is_severe, group in members.items():
-        amount = scale * amounts[is_severe]
-        yield HarmGroup(rows[0].source, harm, is_severe, amount, group, targets, rate)
+def _is_severe(row: IncidentRow, harm: HarmKind) -> bool:
+    return _measure(row, harm) >= SEVERE[harm]
 
 
 def _measure(row: IncidentRow, harm: HarmKind) -> float:

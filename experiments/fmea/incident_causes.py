@@ -6,6 +6,7 @@ It therefore gives a cause, but no example.
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from dataclasses import replace
 from functools import cached_property
 from typing import TYPE_CHECKING, NamedTuple
@@ -48,14 +49,15 @@ class IncidentCauses:
     def explain(self, group: HarmGroup) -> IncidentCause | None:
         """Return the cause of a group's typical incident; None if that cannot be replayed."""
         groups, incidents = self._sample
-        same = (each for each in groups if each.family == group.family)
-        if not group.pairs:
-            same = (each for each in same if each.source.name == group.source.name)
-        if (recalled := next(same, None)) is None:
+        recalled = _find_counterpart(group, groups)
+        if recalled is None:
             return None
 
-        number = recalled.find_typical(recalled.rows).number
-        incident = None if number is None else incidents[number]
+        typical = recalled.find_typical(recalled.rows)
+        if typical.number is None:
+            return None
+
+        incident = incidents[typical.number]
         return explain_incident(incident, group.harm) if incident else None
 
     @cached_property
@@ -74,6 +76,16 @@ class IncidentCauses:
         except NotIntegrable:  # The estimate of a study may have had another sample.
             return [], []
         return group_incidents(year), incidents
+
+
+def _find_counterpart(group: HarmGroup, recalled: Sequence[HarmGroup]) -> HarmGroup | None:
+    """Return the recalled group of the same family. For a single fault, the source must match."""
+    for candidate in recalled:
+        if candidate.family != group.family:
+            continue
+        if group.pairs or candidate.source.name == group.source.name:
+            return candidate
+    return None
 
 
 def explain_incident(incident: Incident, harm: HarmKind) -> IncidentCause | None:
@@ -99,6 +111,7 @@ class _IncidentRecorder:
         )
         self._causes = CauseRecorder(self._trial)
         self._faults: dict[int, FaultCommand] = {}
+
         run.kernel.settle()
         world.board.listen(self._on_fault)
 
@@ -109,21 +122,22 @@ class _IncidentRecorder:
         if harm not in causes:
             return None
 
-        split_brain = causes.get("split brain")
-        if (
-            harm == "lost writes"
-            and split_brain
-            and causes[harm].mechanism in split_brain.mechanisms
-        ):
-            harm = "split brain"
+        split_cause = causes.get("split brain")
+        if harm == "lost writes" and split_cause:
+            is_lost_by_split = causes[harm].mechanism in split_cause.mechanisms
+            if is_lost_by_split:
+                harm = "split brain"
 
-        stores = self._causes.blocking_stores
-        if harm == "split brain":
-            stores = self._causes.split_stores
-        elif harm == "lost writes":
-            harms = self._causes.measure_stores(trial)
-            stores = tuple(each.store for each in harms if each.lost or each.is_total)
+        stores = self._list_harmed_stores(harm, trial)
         return IncidentCause(harm=harm, cause=causes[harm], stores=frozenset(stores))
+
+    def _list_harmed_stores(self, harm: HarmKind, trial: Trial) -> Sequence[str]:
+        if harm == "split brain":
+            return self._causes.split_stores
+        if harm == "lost writes":
+            store_harms = self._causes.measure_stores(trial)
+            return [each.store for each in store_harms if each.lost or each.is_total]
+        return self._causes.blocking_stores
 
     def _on_fault(self, fault: Fault, began: bool) -> None:
         """Record a fault as a command. The call at its end completes its duration."""

@@ -12,8 +12,10 @@ from sengu.experiments.fmea.examples import (
     OPERATORS,
     SIMILAR,
     Example,
+    StartState,
     default_duration_ns,
     list_faults,
+    list_start_states,
     round_duration_ns,
 )
 from sengu.experiments.fmea.failure_modes import (
@@ -22,7 +24,7 @@ from sengu.experiments.fmea.failure_modes import (
     build_failure_mode,
     build_overlap,
 )
-from sengu.experiments.fmea.placements import Placement, locate_masters
+from sengu.experiments.fmea.placements import Placement
 from sengu.sim.clock import to_seconds
 
 if TYPE_CHECKING:
@@ -30,8 +32,16 @@ if TYPE_CHECKING:
     from sengu.experiments.annual.incident_rows import FaultPair, IncidentRow
     from sengu.experiments.fmea.harm_groups import HarmGroup
     from sengu.experiments.fmea.survey import FaultOutcome
+    from sengu.experiments.simulation.trials.causes import HarmKind
 
 _HOUR_S: Final = 3600
+
+
+class _Candidate(NamedTuple):
+    """A pair of the annual estimate, and a state in which it may have begun."""
+
+    pair: FaultPair
+    start: StartState
 
 
 class _Attempt(NamedTuple):
@@ -50,85 +60,121 @@ def find_pair_example(
 
     Operators are on call if the profile has them, since such a trial lasts for hours or days.
     """
-    attempts = [*islice(_list_attempts(group, year, evaluator), MAX_ATTEMPTS)]
-    crews = (OPERATORS, "") if evaluator.profile.people else ("",)
-    example = None
-    for operators, attempt in product(crews, attempts):
+    attempts = list(islice(_list_attempts(group, year, evaluator), MAX_ATTEMPTS))
+    operator_choices = (OPERATORS, "") if evaluator.profile.people else ("",)
+
+    fallback = None
+    for operators, attempt in product(operator_choices, attempts):
         mode = build_overlap(attempt.first, attempt.second)._replace(operators=operators)
-        scenario = Scenario((), attempt.placement)
-        if outcome := evaluator.replay_one(scenario, mode, evaluator.seeds[:1]):
-            if _needs_both(outcome, attempt, group, evaluator):
-                return Example(outcome, attempt.placement, shows_harm=True, is_required=True)
-            example = Example(outcome, attempt.placement, shows_harm=False)
-    return example
+        outcome = evaluator.replay_one(Scenario((), attempt.placement), mode, evaluator.seeds[:1])
+        if outcome is None:
+            continue
+
+        if _needs_both_faults(outcome, attempt, group.harm, evaluator):
+            return Example(outcome, attempt.placement, shows_harm=True, is_required=True)
+        fallback = Example(outcome, attempt.placement, shows_harm=False)
+    return fallback
 
 
-def _needs_both(
-    outcome: FaultOutcome, attempt: _Attempt, group: HarmGroup, evaluator: FixEvaluator
+def _needs_both_faults(
+    outcome: FaultOutcome, attempt: _Attempt, harm: HarmKind, evaluator: FixEvaluator
 ) -> bool:
-    """Return whether a trial exceeds its single faults by about as much as its pair does."""
-    least = attempt.excess / SIMILAR
-    excess = outcome.amount_of(group.harm)
-    is_total = group.harm == "lost writes" and bool(outcome.erased)
-    if not outcome.reason_of(group.harm) or (excess < least and not is_total):
+    """Return whether a trial exceeds its single faults by about as much as its pair does.
+
+    A loss of all data counts too, unless one of the faults causes it alone.
+    """
+    if not outcome.reason_of(harm):
         return False
-    both = outcome.mode
+
+    least_excess = attempt.excess / SIMILAR
+    excess = outcome.amount_of(harm)
+    loses_all_data = harm == "lost writes" and bool(outcome.erased)
+    if excess < least_excess and not loses_all_data:
+        return False
+
+    # Subtract what each fault does alone, with the same operators, seeds and end.
+    overlap = outcome.mode
+    scenario = Scenario((), attempt.placement)
     for single in (attempt.first, attempt.second):
-        mode = single._replace(operators=both.operators, runs_on_ns=both.end_ns - single.end_ns)
-        if alone := evaluator.replay_one(Scenario((), attempt.placement), mode, outcome.seeds):
-            excess -= alone.amount_of(group.harm)
-            is_total = is_total and not alone.erased
-    return is_total or excess >= least
+        runs_on_ns = overlap.end_ns - single.end_ns
+        mode = single._replace(operators=overlap.operators, runs_on_ns=runs_on_ns)
+        alone = evaluator.replay_one(scenario, mode, outcome.seeds)
+        if alone is None:
+            continue
+
+        excess -= alone.amount_of(harm)
+        if alone.erased:
+            loses_all_data = False
+
+    return loses_all_data or excess >= least_excess
 
 
 def _list_attempts(
     group: HarmGroup, year: YearlyTotal, evaluator: FixEvaluator
 ) -> Iterator[_Attempt]:
     """Yield the pairs as faults to inject, the most typical first."""
-    typical = group.measure(group.find_typical(group.rows))
-    starts = []
+    typical_excess = group.measure(group.find_typical(group.rows))
+
+    candidates = []
     for pair in group.pairs:
         excess = group.measure(pair.row)
-        likeness = min(excess / typical, typical / excess)
-        shares = year.placements if pair.row.masters is None else {pair.row.masters: 1.0}
-        for masters, share in shares.items():
-            placement, stand_ins = locate_masters(evaluator.design.spec, masters)
-            weight = likeness * share / 2 ** (len(placement.moves) + bool(stand_ins))
-            starts.append((weight, pair, placement, stand_ins))
-    for _, pair, placement, stand_ins in sorted(starts, key=lambda start: -start[0]):
-        if faults := _build_faults(pair, stand_ins, evaluator):
-            first, second = faults
-            yield _Attempt(first, second, placement, group.measure(pair.row))
+        likeness = min(excess / typical_excess, typical_excess / excess)
+        for start in list_start_states(pair.row, likeness, year, evaluator.design.spec):
+            candidates.append(_Candidate(pair=pair, start=start))
+    candidates.sort(key=lambda candidate: -candidate.start.weight)
+
+    for pair, start in candidates:
+        faults = _build_faults(pair, start.stand_ins, evaluator)
+        if faults is None:
+            continue
+
+        first, second = faults
+        excess = group.measure(pair.row)
+        yield _Attempt(first=first, second=second, placement=start.placement, excess=excess)
 
 
 def _build_faults(
     pair: FaultPair, stand_ins: Mapping[str, str], evaluator: FixEvaluator
 ) -> tuple[FailureMode, FailureMode] | None:
     """Return both faults. Without a known delay, the second begins halfway through the first."""
-    if (first := _build_fault(pair.row, stand_ins, BEGINS_NS, evaluator)) is None:
+    first = _build_fault(pair.row, stand_ins, BEGINS_NS, evaluator)
+    if first is None:
         return None
-    delay_s = to_seconds(first.lasts_ns) / 2 if pair.delay_s is None else pair.delay_s
-    at_ns = _round_ns(to_seconds(BEGINS_NS) + delay_s)
-    row = pair.row._replace(source=pair.second, lasts_s=pair.second_s)
-    second = _build_fault(row, stand_ins, at_ns, evaluator)
-    return (first, second) if second else None
+
+    delay_s = pair.delay_s
+    if delay_s is None:
+        delay_s = to_seconds(first.lasts_ns) / 2
+    second_at_ns = _round_ns(to_seconds(BEGINS_NS) + delay_s)
+
+    second_row = pair.row._replace(source=pair.second, lasts_s=pair.second_s)
+    second = _build_fault(second_row, stand_ins, second_at_ns, evaluator)
+    if second is None:
+        return None
+    return first, second
 
 
 def _build_fault(
     row: IncidentRow, stand_ins: Mapping[str, str], at_ns: int, evaluator: FixEvaluator
 ) -> FailureMode | None:
-    if (faults := next(list_faults(row, stand_ins, evaluator), None)) is None:
+    """Return the first way to inject an incident's fault; None if there is none."""
+    faults = next(list_faults(row, stand_ins, evaluator), None)
+    if faults is None:
         return None
+
     spec = evaluator.profile.faults.get(row.source.cause)
-    lasts_ns = default_duration_ns(faults[0])
+    lasts_ns: int | None
     if row.source.duration and row.lasts_s:
         lasts_ns = _round_ns(row.lasts_s)
     elif spec and spec.lasts:
         lasts_ns = _round_ns(spec.lasts.mean_s)
+    else:
+        lasts_ns = default_duration_ns(faults[0])
+
     return build_failure_mode(evaluator.design.spec, faults, lasts_ns, spec, at_ns)
 
 
 def _round_ns(seconds: float) -> int:
+    """Round a time for the reader; above ten hours, to whole hours."""
     if seconds > 10 * _HOUR_S:
         seconds = round(seconds / _HOUR_S) * _HOUR_S
     return round_duration_ns(seconds)

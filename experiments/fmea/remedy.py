@@ -58,12 +58,17 @@ class Remedy(NamedTuple):
     @property
     def main_costs(self) -> list[Regression]:
         """The fault that gets worst, a newly serious loss of a host or site, a slower failover."""
-        costs = [*filter(None, [self.worst_cost])]
-        losses = [cost for cost in self.regressions if cost.is_serious and cost.mode.fault.is_loss]
+        costs = [self.worst_cost] if self.worst_cost else []
+
         if not any(cost.mode.fault.is_loss for cost in costs):
-            costs += losses[:1]
+            serious_losses = [
+                cost for cost in self.regressions if cost.is_serious and cost.mode.fault.is_loss
+            ]
+            costs += serious_losses[:1]
+
         if not any(cost.is_slower_failover for cost in costs):
-            costs += [cost for cost in self.regressions if cost.is_slower_failover][:1]
+            slower_failovers = [cost for cost in self.regressions if cost.is_slower_failover]
+            costs += slower_failovers[:1]
         return costs
 
     @property
@@ -76,39 +81,54 @@ class Remedy(NamedTuple):
         """The change and the objection to it as a clause, with what gets worse; or empty."""
         if not self.objection:
             return ""
+
         text = f"“{self.change.text}”, {OBJECTIONS[self.objection]}"
         if self.objection == "harmful" and self.annual:
             text += f": {self.annual.balance}"
-        has_cost = self.objection in ("harmful", "moved") and self.cost
-        return f"{text}. Cost: {self.cost}" if has_cost else text
+        if self.objection in ("harmful", "moved") and self.cost:
+            text += f". Cost: {self.cost}"
+        return text
 
     @property
     def text(self) -> str:
         """The change, its result, what remains, its costs and its warning, as sentences."""
-        has_gains = bool(self.annual and self.annual.gains)
-        sentences = (
-            f"{self.change.text}. Then {self.result}.",
-            self.remains and f"It still happens when {self.remains}.",
-            NO_RATE if self.is_unrated else "",
-            "It also helps against other faults." if self.is_unrated and has_gains else "",
-            "" if self.annual and self.annual.balance else self.gain,
-            self.annual.text if self.annual else "",
-            self.cost and f"Cost: {self.cost}.",
-            self.change.requires and f"Requires {self.change.requires}.",
-            self.change.note and f"Note: {self.change.note}.",
-            self.warning,
-        )
-        return " ".join(filter(None, sentences))
+        change = self.change
+        annual = self.annual
+
+        sentences = [f"{change.text}. Then {self.result}."]
+        if self.remains:
+            sentences.append(f"It still happens when {self.remains}.")
+
+        if self.is_unrated:
+            sentences.append(NO_RATE)
+            if annual and annual.gains:
+                sentences.append("It also helps against other faults.")
+
+        has_annual_balance = annual is not None and bool(annual.balance)
+        if self.gain and not has_annual_balance:
+            sentences.append(self.gain)
+        if annual and annual.text:
+            sentences.append(annual.text)
+
+        if self.cost:
+            sentences.append(f"Cost: {self.cost}.")
+        if change.requires:
+            sentences.append(f"Requires {change.requires}.")
+        if change.note:
+            sentences.append(f"Note: {change.note}.")
+        if self.warning:
+            sentences.append(self.warning)
+        return " ".join(sentences)
 
     def to_json(self) -> dict[str, object]:
         """Convert to JSON data."""
         return {
             "change": self.change.text,
-            "set": [*self.change.settings],
+            "set": list(self.change.settings),
             "apply": [step.to_json() for step in self.steps],
             "result": self.result,
             "remains": self.remains,
-            "costs": [*self.costs],
+            "costs": list(self.costs),
             "note": self.change.note,
             "has_rate": not self.is_unrated,
             "annual": self.annual.to_json() if self.annual else None,

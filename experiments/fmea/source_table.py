@@ -23,10 +23,15 @@ if TYPE_CHECKING:
     from sengu.experiments.spec.profile import ProfileSpec
 
 MAIN_SOURCES: Final = 4
+"""Heuristic: the number of faults that have a row for their share alone."""
+
 MIN_SHARE: Final = 0.01
-"""Heuristic: the faults that always have a row, and the share of a harm that one needs."""
+"""Heuristic: the share of a harm that such a fault needs."""
 
 OTHERS: Final = "all other faults"
+
+_Column = Mapping[str, float]
+"""The annual amount of one harm in one estimate, by the name of the fault."""
 
 
 def split_by_source(
@@ -39,60 +44,88 @@ def split_by_source(
     The main source of each harm has a row, as have the faults of ``findings``. `OTHERS` is not the
     largest row of a harm that matters. Overlapping faults count towards the first of them.
     """
-    sums = {}
+    columns_by_harm: dict[str, Sequence[_Column]] = {}
     for harm in harms:
         columns = [_sum_by_cause(year, harm) for year in years]
-        number = formatter_for(harm)
-        if any(number(sum(column.values())) != number(0.0) for column in columns):
-            sums[harm] = columns
-    ranks = _rank_causes(sums)
-    ranked = sorted(ranks, key=lambda cause: -ranks[cause])
-    main = [cause for cause in ranked[:MAIN_SOURCES] if ranks[cause] >= MIN_SHARE]
-    cited = [source for finding in findings for source in finding.sources] if sums else []
-    named = [*dict.fromkeys((*main, *cited))]
-    for harm, columns in sums.items():
-        for column in columns:
+        if any(_is_visible(column, harm) for column in columns):
+            columns_by_harm[harm] = columns
+    if not columns_by_harm:
+        return [], {}
+
+    importance = _weigh_causes(columns_by_harm)
+    ranked = sorted(importance, key=lambda cause: -importance[cause])
+    main = [cause for cause in ranked[:MAIN_SOURCES] if importance[cause] >= MIN_SHARE]
+    cited = [source for finding in findings for source in finding.sources]
+    named = list(dict.fromkeys(main + cited))
+
+    for harm, harm_columns in columns_by_harm.items():
+        for column in harm_columns:
             if sum(column.values()) >= NOTEWORTHY[harm]:
                 named += _select_more(column, named)
-    downtimes = sums.get("down_s", [{}])
-    named.sort(key=lambda cause: -max(column.get(cause, 0.0) for column in downtimes))
-    rows = [(cause_label(cause), [cause]) for cause in named]
-    if others := [cause for cause in ranked if cause not in named]:
-        rows.append((OTHERS, others))
-    amounts = {
-        harm: [
-            [sum(column.get(cause, 0.0) for cause in causes) for _, causes in rows]
-            for column in columns
-        ]
-        for harm, columns in sums.items()
-    }
-    return [label for label, _ in rows], amounts
+
+    downtimes = columns_by_harm.get("down_s")
+    if downtimes:
+        named.sort(key=lambda cause: -max(column.get(cause, 0.0) for column in downtimes))
+
+    labels = [cause_label(cause) for cause in named]
+    others = [cause for cause in ranked if cause not in named]
+    if others:
+        labels.append(OTHERS)
+
+    amounts = {}
+    for harm, harm_columns in columns_by_harm.items():
+        amounts[harm] = [_list_amounts(column, named, others) for column in harm_columns]
+    return labels, amounts
 
 
-def _rank_causes(sums: Mapping[str, Sequence[Mapping[str, float]]]) -> dict[str, float]:
+def _is_visible(column: _Column, harm: str) -> bool:
+    """Return whether the total of a harm is too large to be rounded to zero."""
+    format_amount = formatter_for(harm)
+    return format_amount(sum(column.values())) != format_amount(0.0)
+
+
+def _weigh_causes(columns_by_harm: Mapping[str, Sequence[_Column]]) -> dict[str, float]:
     """Return each fault's largest share of a harm that matters; 1 for the main source of any."""
-    ranks = defaultdict[str, float](float)
-    for harm, columns in sums.items():
+    importance = defaultdict[str, float](float)
+    for harm, columns in columns_by_harm.items():
         total = max(sum(column.values()) for column in columns)
         largest = max(amount for column in columns for amount in column.values())
-        is_notable = harm == "down_s" or total >= NOTEWORTHY[harm]
+        harm_matters = harm == "down_s" or total >= NOTEWORTHY[harm]
+
         for column in columns:
             for cause, amount in column.items():
-                share = amount / total if is_notable else 0.0
-                ranks[cause] = max(ranks[cause], 1.0 if amount == largest else share)
-    return ranks
+                if amount == largest:
+                    weight = 1.0
+                elif harm_matters:
+                    weight = amount / total
+                else:
+                    weight = 0.0
+                importance[cause] = max(importance[cause], weight)
+    return importance
 
 
-def _select_more(amounts: Mapping[str, float], named: Sequence[str]) -> list[str]:
+def _select_more(column: _Column, named: Sequence[str]) -> list[str]:
     """Return the faults that need a row too, for the rest to be less than the largest."""
-    rest = sorted((cause for cause in amounts if cause not in named), key=amounts.__getitem__)
+    largest = max(column.values())
+    rest = [cause for cause in column if cause not in named]
+    rest.sort(key=lambda cause: column[cause])
+
     more = []
-    while sum(amounts[cause] for cause in rest) >= max(amounts.values()):
+    while sum(column[cause] for cause in rest) >= largest:
         more.append(rest.pop())
     return more
 
 
+def _list_amounts(column: _Column, named: Sequence[str], others: Sequence[str]) -> list[float]:
+    """Return the amount of each named fault, and then the sum of any others."""
+    amounts = [column.get(cause, 0.0) for cause in named]
+    if others:
+        amounts.append(sum(column.get(cause, 0.0) for cause in others))
+    return amounts
+
+
 def _sum_by_cause(year: YearlyTotal | DesignSummary, harm: str) -> dict[str, float]:
+    """Return the annual amount of a harm by the name of the fault."""
     if isinstance(year, DesignSummary):
         metric = next(metric for metric in HARM if HARM_OF[metric] == harm)
         parts = year.by_origin(metric.number).items()
@@ -102,11 +135,13 @@ def _sum_by_cause(year: YearlyTotal | DesignSummary, harm: str) -> dict[str, flo
 
 def format_shares(amounts: Sequence[float]) -> list[str]:
     """Format amounts as whole percentages of their sum, each rounded by itself."""
-    return [_format_share(amount / sum(amounts)) if amount else "-" for amount in amounts]
+    total = sum(amounts)
+    return [_format_share(amount / total) if amount else "-" for amount in amounts]
 
 
 def _format_share(share: float) -> str:
-    return f"{round(100 * share) or '< 1'} %"
+    percent = round(100 * share)
+    return f"{percent} %" if percent else "< 1 %"
 
 
 def list_share_rows(
@@ -114,16 +149,22 @@ def list_share_rows(
 ) -> list[tuple[str, ...]]:
     """Return the headings and the rows of one estimate's table; nothing if it has no harm."""
     labels, amounts = split_by_source([year], findings=findings)
-    columns = ([HEADLINE[harm], *format_shares(column)] for harm, (column,) in amounts.items())
-    return [*zip(["Where it comes from", *labels], *columns, strict=True)] if labels else []
+    if not labels:
+        return []
+
+    columns = [["Where it comes from", *labels]]
+    for harm, (harm_amounts,) in amounts.items():
+        columns.append([HEADLINE[harm], *format_shares(harm_amounts)])
+    return list(zip(*columns, strict=True))
 
 
 def format_sources(
     year: YearlyTotal | DesignSummary, profile: ProfileSpec | None, findings: Iterable[Finding] = ()
 ) -> Iterator[Table | str]:
     """Yield the table for a terminal, with a blank line after it."""
-    if rows := list_share_rows(year, findings):
-        yield _add_frequencies(rows, profile)
+    rows = list_share_rows(year, findings)
+    if rows:
+        yield _build_table(rows, profile)
         yield ""
 
 
@@ -134,21 +175,30 @@ def format_study_sources(
     if len(summaries) == 1:
         yield from format_sources(summaries[0], profile)
         return
+
     labels, amounts = split_by_source(summaries, ["down_s"])
     if not labels:
         return
+
+    format_downtime = formatter_for("down_s")
     columns = [["Where downtime comes from", *labels]]
-    for summary, times_s in zip(summaries, amounts["down_s"], strict=True):
-        cells = (formatter_for("down_s")(time_s) if time_s else "-" for time_s in times_s)
+    for summary, downtimes_s in zip(summaries, amounts["down_s"], strict=True):
+        cells = [format_downtime(time_s) if time_s else "-" for time_s in downtimes_s]
         columns.append([summary.design, *cells])
-    yield _add_frequencies([*zip(*columns, strict=True)], profile)
+
+    rows = list(zip(*columns, strict=True))
+    yield _build_table(rows, profile)
     yield ""
 
 
-def _add_frequencies(rows: Sequence[Sequence[str]], profile: ProfileSpec | None) -> Table:
+def _build_table(rows: Sequence[Sequence[str]], profile: ProfileSpec | None) -> Table:
     """Build the table, with each fault's MTBF unless the profile is unknown."""
     if profile is None:
         return compact_table(*rows)
-    (title, *heads), *faults = rows
-    rated = ([cause, describe_frequency(cause, profile), *cells] for cause, *cells in faults)
-    return compact_table([title, "how often (MTBF)", *heads], *rated, text_columns=2)
+
+    header, *fault_rows = rows
+    title, *heads = header
+    lines = [[title, "how often (MTBF)", *heads]]
+    for cause, *cells in fault_rows:
+        lines.append([cause, describe_frequency(cause, profile), *cells])
+    return compact_table(*lines, text_columns=2)

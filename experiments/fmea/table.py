@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import shlex
 from collections.abc import Iterable, Iterator, Sequence
-from typing import TYPE_CHECKING, Final
+from typing import TYPE_CHECKING, Final, NamedTuple
 
 from sengu.experiments.api.display import WIDTH, Verbatim, width
 from sengu.experiments.api.progress import is_command_line
@@ -12,7 +12,7 @@ from sengu.experiments.fmea.changes import Change
 from sengu.experiments.fmea.findings import SHOWN, Finding
 from sengu.experiments.fmea.harm_rules import harms_of
 from sengu.experiments.fmea.survey import FaultOutcome, sort_worst_first
-from sengu.experiments.fmea.wording import FaultRow, fault_row
+from sengu.experiments.fmea.wording import REPAIR, FaultRow, fault_row
 from sengu.experiments.results.number_table import number_table
 from sengu.experiments.results.wrapping import fill
 from sengu.experiments.spec.phrases import pluralise
@@ -39,6 +39,15 @@ ABSENT: Final = " (not there)"
 """The label of a fault whose host, site, link or program the design does not have."""
 
 
+class _Cells(NamedTuple):
+    """The text of a row below each of the `HEADS`."""
+
+    outage: str
+    split_brain: str
+    lost_writes: str
+    recovery: str
+
+
 def select_shown(findings: Sequence[Finding], *, everything: bool) -> Sequence[Finding]:
     """Return the findings to print."""
     return findings if everything else findings[:SHOWN]
@@ -58,54 +67,74 @@ def format_findings(
     """
     shown = select_shown(findings, everything=everything)
     for number, finding in enumerate(shown, 1):
-        yield wrap_item(f"{number}. {finding.heading if is_rated else finding.title}")
-        yield from (wrap_item(f"   {label}: {text}") for label, text in finding.details)
+        heading = finding.heading if is_rated else finding.title
+        yield wrap_item(f"{number}. {heading}")
+
+        for label, text in finding.details:
+            yield wrap_item(f"   {label}: {text}")
         if design and finding.is_pair and finding.reason:
             yield Verbatim(f"   Replay: {finding_command(finding, design)}")
-    if others := len(findings) - len(shown):
-        yield f"{pluralise(others, 'more finding')} (--all)."
+
+    omitted = len(findings) - len(shown)
+    if omitted:
+        yield f"{pluralise(omitted, 'more finding')} (--all)."
 
 
 def count_columns() -> int:
     """Return the width to which text is wrapped."""
-    return max(40, width() if is_command_line() else WIDTH)
+    available = width() if is_command_line() else WIDTH
+    return max(40, available)
 
 
 def wrap_item(text: str, columns: int = 0) -> str:
     """Wrap a list item with a hanging indent."""
     columns = columns or count_columns()
-    return Verbatim(
-        fill(text, columns, subsequent_indent="   ", break_long_words=False, break_on_hyphens=False)
+    wrapped = fill(
+        text, columns, subsequent_indent="   ", break_long_words=False, break_on_hyphens=False
     )
+    return Verbatim(wrapped)
 
 
 def design_arguments(design: str, settings: Iterable[str] = ()) -> list[str]:
     """Return the command-line arguments that select a design, its overrides and its scripts."""
-    sets = (part for setting in settings for part in ("--set", setting))
-    return [design, *sets, *format_script_args(available_files())]
+    return [design, *_set_arguments(settings), *format_script_args(available_files())]
+
+
+def _set_arguments(settings: Iterable[str]) -> list[str]:
+    arguments = []
+    for setting in settings:
+        arguments += ["--set", setting]
+    return arguments
 
 
 def command(outcome: FaultOutcome, design: Iterable[str], seed: int | None = None) -> str:
     """Return the command that replays a trial (by default the worst) of the given design."""
-    seed = outcome.worst_seed if seed is None else seed
+    if seed is None:
+        seed = outcome.worst_seed
+
     words = ["sengu", "inject", *design]
     for order in outcome.orders:
         words += ["--fault", order]
     if outcome.mode.operators:
         words += ["--profile", outcome.mode.operators]
     words += ["--until", outcome.until]
-    words += ["--seed", str(seed)] if seed else []
-    return shlex.join([*words, "--timeline", "fault.png"])
+    if seed:
+        words += ["--seed", str(seed)]
+    words += ["--timeline", "fault.png"]
+    return shlex.join(words)
 
 
 def finding_command(finding: Finding, design: Iterable[str]) -> str:
     """Return the command that reproduces a finding, given the arguments that select its design."""
-    overrides = (word for setting in finding.settings for word in ("--set", setting))
-    return command(finding.outcome, [*design, *overrides], finding.seed)
+    arguments = [*design, *_set_arguments(finding.settings)]
+    return command(finding.outcome, arguments, finding.seed)
 
 
 def row_of(outcome: FaultOutcome) -> dict[str, object]:
     """Return a fault's outcome as a row of plain values. Times are in seconds."""
+    harms = harms_of(outcome)
+    main_cause = outcome.cause_of(harms[0]) if harms else ""
+
     return {
         "fault": outcome.fault,
         "trials": len(outcome.trials),
@@ -118,7 +147,7 @@ def row_of(outcome: FaultOutcome) -> dict[str, object]:
         "unserved_share": outcome.unserved.share if outcome.down_worst_s else 0.0,
         "two_masters_of": ", ".join(outcome.two_masters_of),
         "writes_lost_of": ", ".join(outcome.writes_lost_of),
-        "cause": next((outcome.cause_of(harm) for harm in harms_of(outcome)), ""),
+        "cause": main_cause,
     }
 
 
@@ -126,38 +155,50 @@ def group_equal_outcomes(outcomes: Iterable[FaultOutcome]) -> list[list[FaultOut
     """Group the faults of one kind whose table cells are equal."""
     groups: dict[tuple[str, ...], list[FaultOutcome]] = {}
     for outcome in outcomes:
-        groups.setdefault((_kind(outcome), *_cells(fault_row(outcome))), []).append(outcome)
+        key = (_kind(outcome), *_format_cells(fault_row(outcome)))
+        groups.setdefault(key, []).append(outcome)
     return list(groups.values())
 
 
 def fault_table(outcomes: Iterable[FaultOutcome], title: str) -> Table:
     """Return the table for a terminal. Faults with the same outcome share a row."""
-    return _table(
-        title,
-        [
-            (group_name(group), *_cells(fault_row(group[0])))
-            for group in group_equal_outcomes(outcomes)
-        ],
-    )
+    lines = []
+    has_unprotected = False
+    for group in group_equal_outcomes(outcomes):
+        row = fault_row(group[0])
+        lines.append([group_name(group), *_format_cells(row)])
+        if row.unprotected:
+            has_unprotected = True
+
+    notes = [UNPROTECTED] if has_unprotected else []
+    return _build_table(title, lines, notes)
 
 
 def short_table(groups: Iterable[Sequence[FaultOutcome]], title: str) -> Table:
     """Return a compact table that shows the worst trial of each group of faults."""
     table = number_table(title, HEADS[:-1])
     for group in groups:
-        row, name = fault_row(group[0]), group_name(group)
+        name = group_name(group)
         if len(name) > _MAX_NAME and len(group) > 1:
             name = f"{group[0].fault} and {len(group) - 1} more"
-        down = row.worst.text.partition(" (")[0] + row.share_suffix
-        lost = f"{row.writes_lost:,}" if row.writes_lost else ""
-        table.add_row(name, *(cell or "-" for cell in (down, row.two_masters.text, lost)))
+
+        row = fault_row(group[0])
+        worst = row.worst
+        if worst.ends == REPAIR:  # Omit the time from the repair to the recovery.
+            worst = worst._replace(seconds=0.0)
+
+        outage = worst.text + row.share_suffix
+        lost_writes = f"{row.writes_lost:,}" if row.writes_lost else ""
+        table.add_row(name, outage or "-", row.two_masters.text or "-", lost_writes or "-")
     return table
 
 
 def partial_table(outcomes: Iterable[FaultOutcome]) -> Table | str:
     """Return the partial table that is shown while faults are still being simulated."""
     harmful = sort_worst_first(outcome for outcome in outcomes if not outcome.harmless)
-    return fault_table(harmful[:_MAX_LIVE_ROWS], "\nThe worst so far") if harmful else ""
+    if not harmful:
+        return ""
+    return fault_table(harmful[:_MAX_LIVE_ROWS], "\nThe worst so far")
 
 
 def group_name(group: Sequence[FaultOutcome]) -> str:
@@ -173,33 +214,59 @@ def _kind(outcome: FaultOutcome) -> str:
 
 def change_table(changes: Iterable[Change], title: str) -> Table:
     """Return a table with two rows for each fault: the new outcome and the previous one."""
-    rows = []
+    lines = []
+    has_unprotected = False
     for change in changes:
-        usual, worst, *columns, returns, protection = change.columns
-        changed = (usual or worst, *columns, returns or protection)
-        absent = "" if change.now is not None else ABSENT
-        rows.append((f"{change.fault}{absent}", *_cells(fault_row(change.now))))
-        old_name = ABSENT if change.before is None else f" ({change.before.fault})"
-        label = "  before" if old_name == f" ({change.fault})" else f"  before{old_name}"
-        before = zip(_cells(fault_row(change.before)), changed, strict=True)
-        rows.append((label, *(cell if moved else "" for cell, moved in before)))
-    return _table(title, rows, BEFORE)
+        new = fault_row(change.now)
+        label = change.fault + ABSENT if change.now is None else change.fault
+        lines.append([label, *_format_cells(new)])
+
+        old = fault_row(change.before)
+        old_cells = _blank_unchanged(_format_cells(old), change)
+        lines.append([_label_before(change), *old_cells])
+
+        if new.unprotected or (old.unprotected and old_cells.recovery):
+            has_unprotected = True
+
+    notes = [BEFORE, UNPROTECTED] if has_unprotected else [BEFORE]
+    return _build_table(title, lines, notes)
 
 
-def _table(title: str, rows: Sequence[Sequence[str]], *notes: str) -> Table:
-    if any("unprotected" in row[-1] for row in rows):
-        notes = (*notes, UNPROTECTED)
-    table = number_table(title, HEADS, "\n".join(notes) or None)
-    for row in rows:
-        table.add_row(*row)
+def _label_before(change: Change) -> str:
+    """Return the label of the previous outcome. It names the fault only if that differs."""
+    if change.before is None:
+        return f"  before{ABSENT}"
+    if change.before.fault == change.fault:
+        return "  before"
+    return f"  before ({change.before.fault})"
+
+
+def _blank_unchanged(cells: _Cells, change: Change) -> _Cells:
+    """Return the cells of the columns that have changed; the others are empty."""
+    median_outage, worst_outage, split_brain, lost_writes, recovery, needs_operator = change.columns
+    return _Cells(
+        outage=cells.outage if median_outage or worst_outage else "",
+        split_brain=cells.split_brain if split_brain else "",
+        lost_writes=cells.lost_writes if lost_writes else "",
+        recovery=cells.recovery if recovery or needs_operator else "",
+    )
+
+
+def _build_table(title: str, lines: Sequence[Sequence[str]], notes: Sequence[str]) -> Table:
+    caption = "\n".join(notes) or None
+    table = number_table(title, HEADS, caption)
+    for line in lines:
+        table.add_row(*line)
     return table
 
 
-def _cells(row: FaultRow) -> tuple[str, ...]:
-    down, split = row.downtime_cell, row.two_masters.text
-    texts = (
-        down and down + row.share_suffix,
-        split and split + row.stores_suffix,
-        row.lost_writes_cell,
+def _format_cells(row: FaultRow) -> _Cells:
+    """Return the cells of a fault's row, with a dash for no harm."""
+    outage = row.downtime_cell
+    split_brain = row.two_masters.text
+    return _Cells(
+        outage=outage + row.share_suffix if outage else "-",
+        split_brain=split_brain + row.stores_suffix if split_brain else "-",
+        lost_writes=row.lost_writes_cell or "-",
+        recovery=row.recovery_cell or "-",
     )
-    return tuple(text or "-" for text in (*texts, row.recovery_cell))

@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 from sengu.experiments.fmea.clauses import (
     build_clause,
     describe_fault,
+    describe_fault_duration,
     explain_slow_failover,
     hosts_of_masters,
 )
@@ -22,11 +23,9 @@ from sengu.experiments.fmea.harm_cells import (
 )
 from sengu.experiments.fmea.placements import INITIAL, UNTIL_MOVED, Placement
 from sengu.experiments.fmea.wording import fault_row
-from sengu.experiments.results.formatting import format_seconds
 from sengu.experiments.results.number_table import compact_table
 from sengu.experiments.spec.phrases import join_words
 from sengu.models.base.spec.host_ranges import compress_names
-from sengu.sim.clock import to_seconds
 
 if TYPE_CHECKING:
     from rich.table import Table
@@ -51,15 +50,16 @@ class VerdictRow(NamedTuple):
     @property
     def cells(self) -> tuple[str, str, str]:
         """The outage, the split brain and the lost writes."""
-        return (
-            format_outage(self.outcome) + fault_row(self.outcome).share_suffix or "-",
-            "\n".join(list_split_brains(self.outcome)) or "-",
-            "\n".join(list_lost_writes(self.outcome)) or "-",
-        )
+        outage = format_outage(self.outcome) + fault_row(self.outcome).share_suffix
+        split_brains = "\n".join(list_split_brains(self.outcome))
+        lost_writes = "\n".join(list_lost_writes(self.outcome))
+        return outage or "-", split_brains or "-", lost_writes or "-"
 
     def add_remark(self, remark: str) -> VerdictRow:
         """Return the row with one more remark."""
-        return self._replace(remark=f"{self.remark}; {remark}" if self.remark else remark)
+        if self.remark:
+            remark = f"{self.remark}; {remark}"
+        return self._replace(remark=remark)
 
 
 class VerdictTable(NamedTuple):
@@ -82,6 +82,7 @@ class VerdictTable(NamedTuple):
             lines.append([row.label, *row.cells])
             if row.remark:
                 lines.append([f"  {row.remark}"])
+
         if lines:
             yield compact_table(self.heads, *lines, text_columns=None)
 
@@ -93,76 +94,112 @@ def build_verdict_table(
     worst_cases: Sequence[Finding],
 ) -> VerdictTable:
     """Select and label the rows. A fault after a failover follows the same fault as designed."""
-    initial = {outcome.mode: outcome for outcome in outcomes}
     losses = [outcome for outcome in outcomes if outcome.mode.fault.is_loss]
-    lasts_ns = losses[0].mode.lasts_ns if losses else REPAIRED_NS
-    selected = (
-        *_select_masters(design, losses),
-        *_select_fatal_losses(design, losses, weaknesses),
-        *(VerdictRow("", case.outcome, case.placement, _remark_on(case)) for case in worst_cases),
-    )
-    by_fault: dict[FailureMode, dict[Placement, VerdictRow]] = defaultdict(dict)
-    for row in selected:
-        placed = by_fault[row.outcome.mode]
-        if row.outcome.mode in initial:
-            placed.setdefault(INITIAL, VerdictRow("", initial[row.outcome.mode]))
-        if row.remark or row.placement not in placed:
-            placed[row.placement] = row
-    for row in _list_moved(weaknesses):
-        if [*by_fault.get(row.outcome.mode, ())] == [INITIAL]:
-            by_fault[row.outcome.mode][row.placement] = row
+    usual_ns = losses[0].mode.lasts_ns if losses else REPAIRED_NS
+    moved = _list_moved(weaknesses)
+
+    # The rows get their labels last, when it is known which of them are grouped.
+    selected = _select_masters(design, losses)
+    selected += _select_fatal_losses(design, losses, moved)
+    for case in worst_cases:
+        selected.append(VerdictRow("", case.outcome, case.placement, remark=_remark_on(case)))
+    by_fault = _collect_placements(selected, outcomes, moved)
+
     rows: list[VerdictRow] = []
-    for alike in _group_equal_hosts(design, by_fault):
-        first = next(iter(by_fault[alike[0]].values()))
-        label = _label_faults(design, first.outcome, alike, lasts_ns)
-        rows += _label_placements(label, by_fault[alike[0]])
-    return VerdictTable(describe_trials([design], lasts_ns), rows)
+    for modes in _group_equal_hosts(design, by_fault):
+        by_placement = by_fault[modes[0]]
+        first_row = next(iter(by_placement.values()))
+        label = _label_faults(design, first_row.outcome, modes, usual_ns)
+        rows += _label_placements(label, by_placement)
+    return VerdictTable(title=describe_trials([design], usual_ns), rows=rows)
+
+
+def _collect_placements(
+    selected: Sequence[VerdictRow], outcomes: Sequence[FaultOutcome], moved: Sequence[VerdictRow]
+) -> dict[FailureMode, dict[Placement, VerdictRow]]:
+    """Return the rows by fault and placement, the initial placement first.
+
+    A fault that is selected only as designed also gets the first of its ``moved`` rows.
+    """
+    initial_outcomes = {outcome.mode: outcome for outcome in outcomes}
+
+    by_fault: dict[FailureMode, dict[Placement, VerdictRow]] = {}
+    for row in selected:
+        mode = row.outcome.mode
+        by_placement = by_fault.setdefault(mode, {})
+        if mode in initial_outcomes:
+            by_placement.setdefault(INITIAL, VerdictRow("", initial_outcomes[mode]))
+        if row.remark or row.placement not in by_placement:
+            by_placement[row.placement] = row
+
+    for row in moved:
+        by_placement = by_fault.get(row.outcome.mode, {})
+        if list(by_placement) == [INITIAL]:
+            by_placement[row.placement] = row
+    return by_fault
 
 
 def list_stores_by_master(design: DesignSpec) -> dict[str, list[str]]:
     """Return the data stores by the host of their master, or else of their first server."""
-    servers = [program for program in design.programs() if program.system.stores_data]
-    masters = {server.group: server.host for server in reversed(servers)}
-    masters |= {server.group: server.copies for server in servers if server.copies}
-    stores: dict[str, list[str]] = {}
-    for store, host in sorted(masters.items()):
-        stores.setdefault(host, []).append(store)
-    return stores
+    master_hosts: dict[str, str] = {}
+    for program in design.programs():
+        if not program.system.stores_data:
+            continue
+        if program.copies:
+            master_hosts[program.group] = program.copies
+        else:
+            master_hosts.setdefault(program.group, program.host)
+
+    stores_by_host: dict[str, list[str]] = {}
+    for store, host in sorted(master_hosts.items()):
+        stores_by_host.setdefault(host, []).append(store)
+    return stores_by_host
 
 
 def _select_masters(design: DesignSpec, losses: Sequence[FaultOutcome]) -> list[VerdictRow]:
-    """Return the deaths of the masters' hosts; of many, the worst."""
-    hosts = list_stores_by_master(design)
-    deaths = [loss for loss in losses if loss.mode.fault.host in hosts]
+    """Return the deaths of the masters' hosts; of many, the worst and all that are not survived."""
+    master_hosts = list_stores_by_master(design)
+    deaths = [loss for loss in losses if loss.mode.fault.host in master_hosts]
     deaths.sort(key=lambda death: (fault_row(death).is_lasting, death.down_worst_s), reverse=True)
-    count = max(MAX_NAMED, sum(fault_row(death).is_lasting for death in deaths))
+
+    fatal = [death for death in deaths if fault_row(death).is_lasting]
+    count = max(MAX_NAMED, len(fatal))
     rows = [VerdictRow("", death, remark=_remark_on_delay(death)) for death in deaths[:count]]
-    if omitted := deaths[count:]:
-        longest = max(fault_row(death).worst for death in omitted).text or "0 s"
-        remark = f"other hosts with a master ({len(omitted)}): an outage of up to {longest}"
+
+    omitted = deaths[count:]
+    if omitted:
+        longest = max(fault_row(death).worst for death in omitted)
+        duration = longest.text or "0 s"
+        remark = f"other hosts with a master ({len(omitted)}): an outage of up to {duration}"
         rows[-1] = rows[-1].add_remark(remark)
     return rows
 
 
 def _select_fatal_losses(
-    design: DesignSpec, losses: Sequence[FaultOutcome], weaknesses: Sequence[Finding]
-) -> Iterator[VerdictRow]:
-    """Yield each loss that is not survived, in the first placement in which it is not."""
-    candidates = [VerdictRow("", loss) for loss in losses]
-    candidates += _list_moved(weaknesses)
+    design: DesignSpec, losses: Sequence[FaultOutcome], moved: Sequence[VerdictRow]
+) -> list[VerdictRow]:
+    """Return each loss that is not survived, in the first placement in which it is not."""
+    as_designed = [VerdictRow("", loss) for loss in losses]
+
     fatal: dict[str, VerdictRow] = {}
-    for row in candidates:
-        if row.outcome.mode.fault.is_loss and fault_row(row.outcome).is_lasting:
-            fatal.setdefault(row.outcome.mode.fault.target, row)
-    sites = design.sites if len(design.sites) > 1 else ()
-    return (fatal[target] for target in (*design.hosts, *sites) if target in fatal)
+    for row in (*as_designed, *moved):
+        fault = row.outcome.mode.fault
+        if fault.is_loss and fault_row(row.outcome).is_lasting:
+            fatal.setdefault(fault.target, row)
+
+    targets = list(design.hosts)
+    if len(design.sites) > 1:
+        targets += design.sites
+    return [fatal[target] for target in targets if target in fatal]
 
 
-def _list_moved(weaknesses: Sequence[Finding]) -> Iterator[VerdictRow]:
-    """Yield the faults that are worse after a failover, the most severe lasting state first."""
-    for finding in sorted(weaknesses, key=lambda each: each.placement.is_temporary):
+def _list_moved(weaknesses: Sequence[Finding]) -> list[VerdictRow]:
+    """Return the faults that are worse after a failover; temporary placements come last."""
+    rows = []
+    for finding in sorted(weaknesses, key=lambda finding: finding.placement.is_temporary):
         if finding.placement != INITIAL:
-            yield from (VerdictRow("", each, finding.placement) for each in finding.outcomes)
+            rows += [VerdictRow("", outcome, finding.placement) for outcome in finding.outcomes]
+    return rows
 
 
 def _remark_on_delay(death: FaultOutcome) -> str:
@@ -181,13 +218,16 @@ def _group_equal_hosts(
 ) -> list[list[FailureMode]]:
     """Group the deaths of hosts without a special role if their rows are equal."""
     groups: dict[object, list[FailureMode]] = defaultdict(list)
-    for mode, placed in by_fault.items():
-        if _is_host_death(mode) and not _list_roles(design, mode.fault.host):
-            texts = tuple((row.placement, row.cells, row.remark) for row in placed.values())
-            groups[mode.lasts_ns, texts].append(mode)
+    for mode, by_placement in by_fault.items():
+        is_ordinary_death = _is_host_death(mode) and not _list_roles(design, mode.fault.host)
+        if is_ordinary_death:
+            contents = tuple(
+                (row.placement, row.cells, row.remark) for row in by_placement.values()
+            )
+            groups[mode.lasts_ns, contents].append(mode)
         else:
             groups[mode].append(mode)
-    return [*groups.values()]
+    return list(groups.values())
 
 
 def _is_host_death(mode: FailureMode) -> bool:
@@ -197,14 +237,18 @@ def _is_host_death(mode: FailureMode) -> bool:
 def _list_roles(design: DesignSpec, host: str) -> list[str]:
     """Return what else is lost with a host: a store's master, or a site that has no other host."""
     roles = []
+
     stores = list_stores_by_master(design).get(host, [])
-    leader = hosts_of_masters(design).get(host, "server")
     if len(stores) > 1:
         roles.append(f"{len(stores)} stores")
+    elif stores and len(design.stores) > 1:
+        roles.append(stores[0])
     elif stores:
-        roles.append(stores[0] if len(design.stores) > 1 else leader)
+        roles.append(hosts_of_masters(design).get(host, "server"))
+
     site = design.hosts[host].site
-    if len(design.sites) > 1 and sum(each.site == site for each in design.hosts.values()) == 1:
+    hosts_at_site = [other for other in design.hosts.values() if other.site == site]
+    if len(design.sites) > 1 and len(hosts_at_site) == 1:
         roles.append(f"site {site}")
     return roles
 
@@ -212,28 +256,38 @@ def _list_roles(design: DesignSpec, host: str) -> list[str]:
 def _label_faults(
     design: DesignSpec, outcome: FaultOutcome, modes: Sequence[FailureMode], usual_ns: int
 ) -> str:
+    """Return the label of the faults that share a row; ``outcome`` is that of the first."""
     mode = outcome.mode
     if len(mode.faults) > 1:
         return describe_fault(outcome, design)
+
     template, target = build_clause(mode.fault, design)
     if _is_host_death(mode):
         noun = "pod" if design.hosts[target].pod else "host"
-        hosts = compress_names([each.fault.host for each in modes], min_length=MAX_NAMED)
+        hosts = compress_names([alike.fault.host for alike in modes], min_length=MAX_NAMED)
         target = f"{noun} {join_words(hosts, 'or')}"
-        if roles := _list_roles(design, mode.fault.host):
+        roles = _list_roles(design, mode.fault.host)
+        if roles:
             target += f" ({', '.join(roles)})"
     elif template.startswith("{}") and target in design.hosts:
         target = f"host {target}"
-    label = template.removeprefix("the ").replace(" are partitioned", " partitioned").format(target)
-    if mode.lasts_ns not in (0, usual_ns):
-        label += f" for {format_seconds(to_seconds(mode.lasts_ns))}"
+
+    short_template = template.removeprefix("the ").replace(" are partitioned", " partitioned")
+    label = short_template.format(target)
+    if mode.lasts_ns != usual_ns:
+        label += describe_fault_duration(mode)
     return label
 
 
-def _label_placements(label: str, placed: Mapping[Placement, VerdictRow]) -> Iterator[VerdictRow]:
-    prefix = " " if INITIAL in placed else label
-    for placement, row in placed.items():
-        placed_row = row._replace(
-            label=f"{prefix} {placement.premise}" if placement.moves else label
-        )
-        yield placed_row.add_remark(f"only {UNTIL_MOVED}") if placement.is_temporary else placed_row
+def _label_placements(label: str, by_placement: Mapping[Placement, VerdictRow]) -> list[VerdictRow]:
+    """Label the rows of one fault. Below its row as designed, the others are only indented."""
+    prefix = " " if INITIAL in by_placement else label
+
+    rows = []
+    for placement, row in by_placement.items():
+        row_label = f"{prefix} {placement.premise}" if placement.moves else label
+        labelled = row._replace(label=row_label)
+        if placement.is_temporary:
+            labelled = labelled.add_remark(f"only {UNTIL_MOVED}")
+        rows.append(labelled)
+    return rows
