@@ -8,7 +8,8 @@ from sengu.experiments.api.designs import Design, parse_design
 from sengu.experiments.fmea.consequences import UnservedUsers
 from sengu.experiments.fmea.failure_modes import STOP_ALL
 from sengu.experiments.fmea.fault import Fault, lose_host, lose_site
-from sengu.experiments.fmea.findings import Finding, describe_harm
+from sengu.experiments.fmea.finding_builder import describe_harm
+from sengu.experiments.fmea.findings import Finding
 from sengu.experiments.fmea.placements import Placement
 from sengu.experiments.fmea.survey import FaultOutcome
 from sengu.experiments.fmea.survival import find_fatal_losses, select_losses
