@@ -38,6 +38,8 @@ its failover.
 """
 
 LASTING: Final = "for {lasts}"
+"""The clause of a fault that lasts until it is repaired."""
+
 RESTART: Final = "after 5s"
 """Heuristic: the downtime of a process that is restarted, as in an upgrade."""
 
@@ -79,17 +81,28 @@ _DELIBERATE: Final = ("reload", "fence")
 """Program-specific fault kinds that are deliberate actions, not failures."""
 
 PROFILE_ONLY: Final = (
-    *("disk-stall", "loss", "delay", "detour", "starve", "flap", "latent", "resolv-conf"),
-    *("reboot", "shutdown", "switchover", STOP_REPLICATION, *_DELIBERATE),
+    "disk-stall",
+    "loss",
+    "delay",
+    "detour",
+    "starve",
+    "flap",
+    "latent",
+    "resolv-conf",
+    "reboot",
+    "shutdown",
+    "switchover",
+    STOP_REPLICATION,
+    *_DELIBERATE,
 )
 """The fault kinds that fail a CI gate only if the user names a profile that has them."""
 
 FIRST_OF_PAIR: Final = ("down", "cut")
 """The kinds of a pair's first fault. Other faults of a host have much the same effect."""
 
-
 UPGRADE: Final = "upgrade"
 """The fault name for an outage of all programs of a system."""
+
 OPERATIONS: Final = (STOP_ALL, ROLLING_UPDATE, UPGRADE)
 """The faults whose commands depend on the servers that a design has."""
 
@@ -97,9 +110,14 @@ OPERATIONS: Final = (STOP_ALL, ROLLING_UPDATE, UPGRADE)
 class FailureMode(NamedTuple):
     """A failure mode or a pair of them: its faults, in order, and their commands.
 
-    ``passes`` is true if the fault ends without a repair. ``runs_on_ns`` is how long it may
-    continue after its last command has ended. The script is tried with each of ``delays_ns``, and
-    the worst counts. ``operators`` names the shipped profile whose operators are on call, if any.
+    Attributes:
+        faults: the faults as values.
+        orders: their commands, as arguments for ``sengu inject --fault``.
+        script: the same commands, parsed.
+        passes: the fault ends without a repair.
+        runs_on_ns: how long it may continue after its last command has ended.
+        delays_ns: the script is tried with each of these delays, and the worst trial counts.
+        operators: the shipped profile whose operators are on call, if any.
     """
 
     faults: tuple[Fault, ...]
@@ -128,8 +146,28 @@ class FailureMode(NamedTuple):
     @property
     def end_ns(self) -> int:
         """The time at which the fault ends, in ns from the start of the script."""
-        ends_ns = (fault.at_ns + (fault.lasts_ns or 0) for fault in self.script)
+        ends_ns = [command.at_ns + (command.lasts_ns or 0) for command in self.script]
         return max(ends_ns) + self.runs_on_ns
+
+
+class _Template(NamedTuple):
+    """A fault command without its times. ``clause`` follows the start, and may have ``{lasts}``."""
+
+    kind: str
+    target: str
+    clause: str = ""
+
+    def build(self, names: TargetNames, lasts_ns: int = 0, at_ns: int = BEGINS_NS) -> FailureMode:
+        """Return the failure mode that begins at ``at_ns``, and is repaired after ``lasts_ns``."""
+        clause = self.clause.format(lasts=format_duration(lasts_ns))
+        order = f"{self.kind} {self.target} at {format_duration(at_ns)} {clause}".rstrip()
+        needs_repair = "{lasts}" in self.clause
+        return FailureMode(
+            faults=(Fault.resolve(self.kind, self.target, names),),
+            orders=(order,),
+            script=(parse_fault(order, names),),
+            passes=not needs_repair,
+        )
 
 
 def possible_faults(
@@ -140,19 +178,24 @@ def possible_faults(
     ``lasts_ns`` is the time to repair each.
     """
     names = list_targets(design)
-    single = (
-        _build_mode(kind, target, words, names, BEGINS_NS, lasts_ns)
-        for kind, target, words in _single_faults(design, names)
-    )
-    modes = [*single, *_upgrades(design, names, lasts_ns), *_operations(design, names)]
-    usual, others = {mode.fault.kind for mode in modes}, dict[Fault, FailureMode]()
-    usual.add("partition")  # Where it has no row, an equivalent fault has one.
-    for spec in profile.faults.values() if profile else ():
-        for fault in resolve_faults(spec, design) if spec.fault not in usual else ():
-            is_boot = FAULT_KINDS[fault.kind].duration == "a boot"
-            mode = build_failure_mode(design, [fault], None if is_boot else lasts_ns, spec)
-            others.setdefault(fault, mode)
-    return *modes, *others.values()
+    modes = [template.build(names, lasts_ns) for template in _single_faults(design, names)]
+    modes += _upgrades(design, names, lasts_ns)
+    modes += _operations(design, names)
+    if profile is None:
+        return tuple(modes)
+
+    covered_kinds = {mode.fault.kind for mode in modes}
+    covered_kinds.add("partition")  # Where it has no row, an equivalent fault has one.
+
+    from_profile: dict[Fault, FailureMode] = {}
+    for spec in profile.faults.values():
+        if spec.fault in covered_kinds:
+            continue
+        for fault in resolve_faults(spec, design):
+            lasts_one_boot = FAULT_KINDS[fault.kind].duration == "a boot"
+            mode = build_failure_mode(design, [fault], None if lasts_one_boot else lasts_ns, spec)
+            from_profile.setdefault(fault, mode)
+    return *modes, *from_profile.values()
 
 
 def resolve_faults(spec: FaultSpec | PlannedSpec, design: DesignSpec) -> Iterator[Fault]:
@@ -161,9 +204,14 @@ def resolve_faults(spec: FaultSpec | PlannedSpec, design: DesignSpec) -> Iterato
     Planned work reboots its hosts, and restarts its processes.
     """
     for target in resolve_targets(spec, design):
-        step = "restart" if "@" in target else "reboot"
-        with suppress(ValueError):
-            kind = spec.fault if isinstance(spec, FaultSpec) else step
+        if isinstance(spec, FaultSpec):
+            kind = spec.fault
+        elif "@" in target:
+            kind = "restart"
+        else:
+            kind = "reboot"
+
+        with suppress(ValueError):  # The design lacks this target.
             yield Fault.resolve(kind, target, list_targets(design))
 
 
@@ -175,34 +223,48 @@ def build_failure_mode(
     at_ns: int = BEGINS_NS,
 ) -> FailureMode:
     """Return simultaneous faults of one kind, with the options of their entry in a profile."""
-    kind, names = faults[0].kind, list_targets(design)
-    words = {"restart": "after {lasts}"}.get(kind, LASTING)
+    kind = faults[0].kind
+    names = list_targets(design)
+
     if lasts_ns is None or FAULT_KINDS[kind].duration == "at once":
-        words = ""
-    spelling: dict[Fault, str] = {}
+        clause = ""
+    elif kind == "restart":
+        clause = "after {lasts}"
+    else:
+        clause = LASTING
+
     if spec is not None:
-        words += f" {format_options(replace(spec.options, share=None, noticed=None))}"
-        if spec.options.one_way:  # A fault's value has no direction, but the profile's text has.
-            texts = resolve_targets(spec, design)
-            spelling = {Fault.resolve(kind, text, names): text for text in texts}
-    parts = [
-        _build_mode(
-            kind, spelling.get(each, each.target), words.strip(), names, at_ns, lasts_ns or 0
-        )
-        for each in faults
-    ]
+        options = replace(spec.options, share=None, noticed=None)
+        clause = f"{clause} {format_options(options)}".strip()
+
+    # A fault's value has no direction, but the profile's text has.
+    directed_targets: dict[Fault, str] = {}
+    if spec is not None and spec.options.one_way:
+        for text in resolve_targets(spec, design):
+            directed_targets[Fault.resolve(kind, text, names)] = text
+
+    parts = []
+    for fault in faults:
+        target = directed_targets.get(fault, fault.target)
+        parts.append(_Template(kind, target, clause).build(names, lasts_ns or 0, at_ns))
+    if len(parts) == 1:
+        return parts[0]
+
     group = Fault(kind, "group", tuple(fault.target for fault in faults))
-    return _combine([group], parts) if faults[1:] else parts[0]
+    return _combine([group], parts)
 
 
 def build_boot_failure(
     design: DesignSpec, fault: Fault, lasts_ns: int | None, spec: FaultSpec
 ) -> FailureMode:
     """Return a reboot, followed by a fault that the host has once it has booted."""
-    reboot = build_failure_mode(design, [Fault("reboot", "host", (fault.host,))], None)
-    at_ns = BEGINS_NS + round(design.hosts[fault.host].boot.mean_s) * NS_PER_S
-    later = build_failure_mode(design, [fault], lasts_ns, spec, at_ns)
-    return _combine((reboot.fault, fault), (reboot, later))._replace(passes=False)
+    reboot = build_failure_mode(design, [Fault("reboot", "host", (fault.host,))], lasts_ns=None)
+
+    boot_ns = round(design.hosts[fault.host].boot.mean_s) * NS_PER_S
+    after_boot = build_failure_mode(design, [fault], lasts_ns, spec, at_ns=BEGINS_NS + boot_ns)
+
+    chain = _combine((reboot.fault, fault), (reboot, after_boot))
+    return chain._replace(passes=False)
 
 
 def build_overlap(first: FailureMode, second: FailureMode) -> FailureMode:
@@ -213,26 +275,29 @@ def build_overlap(first: FailureMode, second: FailureMode) -> FailureMode:
 def quick_restarts(design: DesignSpec, faults: Iterable[FailureMode]) -> Iterator[FailureMode]:
     """Yield a quick variant of each restart of a master among ``faults``."""
     servers = [program for program in design.programs() if program.system.stores_data]
-    copied = {(server.group, server.copies) for server in servers}
+    master_hosts = {(server.group, server.copies) for server in servers}
     masters = {
-        f"{each.process}@{each.host}" for each in servers if (each.group, each.host) in copied
+        f"{server.process}@{server.host}"
+        for server in servers
+        if (server.group, server.host) in master_hosts
     }
-    for fault in faults:
-        command = fault.script[0]
+
+    for mode in faults:
+        command = mode.script[0]
         if command.kind == "restart" and command.target in masters:
-            order = fault.orders[0].replace(RESTART, "after 1s")
-            script = (replace(command, lasts_ns=NS_PER_S),)
-            quick = fault.fault._replace(kind=QUICK_RESTART)
-            yield FailureMode((quick,), (order,), script, passes=True, delays_ns=RACE_DELAYS_NS)
+            yield FailureMode(
+                faults=(mode.fault._replace(kind=QUICK_RESTART),),
+                orders=(mode.orders[0].replace(RESTART, "after 1s"),),
+                script=(replace(command, lasts_ns=NS_PER_S),),
+                passes=True,
+                delays_ns=RACE_DELAYS_NS,
+            )
 
 
 def lasting_stops(design: DesignSpec, processes: Sequence[str]) -> list[FailureMode]:
     """Return the faults in which a process stops, and no supervisor starts it again."""
     names = list_targets(design)
-    return [
-        _build_mode("down", process, LASTING, names, BEGINS_NS, REPAIRED_NS)
-        for process in processes
-    ]
+    return [_Template("down", process, LASTING).build(names, REPAIRED_NS) for process in processes]
 
 
 def _operations(design: DesignSpec, names: TargetNames) -> Iterator[FailureMode]:
@@ -241,26 +306,33 @@ def _operations(design: DesignSpec, names: TargetNames) -> Iterator[FailureMode]
     All shards of a cluster are stopped together. Only the first shard gets a rolling update.
     """
     managed = {name for name, endpoint in design.endpoint.items() if endpoint.failover is not None}
-    for store in (name for name in design.used_stores if name not in managed):
-        first, *others = shards = design.parts_of(store)
-        hosts = names.members[first]
-        if others or len(hosts) > 1:
-            stops = [_build_mode(STOP_ALL, shard, ALL_OFF, names, BEGINS_NS, 0) for shard in shards]
+    for store in design.used_stores:
+        if store in managed:
+            continue
+        shards = design.parts_of(store)
+        first_shard = shards[0]
+
+        has_several_hosts = len(names.members[first_shard]) > 1
+        if len(shards) > 1 or has_several_hosts:
+            stops = [_Template(STOP_ALL, shard, ALL_OFF).build(names) for shard in shards]
             yield _combine([Fault(STOP_ALL, "store", (store,))], stops)
-        if names.runs_in_pods(first):
-            update = _build_mode(ROLLING_UPDATE, first, "", names, BEGINS_NS, 0)
+
+        if names.runs_in_pods(first_shard):
+            update = _Template(ROLLING_UPDATE, first_shard).build(names)
             yield update._replace(runs_on_ns=settle_time_ns(design, update.script[0]))
 
 
 def _upgrades(design: DesignSpec, names: TargetNames, lasts_ns: int) -> Iterator[FailureMode]:
     """Yield the upgrades that stop all programs of a system at once."""
-    for system in dict.fromkeys(program.system for program in design.programs()):
-        if system.away:
-            hangs = [
-                _build_mode("hang", process, LASTING, names, BEGINS_NS, lasts_ns)
-                for process in design.processes_of(system)
-            ]
-            yield _combine([Fault(UPGRADE, "store", (system.name,))], hangs)
+    systems = dict.fromkeys(program.system for program in design.programs())
+    for system in systems:
+        if not system.away:
+            continue
+        hangs = [
+            _Template("hang", process, LASTING).build(names, lasts_ns)
+            for process in design.processes_of(system)
+        ]
+        yield _combine([Fault(UPGRADE, "store", (system.name,))], hangs)
 
 
 def possible_pairs(design: DesignSpec, lasts_ns: int) -> tuple[FailureMode, ...]:
@@ -271,69 +343,64 @@ def possible_pairs(design: DesignSpec, lasts_ns: int) -> tuple[FailureMode, ...]
     """
     names = list_targets(design)
     half_ns = lasts_ns // 2
-    # After the loss of the only site, nothing else can fail.
-    singles = [
-        (kind, target, words)
-        for kind, target, words in _single_faults(design, names)
-        if (target,) != design.sites and kind not in PROFILE_ONLY
-    ]
+
+    singles = []
+    for single in _single_faults(design, names):
+        # After the loss of the only site, nothing else can fail.
+        is_only_site = design.sites == (single.target,)
+        if not is_only_site and single.kind not in PROFILE_ONLY:
+            singles.append(single)
+
     pairs = []
-    for kind, target, words in singles:
-        if kind not in FIRST_OF_PAIR:
+    for first in singles:
+        if first.kind not in FIRST_OF_PAIR:
             continue
-        first = _build_mode(kind, target, words, names, BEGINS_NS, lasts_ns)
-        for second_kind, second_target, clause in singles:
-            if (second_kind, second_target) != (kind, target):
-                second = _build_mode(
-                    second_kind, second_target, clause, names, BEGINS_NS + half_ns, half_ns
-                )
-                pairs.append(build_overlap(first, second))
+        first_mode = first.build(names, lasts_ns)
+        for second in singles:
+            if second.kind == first.kind and second.target == first.target:
+                continue
+            second_mode = second.build(names, lasts_ns=half_ns, at_ns=BEGINS_NS + half_ns)
+            pairs.append(build_overlap(first_mode, second_mode))
     return tuple(pairs)
 
 
 def _combine(faults: Sequence[Fault], parts: Sequence[FailureMode]) -> FailureMode:
     """Combine the commands of several failure modes into one."""
-    orders = tuple(order for part in parts for order in part.orders)
-    script = tuple(command for part in parts for command in part.script)
-    return FailureMode(tuple(faults), orders, script, all(part.passes for part in parts))
+    return FailureMode(
+        faults=tuple(faults),
+        orders=tuple(order for part in parts for order in part.orders),
+        script=tuple(command for part in parts for command in part.script),
+        passes=all(part.passes for part in parts),
+    )
 
 
-def _single_faults(design: DesignSpec, names: TargetNames) -> Iterator[tuple[str, str, str]]:
-    """Yield the kind, target and final clause of each single fault."""
-    pairs = [f"{first}-{second}" for first, second in combinations(design.sites, 2)]
+def _single_faults(design: DesignSpec, names: TargetNames) -> Iterator[_Template]:
+    """Yield each single fault of a design: the general kinds, then those of pods and programs."""
+    sites_with_several_hosts = [site for site in design.sites if len(names.hosts_of(site)) > 1]
     targets: dict[TargetType, list[str]] = {
-        "site": _sites(design, names),
-        "pair": pairs,
+        "site": sites_with_several_hosts,
+        "pair": [f"{first}-{second}" for first, second in combinations(design.sites, 2)],
         # With two sites, this is the same fault as the cut between them.
-        "group": _sites(design, names) if len(design.sites) > 2 else [],
+        "group": sites_with_several_hosts if len(design.sites) > 2 else [],
         "host": sorted(design.hosts),
         "process": list(names.processes),
         "store": list(names.swapped),
     }
-    for sort, kind, words in FAILURE_MODES:
-        for target in targets[sort]:
-            yield kind, target, words
+    for target_type, kind, clause in FAILURE_MODES:
+        for target in targets[target_type]:
+            yield _Template(kind, target, clause)
+
     for kind in POD_KINDS:
-        yield from ((kind, pod, POD_DOWNTIME) for pod in names.pods)
+        for pod in names.pods:
+            yield _Template(kind, pod, POD_DOWNTIME)
+
     # Program-specific faults, such as a database that accepts no logins.
-    for kind, fault in FAULT_KINDS.items():
-        if fault.programs and not fault.needs and kind not in (*_DELIBERATE, STOP_REPLICATION):
-            for process in names.processes:
-                if names.program_of(process) in fault.programs:
-                    yield kind, process, "" if fault.duration == "at once" else LASTING
-
-
-def _sites(design: DesignSpec, names: TargetNames) -> list[str]:
-    """Return the sites that have more than one host."""
-    return [site for site in design.sites if len(names.hosts_of(site)) > 1]
-
-
-def _build_mode(
-    kind: str, target: str, words: str, names: TargetNames, at_ns: int, lasts_ns: int
-) -> FailureMode:
-    clause = words.format(lasts=format_duration(lasts_ns))
-    text = f"{kind} {target} at {format_duration(at_ns)} {clause}".rstrip()
-    passes = "{lasts}" not in words
-    return FailureMode(
-        (Fault.resolve(kind, target, names),), (text,), (parse_fault(text, names),), passes
-    )
+    for kind, definition in FAULT_KINDS.items():
+        if not definition.programs or definition.needs:
+            continue
+        if kind in _DELIBERATE or kind == STOP_REPLICATION:
+            continue
+        clause = "" if definition.duration == "at once" else LASTING
+        for process in names.processes:
+            if names.program_of(process) in definition.programs:
+                yield _Template(kind, process, clause)

@@ -34,7 +34,9 @@ class Fault(NamedTuple):
         target = resolve_target(kind, text, names)
         if target.sort == "pair":
             return cls(kind, "pair", tuple(sorted(target.names)))
-        return cls(kind, target.sort, tuple(target.text.split(_SEPARATORS.get(target.sort, ","))))
+
+        separator = _SEPARATORS.get(target.sort, ",")
+        return cls(kind, target.sort, tuple(target.text.split(separator)))
 
     @property
     def target(self) -> str:
@@ -72,8 +74,20 @@ class Fault(NamedTuple):
             return {self.host}
         if self.sort == "store":
             return {program.host for program in design.programs() if program.group in self.names}
-        places = {name.rpartition("@")[2] for name in self.names if self.sort != "pair"}
-        return {name for name, host in design.hosts.items() if {name, host.site} & places}
+        if self.sort == "pair":
+            return set()
+
+        # The members of a group may be processes, hosts or sites.
+        places = {strip_process(name) for name in self.names}
+        return {
+            name for name, host in design.hosts.items() if name in places or host.site in places
+        }
+
+
+def strip_process(target: str) -> str:
+    """Return the host of a process, such as ``a01`` for ``redis@a01``; any other target as is."""
+    _, _, place = target.rpartition("@")
+    return place
 
 
 def lose_host(host: str) -> Fault:
@@ -90,8 +104,11 @@ def simplify_partition(partition: Fault, design: DesignSpec) -> Fault:
     """Return the cut or the isolation that a partition equals, or else the partition itself."""
     if len(design.sites) == 2 and partition.target in design.sites:
         return Fault("cut", "pair", design.sites)
-    host, *others = partition.list_hosts(design)
-    return partition if others else Fault("isolate", "host", (host,))
+
+    host, *other_hosts = partition.list_hosts(design)
+    if other_hosts:
+        return partition
+    return Fault("isolate", "host", (host,))
 
 
 def name_faults(faults: Iterable[Fault]) -> str:

@@ -37,7 +37,9 @@ class Placement(NamedTuple):
     @property
     def moves(self) -> dict[str, str]:
         """The host of each master that has moved, by store."""
-        return dict([(self.store, self.host), *self.others]) if self.store else {}
+        if not self.store:
+            return {}
+        return {self.store: self.host, **dict(self.others)}
 
     @property
     def condition(self) -> str:
@@ -45,7 +47,9 @@ class Placement(NamedTuple):
         hosts = self._list_hosts()
         if not hosts:
             return ""
-        return f" while {join_words(hosts)} {'is master' if len(hosts) == 1 else 'are masters'}"
+
+        role = "is master" if len(hosts) == 1 else "are masters"
+        return f" while {join_words(hosts)} {role}"
 
     @property
     def premise(self) -> str:
@@ -54,17 +58,21 @@ class Placement(NamedTuple):
         return f"with {join_words(hosts)} as master" if hosts else ""
 
     def _list_hosts(self) -> list[str]:
-        return [*dict.fromkeys(self.moves.values())]
+        return list(dict.fromkeys(self.moves.values()))
 
     def settings(self, design: DesignSpec) -> tuple[str, ...]:
         """Return the overrides that give a design this placement; empty if there are none."""
-        moves = [_move_master(design, *move) for move in self.moves.items()]
-        if not all(moves):
-            return ()
+        settings = []
+        for store, host in self.moves.items():
+            move = _move_master(design, store, host)
+            if not move:
+                return ()
+            settings += move
 
         if not self.is_temporary:
-            moves += [_move_sentinels(design, *move) for move in self.moves.items()]
-        return tuple(setting for move in moves for setting in move)
+            for store, host in self.moves.items():
+                settings += _move_sentinels(design, store, host)
+        return tuple(settings)
 
     def share_in(self, design: DesignSpec, shares: Mapping[tuple[str, ...], float]) -> float:
         """Return this placement's share of the time, from that of each set of master addresses."""
@@ -82,15 +90,14 @@ INITIAL: Final = Placement()
 
 def reached_placements(outcomes: Iterable[FaultOutcome]) -> list[Placement]:
     """Return the placements that remain after trials from which service has recovered."""
-    return sorted(
-        {
-            Placement(store, host)
-            for outcome in outcomes
-            for trial in outcome.trials
-            if trial.service != "by a person"
-            for store, host in trial.new_masters.items()
-        }
-    )
+    placements = set()
+    for outcome in outcomes:
+        for trial in outcome.trials:
+            if trial.service == "by a person":
+                continue
+            for store, host in trial.new_masters.items():
+                placements.add(Placement(store, host))
+    return sorted(placements)
 
 
 def locate_masters(
@@ -102,15 +109,31 @@ def locate_masters(
     one, as a host and as a process.
     """
     servers = [program for program in design.programs() if program.system.stores_data]
-    addresses = {(each.group, each.host): f"{each.process}@{each.host}" for each in servers}
-    moves, stand_ins = [], dict[str, str]()
+    addresses = {
+        (server.group, server.host): f"{server.process}@{server.host}" for server in servers
+    }
+
+    moves = []
+    stand_ins: dict[str, str] = {}
     for server in servers:
-        if server.copies and (address := addresses[server.group, server.host]) in masters:
-            if _move_master(design, server.group, server.host):
-                moves.append((server.group, server.host))
-            elif (first := addresses.get((server.group, server.copies))) and first not in masters:
-                stand_ins |= {server.host: server.copies, address: first}
-    return Placement(*moves[0], tuple(moves[1:])) if moves else INITIAL, stand_ins
+        address = addresses[server.group, server.host]
+        is_promoted_replica = bool(server.copies) and address in masters
+        if not is_promoted_replica:
+            continue
+
+        if _move_master(design, server.group, server.host):
+            moves.append((server.group, server.host))
+            continue
+
+        initial_master = addresses.get((server.group, server.copies))
+        if initial_master and initial_master not in masters:
+            stand_ins[server.host] = server.copies
+            stand_ins[address] = initial_master
+
+    if not moves:
+        return INITIAL, stand_ins
+    (store, host), *others = moves
+    return Placement(store=store, host=host, others=tuple(others)), stand_ins
 
 
 def host_signature(design: DesignSpec, host: str) -> tuple[object, ...]:
@@ -126,20 +149,31 @@ def host_signature(design: DesignSpec, host: str) -> tuple[object, ...]:
 def _move_master(design: DesignSpec, store: str, host: str) -> list[str]:
     """Return the overrides that make a replica the initial master; none if that is impossible."""
     for place, name, block in design.blocks():
-        if name != store or place[0] not in ("redis", "mysql", "postgresql"):
+        system = place[0]
+        if name != store or system not in ("redis", "mysql", "postgresql"):
             continue
-        path, (master_key, replicas_key, *_) = ".".join(map(str, place)), block.short_form
-        master, replicas = getattr(block, master_key), getattr(block, replicas_key)
-        if host not in replicas:
+
+        master_key, replicas_key, *_ = block.short_form
+        old_master = getattr(block, master_key)
+        old_replicas = getattr(block, replicas_key)
+        if host not in old_replicas:
             return []
-        others = format_names(master if each == host else each for each in replicas)
-        settings = [f"{path}.{master_key}={quote_name(host)}", f"{path}.{replicas_key}={others}"]
-        for key, monitor in design.mysqlfailover.items():
-            if monitor.of == store:
-                settings.append(f"mysqlfailover.{key}.master={quote_name(host)}")
-                if monitor.slaves:
-                    settings.append(f"mysqlfailover.{key}.slaves={others}")
-        return [*settings, *_move_addresses(design, store, master, host)]
+
+        # The old master takes the new one's place among the replicas.
+        master = quote_name(host)
+        replicas = format_names(old_master if each == host else each for each in old_replicas)
+        path = ".".join(str(key) for key in place)
+        settings = [f"{path}.{master_key}={master}", f"{path}.{replicas_key}={replicas}"]
+
+        for monitor_name, monitor in design.mysqlfailover.items():
+            if monitor.of != store:
+                continue
+            settings.append(f"mysqlfailover.{monitor_name}.master={master}")
+            if monitor.slaves:
+                settings.append(f"mysqlfailover.{monitor_name}.slaves={replicas}")
+
+        settings += _move_addresses(design, store, old=old_master, new=host)
+        return settings
     return []
 
 
@@ -160,17 +194,24 @@ def _move_sentinels(design: DesignSpec, store: str, master: str) -> list[str]:
         return []
 
     target = next(host for host in design.redis[store].hosts if host != master)
-    hosts |= dict.fromkeys(on_master[:excess], target)
-    entries = (f"{quote_name(process)}: {quote_name(host)}" for process, host in hosts.items())
-    return [f"sentinel.{store}.processes={{{', '.join(entries)}}}"]
+    for process in on_master[:excess]:
+        hosts[process] = target
+
+    entries = [f"{quote_name(process)}: {quote_name(host)}" for process, host in hosts.items()]
+    mapping = "{" + ", ".join(entries) + "}"
+    return [f"sentinel.{store}.processes={mapping}"]
 
 
 def _move_addresses(design: DesignSpec, store: str, old: str, new: str) -> Iterator[str]:
     """Yield the overrides that move the addresses of a store's clients with its master."""
-    uses = (application.stores.get(store) for application in design.applications.values())
-    direct = (use for use in uses if use and use.resolver == "address" and not use.haproxy)
-    names = {use.lookup or next(iter(design.address)) for use in direct}
+    used_addresses = set()
+    for application in design.applications.values():
+        use = application.stores.get(store)
+        if use and use.resolver == "address" and not use.haproxy:
+            # Without a lookup, a client uses the design's first address.
+            used_addresses.add(use.lookup or next(iter(design.address)))
+
     for name, address in design.address.items():
-        if name in names and address.hosts[0] == old and new in address.hosts:
-            hosts = sorted(address.hosts, key=lambda host: host != new)
-            yield f"address.{name}.hosts={format_names(hosts)}"
+        if name in used_addresses and address.hosts[0] == old and new in address.hosts:
+            new_master_first = sorted(address.hosts, key=lambda host: host != new)
+            yield f"address.{name}.hosts={format_names(new_master_first)}"

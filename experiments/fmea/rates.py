@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from collections import defaultdict
 from collections.abc import Collection, Iterator
-from statistics import fmean
 from typing import TYPE_CHECKING, Final, NamedTuple
 
 from sengu.experiments.fmea.consequences import LONG_S
@@ -26,7 +25,6 @@ RARE_PER_YEAR: Final = 0.01
 _ALWAYS_COUNTED: Final = ("down", "kill", "restart", "reboot", "shutdown")
 """Fault kinds that stop a process, however short they are."""
 
-
 _NEARLY_ALL: Final = 0.95
 """Heuristic: the share of a rate that passes for all of it."""
 
@@ -44,37 +42,59 @@ class FaultRates:
     """The rates of the faults of a design under a profile."""
 
     def __init__(self, design: DesignSpec, profile: ProfileSpec) -> None:
-        self._per_year = defaultdict[Fault, float](float)
-        self._origins = defaultdict[Fault, list[_Origin]](list)
+        self._per_year: dict[Fault, float] = defaultdict(float)
+        self._origins: dict[Fault, list[_Origin]] = defaultdict(list)
+
         for name, spec in profile.faults.items():
             if spec.every is None:
                 continue
+
             p_long = _share_of_long_faults(spec, profile)
             for fault, probability in _list_rows(spec, design):
-                per_year = probability * (YEAR_S / spec.every.mean_s * p_long)
+                long_per_year = YEAR_S / spec.every.mean_s * p_long
+                per_year = probability * long_per_year
                 self._per_year[fault] += per_year
-                if per_year and (fault.sort != "site" or fault.kind == spec.fault):
-                    is_partial = fault.sort == "site" and (spec.options.share or 1.0) < 1.0
-                    origin = _Origin(name, per_year, p_long < _NEARLY_ALL, is_partial)
-                    self._origins[fault].append(origin)
+
+                # A site's other faults add to the rate of its loss, but not to the printed one.
+                is_site = fault.sort == "site"
+                if not per_year or (is_site and fault.kind != spec.fault):
+                    continue
+
+                host_share = spec.options.share or 1.0
+                origin = _Origin(
+                    name=name,
+                    per_year=per_year,
+                    omits_short=p_long < _NEARLY_ALL,
+                    includes_partial=is_site and host_share < 1.0,
+                )
+                self._origins[fault].append(origin)
 
     def explain(self, faults: Collection[Fault]) -> tuple[float, str]:
         """Return the rate to print for some faults together, and what it counts.
 
         Unlike in `per_year`, a site's other faults do not count as its loss.
         """
-        origins = [origin for fault in faults for origin in self._origins.get(fault, ())]
-        notes = [join_words([*dict.fromkeys(origin.name for origin in origins)])]
+        origins: list[_Origin] = []
+        for fault in faults:
+            origins += self._origins.get(fault, ())
+        per_year = sum(origin.per_year for origin in origins)
+
+        sources = list(dict.fromkeys(origin.name for origin in origins))
+        notes = [join_words(sources)]
         if any(origin.omits_short for origin in origins):
             notes.append("lasting 1 min or more")
         if any(origin.includes_partial for origin in origins):
             notes.append("on two or more hosts")
-        return sum(origin.per_year for origin in origins), ", ".join(notes)
+        return per_year, ", ".join(notes)
 
     def name_source(self, fault: Fault) -> str:
         """Return the profile's fault that contributes most to a rate; empty if none does."""
         origins = self._origins.get(fault)
-        return max(origins, key=lambda origin: origin.per_year).name if origins else ""
+        if not origins:
+            return ""
+
+        largest = max(origins, key=lambda origin: origin.per_year)
+        return largest.name
 
     def list_sources(self, fault: Fault) -> list[str]:
         """Return the profile's faults that contribute to a rate."""
@@ -97,32 +117,51 @@ class FaultRates:
 
         Without a rate of its own, a site is partitioned at most as often as one link is cut.
         """
-        cuts = [other for other in self._per_year if other.kind == "cut"]
-        faults = cuts if fault.kind == "partition" and not self.covers(fault) else [fault]
-        return 0 < max(map(self.per_year, faults), default=0) < RARE_PER_YEAR
+        if fault.kind == "partition" and not self.covers(fault):
+            cut_rates = [rate for other, rate in self._per_year.items() if other.kind == "cut"]
+            per_year = max(cut_rates, default=0.0)
+        else:
+            per_year = self.per_year(fault)
+        return 0 < per_year < RARE_PER_YEAR
 
 
 def _share_of_long_faults(spec: FaultSpec, profile: ProfileSpec) -> float:
+    """Return the share of a fault's incidents that last at least `LONG_S`, or stop a process."""
     duration = spec.lasts
     if spec.repaired_by and profile.people:
         duration = spec.fix or profile.people.fix
     if duration is None or spec.fault in _ALWAYS_COUNTED:
         return 1.0
-    return fmean(duration.quantile((index + 0.5) / STRATA) >= LONG_S for index in range(STRATA))
+
+    durations_s = [duration.quantile((index + 0.5) / STRATA) for index in range(STRATA)]
+    long_durations_s = [duration_s for duration_s in durations_s if duration_s >= LONG_S]
+    return len(long_durations_s) / STRATA
 
 
 def _list_rows(spec: FaultSpec, design: DesignSpec) -> Iterator[tuple[Fault, float]]:
     """Yield each table row that a fault of the profile can cause, with its probability."""
-    share = spec.options.share or 1.0
+    p_hit = spec.options.share or 1.0
+    p_spared = 1 - p_hit
+
     for fault in resolve_faults(spec, design):
-        if fault.kind == "partition" and (row := simplify_partition(fault, design)) != fault:
-            yield row, 1.0
+        if fault.kind == "partition":
+            equivalent = simplify_partition(fault, design)
+            if equivalent != fault:
+                yield equivalent, 1.0
+
         if fault.sort != "site":
             yield fault, 1.0
             continue
-        # The row of a site also stands for the loss of several of its hosts.
+
+        # A fault of a site hits each of its hosts independently, so it may hit only one.
         hosts = sorted(fault.list_hosts(design))
-        alone = share * (1 - share) ** (len(hosts) - 1)
-        yield from ((Fault(fault.kind, "host", (host,)), alone) for host in hosts if alone)
+        p_only_this_host = p_hit * p_spared ** (len(hosts) - 1)
+        if p_only_this_host:
+            for host in hosts:
+                yield Fault(fault.kind, "host", (host,)), p_only_this_host
+
+        # The row of a site also stands for the loss of several of its hosts.
         if len(hosts) > 1:
-            yield lose_site(fault.target), 1 - (1 - share) ** len(hosts) - len(hosts) * alone
+            p_no_host = p_spared ** len(hosts)
+            p_one_host = len(hosts) * p_only_this_host
+            yield lose_site(fault.target), 1 - p_no_host - p_one_host

@@ -6,6 +6,7 @@ from collections.abc import Collection, Iterable
 from dataclasses import replace
 
 from sengu.experiments.fmea.failure_modes import FailureMode
+from sengu.experiments.fmea.fault import strip_process
 from sengu.experiments.simulation.trials.trial import no_faults
 from sengu.experiments.simulation.world.building import build_world
 from sengu.experiments.spec.fleet import Fleet, find_fleet
@@ -18,8 +19,10 @@ from sengu.sim.engine import Kernel
 
 def equivalence_key(symmetry: HostSymmetry, fault: FailureMode) -> object:
     """Return a key that is equal for faults with equivalent consequences."""
+    # A pair may hit two equivalent hosts, or one twice.
     if len(fault.script) > 1:
-        return fault  # a pair may hit two equivalent hosts, or one twice
+        return fault
+
     (command,) = fault.script
     return replace(command, target=symmetry.representative(command.target))
 
@@ -27,11 +30,15 @@ def equivalence_key(symmetry: HostSymmetry, fault: FailureMode) -> object:
 def find_fleet_for(design: DesignSpec, fault: FailureMode) -> Fleet | None:
     """Return a design's fleet if the fault hits each class as a whole, or its representative."""
     fleet = find_fleet(design)
-    if fleet is None or any(
-        command.options.share or fleet.find_hosts(command.target) - fleet.representatives
-        for command in fault.script
-    ):
+    if fleet is None:
         return None
+
+    for command in fault.script:
+        if command.options.share:
+            return None
+        other_members = fleet.find_hosts(command.target) - fleet.representatives
+        if other_members:
+            return None
     return fleet
 
 
@@ -44,7 +51,9 @@ class FaultScopes:
 
     def __init__(self, design: DesignSpec) -> None:
         self._design = design
-        self._is_divisible = max(len(design.applications), len(design.stores)) > 1
+        self._is_divisible = len(design.applications) > 1 or len(design.stores) > 1
+
+        # The parts of each group of hosts, and the design of each part; SHARED is the whole group.
         self._parts: dict[frozenset[str], DesignParts] = {}
         self._scopes: dict[tuple[frozenset[str], str], DesignSpec] = {}
 
@@ -55,51 +64,80 @@ class FaultScopes:
         may, that design keeps all stores.
         """
         targets = [command.target for command in fault.script]
-        places = {target.rpartition("@")[2] for target in targets}
-        is_local = self._is_divisible and places <= self._design.hosts.keys()
-        peers = _peer_groups(self._design) if is_local else {}
-        if not all(map(peers.get, places)):  # An idle host has no peers, and is in no group.
+        hosts = self._find_peers(targets)
+        if hosts is None:
             return self._design
-        hosts = frozenset[str]().union(*(peers[place] for place in places))
+
         if hosts not in self._parts:
-            group = self._scopes[hosts, SHARED] = _restrict_to(hosts, self._design)
+            group = _restrict_to(hosts, self._design)
+            self._scopes[hosts, SHARED] = group
             self._parts[hosts] = DesignParts(group)
         parts = self._parts[hosts]
-        part, *others = scope = parts.touched_by(", ".join(targets))
-        is_wide = others or any(any(parts.find_couplings(part, scope, each)) for each in observed)
-        key = hosts, SHARED if is_wide else part
-        if key not in self._scopes:
-            self._scopes[key] = parts.design_of(part)
-        return self._scopes[key]
+
+        touched = parts.touched_by(", ".join(targets))
+        part, *other_parts = touched
+        if other_parts:
+            return self._scopes[hosts, SHARED]
+        for side_effects in observed:
+            if any(parts.find_couplings(part, touched, side_effects)):
+                return self._scopes[hosts, SHARED]
+
+        if (hosts, part) not in self._scopes:
+            self._scopes[hosts, part] = parts.design_of(part)
+        return self._scopes[hosts, part]
+
+    def _find_peers(self, targets: Iterable[str]) -> frozenset[str] | None:
+        """Return the hosts that can notice a fault of some targets; None if any host may."""
+        places = {strip_process(target) for target in targets}
+        if not self._is_divisible or not places.issubset(self._design.hosts):
+            return None
+
+        peer_groups = _peer_groups(self._design)
+        hosts: set[str] = set()
+        for place in places:
+            peers = peer_groups.get(place)
+            if not peers:  # An idle host has no peers, and is in no group.
+                return None
+            hosts |= peers
+        return frozenset(hosts)
 
 
 @cache_per_design
 def _peer_groups(design: DesignSpec) -> dict[str, frozenset[str]]:
     """Return each host's peers, or an empty dict if the design cannot be split."""
     world = build_world(design, no_faults(), Kernel(), traced=False)
+
     # A weakness that exists at rest is part of the consequences of every fault.
     if world.service.availability_class != "good":
         return {}
-    everyone = frozenset(design.hosts)  # An operator acts on all hosts.
-    return {
-        host: everyone if design.operator else everyone.intersection(world.network.find_peers(host))
-        for host in design.hosts
-        if host not in design.sites
-    }
+
+    all_hosts = frozenset(design.hosts)
+    hosts = [host for host in design.hosts if host not in design.sites]
+    if design.operator:  # An operator acts on all hosts.
+        return dict.fromkeys(hosts, all_hosts)
+    return {host: all_hosts.intersection(world.network.find_peers(host)) for host in hosts}
 
 
 def _restrict_to(hosts: Collection[str], design: DesignSpec) -> DesignSpec:
     """Return the part of a design that runs on a closed group of hosts, if it serves users."""
     if len(hosts) == len(design.hosts):
         return design
-    places = {program.place[:2] for program in design.programs() if program.host in hosts}
-    keys = {place[0] for place in places}
-    part: dict[str, object] = {"hosts": {name: design.hosts[name] for name in sorted(hosts)}}
-    for key in dict.fromkeys(program.place[0] for program in design.programs()):
+
+    # A program's place begins with a key of the design, and the name of an entry under that key.
+    all_keys = dict.fromkeys(program.place[0] for program in design.programs())
+    programs = [program for program in design.programs() if program.host in hosts]
+    used_keys = {program.place[0] for program in programs}
+    used_entries = {program.place[:2] for program in programs}
+
+    update: dict[str, object] = {"hosts": {name: design.hosts[name] for name in sorted(hosts)}}
+    for key in all_keys:
         block = getattr(design, str(key))
         if isinstance(block, dict):
-            part[str(key)] = {name: group for name, group in block.items() if (key, name) in places}
-        elif key not in keys:
-            part[str(key)] = None
-    group = design.model_copy(update=part)
-    return group if group.applications else design
+            update[str(key)] = {
+                name: entry for name, entry in block.items() if (key, name) in used_entries
+            }
+        elif key not in used_keys:
+            update[str(key)] = None
+
+    restricted = design.model_copy(update=update)
+    return restricted if restricted.applications else design
