@@ -8,7 +8,8 @@ where possible.
 from __future__ import annotations
 
 from collections import defaultdict
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Mapping, Sequence
+from enum import IntEnum
 from itertools import permutations
 from typing import TYPE_CHECKING, Final, NamedTuple
 
@@ -38,6 +39,8 @@ MAX_SENTENCES: Final = 3
 SMALL_SHARE: Final = 0.2
 """Heuristic: a share of users that is too small to distinguish designs."""
 
+_TARGET_NOUNS: Final = {"pair": "link", "process": "program"}
+
 Designs = Mapping[str, "DesignSpec"]
 
 
@@ -50,10 +53,40 @@ class Contrast(NamedTuple):
     outcomes: tuple[FaultOutcome | None, ...] = ()
 
 
-class _Difference(NamedTuple):
-    """A fault that distinguishes designs. ``order`` is a sort key, lowest first."""
+class _Scope(IntEnum):
+    """The rank of a fault's target. The loss of the only site is obvious, and ranks last."""
 
-    order: tuple[int, ...]
+    SITE = 0
+    LINK = 1
+    DATA_STORE = 2
+    OTHER = 3
+    ONLY_SITE = 4
+
+
+class _NamedFault(NamedTuple):
+    """A fault's rank, a clause that fits all designs, and its targets in the other designs."""
+
+    rank: _Scope
+    clause: FaultClause
+    aliases: list[str]
+
+
+class _Order(NamedTuple):
+    """The sort key of a difference. The lowest is printed first, so each flag moves it back."""
+
+    lacks_target: bool
+    is_not_serious: bool
+    worsens_no_harm: bool
+    rank: _Scope
+    is_process: bool
+    is_not_down: bool
+    is_partition: bool
+
+
+class _Difference(NamedTuple):
+    """A fault that distinguishes designs. ``best`` are those in which no harm is worse."""
+
+    order: _Order
     row: MatchedFault
     clause: FaultClause
     aliases: list[str]
@@ -67,171 +100,235 @@ def contrast_designs(
     """Contrast two or more designs by their single faults, in a few sentences."""
     rows = match_faults([(design, outcomes[name]) for name, design in designs.items()])
     quoted = _quote_names(designs)
-    major = (_find_difference(row, quoted) for row in rows if not _is_minor(row))
-    differences = sorted(filter(None, major), key=lambda difference: difference.order)
-    sentences = [*map(_join_differences, _select_differences(differences))]
+
+    differences = []
+    for row in rows:
+        if _is_minor(row):
+            continue
+        difference = _find_difference(row, quoted)
+        if difference is not None:
+            differences.append(difference)
+    differences.sort(key=lambda difference: difference.order)
+
+    sentences = [_join_differences(group) for group in _select_differences(differences)]
     if not sentences:
-        pairs = (pair for row in rows for pair in permutations(row.found, 2))
-        is_alike = not any(Change("", *pair).direction for pair in pairs)
-        verb = "distinguishes" if is_alike else "makes much difference between"
-        sentences.append(Contrast(f"No single fault {verb} {join_words([*quoted])}."))
-    shown = [sentence.outcomes for sentence in sentences if sentence.outcomes]
-    shared = (
-        each for each in _describe_shared_weakness(rows, quoted) if each.outcomes not in shown
-    )
-    return [*sentences, *shared, *_warn_of_threshold(rows, quoted)]
+        differ_slightly = any(_differs(row) for row in rows)
+        verb = "makes much difference between" if differ_slightly else "distinguishes"
+        sentences.append(Contrast(f"No single fault {verb} {join_words(list(quoted))}."))
+
+    shown = [sentence.outcomes for sentence in sentences]
+    weakness = _describe_shared_weakness(rows, quoted)
+    if weakness is not None and weakness.outcomes not in shown:
+        sentences.append(weakness)
+
+    warning = _warn_of_threshold(rows, quoted)
+    if warning is not None:
+        sentences.append(warning)
+    return sentences
 
 
 def list_contrast_rows(
     designs: Designs, outcomes: Mapping[str, Sequence[FaultOutcome]], contrasts: Sequence[Contrast]
 ) -> list[tuple[str, tuple[FaultOutcome | None, ...]]]:
     """Return the contrasts' faults and the deaths of masters that differ, with their outcomes."""
-    rows = [(each.fault, each.outcomes) for each in contrasts if each.outcomes]
-    masters = list_stores_by_master(next(iter(designs.values())))
-    deaths = [
-        row
-        for row in match_faults([(design, outcomes[name]) for name, design in designs.items()])
-        if (first := row.found[0])
-        and first.mode.fault.is_loss
-        and first.mode.fault.host in masters
-        and any(Change("", *pair).direction for pair in permutations(row.found, 2))
-    ]
+    first_design = next(iter(designs.values()))
+    master_hosts = list_stores_by_master(first_design)
+
+    deaths = []
+    for row in match_faults([(design, outcomes[name]) for name, design in designs.items()]):
+        in_first_design = row.found[0]
+        if in_first_design is None:
+            continue
+        fault = in_first_design.mode.fault
+        if fault.is_loss and fault.host in master_hosts and _differs(row):
+            deaths.append(row)
+
+    rows = [(contrast.fault, contrast.outcomes) for contrast in contrasts if contrast.outcomes]
     for death in deaths[:MAX_SENTENCES]:
-        if all(death.found[0] is not shown[0] for _, shown in rows):
-            _, clause, aliases = _name_fault(death, _quote_names(designs))
-            rows.append((_name_targets([clause], aliases), death.found))
-    return [(label_fault(fault, designs), found) for fault, found in rows]
+        is_shown = any(found[0] is death.found[0] for _, found in rows)
+        if not is_shown:
+            named = _name_fault(death, _quote_names(designs))
+            rows.append((_name_targets([named.clause], named.aliases), death.found))
+
+    return [(label_fault(clause, designs), found) for clause, found in rows]
 
 
 def label_fault(clause: str, designs: Designs) -> str:
     """Turn the clause of a fault into the label of a row: ``host a dies``."""
-    subject = clause.partition(" ")[0].rstrip(",")
-    is_host = any(subject in design.hosts for design in designs.values())
-    return f"host {clause}" if is_host else clause.removeprefix("the ")
+    first_word, _, _ = clause.partition(" ")
+    subject = first_word.rstrip(",")
+    if any(subject in design.hosts for design in designs.values()):
+        return f"host {clause}"
+    return clause.removeprefix("the ")
 
 
 def _quote_names(designs: Designs) -> Designs:
     return {QUOTED.format(name): design for name, design in designs.items()}
 
 
+def _differs(row: MatchedFault) -> bool:
+    """Return whether a fault is better or worse in any design than in another."""
+    return any(Change("", before, after).direction for before, after in permutations(row.found, 2))
+
+
 def _is_minor(row: MatchedFault) -> bool:
     """Return whether a fault affects at most the users of one of many application servers."""
-    return all(
-        outcome.harmless
-        or (
-            outcome.unserved.hosts == (outcome.mode.fault.host,)
-            and outcome.unserved.share <= SMALL_SHARE
-            and not outcome.split_brain_s
-            and outcome.writes_lost < 1
-        )
-        for outcome in filter(None, row.found)
-    )
+    for outcome in row.found:
+        if outcome is None or outcome.harmless:
+            continue
+
+        users = outcome.unserved
+        affects_few_users = users.hosts == (outcome.mode.fault.host,) and users.share <= SMALL_SHARE
+        harms_data = outcome.split_brain_s > 0 or outcome.writes_lost >= 1
+        if harms_data or not affects_few_users:
+            return False
+    return True
 
 
-def _warn_of_threshold(rows: Sequence[MatchedFault], designs: Designs) -> Iterator[Contrast]:
+def _warn_of_threshold(rows: Sequence[MatchedFault], designs: Designs) -> Contrast | None:
     """Warn if the loss of one application server is downtime in only some of the designs."""
-    for row in filter(_is_minor, rows):
-        cells = {name: fault_row(own) for name, own in zip(designs, row.found, strict=True) if own}
-        shares = [f"{cell.share} with {name}" for name, cell in cells.items() if cell.is_lasting]
-        others = [name for name, cell in cells.items() if not cell.is_lasting]
-        if shares and others:
+    for row in rows:
+        if not _is_minor(row):
+            continue
+
+        counted = []
+        not_counted = []
+        for name, outcome in zip(designs, row.found, strict=True):
+            if outcome is None:
+                continue
+            cells = fault_row(outcome)
+            if cells.is_lasting:
+                counted.append(f"{cells.share} with {name}")
+            else:
+                not_counted.append(name)
+
+        if counted and not_counted:
             text = (
-                f"A fault affects only the users of some servers: {join_words(shares)}, which "
-                f"counts as downtime. With {join_words(others)}, their share is too small to count "
-                "(down-below). Less downtime for this reason does not mean a better service."
+                f"A fault affects only the users of some servers: {join_words(counted)}, which "
+                f"counts as downtime. With {join_words(not_counted)}, their share is too small to "
+                "count (down-below). Less downtime for this reason does not mean a better service."
             )
-            yield Contrast(text, differ=True)
-            return
+            return Contrast(text, differ=True)
+    return None
 
 
-def _describe_shared_weakness(rows: Sequence[MatchedFault], designs: Designs) -> Iterator[Contrast]:
+def _describe_shared_weakness(rows: Sequence[MatchedFault], designs: Designs) -> Contrast | None:
     """Describe the worst loss of a host or site that no design survives, with each effect."""
-    losses = (
+    losses = [
         row
         for row in rows
-        if row.faults[0].is_loss and all(fault_row(side).is_lasting for side in row.found)
-    )
-    if (row := min(losses, key=lambda row: _name_fault(row, designs)[0], default=None)) is None:
-        return
-    _, clause, aliases = _name_fault(row, designs)
-    sides, outcomes = dict(zip(designs, row.found, strict=True)), [*filter(None, row.found)]
-    harms = {harm for outcome in outcomes for harm in harms_of(outcome)[:1]}
-    if not all(fault_row(outcome).worst.is_brief for outcome in outcomes):
-        harms.add("outage")
-    if effects := _describe_effects(row, sides, harms):
-        difference = _Difference((), row, clause, aliases, effects, frozenset())
-        yield _join_differences([difference])._replace(differ=False)
-    elif harms:
-        effect = describe_effect(outcomes[0], max(harms))
-        yield Contrast(
-            f"In all designs: when {clause.text}, {effect}.", fault=clause.text, outcomes=row.found
-        )
+        if row.faults[0].is_loss and all(fault_row(outcome).is_lasting for outcome in row.found)
+    ]
+    if not losses:
+        return None
+    row = min(losses, key=lambda loss: _name_fault(loss, designs).rank)
+    named = _name_fault(row, designs)
+
+    outcomes = [outcome for outcome in row.found if outcome is not None]
+    harms: set[HarmKind] = set()
+    for outcome in outcomes:
+        harms.update(harms_of(outcome)[:1])
+        if not fault_row(outcome).worst.is_brief:
+            harms.add("outage")
+    if not harms:
+        return None
+
+    sides = dict(zip(designs, row.found, strict=True))
+    effects = _describe_effects(row, sides, harms)
+    if effects:
+        fault = _name_targets([named.clause], named.aliases)
+        return Contrast(f"When {fault}: {effects}.", fault=fault, outcomes=row.found)
+
+    fault = named.clause.text
+    effect = describe_effect(outcomes[0], max(harms))
+    return Contrast(f"In all designs: when {fault}, {effect}.", fault=fault, outcomes=row.found)
 
 
-def _name_fault(row: MatchedFault, designs: Designs) -> tuple[int, FaultClause, list[str]]:
-    """Return the rank of a fault, a clause that fits all designs, and its other targets."""
-    faults = {name: own.mode.fault for name, own in zip(designs, row.found, strict=True) if own}
-    ranks = {name: _rank(fault, designs[name]) for name, fault in faults.items()}
+def _name_fault(row: MatchedFault, designs: Designs) -> _NamedFault:
+    """Choose one name for a fault whose target may have another name in each design."""
+    faults = {
+        name: outcome.mode.fault
+        for name, outcome in zip(designs, row.found, strict=True)
+        if outcome is not None
+    }
+
     # A site is "the only site" only if no design has another.
     widest = max(designs.values(), key=lambda design: len(design.sites))
-    clauses = {
-        name: build_clause(fault, widest if fault.sort == "site" else designs[name])
-        for name, fault in faults.items()
-    }
+    ranks = {}
+    clauses = {}
+    for name, fault in faults.items():
+        ranks[name] = _rank(fault, designs[name])
+        clauses[name] = build_clause(fault, widest if fault.sort == "site" else designs[name])
+
     # A smaller design may stand in with an equivalent fault, which is another fault in the others.
-    alike = [name for name in faults if faults[name].kind == row.faults[0].kind]
-    of_sites = [name for name in alike if faults[name].target in designs[name].sites]
-    main = min(of_sites or alike or faults, key=ranks.__getitem__)
+    same_kind = [name for name, fault in faults.items() if fault.kind == row.faults[0].kind]
+    on_site = [name for name in same_kind if faults[name].target in designs[name].sites]
+    candidates = on_site or same_kind or list(faults)
+    main = min(candidates, key=lambda name: ranks[name])
+
     aliases = [
         f"{fault.target} in {name}"
         for name, fault in faults.items()
         if clauses[name].template == clauses[main].template and fault != faults[main]
     ]
-    return ranks[main], clauses[main], aliases
+    return _NamedFault(rank=ranks[main], clause=clauses[main], aliases=aliases)
 
 
-def _rank(fault: Fault, design: DesignSpec) -> int:
-    """Rank a fault by its scope: a site, a link, a data store, then anything else.
-
-    The loss of the only site is obvious, and ranks last.
-    """
+def _rank(fault: Fault, design: DesignSpec) -> _Scope:
+    """Rank a fault by its scope, the widest first."""
     if fault.is_partition:
-        return 1
+        return _Scope.LINK
     if fault.sort == "site":
-        return 0 if len(design.sites) > 1 else 4
-    hosts = {program.host for program in design.programs() if program.system.stores_data}
-    return 2 if fault.host in hosts else 3
+        return _Scope.SITE if len(design.sites) > 1 else _Scope.ONLY_SITE
+
+    store_hosts = {program.host for program in design.programs() if program.system.stores_data}
+    return _Scope.DATA_STORE if fault.host in store_hosts else _Scope.OTHER
 
 
 def _select_differences(differences: Sequence[_Difference]) -> list[list[_Difference]]:
     """Group the differences by their effects, and select the groups to print."""
-    together, known = defaultdict[object, list[_Difference]](list), set[object]()
+    by_wording: dict[tuple[str, str], list[_Difference]] = defaultdict(list)
+    seen = set()
     for difference in differences:
-        fault = difference.row.faults[0]
         # A process adds nothing to its host.
-        if (key := (fault.host or fault.target, difference.best)) not in known:
-            known.add(key)
-            together[difference.clause.template, difference.effects].append(difference)
-    groups = [*together.values()]
-    opposing = (group for group in groups[1:] if not group[0].best & groups[0][0].best)
-    if second := next(opposing, None):
-        groups.insert(1, groups.pop(groups.index(second)))
+        fault = difference.row.faults[0]
+        place = fault.host or fault.target
+        if (place, difference.best) in seen:
+            continue
+        seen.add((place, difference.best))
+        by_wording[difference.clause.template, difference.effects].append(difference)
+
+    groups = list(by_wording.values())
+    if not groups:
+        return []
+
+    # If possible, the second sentence favours other designs than the first.
+    favoured = [group[0].best for group in groups]
+    for index in range(1, len(groups)):
+        if favoured[index].isdisjoint(favoured[0]):
+            opposing = groups.pop(index)
+            groups.insert(1, opposing)
+            break
     return groups[:MAX_SENTENCES]
 
 
 def _join_differences(differences: Sequence[_Difference]) -> Contrast:
     """Join faults with the same effects into one sentence."""
     first = differences[0]
-    faults = _name_targets([each.clause for each in differences], first.aliases)
+    faults = _name_targets([difference.clause for difference in differences], first.aliases)
+
     # A row shows more harms than the sentence, so it may stand for fewer faults.
-    cells = [*map(summarise_harms, first.row.found)]
-    equal = [
-        each.clause for each in differences if [*map(summarise_harms, each.row.found)] == cells
-    ]
+    first_cells = [summarise_harms(outcome) for outcome in first.row.found]
+    row_clauses = []
+    for difference in differences:
+        cells = [summarise_harms(outcome) for outcome in difference.row.found]
+        if cells == first_cells:
+            row_clauses.append(difference.clause)
+
     return Contrast(
-        f"When {faults}: {first.effects}.",
+        text=f"When {faults}: {first.effects}.",
         differ=True,
-        fault=_name_targets(equal, first.aliases),
+        fault=_name_targets(row_clauses, first.aliases),
         outcomes=first.row.found,
     )
 
@@ -239,9 +336,10 @@ def _join_differences(differences: Sequence[_Difference]) -> Contrast:
 def _name_targets(clauses: Sequence[FaultClause], aliases: Sequence[str]) -> str:
     """Join clauses that differ only in their targets; a single one also names its aliases."""
     targets = [clause.target for clause in clauses]
-    short = compress_names(targets, min_length=MAX_SENTENCES + 1)
-    subject = join_words(short, "or")
-    if len(short) < len(targets):
+    compressed = compress_names(targets, min_length=MAX_SENTENCES + 1)
+
+    subject = join_words(compressed, "or")
+    if len(compressed) < len(targets):
         subject = f"one of {subject}"
     if aliases and len(clauses) == 1:
         subject += f" ({', '.join(aliases)})"
@@ -251,50 +349,88 @@ def _name_targets(clauses: Sequence[FaultClause], aliases: Sequence[str]) -> str
 def _find_difference(row: MatchedFault, designs: Designs) -> _Difference | None:
     """Return how the effects of a fault differ between designs; None if they do not."""
     sides = dict(zip(designs, row.found, strict=True))
-    # A normal failover is no disadvantage against a design that lacks the fault's target.
-    changes = [
-        (name, before, after)
-        for (_, before), (name, after) in permutations(sides.items(), 2)
-        if after and (before or fault_row(after).longest_harm >= LONG or is_serious(None, after))
-    ]
-    worse = [(name, harm) for name, *pair in changes for harm in Change("", *pair).worse_harms]
+
+    # Compare each design with each other one, and note the harms in which it is worse.
+    compared = []
+    worse: list[tuple[str, HarmKind]] = []
+    for other, name in permutations(sides, 2):
+        before = sides[other]
+        after = sides[name]
+        if after is None:
+            continue
+        # A normal failover is no disadvantage against a design that lacks the fault's target.
+        if before is None and fault_row(after).longest_harm < LONG and not is_serious(None, after):
+            continue
+        compared.append((before, after))
+        for harm in Change("", before, after).worse_harms:
+            worse.append((name, harm))
+
     if any(harm == "outage" for _, harm in worse):
         worse = [(name, harm) for name, harm in worse if _is_major(sides[name], harm)]
-    if not (effects := _describe_effects(row, sides, {harm for _, harm in worse})):
+    worse_designs = {name for name, _ in worse}
+    harms = {harm for _, harm in worse}
+
+    effects = _describe_effects(row, sides, harms)
+    if not effects:
         return None
-    kind, sort, _ = row.faults[0]
-    rank, clause, aliases = _name_fault(row, designs)
-    order = (
-        None in row.found,
-        not any(is_serious(before, after) for _, before, after in changes),
-        not any(worsened_harm(before, after) for _, before, after in changes),
-        rank,
-        sort == "process",
-        kind != "down",
-        kind == "partition",
+
+    fault = row.faults[0]
+    named = _name_fault(row, designs)
+    order = _Order(
+        lacks_target=None in row.found,
+        is_not_serious=not any(is_serious(before, after) for before, after in compared),
+        worsens_no_harm=not any(worsened_harm(before, after) for before, after in compared),
+        rank=named.rank,
+        is_process=fault.sort == "process",
+        is_not_down=fault.kind != "down",
+        is_partition=fault.kind == "partition",
     )
-    best = frozenset(designs).difference(name for name, _ in worse)
-    return _Difference(order, row, clause, aliases, effects, best)
+    return _Difference(
+        order=order,
+        row=row,
+        clause=named.clause,
+        aliases=named.aliases,
+        effects=effects,
+        best=frozenset(designs) - worse_designs,
+    )
 
 
 def _is_major(outcome: FaultOutcome | None, harm: HarmKind) -> bool:
     """Return whether a harm deserves mention beside a difference in the outage."""
-    row = fault_row(outcome)
-    is_split = harm == "split brain" and not row.two_masters.is_brief
-    return harm == "outage" or is_split or (harm == "lost writes" and row.writes_lost > MANY_WRITES)
+    if harm == "split brain":
+        return not fault_row(outcome).two_masters.is_brief
+    if harm == "lost writes":
+        return fault_row(outcome).writes_lost > MANY_WRITES
+    return harm == "outage"
 
 
 def _describe_effects(
     row: MatchedFault, sides: Mapping[str, FaultOutcome | None], harms: set[HarmKind]
 ) -> str:
     """Describe the harms that differ, for each design; empty if all designs have the same words."""
-    second: HarmKind = "split brain" if "split brain" in harms else "lost writes"
-    shown = [harm for harm in ("outage", second) if harm in harms] or [*harms]
-    noun = {"pair": "link", "process": "program"}.get(row.faults[0].sort, "host or site")
-    names = defaultdict[str, list[str]](list)
-    for name, outcome in sorted(sides.items(), key=lambda side: side[1] is None):
-        effects = [describe_effect(outcome, harm) for harm in shown if outcome]
-        names[", and ".join(effects) if outcome else f"there is no such {noun}"].append(name)
-    if not harms or len(names) < 2:
+    if not harms:
         return ""
-    return "; ".join(f"with {join_words(own)}, {effects}" for effects, own in names.items())
+
+    # Show the outage and one harm to the data; any other harm only if there is neither.
+    data_harm: HarmKind = "split brain" if "split brain" in harms else "lost writes"
+    shown = [harm for harm in ("outage", data_harm) if harm in harms]
+    if not shown:
+        shown = list(harms)
+
+    designs_by_effect: dict[str, list[str]] = defaultdict(list)
+    for name, outcome in sides.items():
+        if outcome is not None:
+            effect = ", and ".join(describe_effect(outcome, harm) for harm in shown)
+            designs_by_effect[effect].append(name)
+
+    # The designs that lack the target come last.
+    noun = _TARGET_NOUNS.get(row.faults[0].sort, "host or site")
+    for name, outcome in sides.items():
+        if outcome is None:
+            designs_by_effect[f"there is no such {noun}"].append(name)
+
+    if len(designs_by_effect) < 2:
+        return ""
+    return "; ".join(
+        f"with {join_words(names)}, {effect}" for effect, names in designs_by_effect.items()
+    )

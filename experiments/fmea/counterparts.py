@@ -7,6 +7,7 @@ other.
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
 from itertools import product
 from typing import NamedTuple
@@ -28,6 +29,9 @@ SurveyedDesign = tuple[DesignSpec, Iterable[FaultOutcome]]
 Faults = tuple[Fault, ...]
 """A single fault, or a pair."""
 
+Role = frozenset[tuple[str, ...]]
+"""The kinds of programs that a host runs."""
+
 
 class MatchedFault(NamedTuple):
     """The outcomes of a fault in several designs; None where a design lacks the target.
@@ -44,33 +48,58 @@ class MatchedFault(NamedTuple):
         return name_faults(self.faults)
 
 
+class _IndexedOutcomes(NamedTuple):
+    """The outcomes of one design, by the first design's fault names.
+
+    An implied fault is equivalent to a simulated one: the loss of a site with one host, or the
+    partition of one of two sites.
+    """
+
+    simulated: dict[Faults, FaultOutcome]
+    implied: dict[Faults, FaultOutcome]
+
+    def get(self, faults: Faults) -> FaultOutcome | None:
+        """Return the outcome of a fault; None if the design lacks its target."""
+        return self.simulated.get(faults) or self.implied.get(faults)
+
+
 def match_faults(designs: Sequence[SurveyedDesign]) -> list[MatchedFault]:
     """Return each fault of any of the designs, with its outcome in each of them."""
-    first = designs[0][0]
-    parts = [Counterparts(design, first) for design, _ in designs]
-    known = [
-        mapping.index_by_common_name(outcomes)
-        for mapping, (_, outcomes) in zip(parts, designs, strict=True)
-    ]
-    names = dict.fromkeys(name for of_design, _ in known for name in of_design)
-    rows = {
-        name: MatchedFault(
-            name, tuple(simulated.get(name) or implied.get(name) for simulated, implied in known)
-        )
-        for name in names
-    }
+    first_design, _ = designs[0]
+    mappings = []
+    indexes = []
+    for design, outcomes in designs:
+        mapping = Counterparts(design, first_design)
+        mappings.append(mapping)
+        indexes.append(mapping.index_by_common_name(outcomes))
 
-    def is_duplicate(row: MatchedFault) -> bool:
-        """Return whether a fault of an extra host duplicates a fault of an equivalent host."""
-        return None in row.found and any(
-            fault_row(rows[twin].found[number]) == fault_row(outcome)
-            for number, outcome in enumerate(row.found)
-            if outcome is not None
-            for twin in parts[number].equivalent_faults(outcome.mode.faults)
-            if twin in rows and None not in rows[twin].found
-        )
+    rows: dict[Faults, MatchedFault] = {}
+    for index in indexes:
+        for faults in index.simulated:
+            if faults not in rows:
+                found = tuple(other.get(faults) for other in indexes)
+                rows[faults] = MatchedFault(faults, found)
 
-    return [row for row in rows.values() if not is_duplicate(row)]
+    return [row for row in rows.values() if not _is_duplicate(row, rows, mappings)]
+
+
+def _is_duplicate(
+    row: MatchedFault, rows: Mapping[Faults, MatchedFault], mappings: Sequence[Counterparts]
+) -> bool:
+    """Return whether a fault of an extra host has the same effect as one that all designs have."""
+    if None not in row.found:
+        return False
+
+    for column, outcome in enumerate(row.found):
+        if outcome is None:
+            continue
+        for faults in mappings[column].equivalent_faults(outcome.mode.faults):
+            twin = rows.get(faults)
+            if twin is None or None in twin.found:
+                continue
+            if fault_row(twin.found[column]) == fault_row(outcome):
+                return True
+    return False
 
 
 class Counterparts:
@@ -78,74 +107,82 @@ class Counterparts:
 
     def __init__(self, design: DesignSpec, first: DesignSpec) -> None:
         self._design = design
-        self._processes, processes = _programs(design), _programs(first)
-        self._roles, roles = _roles(design), _roles(first)
+        self._processes = _programs(design)
+        self._roles = _roles(design)
 
-        def role_overlap(host: str, other: str) -> float:
-            own, theirs = self._roles[host], roles[other]
-            return len(own & theirs) / (len(own | theirs) or 1)
+        hosts = _match_hosts(self._roles, _roles(first))
+        sites = _match_sites(design, first, hosts)
+        stores = _match_by_block(_stores(design), _stores(first))
+        self._names = stores | sites | hosts
 
-        hosts = _match(design.hosts, first.hosts, role_overlap)
-
-        def shared_hosts(site: str, other: str) -> float:
-            members = (name for name, host in design.hosts.items() if host.site == site)
-            return sum(first.hosts[hosts[name]].site == other for name in members if name in hosts)
-
-        self._sites = _match(_sites(design), _sites(first), shared_hosts)
-        stores, others = _stores(design), _stores(first)
-        self._names = _match(stores, others, lambda store, other: stores[store] == others[other])
-        self._names |= self._sites | hosts
+        first_processes = _programs(first)
         self._process_names = {
-            host: _match_programs(self._processes[host], processes[other])
-            for host, other in hosts.items()
+            host: _match_by_block(self._processes[host], first_processes[counterpart])
+            for host, counterpart in hosts.items()
         }
 
-    def index_by_common_name(
-        self, outcomes: Iterable[FaultOutcome]
-    ) -> tuple[dict[Faults, FaultOutcome], dict[Faults, FaultOutcome]]:
-        """Return the simulated outcomes and the implied ones, by the first design's fault names.
+    def index_by_common_name(self, outcomes: Iterable[FaultOutcome]) -> _IndexedOutcomes:
+        """Return the simulated outcomes and the implied ones, by the first design's fault names."""
+        by_own_name = {outcome.mode.faults: outcome for outcome in outcomes}
+        simulated = {self.of(faults): outcome for faults, outcome in by_own_name.items()}
 
-        An implied fault is equivalent to a simulated one: the loss of a site with one host, or the
-        partition of one of two sites.
-        """
-        own, design = {outcome.mode.faults: outcome for outcome in outcomes}, self._design
-        same_as: dict[Fault, Fault] = {}
-        for site in design.sites:
-            host, *others = lose_site(site).list_hosts(design)
-            partition = Fault("partition", "group", (site,))
-            if not others:
-                same_as[lose_site(site)] = lose_host(host)
-            if (simpler := simplify_partition(partition, design)) != partition:
-                same_as[partition] = simpler
-        implied = {
-            self.of([fault]): own[same,] for fault, same in same_as.items() if (same,) in own
-        }
-        return {self.of(faults): outcome for faults, outcome in own.items()}, implied
+        implied = {}
+        for fault, equivalent in _find_implied_faults(self._design).items():
+            outcome = by_own_name.get((equivalent,))
+            if outcome is not None:
+                implied[self.of([fault])] = outcome
+        return _IndexedOutcomes(simulated=simulated, implied=implied)
 
     def of(self, faults: Iterable[Fault]) -> Faults:
         """Translate a fault or a pair; a target without a match stays as it is."""
-        return tuple(map(self._translate_single, faults))
+        return tuple(self._translate_single(fault) for fault in faults)
 
     def _translate_single(self, fault: Fault) -> Fault:
-        names = [self._names.get(name, name) for name in fault.names]
         if fault.sort != "process":
-            return fault._replace(names=tuple(sorted(names)))
-        process = self._process_names.get(fault.host, {}).get(fault.names[0])
-        return fault._replace(names=(process, names[1])) if process else fault
+            names = sorted(self._names.get(name, name) for name in fault.names)
+            return fault._replace(names=tuple(names))
+
+        process, host = fault.names
+        counterpart = self._process_names.get(host, {}).get(process)
+        if not counterpart:
+            return fault
+        return fault._replace(names=(counterpart, self._names[host]))
 
     def equivalent_faults(self, faults: Faults) -> Iterator[Faults]:
         """Yield a single fault on the other hosts of its role, by the first design's names."""
-        fault, *later = faults
+        if len(faults) > 1:
+            return
+        (fault,) = faults
+        role = self._roles.get(fault.host)
+
         for host in self._design.hosts:
-            if later or host == fault.host or self._roles.get(fault.host) != self._roles[host]:
+            if host == fault.host or self._roles[host] != role:
                 continue
             if fault.sort == "host":
                 yield self.of([fault._replace(names=(host,))])
                 continue
-            block = self._processes[fault.host].get(fault.names[0])
-            for process, source in self._processes[host].items():
-                if source == block:
+
+            failed_process, _ = fault.names
+            failed_block = self._processes[fault.host].get(failed_process)
+            for process, block in self._processes[host].items():
+                if block == failed_block:
                     yield self.of([fault._replace(names=(process, host))])
+
+
+def _find_implied_faults(design: DesignSpec) -> dict[Fault, Fault]:
+    """Return the faults of sites that equal a simpler fault, each with that fault."""
+    equivalents = {}
+    for site in design.sites:
+        loss = lose_site(site)
+        host, *other_hosts = loss.list_hosts(design)
+        if not other_hosts:
+            equivalents[loss] = lose_host(host)
+
+        partition = Fault("partition", "group", (site,))
+        simpler = simplify_partition(partition, design)
+        if simpler != partition:
+            equivalents[partition] = simpler
+    return equivalents
 
 
 def _programs(design: DesignSpec) -> dict[str, dict[str, str]]:
@@ -156,19 +193,21 @@ def _programs(design: DesignSpec) -> dict[str, dict[str, str]]:
     return processes
 
 
-def _roles(design: DesignSpec) -> dict[str, frozenset[tuple[str, ...]]]:
+def _roles(design: DesignSpec) -> dict[str, Role]:
     """Return the role of each host: its masters, its replicas and its other programs."""
     roles: dict[str, set[tuple[str, ...]]] = {host: set() for host in design.hosts}
     for program in design.programs():
-        kind = (str(program.place[0]), "copy" if program.copies else "")
+        block = str(program.place[0])
+        duty = "copy" if program.copies else ""
+        roles[program.host].add((block, duty, program.group))
         # The role without the group's name lets renamed data stores match.
-        roles[program.host] |= {kind, (*kind, program.group)}
-    return {host: frozenset(roles) for host, roles in roles.items()}
+        roles[program.host].add((block, duty))
+    return {host: frozenset(role) for host, role in roles.items()}
 
 
 def _sites(design: DesignSpec) -> list[str]:
     """Return the sites in file order. The initial master's site usually comes first."""
-    return [*dict.fromkeys(host.site for host in design.hosts.values())]
+    return list(dict.fromkeys(host.site for host in design.hosts.values()))
 
 
 def _stores(design: DesignSpec) -> dict[str, str]:
@@ -180,8 +219,29 @@ def _stores(design: DesignSpec) -> dict[str, str]:
     }
 
 
-def _match_programs(own: Mapping[str, str], theirs: Mapping[str, str]) -> dict[str, str]:
-    return _match(own, theirs, lambda name, other: own[name] == theirs[other])
+def _match_hosts(roles: Mapping[str, Role], other_roles: Mapping[str, Role]) -> dict[str, str]:
+    """Match the hosts of two designs by the overlap of their roles (Jaccard index)."""
+
+    def overlap(host: str, other: str) -> float:
+        common = roles[host] & other_roles[other]
+        combined = roles[host] | other_roles[other]
+        return len(common) / len(combined) if combined else 0.0
+
+    return _match(roles, other_roles, overlap)
+
+
+def _match_sites(design: DesignSpec, first: DesignSpec, hosts: Mapping[str, str]) -> dict[str, str]:
+    """Match the sites of two designs by the number of matched ``hosts`` that they share."""
+    shared_hosts = Counter(
+        (design.hosts[host].site, first.hosts[counterpart].site)
+        for host, counterpart in hosts.items()
+    )
+    return _match(_sites(design), _sites(first), lambda site, other: shared_hosts[site, other])
+
+
+def _match_by_block(blocks: Mapping[str, str], other_blocks: Mapping[str, str]) -> dict[str, str]:
+    """Match the stores or the processes that the same design block defines."""
+    return _match(blocks, other_blocks, lambda name, other: blocks[name] == other_blocks[other])
 
 
 def _match(
@@ -189,9 +249,13 @@ def _match(
 ) -> dict[str, str]:
     """Map each name to itself if possible, else to the most similar name that is still free."""
     matches = {name: name for name in names if name in others}
-    left, free = ([name for name in side if name not in matches] for side in (names, others))
-    pairs = [(similarity(*pair), pair) for pair in product(left, free)]
-    for share, (name, other) in sorted(pairs, key=lambda pair: -pair[0]):
-        if share and name not in matches and other not in matches.values():
+    unmatched = [name for name in names if name not in matches]
+    free = [other for other in others if other not in matches]
+
+    scores = {(name, other): similarity(name, other) for name, other in product(unmatched, free)}
+    most_similar_first = sorted(scores, key=lambda pair: scores[pair], reverse=True)
+    for name, other in most_similar_first:
+        is_taken = name in matches or other in matches.values()
+        if scores[name, other] and not is_taken:
             matches[name] = other
     return matches
