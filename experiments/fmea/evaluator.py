@@ -13,6 +13,7 @@ from collections.abc import Callable, Iterable, Iterator, Sequence
 from contextlib import contextmanager, suppress
 from dataclasses import replace
 from functools import cached_property, partial
+from itertools import chain
 from typing import TYPE_CHECKING, Final, NamedTuple
 
 from sengu.experiments.api.design_input import choose_profile
@@ -76,8 +77,11 @@ class Budget(NamedTuple):
     partners: int
 
 
-QUICK, THOROUGH = Budget(3, 24, 3, 2, 10), Budget(5, 60, 4, 4, 20)
-"""Heuristic: the budget of a first answer, and that of `sengu improve`."""
+QUICK: Final = Budget(findings=3, screened=24, evaluated=3, pairs=2, partners=10)
+"""Heuristic: the budget of a first answer."""
+
+THOROUGH: Final = Budget(findings=5, screened=60, evaluated=4, pairs=4, partners=20)
+"""Heuristic: the budget of `sengu improve`."""
 
 
 class Regression(NamedTuple):
@@ -114,12 +118,14 @@ class Regression(NamedTuple):
     @property
     def priority(self) -> tuple[bool, ...]:
         """A sort key that puts serious regressions first, and of those the frequent accidents."""
-        return not self.is_serious, self.is_rare, self.mode.fault.kind in OPERATIONS
+        is_operation = self.mode.fault.kind in OPERATIONS
+        return not self.is_serious, self.is_rare, is_operation
 
     @property
     def text(self) -> str:
         """The fault and its effect, as one clause."""
-        text = f"when {self.when}{' (a rare fault)' if self.is_rare else ''}, {self.effect}"
+        rarity = " (a rare fault)" if self.is_rare else ""
+        text = f"when {self.when}{rarity}, {self.effect}"
         if self.is_slower_failover:
             text += f" (now {fault_row(self.before).downtime_cell})"
         return text
@@ -128,9 +134,10 @@ class Regression(NamedTuple):
     def is_slower_failover(self) -> bool:
         """Whether users wait for the loss of a host with and without the change, but longer."""
         fault = self.mode.fault
+        is_host_loss = fault.is_loss and fault.sort == "host"
         is_wait = self.harm == "outage" and fault_row(self.outcome).worst.is_brief
         was_wait = bool(fault_row(self.before).downtime_cell)
-        return fault.is_loss and fault.sort == "host" and is_wait and was_wait
+        return is_host_loss and is_wait and was_wait
 
 
 Settings = tuple[str, ...]
@@ -147,24 +154,49 @@ class Scenario(NamedTuple):
 BASELINE: Final = Scenario()
 
 
+class _Comparison(NamedTuple):
+    """The outcomes of a fault around a change; ``before`` is None if the change adds its target."""
+
+    before: FaultOutcome | None
+    after: FaultOutcome
+
+    @property
+    def is_erratic(self) -> bool:
+        """Whether the service now needs an operator in only some trials, and needed none before."""
+        if self.before is None or self.before.service == "by a person":
+            return False
+
+        needs_operator = [trial.serving == "by a person" for trial in self.after.trials]
+        return any(needs_operator) and not all(needs_operator)
+
+
 def list_costs(change: ProposedChange, regressions: Iterable[Regression]) -> tuple[str, ...]:
     """Return all costs of a change as clauses: its regressions, its latency and its price."""
-    latency = f"each write takes {short_number(change.slower_ns / NS_PER_S * 1000)} ms longer"
     costs = [regression.text for regression in regressions]
-    return tuple(filter(None, (*costs, latency if change.slower_ns else "", change.price)))
+    if change.slower_ns:
+        slower_ms = change.slower_ns / NS_PER_S * 1000
+        costs.append(f"each write takes {short_number(slower_ms)} ms longer")
+    if change.price:
+        costs.append(change.price)
+    return tuple(costs)
 
 
 def summarise_regressions(regressions: Sequence[Regression]) -> str:
     """Describe the first regression, and count the others."""
     first, *others = regressions
-    count = f"{len(others)} more {'fault gets' if len(others) == 1 else 'faults get'} worse"
-    return f"{first.text} ({count})" if others else first.text
+    if not others:
+        return first.text
+
+    faults_get = "fault gets" if len(others) == 1 else "faults get"
+    return f"{first.text} ({len(others)} more {faults_get} worse)"
 
 
 def summarise_costs(change: ProposedChange, regressions: Sequence[Regression]) -> str:
     """Return the costs of a change in one clause; empty if there are none."""
-    worst = [summarise_regressions(regressions)] if regressions else []
-    return "; ".join((*worst, *list_costs(change, ())))
+    costs = list(list_costs(change, regressions=()))
+    if regressions:
+        costs.insert(0, summarise_regressions(regressions))
+    return "; ".join(costs)
 
 
 class FixEvaluator:
@@ -186,17 +218,26 @@ class FixEvaluator:
         profile: ProfileSpec | None = None,
         budget: Budget = QUICK,
     ) -> None:
+        self.design = design
+        self.map_over = map_over
+        self.lasts_ns = lasts_ns
         self.budget = budget
-        self._profile, self._years = profile, dict[tuple[str, bool], "YearlyTotal"]()
-        self.design, self.map_over, self.lasts_ns = design, map_over, lasts_ns
         self.seeds = outcomes[0].seeds if outcomes else range(seed, seed + TRIALS)
         self._table_seeds = self.seeds
+        self._profile = profile
+
+        # The design and the faults of each scenario.
         self._designs: dict[Scenario, DesignSpec | None] = {BASELINE: design.spec}
-        self._confirmed: dict[Settings, YearlyTotal] = {}
         self._modes: dict[Scenario, dict[Fault, FailureMode]] = {}
         self._adapted: dict[tuple[Scenario, FailureMode], FailureMode | None] = {}
-        self._prefetched: dict[tuple[Scenario, tuple[FailureMode, ...], range], FaultOutcome] = {}
+
+        # Trials, by scenario, fault and seeds.
         self._outcomes = {(BASELINE, outcome.mode, self.seeds): outcome for outcome in outcomes}
+        self._prefetched: dict[tuple[Scenario, tuple[FailureMode, ...], range], FaultOutcome] = {}
+
+        # Annual estimates. The key of `_years` is a design's JSON, and whether it is rough.
+        self._years: dict[tuple[str, bool], YearlyTotal] = {}
+        self._confirmed: dict[Settings, YearlyTotal] = {}
 
     @cached_property
     def profile(self) -> ProfileSpec:
@@ -213,15 +254,17 @@ class FixEvaluator:
         """Simulate on a `worker_map` during the block; the evaluator may outlive its processes."""
         previous = self.map_over
         try:
-            with worker_map(workers, dask) as self.map_over:
+            with worker_map(workers, dask) as map_over:
+                self.map_over = map_over
                 yield
         finally:
             self.map_over = previous
 
     def estimate_years(self, *changes: Settings, rough: bool = False) -> list[YearlyTotal]:
         """Return the annual estimate of the design with each of some valid overrides."""
-        designs = [*filter(None, (self.build(Scenario(settings)) for settings in changes))]
-        return self.estimate_designs(designs, rough=rough)
+        designs = [self.build(Scenario(settings)) for settings in changes]
+        valid = [design for design in designs if design is not None]
+        return self.estimate_designs(valid, rough=rough)
 
     def estimate_designs(
         self,
@@ -235,30 +278,36 @@ class FixEvaluator:
         The workers share many designs, or the incidents of a few.
         """
         keys = [design.model_dump_json() for design in designs]
-        jobs = dict(zip(keys, designs, strict=True))
-        new = {key: design for key, design in jobs.items() if (key, rough) not in self._years}
-        on_finished(len(keys) - len(new))
+        missing = {
+            key: design
+            for key, design in zip(keys, designs, strict=True)
+            if (key, rough) not in self._years
+        }
+        on_finished(len(keys) - len(missing))
+
         estimate = partial(estimate_year, profile=self.profile, seed=self.seeds.start, rough=rough)
-        years = map_nested(self.map_over, estimate, [*new.values()])
-        for key, year in zip(new, years, strict=True):
+        years = map_nested(self.map_over, estimate, list(missing.values()))
+        for key, year in zip(missing, years, strict=True):
             self._years[key, rough] = year
             on_finished(1)
+
         return [self._years[key, rough] for key in keys]
 
     def reuse_baseline(self, year: YearlyTotal) -> None:
         """Use the caller's full estimate of the unchanged design, instead of simulating it."""
-        self._years[self.design.spec.model_dump_json(), False] = year
+        key = self.design.spec.model_dump_json()
+        is_rough = False
+        self._years[key, is_rough] = year
 
     def confirm(
         self, settings: Settings, on_progress: OnProgress = lambda share: None
     ) -> AnnualEffect:
         """Return the annual effect of valid overrides, at the baseline's absolute precision."""
-        (before,) = self.estimate_years(())
+        (before,) = self.estimate_years(BASELINE.settings)
+
         if settings not in self._confirmed:
-            design = self.build(Scenario(settings))
-            assert design is not None
             self._confirmed[settings] = estimate_year(
-                design,
+                self.require(Scenario(settings)),
                 self.profile,
                 self.seeds.start,
                 relative_to=before,
@@ -269,11 +318,13 @@ class FixEvaluator:
 
     def annual_effect(self, change: ProposedChange) -> AnnualEffect:
         """Return the annual effect of a change; it is rough unless that leaves it doubtful."""
-        before, after = self.estimate_years((), change.settings, rough=True)
-        if (effect := AnnualEffect(before, after, is_rough=True)).is_doubtful:
-            before, after = self.estimate_years((), change.settings)
-            return AnnualEffect(before, after)
-        return effect
+        before, after = self.estimate_years(BASELINE.settings, change.settings, rough=True)
+        rough_effect = AnnualEffect(before, after, is_rough=True)
+        if not rough_effect.is_doubtful:
+            return rough_effect
+
+        before, after = self.estimate_years(BASELINE.settings, change.settings)
+        return AnnualEffect(before, after)
 
     def build(self, scenario: Scenario) -> DesignSpec | None:
         """Return the design of a scenario, or None if the settings or placement are invalid."""
@@ -291,9 +342,13 @@ class FixEvaluator:
         settings = scenario.settings
         if scenario.placement != INITIAL:
             unmoved = self.build(Scenario(settings))
-            if unmoved is None or not (move := scenario.placement.settings(unmoved)):
+            if unmoved is None:
+                return None
+            move = scenario.placement.settings(unmoved)
+            if not move:
                 return None
             settings += move
+
         try:
             return apply_change(self.design, settings).spec
         except SpecError:
@@ -301,11 +356,16 @@ class FixEvaluator:
 
     def faults(self, scenario: Scenario) -> dict[Fault, FailureMode]:
         """Return a scenario's single faults and quick restarts; none if it is invalid."""
-        if scenario not in self._modes:
-            design = self.build(scenario)
-            modes = possible_faults(design, self.lasts_ns, self.profile) if design else ()
-            modes += tuple(quick_restarts(design, modes) if design else ())
-            self._modes[scenario] = {mode.fault: mode for mode in modes}
+        if scenario in self._modes:
+            return self._modes[scenario]
+
+        modes: list[FailureMode] = []
+        design = self.build(scenario)
+        if design is not None:
+            single = possible_faults(design, self.lasts_ns, self.profile)
+            modes = [*single, *quick_restarts(design, single)]
+
+        self._modes[scenario] = {mode.fault: mode for mode in modes}
         return self._modes[scenario]
 
     def _adapt(self, scenario: Scenario, mode: FailureMode) -> FailureMode | None:
@@ -315,42 +375,76 @@ class FixEvaluator:
         return self._adapted[scenario, mode]
 
     def _find_counterpart(self, scenario: Scenario, mode: FailureMode) -> FailureMode | None:
+        # The commands of an operation depend on the scenario's servers.
         if mode.fault.kind in OPERATIONS:
             return self.faults(scenario).get(mode.fault)
-        if (design := self.build(scenario)) is None:
+
+        design = self.build(scenario)
+        if design is None:
             return None
+
         try:
-            return mode if parse_script(design, mode.orders) == mode.script else None
+            script = parse_script(design, mode.orders)
         except ValueError:
             return None
+        return mode if script == mode.script else None
 
     def replay(
         self, scenario: Scenario, modes: Iterable[FailureMode], seeds: range | None = None
     ) -> dict[FailureMode, FaultOutcome]:
         """Simulate those of some faults that a scenario can have, by default with all seeds."""
-        seeds, cache = seeds or self.seeds, self._outcomes
-        own = {mode: adapted for mode in modes if (adapted := self._adapt(scenario, mode))}
-        for mode in own.values():
-            complete = cache.get((scenario, mode, self.seeds))
-            if complete and {*seeds} <= {*self.seeds}:
-                trials = complete.trials[seeds.start - self.seeds.start :][: len(seeds)]
-                cache[scenario, mode, seeds] = replace(
-                    complete, first_seed=seeds.start, trials=trials
-                )
-        missing = [mode for mode in own.values() if (scenario, mode, seeds) not in cache]
-        if missing and (design := self.build(scenario)):
-            origin = Scenario((), scenario.placement) if scenario.settings else BASELINE
-            untouched = self._list_untouched(scenario, origin)
-            same = [mode for mode in missing if untouched.issuperset(mode.faults)]
-            known = self.replay(origin, same, seeds)
-            others = [mode for mode in missing if mode not in known]
-            if prefetched := self._prefetched.pop((scenario, tuple(others), seeds), None):
-                simulated = [prefetched]
-            else:
-                simulated = survey_with(self.map_over, design, others, seeds)
-            for outcome in (*known.values(), *simulated):
-                cache[scenario, outcome.mode, seeds] = outcome
-        return {mode: cache[scenario, adapted, seeds] for mode, adapted in own.items()}
+        seeds = seeds or self.seeds
+
+        counterparts: dict[FailureMode, FailureMode] = {}
+        for mode in modes:
+            adapted = self._adapt(scenario, mode)
+            if adapted is not None:
+                counterparts[mode] = adapted
+
+        missing = []
+        for adapted in counterparts.values():
+            self._reuse_trials(scenario, adapted, seeds)
+            if (scenario, adapted, seeds) not in self._outcomes:
+                missing.append(adapted)
+        if missing:
+            self._simulate(scenario, missing, seeds)
+
+        return {
+            mode: self._outcomes[scenario, adapted, seeds] for mode, adapted in counterparts.items()
+        }
+
+    def _reuse_trials(self, scenario: Scenario, mode: FailureMode, seeds: range) -> None:
+        """Cache a fault's outcome for some seeds, if it is part of the outcome for all seeds."""
+        complete = self._outcomes.get((scenario, mode, self.seeds))
+        if complete is None or not set(seeds).issubset(self.seeds):
+            return
+
+        first = seeds.start - self.seeds.start
+        trials = complete.trials[first : first + len(seeds)]
+        outcome = replace(complete, first_seed=seeds.start, trials=trials)
+        self._outcomes[scenario, mode, seeds] = outcome
+
+    def _simulate(self, scenario: Scenario, modes: Sequence[FailureMode], seeds: range) -> None:
+        """Cache the outcomes of some faults, simulating only those that the scenario affects."""
+        design = self.build(scenario)
+        if design is None:
+            return
+
+        # A change is compared with the same placement, and a placement with the baseline.
+        origin = Scenario(placement=scenario.placement) if scenario.settings else BASELINE
+        untouched = self._list_untouched(scenario, origin)
+        unaffected = [mode for mode in modes if untouched.issuperset(mode.faults)]
+        inherited = self.replay(origin, unaffected, seeds)
+
+        remaining = [mode for mode in modes if mode not in inherited]
+        prefetched = self._prefetched.pop((scenario, tuple(remaining), seeds), None)
+        if prefetched is None:
+            simulated = survey_with(self.map_over, design, remaining, seeds)
+        else:
+            simulated = [prefetched]
+
+        for outcome in (*inherited.values(), *simulated):
+            self._outcomes[scenario, outcome.mode, seeds] = outcome
 
     def replay_one(
         self, scenario: Scenario, mode: FailureMode, seeds: range | None = None
@@ -367,49 +461,61 @@ class FixEvaluator:
         is_portable = not self.design.spec.scripts and mode.fault.kind not in OPERATIONS
         if count_local_workers(self.map_over) == 1 or not is_portable:
             return
-        new = [each for each in dict.fromkeys(scenarios) if (each, mode) not in self._adapted]
-        results = self.map_over(partial(_try_scenario, self.design, mode, seeds), new)
-        for scenario, result in zip(new, results, strict=True):
-            if result is not None:
-                changed, outcome = result
-                self._designs.setdefault(scenario, changed)
-                self._adapted[scenario, mode] = mode
-                self._prefetched[scenario, (mode,), seeds] = outcome
+
+        distinct = dict.fromkeys(scenarios)
+        untried = [scenario for scenario in distinct if (scenario, mode) not in self._adapted]
+        results = self.map_over(partial(_try_scenario, self.design, mode, seeds), untried)
+
+        for scenario, result in zip(untried, results, strict=True):
+            if result is None:
+                continue
+            changed, outcome = result
+            self._designs.setdefault(scenario, changed)
+            self._adapted[scenario, mode] = mode
+            self._prefetched[scenario, (mode,), seeds] = outcome
 
     def cures_violation(self, change: ProposedChange) -> bool:
         """Return whether a change removes an error or a warning of `sengu check`."""
-        if not (before := count_violations(self.design.spec)):
+        violations = count_violations(self.design.spec)
+        if not violations:
             return False
+
         changed = self.build(Scenario(change.settings))
-        return changed is not None and bool(before - count_violations(changed))
+        if changed is None:
+            return False
+
+        cured = violations - count_violations(changed)
+        return bool(cured)
 
     def list_steps(self, change: ProposedChange) -> tuple[Step, ...]:
         """Return the lines and commands that apply a valid change to the real programs."""
-        before, after = self.build(BASELINE), self.build(Scenario(change.settings))
-        assert before is not None
-        assert after is not None
+        before = self.require(BASELINE)
+        after = self.require(Scenario(change.settings))
         return list_steps(before, after, self.design.deployment)
 
     def _list_untouched(self, scenario: Scenario, origin: Scenario) -> set[Fault]:
         """Return the faults that touch only data stores in which two scenarios do not differ."""
-        design, before = self.build(scenario), self.build(origin)
-        if scenario == origin or design is None or before is None or len(design.stores) < 2:
+        design = self.build(scenario)
+        original = self.build(origin)
+        if scenario == origin or design is None or original is None or len(design.stores) < 2:
             return set()
+
         parts = DesignParts(design)
-        changed = parts.changed_from(before) | {SHARED}
-        assumed = {
-            mode: fault
-            for fault, mode in self.faults(origin).items()
-            if not any(parts.touched_by(command.target) & changed for command in mode.script)
-        }
-        seeds = self._table_seeds if origin == BASELINE else self.seeds[:1]
+        changed_parts = parts.changed_from(original) | {SHARED}
+        candidates = []
+        for mode in self.faults(origin).values():
+            touched = (parts.touched_by(command.target) for command in mode.script)
+            if changed_parts.isdisjoint(chain.from_iterable(touched)):
+                candidates.append(mode)
+
         # Fencing and watchdogs reach further than the fault itself.
-        outcomes = self.replay(origin, assumed, seeds)
-        return {
-            assumed[mode]
-            for mode, outcome in outcomes.items()
-            if not any(parts.reached_by(trial.side_effects) & changed for trial in outcome.trials)
-        }
+        seeds = self._table_seeds if origin == BASELINE else self.seeds[:1]
+        untouched = set()
+        for mode, outcome in self.replay(origin, candidates, seeds).items():
+            reached = (parts.reached_by(trial.side_effects) for trial in outcome.trials)
+            if changed_parts.isdisjoint(chain.from_iterable(reached)):
+                untouched.add(mode.fault)
+        return untouched
 
     def regressions(
         self, change: ProposedChange, placement: Placement = INITIAL
@@ -419,52 +525,67 @@ class FixEvaluator:
         One trial of each fault selects the suspects. If a suspect now needs an operator in only
         some trials, one trial would miss similar faults, and all trials select them instead.
         """
-        scenarios = Scenario(change.settings, placement), Scenario((), placement)
-        regressions, is_erratic = self._screen(scenarios, placement, self.seeds[:1])
-        return self._screen(scenarios, placement, self.seeds)[0] if is_erratic else regressions
+        changed = Scenario(change.settings, placement)
+        unchanged = Scenario(placement=placement)
+        design = self.build(changed)
+        original = self.build(unchanged)
+        if design is None or original is None:
+            return []
 
-    def _screen(
-        self, scenarios: tuple[Scenario, Scenario], placement: Placement, seeds: range
-    ) -> tuple[list[Regression], bool]:
-        """Return the regressions that some seeds reveal, and whether one of them is erratic."""
-        changed, unchanged = map(self.build, scenarios)
-        if changed is None or unchanged is None:
-            return [], False
-        untouched = self._list_untouched(*scenarios)
-        screens = []
-        for scenario in scenarios:
-            touched = (
+        suspects = self._screen(changed, unchanged, self.seeds[:1])
+        if any(suspect.is_erratic for suspect in suspects):
+            suspects = self._screen(changed, unchanged, self.seeds)
+
+        rates = FaultRates(design, self.profile)
+        regressions = []
+        for before, after in suspects:
+            regression = find_regression(before, after, placement, design, rates)
+            if regression is not None:
+                regressions.append(regression)
+        return sorted(regressions, key=lambda regression: regression.priority)
+
+    def _screen(self, changed: Scenario, unchanged: Scenario, seeds: range) -> list[_Comparison]:
+        """Return the faults that look worse with some seeds, replayed with all; the worst first."""
+        untouched = self._list_untouched(changed, unchanged)
+        is_moved = changed.placement != INITIAL
+
+        surveys = []
+        for scenario in (changed, unchanged):
+            modes = [
                 mode
                 for fault, mode in self.faults(scenario).items()
-                if fault not in untouched and (placement == INITIAL or fault.depends_on_placement)
-            )
-            screens.append(self.replay(scenario, touched, seeds).values())
-        suspects = {
-            after.mode: before.mode if before else None
-            for _, (after, before) in match_faults([(changed, screens[0]), (unchanged, screens[1])])
-            if after is not None and (_may_be_worse(before, after) or self._is_race(before))
-        }
-        now = self.replay(scenarios[0], suspects)
-        earlier = self.replay(scenarios[1], filter(None, suspects.values()))
-        pairs = [(old and earlier[old], now[new]) for new, old in suspects.items()]
-        pairs.sort(key=lambda pair: pair[1].severity, reverse=True)
-        rates = FaultRates(changed, self.profile)
-        regressions = (find_regression(*pair, placement, changed, rates) for pair in pairs)
-        is_erratic = any(
-            len({trial.serving == "by a person" for trial in after.trials}) > 1
-            and before.service != "by a person"
-            for before, after in pairs
-            if before
-        )
-        found = sorted(filter(None, regressions), key=lambda regression: regression.priority)
-        return found, is_erratic
+                if fault not in untouched and (fault.depends_on_placement or not is_moved)
+            ]
+            outcomes = self.replay(scenario, modes, seeds)
+            surveys.append((self.require(scenario), outcomes.values()))
+
+        # Each suspect, with its counterpart in the unchanged design.
+        suspects: dict[FailureMode, FailureMode | None] = {}
+        for match in match_faults(surveys):
+            after, before = match.found
+            if after is not None and (_may_be_worse(before, after) or self._is_race(before)):
+                suspects[after.mode] = before.mode if before else None
+
+        new_outcomes = self.replay(changed, suspects)
+        old_modes = [mode for mode in suspects.values() if mode is not None]
+        old_outcomes = self.replay(unchanged, old_modes)
+
+        comparisons = []
+        for new_mode, old_mode in suspects.items():
+            before = old_outcomes[old_mode] if old_mode else None
+            comparisons.append(_Comparison(before=before, after=new_outcomes[new_mode]))
+        return sorted(comparisons, key=lambda comparison: comparison.after.severity, reverse=True)
 
     def _is_race(self, outcome: FaultOutcome | None) -> bool:
         """Return whether a fault is a quick restart, or its known trials end in different ways."""
-        if outcome is None or outcome.mode.fault.kind == QUICK_RESTART:
-            return outcome is not None
-        trials = self._outcomes.get((BASELINE, outcome.mode, self.seeds), outcome).trials
-        return len({(trial.service, trial.failover_s is None) for trial in trials}) > 1
+        if outcome is None:
+            return False
+        if outcome.mode.fault.kind == QUICK_RESTART:
+            return True
+
+        known = self._outcomes.get((BASELINE, outcome.mode, self.seeds), outcome)
+        endings = {(trial.service, trial.failover_s is None) for trial in known.trials}
+        return len(endings) > 1
 
 
 def _try_scenario(
@@ -472,6 +593,7 @@ def _try_scenario(
 ) -> tuple[DesignSpec, FaultOutcome] | None:
     """Load a scenario in a worker, and simulate a fault in it; None if either is invalid."""
     evaluator = FixEvaluator(design, map)
+
     # If the search does need a trial that fails, it runs again and raises there.
     with suppress(Exception):
         changed = evaluator.build(scenario)
@@ -483,9 +605,12 @@ def _try_scenario(
 
 def _may_be_worse(before: FaultOutcome | None, after: FaultOutcome) -> bool:
     """Return whether one trial of a fault is worse, or recovers differently, after a change."""
-    old, new = fault_row(before), fault_row(after)
-    ends_differently = (old.returns, old.unprotected) != (new.returns, new.unprotected)
-    return (ends_differently and not after.harmless) or worsened_harm(before, after) is not None
+    old = fault_row(before)
+    new = fault_row(after)
+    ends_differently = old.returns != new.returns or old.unprotected != new.unprotected
+    if ends_differently and not after.harmless:
+        return True
+    return worsened_harm(before, after) is not None
 
 
 def find_regression(
@@ -496,13 +621,21 @@ def find_regression(
     rates: FaultRates,
 ) -> Regression | None:
     """Return the most serious way in which a fault has become worse, if there is one."""
-    needs_operator = fault_row(after).requires_operator > fault_row(before).requires_operator
-    if not (
-        harm := worsened_harm(before, after) or ("lost redundancy" if needs_operator else None)
-    ):
-        return None
-    when, effect = describe_fault(after, design), describe_effect(after, harm)
-    is_rare = rates.is_rare(after.mode.fault)
+    harm = worsened_harm(before, after)
+    if harm is None:
+        needed_operator = fault_row(before).requires_operator
+        needs_operator = fault_row(after).requires_operator
+        if needed_operator or not needs_operator:
+            return None
+        harm = "lost redundancy"
+
     return Regression(
-        after, placement, when, effect, is_serious(before, after), harm, is_rare, before
+        outcome=after,
+        placement=placement,
+        when=describe_fault(after, design),
+        effect=describe_effect(after, harm),
+        is_serious=is_serious(before, after),
+        harm=harm,
+        is_rare=rates.is_rare(after.mode.fault),
+        before=before,
     )

@@ -57,7 +57,6 @@ BATCH_SEEDS: Final = MAX_WORLDS // 2
 PAIR_MARGIN_S: Final = 60.0
 """Heuristic: a pair is worse than its two faults if its harm lasts this much longer."""
 
-
 MIN_SPLIT_BRAIN_S: Final = 0.5
 """Heuristic: a shorter split brain is not reported."""
 
@@ -147,24 +146,22 @@ class FaultOutcome:
         """The writes lost in the worst trial, by store; empty for a design with one store."""
         if not self.several_stores:
             return {}
-        worst = max(self.trials, key=lambda trial: trial.writes_lost).writes_lost_of
-        return {name: lost for name, lost in worst.items() if lost >= 1}
+
+        worst = max(self.trials, key=lambda trial: trial.writes_lost)
+        return {store: lost for store, lost in worst.writes_lost_of.items() if lost >= 1}
 
     @property
     def two_masters_of(self) -> tuple[str, ...]:
         """The stores with a split brain in any trial; empty for a design with one store."""
-        durations = [
-            (name, split_s)
-            for trial in self.trials
-            for name, split_s in trial.two_masters_s_of.items()
-        ]
-        return tuple(
-            dict.fromkeys(
-                name
-                for name, split_s in durations
-                if split_s >= MIN_SPLIT_BRAIN_S and self.several_stores
-            )
-        )
+        if not self.several_stores:
+            return ()
+
+        stores = []
+        for trial in self.trials:
+            for store, split_s in trial.two_masters_s_of.items():
+                if split_s >= MIN_SPLIT_BRAIN_S and store not in stores:
+                    stores.append(store)
+        return tuple(stores)
 
     @property
     def unserved(self) -> UnservedUsers:
@@ -222,16 +219,17 @@ class FaultOutcome:
         """
         long_s = NEARLY_LONGEST * self.split_brain_s
 
-        def measure(seed: int) -> tuple[tuple[int, ...], float]:
-            trial = self.trials[seed - self.first_seed]
+        def rank(trial: Consequences) -> tuple[tuple[int, ...], float]:
             gravity: tuple[int, ...] = ()
             if harm == "lost writes":
                 gravity = (len(trial.erased),)
             elif harm == "split brain" and trial.split_brain_s >= long_s:
-                gravity = len(trial.still_split), round(trial.split_writes_lost) > 1
+                loses_writes = round(trial.split_writes_lost) > 1
+                gravity = (len(trial.still_split), loses_writes)
             return gravity, trial.amount_of(harm)
 
-        return max(self.seeds, key=measure)
+        ranks = [rank(trial) for trial in self.trials]
+        return self.first_seed + ranks.index(max(ranks))
 
     def trial_of(self, harm: HarmKind) -> Consequences:
         """Return the trial with the seed of `seed_of`."""
@@ -245,7 +243,9 @@ class FaultOutcome:
     def cause_of(self, harm: HarmKind, *, hints: bool = False) -> str:
         """Return `reason_of` as a clause; with ``hints``, it includes the suspected options."""
         reason = self.reason_of(harm)
-        return (reason if hints else reason.keep_options()).text
+        if not hints:
+            reason = reason.keep_options()
+        return reason.text
 
     def reason_of(self, harm: HarmKind) -> Cause:
         """Return the cause of a harm in the trial in which it is greatest.
@@ -253,7 +253,9 @@ class FaultOutcome:
         Its suspected options are not verified yet.
         """
         worst = self.trial_of(harm)
-        return worst.reasons.get(harm, NO_CAUSE) if worst.amount_of(harm) else NO_CAUSE
+        if not worst.amount_of(harm):
+            return NO_CAUSE
+        return worst.reasons.get(harm, NO_CAUSE)
 
     @property
     def severity(self) -> tuple[float, ...]:
@@ -265,15 +267,24 @@ def select_compounding_pairs(
     pairs: Iterable[FaultOutcome], alone: Iterable[FaultOutcome]
 ) -> list[FaultOutcome]:
     """Return the pairs that do more harm than the sum of their single faults."""
-    single = {outcome.fault: outcome for outcome in alone}
-    return [pair for pair in pairs if _adds_harm(pair, [single[part] for part in pair.parts])]
+    singles = {outcome.fault: outcome for outcome in alone}
+
+    compounding = []
+    for pair in pairs:
+        parts = [singles[name] for name in pair.parts]
+        if _adds_harm(pair, parts):
+            compounding.append(pair)
+    return compounding
 
 
 def _adds_harm(pair: FaultOutcome, parts: Sequence[FaultOutcome]) -> bool:
+    """Return whether only the pair needs an operator, or its harm outlasts that of its parts."""
     if pair.service == "by a person":
         return all(part.service != "by a person" for part in parts)
+
+    harm_s = pair.down_worst_s + pair.split_brain_s
     expected_s = sum(part.down_worst_s + part.split_brain_s for part in parts)
-    return pair.down_worst_s + pair.split_brain_s > expected_s + PAIR_MARGIN_S
+    return harm_s > expected_s + PAIR_MARGIN_S
 
 
 def survey_faults(
@@ -292,10 +303,10 @@ def survey_faults(
     ``on_progress`` is called with the size of each finished batch, and ``on_outcome`` with each
     fault whose trials are complete.
     """
+    seeds = range(seed, seed + trials)
     with worker_map(workers, dask) as map_over:
-        outcomes = survey_with(
-            map_over, design, faults, range(seed, seed + trials), on_progress, on_outcome
-        )
+        outcomes = survey_with(map_over, design, faults, seeds, on_progress, on_outcome)
+
     _RUNNERS.clear()
     return outcomes
 
@@ -309,42 +320,44 @@ def survey_with(
     on_outcome: Callable[[FaultOutcome], object] = lambda outcome: None,
 ) -> list[FaultOutcome]:
     """Run `survey_faults` on existing workers. Symmetric faults are simulated once."""
-    results: dict[FailureMode, dict[int, Consequences]] = {fault: {} for fault in faults}
-    symmetry, classes = (
-        HostSymmetry(design, shards=True),
-        defaultdict[object, list[FailureMode]](list),
-    )
+    symmetry = HostSymmetry(design, shards=True)
+    equivalents: dict[object, list[FailureMode]] = defaultdict(list)
     for fault in faults:
-        classes[equivalence_key(symmetry, fault)].append(fault)
-    firsts = [members[0] for members in classes.values()]
-    several = len(design.stores) > 1
-    for simulated, by_seed in _run_in_scopes(map_over, design, firsts, seeds):
-        for fault in classes[equivalence_key(symmetry, simulated)]:
-            results[fault] |= {
-                seed: _translate(fault, simulated, trial, symmetry)
-                for seed, trial in by_seed.items()
-            }
+        equivalents[equivalence_key(symmetry, fault)].append(fault)
+    representatives = [members[0] for members in equivalents.values()]
+
+    results: dict[FailureMode, dict[int, Consequences]] = {fault: {} for fault in faults}
+    for simulated, by_seed in _run_in_scopes(map_over, design, representatives, seeds):
+        for fault in equivalents[equivalence_key(symmetry, simulated)]:
+            for seed, trial in by_seed.items():
+                results[fault][seed] = _translate(fault, simulated, trial, symmetry)
+
             on_progress(len(by_seed))
             if len(results[fault]) == len(seeds):
-                on_outcome(_build_outcome(fault, results[fault], several=several))
-    return sort_worst_first(
-        _build_outcome(fault, results[fault], several=several) for fault in faults
-    )
+                on_outcome(_build_outcome(design, fault, results[fault]))
+
+    outcomes = [_build_outcome(design, fault, results[fault]) for fault in faults]
+    return sort_worst_first(outcomes)
 
 
 def sort_worst_first(outcomes: Iterable[FaultOutcome]) -> list[FaultOutcome]:
-    """Sort outcomes by their harm, the worst first."""
-    return sorted(
-        outcomes, key=lambda outcome: ([-part for part in outcome.severity], outcome.fault)
-    )
+    """Sort outcomes by their harm, the worst first; equal ones by name."""
+    by_name = sorted(outcomes, key=lambda outcome: outcome.fault)
+    return sorted(by_name, key=lambda outcome: outcome.severity, reverse=True)
 
 
 def _build_outcome(
-    fault: FailureMode, by_seed: Mapping[int, Consequences], *, several: bool
+    design: DesignSpec, fault: FailureMode, by_seed: Mapping[int, Consequences]
 ) -> FaultOutcome:
     trials = tuple(by_seed[seed] for seed in sorted(by_seed))
-    until = format_duration(_until_ns(fault) + max(trial.extension_ns for trial in trials))
-    return FaultOutcome(fault, until, min(by_seed), trials, several)
+    extension_ns = max(trial.extension_ns for trial in trials)
+    return FaultOutcome(
+        mode=fault,
+        until=format_duration(_until_ns(fault) + extension_ns),
+        first_seed=min(by_seed),
+        trials=trials,
+        several_stores=len(design.stores) > 1,
+    )
 
 
 def _translate(
@@ -353,25 +366,29 @@ def _translate(
     """Derive the consequences of a fault from the same fault on an interchangeable host."""
     if fault.script == simulated.script:
         return trial
-    own, other = fault.fault.host, simulated.fault.host
-    names = symmetry.name_mapping(other, own)
-    hosts = sorted(names.get(host, host) for host in trial.unserved.hosts)
 
-    def rename_stores(by_store: Mapping[str, float]) -> dict[str, float]:
-        return {names.get(store, store): amount for store, amount in by_store.items()}
+    new_names = symmetry.name_mapping(simulated.fault.host, fault.fault.host)
 
+    def rename(names: Iterable[str]) -> tuple[str, ...]:
+        return tuple(new_names.get(name, name) for name in names)
+
+    def rename_keys(by_store: Mapping[str, float]) -> dict[str, float]:
+        return {new_names.get(store, store): amount for store, amount in by_store.items()}
+
+    unserved_hosts = sorted(rename(trial.unserved.hosts))
     return replace(
         trial,
-        unserved=trial.unserved._replace(hosts=tuple(hosts)),
-        two_masters_s_of=rename_stores(trial.two_masters_s_of),
-        writes_lost_of=rename_stores(trial.writes_lost_of),
-        blocking_stores=tuple(names.get(store, store) for store in trial.blocking_stores),
-        erased=tuple(names.get(store, store) for store in trial.erased),
-        reasons={harm: cause.rename(names) for harm, cause in trial.reasons.items()},
+        unserved=trial.unserved._replace(hosts=tuple(unserved_hosts)),
+        two_masters_s_of=rename_keys(trial.two_masters_s_of),
+        writes_lost_of=rename_keys(trial.writes_lost_of),
+        blocking_stores=rename(trial.blocking_stores),
+        erased=rename(trial.erased),
+        reasons={harm: cause.rename(new_names) for harm, cause in trial.reasons.items()},
     )
 
 
 def _until_ns(fault: FailureMode) -> int:
+    """Return the end of a fault's trial, unless that is extended for a slow recovery."""
     return fault.end_ns + AFTER_NS
 
 
@@ -384,7 +401,7 @@ class TrialBatch(NamedTuple):
 
     @property
     def affinity(self) -> object:
-        """The worlds of its trials."""
+        """A key that is equal for batches whose trials use the same worlds."""
         return _hash_design(self.design), self.seeds.start
 
     def split(self, workers: int) -> list[TrialBatch]:
@@ -392,6 +409,7 @@ class TrialBatch(NamedTuple):
         # One undecided trial of weighted hosts changes all trials of the batch.
         if workers == 1 or find_fleet_for(self.design, self.fault) is not None:
             return [self]
+
         size = ceil(len(self.seeds) / workers)
         starts = range(0, len(self.seeds), size)
         return [self._replace(seeds=self.seeds[first : first + size]) for first in starts]
@@ -407,14 +425,18 @@ def _run_in_scopes(
 ) -> Iterator[tuple[FailureMode, dict[int, Consequences]]]:
     """Yield the result of each batch; one that has left its part of the design is run again."""
     scopes = FaultScopes(design)
-    repeated = []
-    for batch, by_seed in _run_batches(map_over, [*_batches(scopes, faults, seeds)]):
-        needed = scopes.design_for(batch.fault, (trial.side_effects for trial in by_seed.values()))
-        if needed is batch.design:
+    batches = list(_batches(scopes, faults, seeds))
+
+    to_repeat = []
+    for batch, by_seed in _run_batches(map_over, batches):
+        side_effects = [trial.side_effects for trial in by_seed.values()]
+        needed_design = scopes.design_for(batch.fault, side_effects)
+        if needed_design is batch.design:
             yield batch.fault, by_seed
         else:
-            repeated.append(batch._replace(design=needed))
-    for batch, by_seed in _run_batches(map_over, repeated):
+            to_repeat.append(batch._replace(design=needed_design))
+
+    for batch, by_seed in _run_batches(map_over, to_repeat):
         yield batch.fault, by_seed
 
 
@@ -422,11 +444,13 @@ def _run_batches(
     map_over: MapInOrder, batches: Sequence[TrialBatch]
 ) -> Iterator[tuple[TrialBatch, dict[int, Consequences]]]:
     """Yield each batch with its consequences by seed."""
-    pieces = [batch.split(count_local_workers(map_over)) for batch in batches]
-    results = iter(map_over(run_batch, chain.from_iterable(pieces)))
-    for batch, own in zip(batches, pieces, strict=True):
+    split_batches = [batch.split(count_local_workers(map_over)) for batch in batches]
+    results = iter(map_over(run_batch, chain.from_iterable(split_batches)))
+
+    # The results arrive in order, so those of one batch are consecutive.
+    for batch, pieces in zip(batches, split_batches, strict=True):
         by_seed: dict[int, Consequences] = {}
-        for result in islice(results, len(own)):
+        for result in islice(results, len(pieces)):
             by_seed |= result
         yield batch, by_seed
 
@@ -435,14 +459,16 @@ def _batches(
     scopes: FaultScopes, faults: Iterable[FailureMode], seeds: range
 ) -> Iterator[TrialBatch]:
     """Yield the batches, ordered so that consecutive ones reuse the same worlds."""
-    by_part = defaultdict(list)
+    by_design = defaultdict(list)
     for fault in faults:
-        part = scopes.design_for(fault)
-        by_part[id(part)].append((part, fault))
-    for group in by_part.values():
+        design = scopes.design_for(fault)
+        by_design[id(design)].append((design, fault))
+
+    for group in by_design.values():
         for first in range(0, len(seeds), BATCH_SEEDS):
-            for part, fault in group:
-                yield TrialBatch(part, seeds[first : first + BATCH_SEEDS], fault)
+            batch_seeds = seeds[first : first + BATCH_SEEDS]
+            for design, fault in group:
+                yield TrialBatch(design=design, seeds=batch_seeds, fault=fault)
 
 
 def run_batch(batch: TrialBatch) -> dict[int, Consequences]:
@@ -451,10 +477,13 @@ def run_batch(batch: TrialBatch) -> dict[int, Consequences]:
     Weighted hosts stand in for a large class, unless their trials leave too much undecided.
     """
     design, seeds, fault = batch
-    if (fleet := find_fleet_for(design, fault)) is not None:
+
+    fleet = find_fleet_for(design, fault)
+    if fleet is not None:
         results = {seed: _run_trials(design, fleet, seed, fault) for seed in seeds}
         if all(trial.is_decided for trial in results.values()):
             return results
+
     return {seed: _run_trials(design, None, seed, fault) for seed in seeds}
 
 
@@ -476,39 +505,61 @@ def _run_trials(
 def _run_trial(
     runner: TrialRunner, recorder: ConsequenceRecorder, fault: FailureMode, delay_ns: int
 ) -> Consequences:
+    """Simulate a fault once; extend the trial if the service is only slow to recover."""
     script = tuple(replace(command, at_ns=command.at_ns + delay_ns) for command in fault.script)
     trial = runner.run(script, _until_ns(fault))
     result = recorder.consequences(trial, passes=fault.passes)
-    if result.service == "by a person" and (extension_ns := _await_recovery(trial)):
-        trial = runner.run(script, _until_ns(fault) + extension_ns)
-        slow = recorder.consequences(trial, passes=fault.passes)
-        if slow.service != "by a person":
-            return replace(slow, extension_ns=extension_ns)
-    return result
+    if result.service != "by a person":
+        return result
+
+    extension_ns = _await_recovery(trial)
+    if not extension_ns:
+        return result
+
+    extended_trial = runner.run(script, _until_ns(fault) + extension_ns)
+    extended = recorder.consequences(extended_trial, passes=fault.passes)
+    if extended.service == "by a person":
+        return result
+    return replace(extended, extension_ns=extension_ns)
 
 
 def _await_recovery(trial: Trial) -> int:
     """Continue a finished trial; return the extra time within which it recovers, or else 0."""
-    kernel, service = trial.world.kernel, trial.world.service
-    budget, waited_ns = kernel.events + MAX_EXTENSION_EVENTS, 0
+    kernel = trial.world.kernel
+    service = trial.world.service
+    max_events = kernel.events + MAX_EXTENSION_EVENTS
+
+    waited_ns = 0
     for doublings in range(MAX_EXTENSIONS):
-        if service.availability_class not in _HARMFUL or kernel.events > budget:
+        if service.availability_class not in _HARMFUL or kernel.events > max_events:
             break
         waited_ns = AFTER_NS << doublings
         kernel.run_until(trial.end_ns + waited_ns)
-    return 0 if service.availability_class in _HARMFUL else waited_ns
+
+    has_recovered = service.availability_class not in _HARMFUL
+    return waited_ns if has_recovered else 0
 
 
 def load_operators(profile: str) -> PeopleSpec | None:
     """Return the operators of a shipped profile; None for an empty name."""
-    return load_profile(profile)[1].people if profile else None
+    if not profile:
+        return None
+
+    _, spec = load_profile(profile)
+    return spec.people
+
+
+class _CachedRunner(NamedTuple):
+    key: object
+    runner: TrialRunner
+    recorder: ConsequenceRecorder
 
 
 class _RunnerCache:
     """A per-process LRU cache of up to `MAX_WORLDS` trial runners."""
 
     def __init__(self) -> None:
-        self._entries: list[tuple[object, TrialRunner, ConsequenceRecorder]] = []
+        self._entries: list[_CachedRunner] = []  # The most recently used comes first.
 
     def get(
         self, design: DesignSpec, fleet: Fleet | None, seed: int, operators: str = ""
@@ -516,17 +567,25 @@ class _RunnerCache:
         """Return the runner of a design or its fleet for a seed, built on first use."""
         # Unlike equality, the hash distinguishes two orders of the same hosts.
         key = seed, operators, fleet is None, _hash_design(design), design
-        for index, (entry_key, _, _) in enumerate(self._entries):
-            if entry_key == key:
-                _, runner, recorder = self._entries.pop(index)
-                break
-        else:
-            del self._entries[MAX_WORLDS - 1 :]
-            recorder = ConsequenceRecorder(fleet)
-            people = load_operators(operators)
-            config = TrialConfig(fleet.design if fleet else design, (), 0, seed, people=people)
-            runner = TrialRunner(config, recorder.attach)
-        self._entries.insert(0, (key, runner, recorder))
+        for index, entry in enumerate(self._entries):
+            if entry.key == key:
+                del self._entries[index]
+                self._entries.insert(0, entry)
+                return entry.runner, entry.recorder
+
+        # Make room before the new world is built.
+        del self._entries[MAX_WORLDS - 1 :]
+
+        recorder = ConsequenceRecorder(fleet)
+        config = TrialConfig(
+            design=fleet.design if fleet else design,
+            faults=(),
+            until_ns=0,
+            seed=seed,
+            people=load_operators(operators),
+        )
+        runner = TrialRunner(config, recorder.attach)
+        self._entries.insert(0, _CachedRunner(key, runner, recorder))
         return runner, recorder
 
     def clear(self) -> None:
