@@ -8,7 +8,8 @@ from typing import Final
 
 from sengu.experiments.fixes.steps import PlanStep
 from sengu.experiments.fmea.changes import is_reduced, worsened_harm
-from sengu.experiments.fmea.evaluator import FixEvaluator, Regression, Scenario, Settings
+from sengu.experiments.fmea.evaluator import FixEvaluator, Scenario, Settings
+from sengu.experiments.fmea.regressions import Regression
 from sengu.experiments.fmea.survey import BATCH_SEEDS, FaultOutcome
 from sengu.experiments.fmea.wording import fault_row
 

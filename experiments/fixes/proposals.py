@@ -11,8 +11,9 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 
 from sengu.experiments.api.annual_table import HEADLINE
 from sengu.experiments.fixes.error_line import describe_errors
-from sengu.experiments.fmea.evaluator import Settings, list_costs
+from sengu.experiments.fmea.evaluator import Settings
 from sengu.experiments.fmea.harm_groups import ANNUAL_HARMS
+from sengu.experiments.fmea.regressions import list_costs
 from sengu.experiments.spec.draft_location import DRAFT_NAME
 from sengu.experiments.spec.overrides import is_replaced
 from sengu.experiments.spec.phrases import join_words, pluralise

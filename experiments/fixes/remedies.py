@@ -36,10 +36,11 @@ from sengu.experiments.fmea.annual_effect import describe_gain, is_negligible
 from sengu.experiments.fmea.annual_share import AnnualShare
 from sengu.experiments.fmea.changes import is_reduced, is_serious, measure_alike
 from sengu.experiments.fmea.clauses import describe_fault
-from sengu.experiments.fmea.evaluator import FixEvaluator, Regression, Scenario
+from sengu.experiments.fmea.evaluator import FixEvaluator, Scenario
 from sengu.experiments.fmea.finding_builder import describe_harm
 from sengu.experiments.fmea.findings import Finding
 from sengu.experiments.fmea.harm_rules import weaknesses_of
+from sengu.experiments.fmea.regressions import Regression
 from sengu.experiments.fmea.remedy import Remedy
 from sengu.experiments.fmea.wording import fault_row
 from sengu.experiments.simulation.trials.quiet_minute import splits_without_faults

@@ -15,18 +15,12 @@ from sengu.experiments.fixes.error_line import describe_errors
 from sengu.experiments.fixes.errors import RemainingError, list_remaining_errors
 from sengu.experiments.fixes.rises import AnnualRise, find_rises
 from sengu.experiments.fixes.unlisted import UnlistedTargets, find_unlisted
-from sengu.experiments.fmea.evaluator import (
-    BASELINE,
-    FixEvaluator,
-    Regression,
-    Scenario,
-    Settings,
-    find_regression,
-)
+from sengu.experiments.fmea.evaluator import BASELINE, FixEvaluator, Scenario, Settings
 from sengu.experiments.fmea.failure_modes import QUICK_RESTART
 from sengu.experiments.fmea.harm_groups import ANNUAL_HARMS
 from sengu.experiments.fmea.placements import INITIAL, Placement, reached_placements
 from sengu.experiments.fmea.rates import FaultRates
+from sengu.experiments.fmea.regressions import Regression, find_regression
 from sengu.experiments.fmea.weaknesses import MAX_PLACEMENTS
 from sengu.experiments.fmea.wording import fault_row
 from sengu.experiments.spec.phrases import join_first, join_words, pluralise

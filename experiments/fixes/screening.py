@@ -18,14 +18,11 @@ from sengu.experiments.fixes.candidates import (
 from sengu.experiments.fixes.redundancy import preserve_redundancy
 from sengu.experiments.fixes.tiebreakers import plan_third_site
 from sengu.experiments.fmea.changes import is_reduced, worsened_harm
-from sengu.experiments.fmea.evaluator import (
-    FixEvaluator,
-    Regression,
-    Scenario,
-)
+from sengu.experiments.fmea.evaluator import FixEvaluator, Scenario
 from sengu.experiments.fmea.findings import Finding
 from sengu.experiments.fmea.harm_rules import weaknesses_of
 from sengu.experiments.fmea.placements import INITIAL
+from sengu.experiments.fmea.regressions import Regression
 from sengu.experiments.fmea.wording import fault_row
 from sengu.experiments.simulation.maps import count_local_workers
 from sengu.models.base.changes import combine

@@ -23,6 +23,7 @@ safeguards.py        what the verdict owes to assumed safeguards
 clauses.py           describes a fault and its effect
 placements.py        where the master runs after a failover
 evaluator.py         simulates a change against all single faults, for every command
+regressions.py       the faults that a change makes worse, and its other costs
 annual_effect.py     what a change gains and costs in a year, and whether it is worth making
 remedy.py            the fix of a finding, as a value
 changes.py           the differences between the tables of two designs

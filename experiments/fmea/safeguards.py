@@ -6,12 +6,9 @@ from collections.abc import Iterator
 
 from sengu.experiments.fmea.changes import worsened_harm
 from sengu.experiments.fmea.clauses import describe_effect
-from sengu.experiments.fmea.evaluator import (
-    FixEvaluator,
-    Scenario,
-    summarise_regressions,
-)
+from sengu.experiments.fmea.evaluator import FixEvaluator, Scenario
 from sengu.experiments.fmea.failure_modes import lasting_stops
+from sengu.experiments.fmea.regressions import summarise_regressions
 from sengu.experiments.fmea.survey import survey_with
 from sengu.experiments.spec.phrases import join_words
 from sengu.experiments.spec.safeguards import assumed_safeguards

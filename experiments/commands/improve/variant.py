@@ -13,7 +13,7 @@ from sengu.experiments.annual.estimate import YearlyTotal
 from sengu.experiments.annual.harm import NEGLIGIBLE
 from sengu.experiments.api.prices import list_paid_hosts
 from sengu.experiments.fmea.annual_effect import AnnualEffect
-from sengu.experiments.fmea.evaluator import Regression
+from sengu.experiments.fmea.regressions import Regression
 from sengu.experiments.spec.phrases import lowercase_first
 from sengu.experiments.study.analysis.materiality import judge_harm, may_gain
 from sengu.models.assembly.design.design import DesignSpec

@@ -16,8 +16,8 @@ from sengu.experiments.api.annual_table import (
 from sengu.experiments.api.prices import Prices
 from sengu.experiments.commands.improve.variant import Variant
 from sengu.experiments.fmea.annual_effect import BAD_YEAR, measure_year
-from sengu.experiments.fmea.evaluator import summarise_regressions
 from sengu.experiments.fmea.findings import Finding
+from sengu.experiments.fmea.regressions import summarise_regressions
 from sengu.experiments.fmea.remedy import NO_RATE
 from sengu.experiments.results.formatting import short_number
 from sengu.experiments.results.number_table import number_table

@@ -25,12 +25,12 @@ from sengu.experiments.fixes.unlisted import UnlistedTargets
 from sengu.experiments.fmea.annual_effect import AnnualEffect
 from sengu.experiments.fmea.changes import is_reduced, measure_alike
 from sengu.experiments.fmea.consequences import Consequences
-from sengu.experiments.fmea.evaluator import Regression
 from sengu.experiments.fmea.failure_modes import QUICK_RESTART
 from sengu.experiments.fmea.fault import Fault
 from sengu.experiments.fmea.findings import Finding
 from sengu.experiments.fmea.harm_groups import HarmGroup
 from sengu.experiments.fmea.placements import INITIAL
+from sengu.experiments.fmea.regressions import Regression
 from sengu.experiments.fmea.remedy import Remedy
 from sengu.models.base.system import ProposedChange
 from tests.support.single_faults import make_outcome, year_with

@@ -17,7 +17,7 @@ from sengu.experiments.commands.faults.search.remedy import ChainRemedy
 from sengu.experiments.commands.faults.search.shrinking import mechanism_of
 from sengu.experiments.commands.faults.search.story import build_story
 from sengu.experiments.commands.faults.search.window import Window
-from sengu.experiments.fmea.evaluator import list_costs, summarise_costs
+from sengu.experiments.fmea.regressions import list_costs, summarise_costs
 from sengu.experiments.spec.completion import leaves
 from sengu.experiments.spec.phrases import join_words, pluralise
 from sengu.models.base.instructions import format_steps
