@@ -12,7 +12,7 @@ from sengu.experiments.results.estimates import FEW_YEARS
 from sengu.experiments.results.formatting import format_minutes, format_seconds, short_number
 from sengu.experiments.results.metrics import DOWNTIME, SPLIT_BRAIN
 from sengu.experiments.results.number_table import ROUGH_NOTE, number_cell
-from sengu.experiments.results.statistics.interval import INCIDENT, KNOWN_LONGEST, Interval
+from sengu.experiments.results.statistics.interval import INCIDENT, Interval
 from sengu.experiments.results.summary import DesignSummary
 from sengu.experiments.results.wording import (
     CAUSES,
@@ -80,7 +80,7 @@ def _caption(summaries: Sequence[DesignSummary]) -> str:
     lines = ["In brackets: 95 % CI. --json reports the method of each interval."]
     if any(value.is_rough for value in values):
         lines.append(ROUGH_NOTE)
-    if any(value.thin and KNOWN_LONGEST in value.method for value in values):
+    if any(value.thin and value.assumes_longer_outage for value in values):
         lines += ["Upper bounds assume that nothing lasts longer than the longest incident seen."]
     if any(summary.unknown for summary in summaries):
         lines.append(
@@ -92,7 +92,7 @@ def _caption(summaries: Sequence[DesignSummary]) -> str:
 def small_sample_note(summaries: Sequence[DesignSummary]) -> str:
     """Return a caption line if an interval was widened for a small sample, and "" otherwise."""
     means = (summary.estimate(DOWNTIME.number) for summary in summaries)
-    if not any(mean and mean.has_mean and KNOWN_LONGEST in mean.method for mean in means):
+    if not any(mean and mean.has_mean and mean.assumes_longer_outage for mean in means):
         return ""
     return (
         f"\nFewer than {FEW_YEARS} years may miss the rare outages that dominate the mean, so "

@@ -32,8 +32,6 @@ from sengu.experiments.results.metrics import (
 )
 from sengu.experiments.results.statistics.interval import (
     MIN_RELIABLE_EVENTS,
-    UNDERSAMPLED_CAUSES,
-    UNKNOWN_RATES,
     Interval,
 )
 
@@ -177,7 +175,7 @@ def required_sample_size(value: Interval) -> int | None:
         return value.needed
     if value.p_any_high is not None or not value.thin or is_informative(value.low, value.high):
         return None
-    if UNKNOWN_RATES in value.method or UNDERSAMPLED_CAUSES in value.method:
+    if value.allows_for_unknown_rates or value.allows_for_rare_causes:
         return None  # More years alone would not help.
     needed = value.n * MIN_RELIABLE_EVENTS / max(1, value.events or 0)
     size = int(10 ** math.floor(math.log10(needed)))

@@ -269,7 +269,7 @@ def _mark_undersampled(
 
     def mark(value: Interval) -> Interval:
         # Incident mode samples rare causes as often as any other.
-        is_bounded = value.period == INCIDENT or UNDERSAMPLED_CAUSES in value.method
+        is_bounded = value.period == INCIDENT or value.allows_for_rare_causes
         return value if is_bounded else replace(value, needed=needed)
 
     marked = {name: mark(summary.numbers[name]) for name in DOWNTIME_METRICS}

@@ -52,7 +52,19 @@ _NEGLIGIBLE = 1e-4
 
 
 @aliases(more_than_chance="is_significant", surely_more="is_significantly_positive")
-@unlisted("thin", "needed", "life_runs", "p_any_high", "has_mean", "never_seen", "text_parts")
+@unlisted(
+    "thin",
+    "needed",
+    "life_runs",
+    "p_any_high",
+    "has_mean",
+    "never_seen",
+    "text_parts",
+    "assumes_longer_outage",
+    "allows_for_unknown_rates",
+    "allows_for_rare_causes",
+    "allows_for_unseen_overlaps",
+)
 @dataclass(frozen=True, repr=False)
 class Interval:
     """An estimate and its confidence interval; ``float(interval)`` is the estimate.
@@ -129,6 +141,29 @@ class Interval:
         """Whether the whole interval lies above 0."""
         return self.needed is None and self.low is not None and self.low > 0
 
+    # The fields are released as JSON keys, so these facts are markers in `method`, not fields.
+    # Only the following properties read the markers.
+
+    @property
+    def assumes_longer_outage(self) -> bool:
+        """Whether the upper bound assumes a longer outage than any observed."""
+        return KNOWN_LONGEST in self.method
+
+    @property
+    def allows_for_unknown_rates(self) -> bool:
+        """Whether the bounds include the uncertainty of the failure rates."""
+        return UNKNOWN_RATES in self.method
+
+    @property
+    def allows_for_rare_causes(self) -> bool:
+        """Whether the upper bound allows for faults that were hardly sampled."""
+        return UNDERSAMPLED_CAUSES in self.method
+
+    @property
+    def allows_for_unseen_overlaps(self) -> bool:
+        """Whether the upper bound allows for pairs of faults that the sample lacks."""
+        return UNSEEN_OVERLAPS in self.method
+
     def scaled(self, factor: float, unit: str = "") -> Interval:
         """Return the interval multiplied by a positive factor, which converts it to ``unit``."""
         low, high = (None if bound is None else factor * bound for bound in (self.low, self.high))
@@ -156,7 +191,7 @@ class Interval:
             return f"too few {self.period}s", f"about {self.needed:,} needed"
         if self.p_any_high is not None:
             return NONE_SEEN, self.never_seen(lambda bound: number(bound) + unit)
-        if self.thin and self.is_too_wide and UNSEEN_OVERLAPS not in self.method:
+        if self.thin and self.is_too_wide and not self.allows_for_unseen_overlaps:
             return number(self.estimate) + unit, "rough"
         if not self.thin and self.ci(number, brief=True) == number(self.estimate):
             return number(self.estimate) + unit, ""
@@ -181,8 +216,12 @@ class Interval:
         if self.p_any_high is None:
             return ""
         # Without these methods, `high` only says that a year has at most a year of downtime.
-        bounding = (KNOWN_LONGEST, UNKNOWN_RATES, UNDERSAMPLED_CAUSES)
-        if self.high is not None and any(marker in self.method for marker in bounding):
+        is_bounded = (
+            self.assumes_longer_outage
+            or self.allows_for_unknown_rates
+            or self.allows_for_rare_causes
+        )
+        if self.high is not None and is_bounded:
             return f"at most {number(self.high)}"
         if self.p_any_high >= 1:
             return "no bound"

@@ -23,7 +23,7 @@ from sengu.experiments.results.metrics import (
 )
 from sengu.experiments.results.number_table import ROUGH_NOTE, number_table, stacked_cell
 from sengu.experiments.results.statistics.decision import CONFIDENCE, RISK
-from sengu.experiments.results.statistics.interval import INCIDENT, NONE_SEEN, UNKNOWN_RATES
+from sengu.experiments.results.statistics.interval import INCIDENT, NONE_SEEN
 from sengu.experiments.results.summary_table import replace_infinities, small_sample_note
 from sengu.experiments.results.wording import choose_formatter, format_probability, strip_time_unit
 from sengu.experiments.study.analysis.paired_comparison import (
@@ -107,7 +107,7 @@ def describe_decisions(rankings: Sequence[Ranking], stopping: Stopping) -> list[
 def _depends_on_rates(verdict: Verdict) -> bool:
     """Return whether the sign of the difference depends on uncertain failure rates."""
     low, high = verdict.more.low or 0.0, verdict.more.high or 0.0
-    return UNKNOWN_RATES in verdict.more.method and low < 0 < high
+    return verdict.more.allows_for_unknown_rates and low < 0 < high
 
 
 def _describe_decided(verdict: Verdict, profile: str, margin_share: float) -> str:

@@ -22,7 +22,7 @@ from sengu.experiments.results.metrics import (
     Metric,
 )
 from sengu.experiments.results.statistics.differences import difference_of_means
-from sengu.experiments.results.statistics.interval import UNSEEN_OVERLAPS, Interval
+from sengu.experiments.results.statistics.interval import Interval
 from sengu.experiments.results.summary import DesignSummary, Point
 from sengu.experiments.study.analysis.annual_estimates import AnnualEstimates
 from sengu.experiments.study.analysis.first_year import describe_first_years
@@ -166,7 +166,7 @@ class WholeYears(AnnualEstimates):
         if self.fallback:
             yield f"These figures come from whole years, because {self.fallback}."
         means = (mean for summary in self.summaries for mean in summary.numbers.values())
-        if any(UNSEEN_OVERLAPS in mean.method for mean in means):
+        if any(mean.allows_for_unseen_overlaps for mean in means):
             yield (
                 "These years are too few to show what a second fault does during a long one; "
                 f"the upper bounds allow for that. {self.advice}"
