@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Mapping, Sequence
-from dataclasses import asdict, replace
+from dataclasses import asdict
 from functools import cached_property
 from typing import TYPE_CHECKING, Final
 
@@ -425,7 +425,7 @@ def _break_tie(advice: Recommendation, resilience: Mapping[str, Resilience]) -> 
     if advice.outcome != "no significant difference" or not resilience:
         return advice
     survivor = describe_survivor({name: resilience[name] for name in advice.contenders})
-    return replace(advice, reason=f"{advice.reason} {survivor}") if survivor else advice
+    return advice.add_sentence(survivor) if survivor else advice
 
 
 def build_comparison(

@@ -18,7 +18,7 @@ difference is printed as a cost, beside the time in which clients write to both 
 from __future__ import annotations
 
 from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from functools import cache
 from itertools import permutations, product
 from typing import TYPE_CHECKING, Final, NamedTuple
@@ -76,7 +76,8 @@ class Recommendation:
         possible: the advantages that are large enough to matter, but not significant.
         cost: the part of ``reason`` about much more split brain that does not decide; or empty.
         contenders: the recommended design, or those between which the rule cannot decide.
-        asides: the parts of ``reason`` about insignificant differences that decide nothing.
+        brief_reason: ``reason`` without the insignificant differences that decide nothing; empty
+            stands for the whole ``reason``.
         clear: the part of ``better`` that is large, even if it is split brain that decides nothing.
     """
 
@@ -89,7 +90,7 @@ class Recommendation:
     possible: Mapping[tuple[str, str], tuple[Metric, ...]] = field(default_factory=dict)
     cost: str = ""
     contenders: tuple[str, ...] = ()
-    asides: tuple[str, ...] = ()
+    brief_reason: str = ""
     clear: Mapping[tuple[str, str], tuple[Metric, ...]] = field(default_factory=dict)
 
     def list_dominating(self, design: str) -> list[str]:
@@ -102,17 +103,24 @@ class Recommendation:
     @property
     def text(self) -> str:
         """The recommendation with its reason."""
-        if self.design:
-            return f"{self.design} is best: {self.reason}"
-        return f"{_HEADS[self.outcome]}: {self.reason}"
+        return f"{self._head}: {self.reason}"
 
     @property
     def brief(self) -> str:
-        """The `text` without its asides."""
-        text = self.text
-        for aside in self.asides:
-            text = text.replace(aside, "", 1)
-        return text
+        """The recommendation with its brief reason."""
+        return f"{self._head}: {self.brief_reason or self.reason}"
+
+    @property
+    def _head(self) -> str:
+        return f"{self.design} is best" if self.design else _HEADS[self.outcome]
+
+    def add_sentence(self, sentence: str) -> Recommendation:
+        """Return the recommendation with one more sentence in both forms of its reason."""
+        return replace(
+            self,
+            reason=f"{self.reason} {sentence}",
+            brief_reason=f"{self.brief_reason or self.reason} {sentence}",
+        )
 
     def to_json(self) -> dict[str, object]:
         """Convert to JSON data, with metrics by command-line name, such as ``split-brain``."""
@@ -179,23 +187,27 @@ def recommend(
     }
     evidence = _Evidence(differences, metrics, mean_of, decided)
     contenders = [design for design in designs if not evidence.list_winners(design)] or designs
-    outcome, reason, finalists, asides = _choose_outcome(evidence, designs, contenders)
+    outcome, reason, finalists, brief_reason = _choose_outcome(evidence, designs, contenders)
+
+    drawbacks = ""
     if outcome == "take" and decided:
         costs = [*evidence.describe_advantages(designs, contenders, metrics)]
-        reason += f" But {'; '.join(costs)}." if costs else ""
+        drawbacks += f" But {'; '.join(costs)}." if costs else ""
     rivals = designs if outcome == "take" else contenders
     excesses = [*evidence.list_undecisive_excesses(contenders, rivals)]
     large = (excess for excess in excesses if excess.is_large)
     if cost := "; ".join(_describe_split_cost(excess, estimates, by_name) for excess in large):
-        reason += f" Cost: {cost}."
+        drawbacks += f" Cost: {cost}."
     if minor := [excess.text for excess in excesses if not excess.is_large]:
-        reason += f" Too small to matter: {'; '.join(minor)}."
+        drawbacks += f" Too small to matter: {'; '.join(minor)}."
+    brief_reason = (brief_reason or reason) + drawbacks
+    reason += drawbacks
+
     design = contenders[0] if outcome == "take" else ""
     undecided = evidence.undecided_metrics(contenders if len(contenders) > 1 else designs)
     if design and undecided:
-        doubt = evidence.describe_doubt(design, undecided)
-        reason += doubt
-        asides += (doubt,)
+        reason += evidence.describe_doubt(design, undecided)
+
     return Recommendation(
         design=design,
         outcome=outcome,
@@ -206,7 +218,7 @@ def recommend(
         possible=evidence.possible,
         cost=cost,
         contenders=tuple(finalists),
-        asides=asides,
+        brief_reason=brief_reason,
         clear=evidence.clear,
     )
 
@@ -247,7 +259,7 @@ class _Outcome(NamedTuple):
     outcome: str
     reason: str
     contenders: Sequence[str]
-    asides: tuple[str, ...] = ()
+    brief_reason: str = ""
 
 
 def _choose_outcome(
@@ -256,15 +268,16 @@ def _choose_outcome(
     """Return the outcome and its reason; ``contenders`` are the designs that no other one beats."""
     decided, counted = evidence.decided, evidence.counted
     conflicts = [*evidence.describe_advantages(contenders, contenders, counted)]
-    lead = "; ".join(evidence.describe_advantages(contenders, designs, counted))
     if len(conflicts) < 2 and (shortfall := evidence.describe_shortfall()):
+        lead = "; ".join(evidence.describe_advantages(contenders, designs, counted))
         so_far = f" So far, {lead}." if lead else ""
         return _Outcome("too few years", f"{shortfall}.{so_far}", designs)
     first, *tied = contenders
     others = (design for design in designs if design != first)
     unbeaten = [design for design in others if first not in evidence.list_winners(design)]
     if not unbeaten:
-        return _Outcome("take", f"it{lead.removeprefix(first)}.", [first])
+        leads = evidence.describe_advantages([first], designs, counted, subject="it")
+        return _Outcome("take", f"{next(leads, 'it')}.", [first])
     if not tied:
         # Significance is not transitive: `first` may not beat a design that a third one beats.
         return _choose_outcome(evidence, designs, [first, *unbeaten])
@@ -272,13 +285,18 @@ def _choose_outcome(
     defeats = "; ".join(map(evidence.describe_defeat, beaten))
     losers = f" Ruled out: {join_words(beaten)}, since {defeats}." if beaten else ""
     if conflicts:
-        asides = []
+        essential = conflicts.copy()
         for design in contenders:
             for doubt in evidence.describe_advantages([design], contenders, counted, possible=True):
                 conflicts.append(doubt)
-                if not evidence.is_blocking(design, designs):
-                    asides.append(f"; {doubt}")
-        return _Outcome("trade-off", f"{'; '.join(conflicts)}.{losers}", contenders, tuple(asides))
+                if evidence.is_blocking(design, designs):
+                    essential.append(doubt)
+        return _Outcome(
+            outcome="trade-off",
+            reason=f"{'; '.join(conflicts)}.{losers}",
+            contenders=contenders,
+            brief_reason=f"{'; '.join(essential)}.{losers}",
+        )
     subject = f"{decided.name} does not differ" if decided else "no headline metric differs"
     has_minor = not decided and any(evidence.list_undecisive_excesses(contenders, contenders))
     degree = "by enough to decide" if has_minor else "clearly"
@@ -394,8 +412,12 @@ class _Evidence:
         counted_metrics: Sequence[Metric],
         *,
         possible: bool = False,
+        subject: str = "",
     ) -> Iterator[str]:
-        """Describe each design's decisive, or else possible, advantages over some others."""
+        """Describe each design's decisive, or else possible, advantages over some others.
+
+        A ``subject``, such as "it", takes the place of the design's name.
+        """
         advantages = self.possible if possible else self.decisive
         wording = "{} may have {} (not significant)" if possible else "{} has clearly {}"
         for design in designs:
@@ -407,7 +429,7 @@ class _Evidence:
                     beaten.setdefault(join_words(wins), []).append(other)
             if beaten:
                 clauses = (f"{wins} than {join_words(names)}" for wins, names in beaten.items())
-                yield wording.format(design, ", and ".join(clauses))
+                yield wording.format(subject or design, ", and ".join(clauses))
 
     def describe_defeat(self, design: str) -> str:
         """Describe the advantages of the first design that dominates this one."""
