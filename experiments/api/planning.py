@@ -304,7 +304,7 @@ def _note_unmodelled_faults(points: Sequence[StudyPoint], note: Note) -> None:
         if text := describe_unmodelled_faults(point.profile, (point.design, targets)):
             designs.setdefault(text, []).append(point.design_name)
     for text, names in designs.items():
-        note(f"in {join_words([*dict.fromkeys(names)])}, {text}")
+        note(f"in {join_words([*dict.fromkeys(names)])}, {text} (not modelled)")
 
 
 def _is_inapplicable(point: StudyPoint, cause: str) -> bool:

@@ -33,6 +33,7 @@ class HeadlineNumber(NamedTuple):
     estimate: str
     interval: str = ""
     remark: str = ""
+    is_missed_slo: bool = False
 
 
 def format_risk(risk: float) -> str:

@@ -109,7 +109,7 @@ def list_caveats(review: Review) -> Iterator[tuple[str, str]]:
             yield from (("Service life", note) for note in notes if note)
     designs = ((design, list_targets(design)) for design in review.specs.values())
     if text := describe_unmodelled_faults(next(iter(review.profiles.values())), *designs):
-        yield "Not modelled", f"{capitalise_first(text.removesuffix(' (not modelled)'))}."
+        yield "Not modelled", f"{capitalise_first(text)}."
     yield from (("Safeguards", text) for text in review.designs[review.subject].safeguards)
     yield from _list_load_caveats(review)
     if any(0 < summary.years < FEW_YEARS - 0.5 for summary in review.summaries):

@@ -45,6 +45,13 @@ class _Side(NamedTuple):
     is_decisive: bool
 
 
+class _Lead(NamedTuple):
+    """An advantage over all rivals, as a verb and its object: "has", "less downtime"."""
+
+    verb: str
+    advantage: str
+
+
 def choose_design(review: Review) -> PageVerdict:
     """Return the design to take, or the trade-off, with the reasons."""
     advice, *other_profiles = review.recommendations.values()
@@ -131,7 +138,7 @@ def _recommend_design(review: Review, advice: Recommendation) -> PageVerdict:
     title, avoided = f"Take {advice.design}", list_avoided_findings(review)
     leads = _list_leads(review, advice)[: 1 if avoided else 2]
     if leads:
-        title += f": it {' and '.join(leads)}".replace(") and has ", ") and ")
+        title += f": it {_join_leads(leads)}"
     for finding, _, rivals in avoided[:1]:
         harm = "a split brain" if finding.harm == "split brain" else "lost writes"
         title += f", but unlike {join_words(rivals)} it has {harm} {lowercase_first(finding.when)}"
@@ -142,23 +149,34 @@ def _recommend_design(review: Review, advice: Recommendation) -> PageVerdict:
     return PageVerdict(title, lines)
 
 
-def _list_leads(review: Review, advice: Recommendation) -> list[str]:
-    """Return the advantages of the recommended design over all rivals, each as a predicate.
+def _join_leads(leads: list[_Lead]) -> str:
+    """Join leads with "and", without repeating a verb."""
+    phrases = []
+    previous_verb = ""
+    for verb, advantage in leads:
+        phrases.append(advantage if verb == previous_verb else f"{verb} {advantage}")
+        previous_verb = verb
+    return " and ".join(phrases)
+
+
+def _list_leads(review: Review, advice: Recommendation) -> list[_Lead]:
+    """Return the advantages of the recommended design over all rivals.
 
     The first is a metric, against the next best rival. The second is a loss that only this design
     survives, since a mean hides that, or else another kind of harm.
     """
-    name, years, leads = advice.design, _name_years(review), list[str]()
+    name, years, leads = advice.design, _name_years(review), list[_Lead]()
     rivals = [other for other in years if other != name]
     for metric in _BY_WEIGHT:
         is_new = not leads or metric in (SPLIT_BRAIN_RISK, WRITES_LOST)
         if is_new and all(metric in advice.decisive.get((name, other), ()) for other in rivals):
             _, rival = min((measure(review, years[other], metric), other) for other in rivals)
-            leads.append(f"has {metric.less} ({_contrast(review, name, rival, metric)})")
+            amounts = _contrast(review, name, rival, metric)
+            leads.append(_Lead(verb="has", advantage=f"{metric.less} ({amounts})"))
     survived = {QUOTED.format(each): own.survived_losses for each, own in review.designs.items()}
     only = [kind for kind in survived[name] if all(kind not in survived[each] for each in rivals)]
     if leads and only:
-        leads.insert(1, f"survives the loss of any {' or '.join(only)}")
+        leads.insert(1, _Lead(verb="survives", advantage=f"the loss of any {' or '.join(only)}"))
     return leads
 
 

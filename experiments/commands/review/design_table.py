@@ -48,7 +48,7 @@ def is_best(rows: list[DesignRow], row: DesignRow, column: int) -> bool:
 
     Values that print the same, or whose difference is too small to matter, are equal.
     """
-    if row.cells[column][1].interval == "not met":  # a missed SLO must not look good
+    if row.cells[column][1].is_missed_slo:  # a missed SLO must not look good
         return False
     cells = [other.cells[column] for other in rows if other.profile == row.profile]
     known = [cell for cell in cells if cell[0] < math.inf]
@@ -78,7 +78,8 @@ def _list_cells(
             if (slo.design, slo.profile) == (name, profile):
                 doubt = "undecided: uncertain rates" if slo.to_count else "undecided"
                 status = {"yes": "met", "no": "not met"}.get(slo.answer, doubt)
-                cell = slo.months.share, HeadlineNumber(label, slo.rate, status)
+                number = HeadlineNumber(label, slo.rate, status, is_missed_slo=slo.answer == "no")
+                cell = slo.months.share, number
         yield cell
     if (prices := review.plan.prices).host or prices.minute:
         yield build_cost(year, len(list_paid_hosts(design)), prices)

@@ -69,17 +69,19 @@ def _judge_design(review: Review) -> PageVerdict:
         title = f"On average {amount} of downtime a year, depending on the profile"
     else:
         (year,) = years
-        title = f"On average {format_mean(year, 'down_s')} of downtime a year"
+        downtime = f"On average {format_mean(year, 'down_s')} of downtime"
         risk = year.risk(review.plan.long_split_brain_s).estimate
         slo = "".join(map(_name_slo_verdict, review.results.slo_results))
         if risk >= (_HIGH_RISK if slo else _NOTABLE_RISK):
-            title += f", and a split brain {format_odds(risk, 'year')}"
+            title = f"{downtime} a year, and a split brain {format_odds(risk, 'year')}"
         elif not year.mean_of("down_s"):
             title = "No simulated fault of this profile causes downtime"
-        elif not _list_single_points(design):
+        elif _list_single_points(design):
+            title = f"{downtime} a year"
+        else:
             has_many = year.mean_of("writes_lost") >= MANY_WRITES
             lost = f" and {format_mean(year, 'writes_lost')} lost writes" if has_many else ""
-            title = title.replace(" a year", f"{lost} a year") + slo
+            title = f"{downtime}{lost} a year{slo}"
     if hosts := _list_single_points(design):
         named = join_words(hosts) if len(hosts) <= MAX_NAMED else f"{len(hosts)} hosts"
         verb = "are single points" if len(hosts) > 1 else "is a single point"

@@ -39,7 +39,9 @@ def describe_unmodelled_faults(
         if programs:
             listed = f"{len(programs)} programs" if programs[_MAX_NAMED:] else join_words(programs)
             clauses.append(f"{SYMPTOMS[symptom].text} on {listed}")
-    return f"the figures omit the effect of {'; '.join(clauses)} (not modelled)" * bool(clauses)
+    if not clauses:
+        return ""
+    return f"the figures omit the effect of {'; '.join(clauses)}"
 
 
 def _find_reached_systems(

@@ -9,6 +9,8 @@ from sengu.experiments.commands.review.design_table import DesignRow, is_best
 @pytest.mark.parametrize("status", ["met", "not met"])
 def test_a_missed_slo_is_not_the_best(status: str) -> None:
     """If this fails, a design that misses its SLO is shaded green."""
-    better = DesignRow("a", "rooms", [(0.01, HeadlineNumber("SLO", "1 month in 100", status))])
-    worse = DesignRow("b", "rooms", [(0.1, HeadlineNumber("SLO", "1 month in 10", "not met"))])
+    rarely = HeadlineNumber("SLO", "1 month in 100", status, is_missed_slo=status == "not met")
+    often = HeadlineNumber("SLO", "1 month in 10", "not met", is_missed_slo=True)
+    better = DesignRow("a", "rooms", [(0.01, rarely)])
+    worse = DesignRow("b", "rooms", [(0.1, often)])
     assert is_best([better, worse], better, 0) == (status == "met")
