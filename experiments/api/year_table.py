@@ -116,7 +116,7 @@ def read_year(year: YearlyTotal, long_split_brain_s: float = LONG_SPLIT_BRAIN_S)
         estimates=estimates,
         ranges={metric: format_rate_range(year, HARM_OF[metric]) for metric in HARM},
         by_store=by_store,
-        risk_label=_label_risk(long_split_brain_s),
+        risk_label=label_risk(long_split_brain_s),
         down_s=year.mean_of(DOWNTIME.harm),
         split_s=year.mean_of("split_brain_s"),
         written_s=year.mean_of("split_written_s"),
@@ -147,7 +147,7 @@ def read_summary(summary: DesignSummary, *, has_stores: bool = True) -> YearColu
         estimates=estimates | _read_percentiles(summary),
         ranges=ranges,
         by_store={metric: _read_stores(summary, metric) for metric in STORE_METRICS},
-        risk_label=_label_risk(summary.long_split_brain_s, summary.period_length),
+        risk_label=label_risk(summary.long_split_brain_s, summary.period_length),
         down_s=DOWNTIME.scale * means[DOWNTIME],
         split_s=means[SPLIT_BRAIN],
         written_s=None if written is None else written.estimate,
@@ -168,9 +168,10 @@ def _read_percentiles(summary: DesignSummary) -> dict[Metric, str]:
     return {metric: number_cell(year, number=metric.format) for metric, year in years.items()}
 
 
-def _label_risk(longer_than_s: float, period: str = "a year") -> str:
+def label_risk(longer_than_s: float, period: str = "a year", *, over: str = "over") -> str:
+    """Return the label of the split-brain risk; ``over`` precedes the threshold."""
     within = "" if period == "a year" else f", in {period}"
-    return f"split-brain risk (over {longer_than_s:,.10g} s{within})"
+    return f"split-brain risk ({over} {longer_than_s:,.10g} s{within})"
 
 
 def year_table(profile_name: str, designs: Mapping[str, YearColumn]) -> Table:

@@ -17,7 +17,7 @@ from sengu.experiments.fmea.harm_groups import ANNUAL_HARMS
 from sengu.experiments.fmea.placements import INITIAL, Placement
 from sengu.experiments.fmea.remedy import Remedy
 from sengu.experiments.fmea.survey import FaultOutcome
-from sengu.experiments.fmea.wording import fault_row
+from sengu.experiments.fmea.wording import REPAIR, fault_row
 from sengu.experiments.results.formatting import short_number
 from sengu.experiments.simulation.trials.causes import HarmKind
 from sengu.experiments.study.analysis.materiality import WEIGHTS_S
@@ -158,7 +158,10 @@ def _format_harm(outcome: FaultOutcome, harm: HarmKind) -> str:
     row = fault_row(outcome)
     if harm == "lost writes":
         return "all" if outcome.erased else short_number(row.writes_lost)
-    duration = row.duration_of(harm).text.partition(" (")[0]
+    longest = row.duration_of(harm)
+    if longest.ends == REPAIR:
+        longest = longest._replace(seconds=0.0)  # Omit the recovery time after the repair.
+    duration = longest.text
     if not duration:
         return "none"
     if harm == "outage":

@@ -6,9 +6,14 @@ from collections.abc import Iterator
 from typing import TYPE_CHECKING
 
 from sengu.experiments.api.annual_table import HEADLINE
-from sengu.experiments.api.year_table import RATE_RANGE, read_year
+from sengu.experiments.api.year_table import RATE_RANGE, label_risk, read_year
 from sengu.experiments.results.formatting import format_percent, format_seconds
-from sengu.experiments.results.metrics import DOWNTIME, SPLIT_BRAIN, STORE_METRICS
+from sengu.experiments.results.metrics import (
+    DOWNTIME,
+    LONG_SPLIT_BRAIN_S,
+    SPLIT_BRAIN,
+    STORE_METRICS,
+)
 from sengu.experiments.results.number_table import compact_table
 from sengu.experiments.spec.phrases import join_words
 from sengu.experiments.spec.provenance import ProfileEntry, find_provenance
@@ -25,12 +30,12 @@ if TYPE_CHECKING:
 
 def format_year(year: YearlyTotal, profile: Profile) -> Iterator[Table | str]:
     """Yield the table, and a paragraph on the availability and on what the rates leave open."""
-    column = read_year(year)
+    column = read_year(year)._replace(risk_label=label_risk(LONG_SPLIT_BRAIN_S, over=">"))
     rows = [["An average year", f"under {profile.name} (95 % CI)", RATE_RANGE]]
     for metric in (DOWNTIME, *STORE_METRICS):
         if metric not in column.estimates:
             continue
-        label = column.get_label(metric).replace("(over ", "(> ")
+        label = column.get_label(metric)
         rows.append([label, column.estimates[metric], column.ranges.get(metric, "")])
         details = [column.describe_stores(metric)]
         written_s = column.written_s or 0.0

@@ -274,7 +274,7 @@ def _read_splits(splits: Sequence[int]) -> tuple[int, ...]:
     try:
         check_splits(by_level)
     except ValueError as error:
-        raise ArgumentError("splits", str(error).removeprefix("splits: ")) from None
+        raise ArgumentError("splits", str(error)) from None
     return by_level
 
 

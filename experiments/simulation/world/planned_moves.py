@@ -104,8 +104,8 @@ class ManualAddressMoves:
         new = by_host.get(servers.writable_masters[0].process.host.name, new)
         self._move(store, new)
         runbook.execute(lambda: None, _AWAIT_ADDRESS.format(new.host))
-        undo = (_systemctl(previous, "start"), _systemctl(new, "stop"))
-        runbook.undoes = "; ".join((runbook.undoes, *undo)).removeprefix("; ")
+        undo = f"{_systemctl(previous, 'start')}; {_systemctl(new, 'stop')}"
+        runbook.undoes = f"{runbook.undoes}; {undo}" if runbook.undoes else undo
         while not new.has_address:
             yield
         for other in new.others:

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from math import sqrt
 from typing import TYPE_CHECKING, Final
 
@@ -32,13 +32,17 @@ def describe_escalation(year: YearlyTotal) -> str:
     )
 
 
-def describe_data_loss(year: YearlyTotal) -> str:
-    """Say that the lost writes are an upper estimate, if the loss of all data adds much to them."""
+def describe_data_loss(year: YearlyTotal, designs: Sequence[str] = ()) -> str:
+    """Say that the lost writes are an upper estimate, if the loss of all data adds much to them.
+
+    ``designs`` names the designs that this concerns, if it does not concern all.
+    """
     stores = year.faults[0].stores if year.faults else ()
     lost = {store: mean for store in stores if (mean := year.mean_of(f"data_lost:{store}"))}
     if sum(lost.values()) <= ANNUAL_SHARE * year.mean_of("writes_lost"):
         return ""
-    return f"Lost writes are an upper estimate: {join_words([*lost])} can lose all data."
+    where = f" in {'; '.join(designs)}" if designs else ""
+    return f"Lost writes are an upper estimate: {join_words([*lost])} can lose all data{where}."
 
 
 def describe_first_year(year: YearlyTotal) -> str:

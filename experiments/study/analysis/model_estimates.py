@@ -159,13 +159,17 @@ class ModelEstimates(AnnualEstimates):
             yield notes[worst] if is_general else self._add_name(worst, notes[worst])
 
     def describe_method(self, stored: StoredYears | None) -> Iterator[str]:
-        designs: dict[str, list[str]] = {}
-        for (design, _), year in self.totals.items():
+        points_by_note: dict[str, list[Point]] = {}
+        for point, year in self.totals.items():
             if note := describe_data_loss(year):
-                designs.setdefault(note, []).append(design)
-        for note, names in designs.items():
-            is_general = len(names) == len(self.totals)
-            yield note if is_general else f"{note[:-1]} in {'; '.join(dict.fromkeys(names))}."
+                points_by_note.setdefault(note, []).append(point)
+        for note, points in points_by_note.items():
+            if len(points) == len(self.totals):
+                yield note
+            else:
+                designs = list(dict.fromkeys(design for design, _ in points))
+                yield describe_data_loss(self.totals[points[0]], designs)
+
         yield from self._describe_worst(describe_three_faults, compute_three_faults_s)
         yield from self._describe_worst(
             partial(describe_wide_risk, longer_than_s=self._long_s),

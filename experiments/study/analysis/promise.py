@@ -223,8 +223,11 @@ class Promise(NamedTuple):
 
     def _describe_rate(self) -> str:
         """Describe how many months exceed the error budget, and the main cause."""
-        about = f"about {self.rate}" if self.rate.startswith("1 ") else self.rate
-        have = "have" if 2 * self.missed.seen > self.missed.periods else "has"
+        seen = self.missed.seen
+        is_majority = 2 * seen > self.missed.periods
+        is_approximate = seen == 1 or (seen > 0 and not is_majority)
+        about = f"about {self.rate}" if is_approximate else self.rate
+        have = "have" if is_majority else "has"
         allowed = format_elapsed(error_budget_s(self.per, self.share))
         cause_note = f", {self.worst}" if self.worst else ""
         return f"{capitalise_first(about)} {have} more than {allowed} of downtime{cause_note}"

@@ -76,7 +76,8 @@ class Experiment(NamedTuple):
             raise  # the user's own script is wrong
         except Exception as error:
             _RUNNERS.clear()
-            crash = Run(chain, 0.0, error=f"{type(error).__name__}: {error}".removesuffix(": "))
+            kind = type(error).__name__
+            crash = Run(chain, 0.0, error=f"{kind}: {error}" if str(error) else kind)
             if self.on_crash is not None:
                 self.on_crash(crash)
             return crash

@@ -19,11 +19,6 @@ from sengu.sim.clock import NS_PER_S
 MAX_EVENTS: Final = 8
 """Heuristic: the maximum number of reactions in a story."""
 
-_TWO_MASTERS: Final = "too: two masters"
-_STALE: Final = "but lacks acknowledged ones"
-_HARMS: Final = (_TWO_MASTERS, _STALE)
-"""The endings of the events that show the harm. A story never omits them."""
-
 
 class StoryEvent(NamedTuple):
     """One line of a story; the time is in whole seconds since the start of the script."""
@@ -32,25 +27,43 @@ class StoryEvent(NamedTuple):
     text: str
 
 
+class _Reaction(NamedTuple):
+    """A change in the state of the servers.
+
+    Attributes:
+        at_ns: the time of the change.
+        text: its description.
+        is_lag: whether replicas fall behind.
+        shows_harm: whether it shows the harm; a shortened story keeps up to two such reactions.
+    """
+
+    at_ns: int
+    text: str
+    is_lag: bool = False
+    shows_harm: bool = False
+
+
 def build_story(run: Run) -> list[StoryEvent]:
     """Return the events of a run in chronological order, merging those in the same second."""
     events = [event for step in run.chain.steps for event in _fault_events(run, step)]
-    reactions = [
-        (after.start_ns, text)
-        for before, after in pairwise(_last_phases(run.phases))
-        for text in _describe_changes(before, after)
-    ]
-    # A replica can fall behind again and again; only the first time is reported.
-    first_ns = {text: at_ns for at_ns, text in reversed(reactions) if text.endswith("behind")}
-    reactions = [(at_ns, text) for at_ns, text in reactions if first_ns.get(text, at_ns) == at_ns]
+
+    reactions: list[_Reaction] = []
+    for before, after in pairwise(_last_phases(run.phases)):
+        for reaction in _find_reactions(before, after):
+            # A replica can fall behind again and again; only the first time is reported.
+            is_repeated = any(earlier.text == reaction.text for earlier in reactions)
+            if not (reaction.is_lag and is_repeated):
+                reactions.append(reaction)
+
     if len(reactions) > MAX_EVENTS:
         middle = reactions[MAX_EVENTS - 2 : -1]
-        harmful = [(at_ns, text) for at_ns, text in middle if text.endswith(_HARMS)][:2]
-        omitted = (middle[0][0], f"({len(middle) - len(harmful)} more changes)")
+        harmful = [reaction for reaction in middle if reaction.shows_harm][:2]
+        omitted = _Reaction(middle[0].at_ns, f"({len(middle) - len(harmful)} more changes)")
         reactions[MAX_EVENTS - 2 : -1] = [omitted, *harmful]
-    ordered = sorted(
-        [*events, *reactions, *_lasting_outage(run.phases)], key=lambda event: event[0]
-    )
+
+    events += [(reaction.at_ns, reaction.text) for reaction in reactions]
+    events += _lasting_outage(run.phases)
+    ordered = sorted(events, key=lambda event: event[0])
     return [
         StoryEvent(at_s, "; ".join(text for _, text in together))
         for at_s, together in groupby(ordered, key=lambda event: event[0] // NS_PER_S)
@@ -91,15 +104,15 @@ def _last_phases(phases: tuple[Phase, ...]) -> list[Phase]:
     return [[*same][-1] for _, same in groupby(phases, key=lambda phase: phase.start_ns)]
 
 
-def _describe_changes(before: Phase, after: Phase) -> Iterator[str]:
+def _find_reactions(before: Phase, after: Phase) -> Iterator[_Reaction]:
     pairs = [*zip(before.state.servers, after.state.servers, strict=True)]
     for old, new in pairs:
         if new.accepts and not old.accepts:
             yield _describe_promotion(new, after)
         elif old.accepts and not new.accepts and new.running:
-            yield f"{new.address} stops accepting writes"
+            yield _Reaction(after.start_ns, f"{new.address} stops accepting writes")
         elif new.running and old.status == "down":
-            yield f"{new.address} starts again"
+            yield _Reaction(after.start_ns, f"{new.address} starts again")
     if after.state.writers:
         behind = [
             new.address
@@ -107,11 +120,14 @@ def _describe_changes(before: Phase, after: Phase) -> Iterator[str]:
             if old.in_sync and new.running and not (new.in_sync or new.accepts)
         ]
         if behind:
-            yield f"{join_words(behind)} {'fall' if behind[1:] else 'falls'} behind"
+            verb = "fall" if len(behind) > 1 else "falls"
+            yield _Reaction(after.start_ns, f"{join_words(behind)} {verb} behind", is_lag=True)
 
 
-def _describe_promotion(server: ServerState, phase: Phase) -> str:
+def _describe_promotion(server: ServerState, phase: Phase) -> _Reaction:
     text = f"{server.address} accepts writes"
     if phase.state.service == "split-brain":
-        return f"{text} {_TWO_MASTERS}"
-    return f"{text}, {_STALE}" if server.address in phase.stale else text
+        return _Reaction(phase.start_ns, f"{text} too: two masters", shows_harm=True)
+    if server.address in phase.stale:
+        return _Reaction(phase.start_ns, f"{text}, but lacks acknowledged ones", shows_harm=True)
+    return _Reaction(phase.start_ns, text)

@@ -119,7 +119,7 @@ def check_splits(splits: Sequence[int]) -> None:
     """Raise ValueError unless the factors are positive and their product is within the limit."""
     if not splits or min(splits) < 1 or math.prod(splits) > MAX_BRANCHES:
         raise ValueError(
-            "splits: expected positive whole numbers, for example 1,8,8, with a product of at "
+            "expected positive whole numbers, for example 1,8,8, with a product of at "
             f"most {MAX_BRANCHES:,}"
         )
 
