@@ -6,7 +6,7 @@ the change does not affect has exactly the same consequences.
 
 from __future__ import annotations
 
-from collections.abc import Callable, Sequence
+from collections.abc import Sequence
 from statistics import fmean
 from typing import Final, NamedTuple
 
@@ -16,7 +16,6 @@ from sengu.experiments.fmea.survey import FaultOutcome
 from sengu.experiments.fmea.wording import (
     LONG,
     PERSON,
-    SOME_TIME,
     OutageDuration,
     fault_row,
     recovery_rank,
@@ -34,18 +33,38 @@ from sengu.experiments.study.analysis.materiality import (
     judge_trials,
 )
 
+BETTER: Final = -1
+UNCHANGED: Final = 0
+WORSE: Final = 1
+"""The directions in which a column of the table can change."""
+
 FEW_WRITES: Final = 10
 """Heuristic: up to this many writes may be in flight during a normal failover."""
 
-ENOUGH, ENOUGH_FOR_DELAY = 0.5, 0.7
-"""Heuristic: a change helps if at most this share of a harm, or of a sum of waits, remains."""
+ENOUGH: Final = 0.5
+"""Heuristic: a change helps if at most this share of a harm remains."""
 
-_SIGNS: Final = {"worse": 1, "better": -1}
+ENOUGH_FOR_DELAY: Final = 0.7
+"""Heuristic: the same for an outage that ends by itself, which is a sum of several waits."""
+
+_WIDER_SHARE: Final = 0.1
+"""Heuristic: an outage has spread if its share of the users has grown by more than this."""
 
 OUTAGE: Final = "service is down for more than {limit}"
 TWO_MASTERS: Final = "two masters accept writes for more than {limit}"
 LOST: Final = f"{MANY_WRITES:,} more acknowledged writes are lost"
 """The reasons why a CI check fails. Each fault has at most one."""
+
+
+class Directions(NamedTuple):
+    """How each column of the FMEA table has changed: `BETTER`, `UNCHANGED` or `WORSE`."""
+
+    median_outage: int
+    worst_outage: int
+    split_brain: int
+    lost_writes: int
+    recovery: int
+    needs_operator: int
 
 
 class Change(NamedTuple):
@@ -56,90 +75,101 @@ class Change(NamedTuple):
     now: FaultOutcome | None
 
     @property
-    def columns(self) -> tuple[int, ...]:
-        """The direction of change in each table column: 1 worse, -1 better, 0 unchanged.
+    def columns(self) -> Directions:
+        """The direction of change in each column of the table.
 
         A column is unchanged if the difference is small, may be due to chance, or is lost in
         rounding.
         """
-        old, new = fault_row(self.before), fault_row(self.now)
-        return (
-            *self._compare_durations(
-                lambda trial: trial.unserved_s, (old.down, new.down), (old.worst, new.worst)
-            ),
-            *self._compare_durations(
-                lambda trial: trial.split_brain_s, (old.two_masters, new.two_masters)
-            ),
-            _compare_amounts(old.writes_lost, new.writes_lost, NOTABLE_WRITES),
-            _sign(recovery_rank(new.returns) - recovery_rank(old.returns)),
-            _sign(new.requires_operator - old.requires_operator),
-        )
+        old = fault_row(self.before)
+        new = fault_row(self.now)
 
-    def _compare_durations(
-        self,
-        seconds: Callable[[Consequences], float],
-        *durations: tuple[OutageDuration, OutageDuration],
-    ) -> list[int]:
-        """Compare the durations of one table cell; ``seconds`` reads a trial's value."""
-        directions = [_compare_durations(old, new) for old, new in durations]
-        before, now = (
-            outcome.trials if outcome is not None else () for outcome in (self.before, self.now)
+        # Small differences in both directions are noise between trials.
+        median_outage = _compare_durations(old.down, new.down)
+        worst_outage = _compare_durations(old.worst, new.worst)
+        is_small = _is_close(old.down, new.down) and _is_close(old.worst, new.worst)
+        if is_small and self._trials_disagree("outage"):
+            median_outage = worst_outage = UNCHANGED
+
+        split_brain = _compare_durations(old.two_masters, new.two_masters)
+        if _is_close(old.two_masters, new.two_masters) and self._trials_disagree("split brain"):
+            split_brain = UNCHANGED
+
+        return Directions(
+            median_outage=median_outage,
+            worst_outage=worst_outage,
+            split_brain=split_brain,
+            lost_writes=_compare_amounts(old.writes_lost, new.writes_lost, NOTABLE_WRITES),
+            recovery=_compare(recovery_rank(old.returns), recovery_rank(new.returns)),
+            needs_operator=_compare(old.requires_operator, new.requires_operator),
         )
-        signs = {_sign(seconds(new) - seconds(old)) for old, new in zip(before, now, strict=False)}
-        if {1, -1} <= signs and all(_is_close(*pair) for pair in durations):
-            # Small differences in both directions are noise between trials.
-            return [0] * len(durations)
-        return directions
 
     @property
     def direction(self) -> int:
-        """1 if any column is worse, else -1 if any is better, else 0."""
-        return max(self.columns) or min(self.columns)
-
-    @property
-    def worse_harms(self) -> list[HarmKind]:
-        """The harms that have grown. An outage must grow in most trials, since one is chance."""
-        outage, _, split_brain, lost_writes, _, _ = self.columns
-        is_exposed = (
-            fault_row(self.now).unprotected and not fault_row(self.before).requires_operator
-        )
-        signs: dict[HarmKind, int] = {
-            "outage": outage if self._is_mostly_longer else 0,
-            "split brain": split_brain,
-            "lost writes": lost_writes,
-            "lost redundancy": is_exposed,
-        }
-        return [harm for harm, sign in signs.items() if sign > 0]
-
-    @property
-    def _is_mostly_longer(self) -> bool:
-        if self.before is None or self.now is None:
-            return True
-        old, new = measure_alike("outage", self.before, self.now)
-        longer = [late - early > NOTABLE_S.amount for early, late in zip(old, new, strict=False)]
-        return fmean(longer) > 0.5
+        """`WORSE` if any column is worse, else `BETTER` if any is better, else `UNCHANGED`."""
+        columns = self.columns
+        if WORSE in columns:
+            return WORSE
+        return BETTER if BETTER in columns else UNCHANGED
 
     @property
     def mixed(self) -> bool:
         """Whether one column is worse and another is better."""
-        return {1, -1} <= {*self.columns}
+        columns = self.columns
+        return WORSE in columns and BETTER in columns
 
     @property
     def only_after(self) -> bool:
-        """Whether the only regression is that redundancy is not restored after the fault."""
-        *during, after = self.columns
-        return after > 0 and not any(during)
+        """Whether the only change is that redundancy is not restored after the fault."""
+        columns = self.columns
+        changed = [column for column in columns if column != UNCHANGED]
+        return columns.needs_operator == WORSE and len(changed) == 1
+
+    @property
+    def worse_harms(self) -> list[HarmKind]:
+        """The harms that have grown. An outage must grow in most trials, since one is chance."""
+        columns = self.columns
+        harms: list[HarmKind] = []
+        if columns.median_outage == WORSE and self._is_longer_in_most_trials():
+            harms.append("outage")
+        if columns.split_brain == WORSE:
+            harms.append("split brain")
+        if columns.lost_writes == WORSE:
+            harms.append("lost writes")
+        if fault_row(self.now).unprotected and not fault_row(self.before).requires_operator:
+            harms.append("lost redundancy")
+        return harms
 
     def exceeds(self, limit_s: float) -> str:
         """Return the harm by which this fault fails a CI check; empty if it passes."""
-        if self.direction < 1 or self.now is None:
+        if self.direction != WORSE or self.now is None:
             return ""
         if self.now.exceeds(limit_s):
             return OUTAGE
         if self.now.split_brain_s > limit_s:
             return TWO_MASTERS
-        more = fault_row(self.now).writes_lost - fault_row(self.before).writes_lost
-        return LOST if more >= MANY_WRITES else ""
+
+        added_loss = fault_row(self.now).writes_lost - fault_row(self.before).writes_lost
+        return LOST if added_loss >= MANY_WRITES else ""
+
+    def _trials_disagree(self, harm: HarmKind) -> bool:
+        """Return whether a harm has grown with one seed, and shrunk with another."""
+        if self.before is None or self.now is None:
+            return False
+
+        pairs = zip(self.before.trials, self.now.trials, strict=False)
+        directions = {_compare(old.amount_of(harm), new.amount_of(harm)) for old, new in pairs}
+        return WORSE in directions and BETTER in directions
+
+    def _is_longer_in_most_trials(self) -> bool:
+        """Return whether the outage is notably longer with more than half of the seeds."""
+        if self.before is None or self.now is None:
+            return True
+
+        before_s, now_s = measure_alike("outage", self.before, self.now)
+        growths_s = [new - old for old, new in zip(before_s, now_s, strict=False)]
+        notable_s = [growth_s for growth_s in growths_s if growth_s > NOTABLE_S.amount]
+        return len(notable_s) > len(growths_s) / 2
 
 
 def find_changes(before: SurveyedDesign, now: SurveyedDesign) -> list[Change]:
@@ -147,94 +177,134 @@ def find_changes(before: SurveyedDesign, now: SurveyedDesign) -> list[Change]:
 
     Within each group, the most harmful fault comes first.
     """
-    matched = [Change(row.name, *row.found[::-1]) for row in match_faults([now, before])]
-    changed = [change for change in matched if change.direction]
-    return sorted(changed, key=lambda change: (-change.direction, change.only_after, change.mixed))
+    changes = []
+    for row in match_faults([now, before]):
+        new_outcome, old_outcome = row.found
+        change = Change(row.name, before=old_outcome, now=new_outcome)
+        if change.direction != UNCHANGED:
+            changes.append(change)
+
+    return sorted(changes, key=lambda change: (-change.direction, change.only_after, change.mixed))
 
 
 def change_headline(changed: Sequence[Change], now: str, before: str) -> str:
-    """Summarise a change in one sentence, without a final full stop."""
+    """Summarise a change in one sentence: ``new against old: 2 faults are worse; 1 is better``."""
     names = f"{now} against {before}"
-    better = sum(change.direction < 0 for change in changed)
+    better = sum(change.direction == BETTER for change in changed)
     if better == len(changed):
         return f"{names}: nothing is worse, {better or 'nothing'} better"
-    mixed, after = (
-        sum(change.mixed for change in changed),
-        sum(change.only_after for change in changed),
-    )
-    parts = (
-        (len(changed) - better - mixed - after, "{are} worse"),
-        (mixed, "{are} worse in one way and better in another"),
-        (after, "{are} as harmful as before, but an operator must act before the next fault"),
-        (better, "{are} better"),
-    )
-    (first, first_text), *others = (
-        (number, words.format(are="is" if number == 1 else "are"))
-        for number, words in parts
-        if number
-    )
-    more = "".join(f"; {number} {words}" for number, words in others)
-    return f"{names}: {pluralise(first, 'fault')} {first_text}{more}"
+
+    mixed = sum(change.mixed for change in changed)
+    unprotected = sum(change.only_after for change in changed)
+    counts = {
+        "worse": len(changed) - better - mixed - unprotected,
+        "worse in one way and better in another": mixed,
+        "as harmful as before, but an operator must act before the next fault": unprotected,
+        "better": better,
+    }
+
+    clauses: list[str] = []
+    for description, count in counts.items():
+        if count == 0:
+            continue
+        subject = str(count) if clauses else pluralise(count, "fault")
+        verb = "is" if count == 1 else "are"
+        clauses.append(f"{subject} {verb} {description}")
+    return f"{names}: {'; '.join(clauses)}"
 
 
 def worsened_harm(before: FaultOutcome | None, after: FaultOutcome) -> HarmKind | None:
     """Return the most serious harm of a fault that has grown by a large margin."""
-    old, new = fault_row(before), fault_row(after)
-    if new.two_masters > old.two_masters and new.two_masters >= LONG:
-        is_longer = _compare_amounts(old.two_masters.seconds, new.two_masters.seconds, LARGE_S) > 0
-        if is_longer or new.two_masters.ends > old.two_masters.ends:
-            return "split brain"
+    if _is_split_brain_worse(before, after):
+        return "split brain"
+    if _is_outage_worse(before, after):
+        return "outage"
+    if _has_grown(fault_row(before).writes_lost, fault_row(after).writes_lost, LARGE_WRITES):
+        return "lost writes"
+    return None
+
+
+def _is_split_brain_worse(before: FaultOutcome | None, after: FaultOutcome) -> bool:
+    """Return whether a long split brain ends in a worse way than before, or much later."""
+    old = fault_row(before).two_masters
+    new = fault_row(after).two_masters
+    if new <= old or new < LONG:
+        return False
+    return new.ends > old.ends or _has_grown(old.seconds, new.seconds, LARGE_S)
+
+
+def _is_outage_worse(before: FaultOutcome | None, after: FaultOutcome) -> bool:
+    """Return whether a wait is much longer, or a lasting outage ends worse or has spread."""
+    old = fault_row(before)
+    new = fault_row(after)
+
     if new.worst.is_brief:
         # The median, since one split vote more or less among a few trials is chance.
-        is_longer = _compare_amounts(old.down.seconds, new.down.seconds, LARGE_S) > 0
-        is_worse = old.worst.is_brief and is_longer
-    else:
-        is_wider = before is not None and after.unserved.share > before.unserved.share + 0.1
-        is_worse = (new.worst.ends, is_wider) > (old.worst.ends, False)
-    if is_worse:
-        return "outage"
-    is_lossier = _compare_amounts(old.writes_lost, new.writes_lost, LARGE_WRITES) > 0
-    return "lost writes" if is_lossier else None
+        return old.worst.is_brief and _has_grown(old.down.seconds, new.down.seconds, LARGE_S)
+
+    if new.worst.ends != old.worst.ends:
+        return new.worst.ends > old.worst.ends
+    return before is not None and after.unserved.share > before.unserved.share + _WIDER_SHARE
 
 
 def is_serious(before: FaultOutcome | None, after: FaultOutcome) -> bool:
     """Return whether a change makes a fault's harm lasting or total, or loses much more data."""
-    old, new = fault_row(before), fault_row(after)
-    was_total, is_total = (not (row.worst.is_brief or row.share) for row in (old, new))
-    is_split = old.two_masters.is_brief and not new.two_masters.is_brief
-    is_lasting = new.is_lasting and not old.is_lasting
-    is_lossier = _compare_amounts(old.writes_lost, new.writes_lost, SERIOUS_WRITES) > 0
-    return is_lasting or (is_total and not was_total) or is_split or is_lossier
+    old = fault_row(before)
+    new = fault_row(after)
+
+    if new.is_lasting and not old.is_lasting:
+        return True
+
+    was_total = old.affects_all_users and not old.worst.is_brief
+    is_total = new.affects_all_users and not new.worst.is_brief
+    if is_total and not was_total:
+        return True
+
+    if old.two_masters.is_brief and not new.two_masters.is_brief:
+        return True
+    return _has_grown(old.writes_lost, new.writes_lost, SERIOUS_WRITES)
 
 
 def is_reduced(before: FaultOutcome, after: FaultOutcome, harm: HarmKind) -> bool:
     """Return whether a harm is much smaller on average, and never greater, without loss of data."""
-    old, new = fault_row(before), fault_row(after)
-    is_lossier = _compare_amounts(old.writes_lost, new.writes_lost, SERIOUS_WRITES) > 0
-    if is_lossier or worsened_harm(before, after) == "split brain":
+    old = fault_row(before)
+    new = fault_row(after)
+
+    if _has_grown(old.writes_lost, new.writes_lost, SERIOUS_WRITES):
         return False
-    if harm == "outage" and new.worst.ends < old.worst.ends == PERSON:
+    if _is_split_brain_worse(before, after):
+        return False
+
+    no_longer_needs_operator = old.worst.ends == PERSON and new.worst.ends != PERSON
+    if harm == "outage" and no_longer_needs_operator:
         return True
+
     if harm == "split brain":
         if _ends_split_of_one_store(before, after):
             return True  # Each data store needs its own change.
-        if old.writes_lost > FEW_WRITES and new.writes_lost > ENOUGH * old.writes_lost:
+        still_loses = old.writes_lost > FEW_WRITES and new.writes_lost > ENOUGH * old.writes_lost
+        if still_loses:
             return False
-    earlier, now = measure_alike(harm, before, after)
-    share = ENOUGH_FOR_DELAY if harm == "outage" and old.worst.is_brief else ENOUGH
-    return fmean(now) <= share * fmean(earlier) and max(now) <= max(earlier)
+
+    is_delay = harm == "outage" and old.worst.is_brief
+    max_share = ENOUGH_FOR_DELAY if is_delay else ENOUGH
+    old_amounts, new_amounts = measure_alike(harm, before, after)
+    is_much_smaller = fmean(new_amounts) <= max_share * fmean(old_amounts)
+    return is_much_smaller and max(new_amounts) <= max(old_amounts)
 
 
 def _ends_split_of_one_store(before: FaultOutcome, after: FaultOutcome) -> bool:
     """Return whether some, but not all, data stores are rid of a split brain that matters."""
-    old = {*fault_row(before).two_masters_of}
-    new = {*fault_row(after).two_masters_of}
+    split_before = set(before.two_masters_of)
+    split_after = set(after.two_masters_of)
+    if not split_after or not split_after < split_before:
+        return False
+
     least_s = min(LONG_S, ENOUGH * before.split_brain_s)
-    return set() < new < old and any(
-        trial.two_masters_s_of.get(store, 0.0) >= least_s
-        for trial in before.trials
-        for store in old - new
-    )
+    for store in split_before - split_after:
+        if any(trial.two_masters_s_of.get(store, 0.0) >= least_s for trial in before.trials):
+            return True
+    return False
 
 
 def measure_alike(harm: HarmKind, *outcomes: FaultOutcome) -> list[list[float]]:
@@ -243,14 +313,16 @@ def measure_alike(harm: HarmKind, *outcomes: FaultOutcome) -> list[list[float]]:
     An outage is weighted by the share of users affected. Durations that the end of a trial has cut
     off differ only in when they began, so each counts as the longest of them.
     """
-    trials = [trial for outcome in outcomes for trial in outcome.trials]
-    cut_off = [trial.amount_of(harm) for trial in trials if _is_cut_off(trial, harm)]
+    all_trials = [trial for outcome in outcomes for trial in outcome.trials]
+    cut_off = [trial.amount_of(harm) for trial in all_trials if _is_cut_off(trial, harm)]
 
     def measure(trial: Consequences) -> float:
         amount = max(cut_off) if _is_cut_off(trial, harm) else trial.amount_of(harm)
-        return amount * trial.unserved.share if harm == "outage" else amount
+        if harm == "outage":
+            return amount * trial.unserved.share
+        return amount
 
-    return [[*map(measure, outcome.trials)] for outcome in outcomes]
+    return [[measure(trial) for trial in outcome.trials] for outcome in outcomes]
 
 
 def _is_cut_off(trial: Consequences, harm: HarmKind) -> bool:
@@ -259,21 +331,32 @@ def _is_cut_off(trial: Consequences, harm: HarmKind) -> bool:
     return endings.get(harm) == "by a person" and not trial.mended
 
 
+def _is_close(old: OutageDuration, new: OutageDuration) -> bool:
+    """Return whether two harms both end by themselves, less than `LONG_S` apart."""
+    return old.is_brief and new.is_brief and abs(new.seconds - old.seconds) < LONG_S
+
+
+def _has_grown(old: float, new: float, margin: Margin) -> bool:
+    return _compare_amounts(old, new, margin) == WORSE
+
+
 def _compare_durations(old: OutageDuration, new: OutageDuration) -> int:
-    if old.text == new.text:
-        return 0
-    if old.ends != new.ends and max(old.ends, new.ends) > SOME_TIME:
-        return 1 if new > old else -1
+    """Compare two rounded durations: by how they end if either lasts, and then by their length."""
+    both_are_brief = old.is_brief and new.is_brief
+    if old.ends != new.ends and not both_are_brief:
+        return _compare(old.ends, new.ends)
     return _compare_amounts(old.seconds, new.seconds, NOTABLE_S)
 
 
-def _is_close(old: OutageDuration, new: OutageDuration) -> bool:
-    return max(old.ends, new.ends) <= SOME_TIME and abs(new.seconds - old.seconds) < LONG_S
-
-
 def _compare_amounts(old: float, new: float, margin: Margin) -> int:
-    return _SIGNS.get(judge_trials(old, new, margin), 0)
+    """Compare two amounts of a harm; a difference within the margin is no change."""
+    if judge_trials(old, new, margin) == "small":
+        return UNCHANGED
+    return _compare(old, new)
 
 
-def _sign(difference: float) -> int:
-    return (difference > 0) - (difference < 0)
+def _compare(old: float, new: float) -> int:
+    """Compare two values, of which the greater is worse."""
+    if new == old:
+        return UNCHANGED
+    return WORSE if new > old else BETTER

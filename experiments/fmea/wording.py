@@ -1,6 +1,6 @@
-"""The text of the FMEA table's cells, and its headline.
+"""The rows of the FMEA table, the text of their cells, and the table's headline.
 
-Tables, figures and the review page take their text from here. The headline counts the cells, and
+Tables, figures and the review page take their text from here. The headline counts the rows, and
 ``changes.py`` compares them, so neither can contradict the table.
 """
 
@@ -23,7 +23,10 @@ from sengu.experiments.simulation.trials.causes import HarmKind
 from sengu.experiments.spec.phrases import pluralise
 
 NO_TIME, SOME_TIME, REPAIR, PERSON = range(4)
-"""The ways in which an outage ends, from best to worst."""
+"""How an outage ends, from best to worst: there is none, by itself, by repair, by an operator."""
+
+_MIN_REPORTED_S: Final = {NO_TIME: math.inf, SOME_TIME: 0.5, REPAIR: 60.0}
+"""Heuristic: a shorter time is not reported."""
 
 
 class OutageDuration(NamedTuple):
@@ -45,33 +48,37 @@ class OutageDuration(NamedTuple):
     def rounded(self) -> OutageDuration:
         """The duration rounded as it is printed. Only rounded durations are compared."""
         if self.ends == PERSON or self.seconds < _MIN_REPORTED_S[self.ends]:
-            return OutageDuration(self.ends if self.ends > SOME_TIME else NO_TIME, 0.0)
-        unit_s, digits = next(
-            (unit_s, digits) for limit_s, unit_s, digits in _UNITS if self.seconds < limit_s
-        )
-        return OutageDuration(self.ends, max(1.0, round(self.seconds / unit_s, digits) * unit_s))
+            ends = NO_TIME if self.is_brief else self.ends
+            return OutageDuration(ends, 0.0)
+        return OutageDuration(self.ends, _round_seconds(self.seconds))
 
     @property
     def text(self) -> str:
         """The text of a cell; empty for no harm."""
-        if self.ends == REPAIR:
-            after = f" (+ {format_seconds(self.seconds)})" if self.seconds else ""
-            return f"until repaired{after}"
+        if self.ends == NO_TIME:
+            return ""
+        if self.ends == SOME_TIME:
+            return format_seconds(self.seconds)
         if self.ends == PERSON:
             return "until an operator acts"
-        return format_seconds(self.seconds) if self.ends else ""
+        if self.seconds:
+            return f"until repaired (+ {format_seconds(self.seconds)})"
+        return "until repaired"
+
+
+def _round_seconds(seconds: float) -> float:
+    """Round a time to seconds, to minutes from 90 s, and to tenths of an hour from 90 min."""
+    if seconds < 90:
+        return max(1.0, round(seconds, 0))
+    if seconds < 90 * 60:
+        return round(seconds / 60, 0) * 60
+    return round(seconds / 3600, 1) * 3600
 
 
 LONG: Final = OutageDuration(SOME_TIME, LONG_S)
 
 SLOW: Final = OutageDuration(SOME_TIME, 300.0)
 """Heuristic: a longer failover is slow. Its cause is stated, and a table colours it."""
-
-_MIN_REPORTED_S: Final = {NO_TIME: math.inf, SOME_TIME: 0.5, REPAIR: 60.0}
-"""Heuristic: a shorter time is not reported."""
-
-_UNITS: Final = ((90.0, 1, 0), (5400.0, 60, 0), (math.inf, 3600, 1))
-"""The units of `format_seconds`: upper limit in s, unit in s, and decimal places."""
 
 
 class FaultRow(NamedTuple):
@@ -87,6 +94,7 @@ class FaultRow(NamedTuple):
         share: the share of users who are not served, in words; empty for all users.
         two_masters_of: the stores with a split brain, if the design has several.
         lost_of: the lost writes by store, if the design has several.
+        affects_all_users: False if the outage leaves a notable share of the users served.
     """
 
     down: OutageDuration
@@ -98,16 +106,20 @@ class FaultRow(NamedTuple):
     share: str = ""
     two_masters_of: tuple[str, ...] = ()
     lost_of: tuple[tuple[str, float], ...] = ()
+    affects_all_users: bool = True
 
     @property
     def downtime_cell(self) -> str:
         """The downtime cell: the median and the worst trial."""
-        usual, worst = self.down, self.worst
-        if usual.text == worst.text:
-            return worst.text
-        if worst.ends == SOME_TIME:
-            return f"{usual.text}, up to {worst.text}".removeprefix(", ")
-        return f"{worst.text} (usually {usual.text or 'not'})"
+        usual = self.down.text
+        worst = self.worst.text
+        if usual == worst:
+            return worst
+        if not self.worst.is_brief:
+            return f"{worst} (usually {usual or 'not'})"
+        if self.down.ends == NO_TIME:
+            return f"up to {worst}"
+        return f"{usual}, up to {worst}"
 
     def duration_of(self, harm: HarmKind) -> OutageDuration:
         """Return the longest outage, or for the other harms the longest split brain."""
@@ -138,19 +150,21 @@ class FaultRow(NamedTuple):
         """The lost-writes cell, by store if there are several; empty for none."""
         if not self.writes_lost:
             return ""
-        return ", ".join(f"{lost:,.0f} {name}" for name, lost in self.lost_of) or (
-            f"{self.writes_lost:,}"
-        )
+        if not self.lost_of:
+            return f"{self.writes_lost:,}"
+        return ", ".join(f"{lost:,.0f} {store}" for store, lost in self.lost_of)
 
     @property
     def affected_users(self) -> str:
         """The affected users, as the subject of a sentence."""
-        return f"{self.share} of the users" if self.share else "users"
+        return "users" if self.affects_all_users else f"{self.share} of the users"
 
     @property
     def share_suffix(self) -> str:
         """The suffix of the downtime cell if only some users are affected."""
-        return f" ({self.share})" if self.share and self.worst.ends else ""
+        if self.affects_all_users or self.worst.ends == NO_TIME:
+            return ""
+        return f" ({self.share})"
 
     @property
     def stores_suffix(self) -> str:
@@ -161,7 +175,9 @@ class FaultRow(NamedTuple):
     def recovery_cell(self) -> str:
         """The recovery cell: how service recovers, and whether redundancy does."""
         words = _RECOVERY.get(self.returns, self.returns)
-        return f"{words} (unprotected)".strip() if self.unprotected else words
+        if not self.unprotected:
+            return words
+        return f"{words} (unprotected)" if words else "(unprotected)"
 
 
 _RECOVERY: Final = {"never gone": "", "by a person": "by an operator"}
@@ -174,7 +190,14 @@ _PARTS: Final = {1 / 4: "a quarter", 1 / 3: "a third", 1 / 2: "half", 2 / 3: "tw
 
 _NO_DURATION: Final = OutageDuration(NO_TIME, 0.0)
 
-NO_HARM: Final = FaultRow(_NO_DURATION, _NO_DURATION, _NO_DURATION, 0, "never gone", False)
+NO_HARM: Final = FaultRow(
+    down=_NO_DURATION,
+    worst=_NO_DURATION,
+    two_masters=_NO_DURATION,
+    writes_lost=0,
+    returns="never gone",
+    unprotected=False,
+)
 """The row of a harmless fault."""
 
 
@@ -182,51 +205,63 @@ def fault_row(outcome: FaultOutcome | None) -> FaultRow:
     """Return the table row of a fault. Pass None if the design does not have the fault."""
     if outcome is None:
         return NO_HARM
-    down = sorted(
+
+    outages = sorted(
         _duration_of(trial, trial.unserved_s, trial.serving, trial.after_repair_s)
         for trial in outcome.trials
     )
-    usual, worst = _median(down), down[-1]
-    needs_operator = outcome.service == "by a person"
+    usual = _median(outages)
+    worst = outages[-1]
+    if usual.ends == REPAIR and worst.ends == REPAIR:
+        usual = worst
+
+    longest_split = max(
+        _duration_of(trial, trial.split_brain_s, trial.one_master) for trial in outcome.trials
+    )
+
+    # An operator who must act anyway restores the protection, too.
+    unprotected = outcome.unprotected and outcome.service != "by a person"
+
+    share = outcome.unserved.share
+    affects_all_users = share >= _ALL
+
     return FaultRow(
-        (worst if usual.ends == worst.ends == REPAIR else usual).rounded,
-        worst.rounded,
-        max(
-            _duration_of(trial, trial.split_brain_s, trial.one_master) for trial in outcome.trials
-        ).rounded,
-        round(outcome.writes_lost) if outcome.writes_lost >= 1 else 0,
-        outcome.service,
-        # An operator who must act anyway restores the protection, too.
-        outcome.unprotected and not needs_operator,
-        _share_in_words(outcome.unserved.share),
-        outcome.two_masters_of,
-        tuple(outcome.writes_lost_of.items()),
+        down=usual.rounded,
+        worst=worst.rounded,
+        two_masters=longest_split.rounded,
+        writes_lost=round(outcome.writes_lost) if outcome.writes_lost >= 1 else 0,
+        returns=outcome.service,
+        unprotected=unprotected,
+        share="" if affects_all_users else _share_in_words(share),
+        two_masters_of=outcome.two_masters_of,
+        lost_of=tuple(outcome.writes_lost_of.items()),
+        affects_all_users=affects_all_users,
     )
 
 
 def _share_in_words(share: float) -> str:
-    """Describe a share of the users; return an empty string for nearly all."""
-    if share >= _ALL:
-        return ""
-    return next(
-        (words for fraction, words in _PARTS.items() if abs(share - fraction) < 0.01),
-        f"{share:.0%}",
-    )
+    """Describe a share of the users as a simple fraction, or else as a percentage."""
+    for fraction, words in _PARTS.items():
+        if abs(share - fraction) < 0.01:
+            return words
+    return f"{share:.0%}"
 
 
 def _duration_of(
-    trial: Consequences, seconds: float, ends: Return, after_s: float = 0.0
+    trial: Consequences, seconds: float, ends: Return, after_repair_s: float = 0.0
 ) -> OutageDuration:
+    """Return the duration of a trial's outage or split brain, given how that has ended."""
     if ends == "after repair":
-        return OutageDuration(REPAIR, after_s)
+        return OutageDuration(REPAIR, after_repair_s)
     if ends == "by a person" and not trial.mended:
         return OutageDuration(PERSON, 0.0)
     return OutageDuration(SOME_TIME, seconds)
 
 
 def _median(durations: Sequence[OutageDuration]) -> OutageDuration:
-    """Return the median, or the lower middle value if the two cannot be averaged."""
-    shorter, longer = durations[(len(durations) - 1) // 2], durations[len(durations) // 2]
+    """Return the median of sorted durations; the lower middle one if the two end differently."""
+    shorter = durations[(len(durations) - 1) // 2]
+    longer = durations[len(durations) // 2]
     if shorter.ends != longer.ends:
         return shorter
     return OutageDuration(shorter.ends, (shorter.seconds + longer.seconds) / 2)
@@ -236,38 +271,57 @@ def headline(outcomes: Sequence[FaultOutcome], design: str) -> str:
     """Summarise the harmful faults in one sentence, without a final full stop."""
     if not outcomes:
         return f"{design}: no single fault does harm"
+
     rows = [fault_row(outcome) for outcome in outcomes]
-    lasting = [
-        (number, words)
-        for recovery, words in (
-            ("by a person", "until an operator acts"),
-            ("after repair", "until repaired"),
-        )
-        if (number := sum(row.returns == recovery for row in rows))
-    ]
-    if len(outcomes[0].parts) > 1:
-        do = "does" if len(rows) == 1 else "do"
-        ends = "; ".join(f"{number} {words}" for number, words in lasting)
-        text = f"{design}: {pluralise(len(rows), 'pair')} of faults {do} more harm than each alone"
-        return f"{text}: {ends}" if ends else text
-    if not lasting:
+    are_pairs = len(outcomes[0].parts) > 1
+    if are_pairs:
+        return f"{design}: {_describe_pairs(rows)}"
+    if not any(row.is_lasting for row in rows):
         return f"{design} {_describe_recovery(rows)}"
-    (number, words), *others = lasting
-    last = "lasts" if number == 1 else "last"
-    more = "".join(f", {number} {words}" for number, words in others)
-    return f"{design}: {pluralise(number, 'single fault')} {last} {words}{more}"
+
+    clauses: list[str] = []
+    for ending, count in _count_lasting(rows).items():
+        if clauses:
+            clauses.append(f"{count} {ending}")
+        else:
+            verb = "lasts" if count == 1 else "last"
+            clauses.append(f"{pluralise(count, 'single fault')} {verb} {ending}")
+    return f"{design}: {', '.join(clauses)}"
+
+
+def _count_lasting(rows: Sequence[FaultRow]) -> dict[str, int]:
+    """Count the faults with a lasting harm by how it ends, in words; the worse ending is first."""
+    recoveries = [row.returns for row in rows]
+    counts = {
+        "until an operator acts": recoveries.count("by a person"),
+        "until repaired": recoveries.count("after repair"),
+    }
+    return {ending: count for ending, count in counts.items() if count}
+
+
+def _describe_pairs(rows: Sequence[FaultRow]) -> str:
+    """Return the headline of a table of pairs of faults."""
+    verb = "does" if len(rows) == 1 else "do"
+    text = f"{pluralise(len(rows), 'pair')} of faults {verb} more harm than each alone"
+
+    lasting = [f"{count} {ending}" for ending, count in _count_lasting(rows).items()]
+    if lasting:
+        text += f": {'; '.join(lasting)}"
+    return text
 
 
 def _describe_recovery(rows: Sequence[FaultRow]) -> str:
     """Return the headline of a design that always recovers by itself."""
     longest = max(row.longest_harm for row in rows)
-    text = (
-        f"recovers from every single fault by itself, within {longest.text}"
-        if longest.ends
-        else "keeps serving users after every single fault"
-    )
+    if longest.ends == NO_TIME:
+        text = "keeps serving users after every single fault"
+    else:
+        text = f"recovers from every single fault by itself, within {longest.text}"
+
     unprotected = sum(row.unprotected for row in rows)
-    return f"{text}; {unprotected} leave it unprotected" if unprotected else text
+    if unprotected:
+        text += f"; {unprotected} leave it unprotected"
+    return text
 
 
 def recovery_rank(recovery: Return) -> int:
