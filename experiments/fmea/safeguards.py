@@ -7,11 +7,12 @@ from collections.abc import Iterator
 from sengu.experiments.fmea.changes import worsened_harm
 from sengu.experiments.fmea.clauses import describe_effect
 from sengu.experiments.fmea.evaluator import FixEvaluator, Scenario
-from sengu.experiments.fmea.failure_modes import lasting_stops
+from sengu.experiments.fmea.failure_modes import FailureMode, lasting_stops
 from sengu.experiments.fmea.regressions import summarise_regressions
-from sengu.experiments.fmea.survey import survey_with
+from sengu.experiments.fmea.survey import FaultOutcome, survey_with
 from sengu.experiments.spec.phrases import join_words
 from sengu.experiments.spec.safeguards import assumed_safeguards
+from sengu.models.assembly.design.design import DesignSpec
 from sengu.models.base.system import ProposedChange
 from sengu.models.haproxy.system import HAPROXY
 
@@ -21,16 +22,21 @@ def describe_safeguards(evaluator: FixEvaluator, *, with_minor: bool = True) -> 
 
     A safeguard is *minor* if no single fault is much worse without it.
     """
-    design, minor = evaluator.design, []
+    design = evaluator.design
+    minor = []
     for safeguard, settings in assumed_safeguards(design.spec, design.assumptions).items():
-        if regressions := evaluator.regressions(ProposedChange(safeguard.name, settings)):
+        regressions = evaluator.regressions(ProposedChange(safeguard.name, settings))
+        effect: str | None = None
+        if regressions:
             effect = summarise_regressions(regressions)
-        else:
-            effect = _describe_stop(evaluator, settings) if safeguard.key == "track-script" else ""
-        if effect:
-            yield f"This assumes {safeguard.name} (off by default). Without it, {effect}."
-        else:
+        elif safeguard.key == "track-script":
+            effect = _describe_stopped_haproxy(evaluator, settings)
+
+        if effect is None:
             minor.append(safeguard.name)
+        else:
+            yield f"This assumes {safeguard.name} (off by default). Without it, {effect}."
+
     if minor and with_minor:
         absent = "it" if len(minor) == 1 else "any one of them"
         yield (
@@ -39,23 +45,26 @@ def describe_safeguards(evaluator: FixEvaluator, *, with_minor: bool = True) -> 
         )
 
 
-def _describe_stop(evaluator: FixEvaluator, settings: tuple[str, ...]) -> str:
-    """Describe an HAProxy that stays down, if the overrides make that worse.
+def _describe_stopped_haproxy(evaluator: FixEvaluator, settings: tuple[str, ...]) -> str | None:
+    """Describe an HAProxy that stays down; None unless the overrides make that worse.
 
     The table of single faults lacks this one, since a supervisor restarts a crashed process.
     """
-    design, changed = evaluator.design.spec, evaluator.build(Scenario(settings))
+    design = evaluator.design.spec
+    changed = evaluator.build(Scenario(settings))
     assert changed is not None
-    faults = lasting_stops(design, design.processes_of(HAPROXY))
-    before, after = (
-        {
-            outcome.mode: outcome
-            for outcome in survey_with(evaluator.map_over, spec, faults, evaluator.seeds)
-        }
-        for spec in (design, changed)
-    )
-    for mode in faults:
-        if harm := worsened_harm(before[mode], after[mode]):
-            effect = describe_effect(after[mode], harm)
-            return f"when haproxy on {mode.fault.host} stops and stays down, {effect}"
-    return ""
+    stops = lasting_stops(design, design.processes_of(HAPROXY))
+
+    def simulate(spec: DesignSpec) -> dict[FailureMode, FaultOutcome]:
+        outcomes = survey_with(evaluator.map_over, spec, stops, evaluator.seeds)
+        return {outcome.mode: outcome for outcome in outcomes}
+
+    before = simulate(design)
+    after = simulate(changed)
+
+    for stop in stops:
+        harm = worsened_harm(before[stop], after[stop])
+        if harm:
+            effect = describe_effect(after[stop], harm)
+            return f"when haproxy on {stop.fault.host} stops and stays down, {effect}"
+    return None

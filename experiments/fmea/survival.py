@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from typing import TYPE_CHECKING, Final, NamedTuple
 
 from sengu.experiments.api.annual_table import MAX_STORES
@@ -60,54 +60,81 @@ class FatalLosses(NamedTuple):
 
 def select_losses(outcomes: Iterable[FaultOutcome]) -> dict[str, FaultRow]:
     """Return the consequences of losing each host and site."""
-    losses = (outcome for outcome in outcomes if outcome.mode.fault.is_loss)
-    return {outcome.mode.fault.target: fault_row(outcome) for outcome in losses}
+    rows = {}
+    for outcome in outcomes:
+        fault = outcome.mode.fault
+        if fault.is_loss:
+            rows[fault.target] = fault_row(outcome)
+    return rows
 
 
 def find_fatal_losses(
     design: DesignSpec, rows: Mapping[str, FaultRow], findings: Sequence[Finding]
 ) -> FatalLosses:
     """Return the hosts and sites whose loss causes a lasting outage or split brain."""
-    after_failover = {
-        target
-        for finding in findings
-        if finding.placement != INITIAL
-        for target, row in select_losses(finding.outcomes).items()
-        if row.is_lasting
-    }
     # The table omits a site with one host, since its loss is that of the host.
-    sizes = Counter(host.site for host in design.hosts.values())
-    lone = {host.site: name for name, host in design.hosts.items() if sizes[host.site] == 1}
-    always = [
-        target
-        for target in (*design.hosts, *design.sites)
-        if rows.get(lone.get(target, target), NO_HARM).is_lasting
-    ]
-    hosts = [host for host in design.hosts if host in always or host in after_failover]
-    fatal = {*always, *after_failover, *(site for site in lone if lone[site] in hosts)}
+    sizes = _count_hosts_by_site(design)
+    only_host_of = {host.site: name for name, host in design.hosts.items() if sizes[host.site] == 1}
+
+    always = []
+    for target in (*design.hosts, *design.sites):
+        row_name = only_host_of.get(target, target)
+        if rows.get(row_name, NO_HARM).is_lasting:
+            always.append(target)
+
+    fatal = set(always)
+    for finding in findings:
+        if finding.placement != INITIAL:
+            fatal.update(_list_fatal_targets(finding))
+
+    hosts = [host for host in design.hosts if host in fatal]
+    fatal.update(site for site, host in only_host_of.items() if host in hosts)
     sites = [site for site in design.sites if site in fatal and site not in design.hosts]
-    return FatalLosses(hosts, sites, always)
+    return FatalLosses(hosts=hosts, sites=sites, always=always)
+
+
+def _count_hosts_by_site(design: DesignSpec) -> Counter[str]:
+    return Counter(host.site for host in design.hosts.values())
+
+
+def _list_fatal_targets(finding: Finding) -> list[str]:
+    """Return the hosts and sites whose loss does lasting harm in the trials of a finding."""
+    rows = select_losses(finding.outcomes)
+    return [target for target, row in rows.items() if row.is_lasting]
 
 
 def describe_survival(design: DesignSpec, fatal: FatalLosses, flaws: Sequence[Finding]) -> str:
     """Say what a design survives and what not. The first sentence lacks its subject."""
-    has_sites = len(design.sites) > 1
-    losses = _name_losses(design, fatal, flaws)
-    others = _list_some(_name_other_faults(flaws), _MAX_KINDS, "other faults")
+    has_several_sites = len(design.sites) > 1
+
+    # Naming a site adds nothing if it has only one host, or all of them.
+    sizes = _count_hosts_by_site(design)
+    sites = [site for site in fatal.sites if 1 < sizes[site] < len(design.hosts)]
+    has_fatal_loss = bool(fatal.hosts or sites)
+
+    losses = _name_losses(fatal._replace(sites=sites), flaws)
     if fatal.hosts:
         sentences = [f"does not survive the loss of {losses}."]
-    elif losses:
+    elif sites:
         sentences = [f"survives the loss of any host, but not of {losses}."]
+    elif has_several_sites:
+        sentences = ["survives the loss of any host or site."]
     else:
-        sentences = [f"survives the loss of {'any host or site' if has_sites else 'any host'}."]
-    if others:
-        sentences.append(f"{'Nor does it' if losses else 'It does not'} survive {others}.")
-    if erasing := [flaw for flaw in flaws if flaw.loses_all_data]:
-        sentences.append(f"It can lose all data {lowercase_first(erasing[0].when)}.")
-    elif flaws and not (losses or others):
+        sentences = ["survives the loss of any host."]
+
+    other_faults = _name_other_faults(flaws)
+    if other_faults:
+        lead = "Nor does it" if has_fatal_loss else "It does not"
+        sentences.append(f"{lead} survive {_list_some(other_faults, _MAX_KINDS, 'other faults')}.")
+
+    total_losses = [flaw for flaw in flaws if flaw.loses_all_data]
+    if total_losses:
+        sentences.append(f"It can lose all data {lowercase_first(total_losses[0].when)}.")
+    elif flaws and not has_fatal_loss and not other_faults:
         worst = max(flaws, key=measure_severity)
         sentences.append(f"But it has a flaw {lowercase_first(worst.when)}.")
-    if not has_sites:
+
+    if not has_several_sites:
         sentences.append("All hosts are at one site.")
     return " ".join(sentences)
 
@@ -119,78 +146,96 @@ def describe_failovers(design: DesignSpec, outcomes: Iterable[FaultOutcome]) -> 
     """
     masters = hosts_of_masters(design)
     by_fault = {outcome.mode.fault: outcome for outcome in outcomes}
-    deaths = {host: by_fault[lose_host(host)] for host in masters if lose_host(host) in by_fault}
-    waits = {host: fault_row(death).down for host, death in deaths.items()}
-    replaced = [host for host, wait in waits.items() if wait.ends == SOME_TIME]
-    if not replaced:
+
+    waits = {}
+    for host in masters:
+        wait = fault_row(by_fault.get(lose_host(host))).down
+        if wait.ends == SOME_TIME:
+            waits[host] = wait
+    if not waits:
         return ""
 
-    times = []
-    causes = {""}
-    for host in sorted(replaced, key=waits.__getitem__, reverse=True)[:MAX_STORES]:
-        time = waits[host].text if len(masters) == 1 else f"{waits[host].text} from {host}"
-        cause = explain_slow_failover(deaths[host])
-        times.append(time if cause in causes else f"{time} ({cause})")
-        causes.add(cause)
-    return f"A failover typically takes {join_words(times)}."
+    slowest_first = sorted(waits, key=lambda host: waits[host], reverse=True)
+    clauses = []
+    stated_causes = set()
+    for host in slowest_first[:MAX_STORES]:
+        clause = waits[host].text
+        if len(masters) > 1:
+            clause += f" from {host}"
+
+        cause = explain_slow_failover(by_fault[lose_host(host)])
+        if cause and cause not in stated_causes:
+            clause += f" ({cause})"
+            stated_causes.add(cause)
+        clauses.append(clause)
+    return f"A failover typically takes {join_words(clauses)}."
 
 
-def _name_losses(design: DesignSpec, fatal: FatalLosses, flaws: Sequence[Finding]) -> str:
+def _name_losses(fatal: FatalLosses, flaws: Sequence[Finding]) -> str:
     """Name the fatal losses: ``a or site east, or of b while b is master``."""
-    sizes = Counter(host.site for host in design.hosts.values())
-    sites = [site for site in fatal.sites if 1 < sizes[site] < len(design.hosts)]
+    # The losses without a condition come first.
     by_condition: dict[str, list[str]] = {"": []}
     temporary = set()
-    for target in (*fatal.hosts, *sites):
+    for target in (*fatal.hosts, *fatal.sites):
         placement = INITIAL if target in fatal.always else _find_fatal_placement(target, flaws)
         condition = " after a failover" if placement is None else placement.condition
         by_condition.setdefault(condition, []).append(target)
         if placement is not None and placement.is_temporary:
             temporary.add(target)
 
-    def name_targets(targets: Sequence[str]) -> list[str]:
-        hosts = [each for each in targets if each not in sites]
-        named_sites = [f"site {each}" for each in targets if each in sites]
-        return [*compress_names(hosts, min_length=MAX_NAMED), *named_sites]
-
     clauses = []
     for condition, targets in by_condition.items():
-        names = name_targets([each for each in targets if each not in temporary])
-        if passing := name_targets([each for each in targets if each in temporary]):
-            names.insert(0, f"{join_words(passing, 'or')} ({UNTIL_MOVED})")
+        until_moved = [target for target in targets if target in temporary]
+        permanent = [target for target in targets if target not in temporary]
+
+        names = _name_targets(permanent, fatal.sites)
+        if until_moved:
+            alternatives = join_words(_name_targets(until_moved, fatal.sites), "or")
+            names.insert(0, f"{alternatives} ({UNTIL_MOVED})")
         if names:
             clauses.append(_list_some(names, 2 * MAX_NAMED, "others") + condition)
     return ", or of ".join(clauses)
 
 
+def _name_targets(targets: Sequence[str], sites: Sequence[str]) -> list[str]:
+    """Name the hosts among some targets, as ranges if they are many, and then the sites."""
+    hosts = [target for target in targets if target not in sites]
+    named_sites = [f"site {target}" for target in targets if target in sites]
+    return [*compress_names(hosts, min_length=MAX_NAMED), *named_sites]
+
+
 def _find_fatal_placement(target: str, flaws: Sequence[Finding]) -> Placement | None:
     """Return where the masters are if a loss is fatal; a temporary placement comes last."""
-    for flaw in sorted(flaws, key=lambda each: each.placement.is_temporary):
-        if select_losses(flaw.outcomes).get(target, NO_HARM).is_lasting:
+    for flaw in sorted(flaws, key=lambda flaw: flaw.placement.is_temporary):
+        if target in _list_fatal_targets(flaw):
             return flaw.placement
     return None
 
 
 def _name_other_faults(flaws: Sequence[Finding]) -> list[str]:
     """Name the faults other than losses whose harm lasts, those of the most severe flaw first."""
-    ranked = sorted(flaws, key=measure_severity, reverse=True)
-    faults = [fault for flaw in ranked for fault in _list_lasting(flaw) if not fault.is_loss]
-    return [*dict.fromkeys(map(_name_fault, faults))]
-
-
-def _list_lasting(flaw: Finding) -> Iterator[Fault]:
-    for outcome in flaw.outcomes:
-        if len(outcome.mode.faults) == 1 and flaw._replace(outcome=outcome).is_lasting:
-            yield outcome.mode.fault
+    names = []
+    for flaw in sorted(flaws, key=measure_severity, reverse=True):
+        for outcome in flaw.outcomes:
+            fault = outcome.mode.fault
+            is_single = len(outcome.mode.faults) == 1
+            if is_single and not fault.is_loss and flaw._replace(outcome=outcome).is_lasting:
+                names.append(_name_fault(fault))
+    return list(dict.fromkeys(names))
 
 
 def _name_fault(fault: Fault) -> str:
     if fault.kind not in _NOUNS:
         return f"“{fault.name}”"
-    return _NOUNS[fault.kind].format(fault.target.replace("@", " on "))
+    target = fault.target.replace("@", " on ")
+    return _NOUNS[fault.kind].format(target)
 
 
 def _list_some(names: Sequence[str], limit: int, rest: str) -> str:
-    if len(names) > limit:
-        names = [*names[: limit - 1], f"{len(names) - limit + 1} {rest}"]
-    return join_words(names, "or")
+    """Join alternatives into at most ``limit`` items, of which the last may count the ``rest``."""
+    if len(names) <= limit:
+        return join_words(names, "or")
+
+    shown = names[: limit - 1]
+    omitted = len(names) - len(shown)
+    return join_words([*shown, f"{omitted} {rest}"], "or")

@@ -27,6 +27,7 @@ if TYPE_CHECKING:
     from sengu.experiments.fmea.survey import FaultOutcome
     from sengu.models.assembly.configs.deployment import Deployment
     from sengu.models.assembly.design.design import DesignSpec
+    from sengu.models.base.files.findings import Finding as Violation
 
 
 class DesignVerdict(NamedTuple):
@@ -68,41 +69,50 @@ def design_verdict(
     neither it nor its ``files`` break a rule of `sengu check`, and sengu invented no part of it.
     The ``rated`` findings of the annual estimate matter only if the table shows no flaw.
     """
-    has_pair = any(finding.is_pair and finding.known_cause for finding in rated)
-    rated = [finding for finding in rated if not finding.is_pair]
-    rows = select_losses(outcomes)
-    fatal = find_fatal_losses(design, rows, weaknesses)
-    is_fragile = any(row.is_lasting for lost, row in rows.items() if (lost,) != design.sites)
+    single_rated = [finding for finding in rated if not finding.is_pair]
+
+    # No design survives the loss of its only site.
+    losses = select_losses(outcomes)
+    fatal = find_fatal_losses(design, losses, weaknesses)
+    is_fragile = any(
+        row.is_lasting and not _is_only_site(target, design) for target, row in losses.items()
+    )
+
     flaws = [finding for finding in weaknesses if finding.is_flaw]
-    if not (flaws or is_fragile):
-        flaws = [finding for finding in rated if finding.is_flaw and finding.reason]
+    if not flaws and not is_fragile:
+        flaws = [finding for finding in single_rated if finding.is_flaw and finding.reason]
+
     cases = _list_worst_cases(design, flaws) if flaws else weaknesses[:1]
     table = build_verdict_table(design, outcomes, weaknesses, cases)
-    caveat = ""
-    if flaws and _is_inconclusive(design) and any(flaw.loses_all_data for flaw in flaws):
-        caveat = "It can lose all data."
-    elif not flaws:
-        caveat = _describe_violation(design, files) or _describe_doubt(design)
-        caveat = caveat or _describe_annual_flaw(rated)
-    is_sound = not (flaws or caveat or is_fragile)
-    survives = describe_survival(design, fatal, flaws)
+
+    # A design without a flaw may still have something else that keeps it from being sound.
+    objection = "" if flaws else _describe_objection(design, files, single_rated)
+    is_sound = not (flaws or is_fragile or objection)
+
+    survival = describe_survival(design, fatal, flaws)
     if is_sound:
-        text = f"The design is sound: it {survives}"
-        if has_pair:
-            text += " But much of its harm comes from two faults at once."
+        sentences = [f"The design is sound: it {survival}"]
+        if any(finding.is_pair and finding.known_cause for finding in rated):
+            sentences.append("But much of its harm comes from two faults at once.")
     else:
-        text = f"{_qualify_survival(design, survives, fatal)} {caveat}".rstrip()
-    failover = "" if _is_inconclusive(design) else describe_failovers(design, outcomes)
-    return DesignVerdict(text, table, fatal, is_sound, cases[0] if flaws else None, failover)
+        sentences = [_qualify_survival(design, survival, fatal)]
+        if objection:
+            sentences.append(objection)
+        elif _is_inconclusive(design) and any(flaw.loses_all_data for flaw in flaws):
+            sentences.append("It can lose all data.")
+
+    return DesignVerdict(
+        text=" ".join(sentences),
+        table=table,
+        fatal=fatal,
+        is_sound=is_sound,
+        worst_flaw=cases[0] if flaws else None,
+        failover="" if _is_inconclusive(design) else describe_failovers(design, outcomes),
+    )
 
 
-def _describe_annual_flaw(rated: Sequence[Finding]) -> str:
-    """Name the costliest severe harm of the annual estimate; empty if there is none."""
-    shares = [finding.annual for finding in rated if finding.annual and finding.is_flaw]
-    if not shares:
-        return ""
-    worst = max(shares, key=lambda share: share.weighted_s)
-    return f"But it can have {worst.group.noun} ({worst.group.source.cause})."
+def _is_only_site(target: str, design: DesignSpec) -> bool:
+    return design.sites == (target,)
 
 
 def _is_inconclusive(design: DesignSpec) -> bool:
@@ -110,39 +120,80 @@ def _is_inconclusive(design: DesignSpec) -> bool:
     return bool(design.provenance and design.provenance.decisive)
 
 
-def _qualify_survival(design: DesignSpec, survives: str, fatal: FatalLosses) -> str:
+def _is_partly_invented(design: DesignSpec) -> bool:
+    """Return whether a design that was drafted from files has uncertain guesses or extra hosts."""
+    if design.provenance is None:
+        return False
+    return bool(design.provenance.uncertain or design.assumed_hosts)
+
+
+def _qualify_survival(design: DesignSpec, survival: str, fatal: FatalLosses) -> str:
     """State what a design survives, or else the guess on which that depends."""
-    if design.provenance is None or not _describe_doubt(design):
-        return f"The design {survives}"
-    if not (guesses := design.provenance.decisive):
-        return f"With the parts that sengu guessed, the design {survives}"
+    if design.provenance is None or not _is_partly_invented(design):
+        return f"The design {survival}"
+
+    guesses = design.provenance.decisive
+    if not guesses:
+        return f"With the parts that sengu guessed, the design {survival}"
+
     text = f"The result of losing a host is inconclusive: sengu guessed {join_words(guesses)}."
-    if lost := [target for target in fatal.always if (target,) != design.sites]:
+    lost = [target for target in fatal.always if not _is_only_site(target, design)]
+    if lost:
         text += f" Even so, the design does not survive the loss of {join_first(lost)}."
     return text
 
 
+def _describe_objection(
+    design: DesignSpec, files: Deployment | None, rated: Sequence[Finding]
+) -> str:
+    """Say why a design is not sound although no trial shows a flaw; empty if nothing says so."""
+    violations = list_violations(design, files)
+    if violations:
+        return _describe_violation(min(violations, key=finding_sort_key))
+
+    if _is_partly_invented(design):
+        return _describe_doubt(design)
+
+    shares = [finding.annual for finding in rated if finding.annual and finding.is_flaw]
+    if shares:
+        costliest = max(shares, key=lambda share: share.weighted_s).group
+        return f"But it can have {costliest.noun} ({costliest.source.cause})."
+    return ""
+
+
+def _describe_violation(violation: Violation) -> str:
+    """Describe a rule that a design breaks, which may take two faults to show."""
+    rule = violation.rule
+    breach = violation.breach
+    return (
+        f"But it breaks the rule “{rule.title}” ({breach.values}). "
+        f"{rule.happens} Fix (not simulated): {breach.advice}."
+    )
+
+
 def _describe_doubt(design: DesignSpec) -> str:
-    """Say why a design that was drafted from files may not be the one that they describe."""
-    if (provenance := design.provenance) is None:
-        return ""
+    """Say why a partly invented design may not be the one that its files describe."""
+    provenance = design.provenance
+    assert provenance is not None
     if provenance.decisive:
         return "Check this before you rely on the results."
     if provenance.uncertain:
         return f"This is inconclusive, since sengu guessed {join_words(provenance.uncertain)}."
-    if hosts := sorted(design.assumed_hosts):
-        return f"These hosts are in none of the files: {join_first(hosts)}."
-    return ""
+    return f"These hosts are in none of the files: {join_first(sorted(design.assumed_hosts))}."
 
 
-def _describe_violation(design: DesignSpec, files: Deployment | None) -> str:
-    """Describe the most serious rule that a design breaks, which may take two faults to show."""
-    if (first := min(list_violations(design, files), key=finding_sort_key, default=None)) is None:
-        return ""
-    return (
-        f"But it breaks the rule “{first.rule.title}” ({first.breach.values}). "
-        f"{first.rule.happens} Fix (not simulated): {first.breach.advice}."
-    )
+def _list_worst_cases(design: DesignSpec, flaws: Sequence[Finding]) -> list[Finding]:
+    """Return the worst flaw and, however rare they are, a loss of all data and a split brain."""
+    worst = _find_worst_fault(design, flaws)
+    total_losses = [flaw for flaw in flaws if flaw.loses_all_data]
+    split_brains = [flaw for flaw in flaws if flaw.harm == "split brain"]
+
+    cases = [worst]
+    if total_losses and not worst.loses_all_data:
+        cases.append(total_losses[0])
+    if split_brains and worst.harm != "split brain":
+        cases.append(split_brains[0])
+    return cases
 
 
 def _find_worst_fault(design: DesignSpec, flaws: Sequence[Finding]) -> Finding:
@@ -153,30 +204,21 @@ def _find_worst_fault(design: DesignSpec, flaws: Sequence[Finding]) -> Finding:
     worst = max(flaws, key=measure_severity)
     if worst.harm in ("outage", "lost redundancy") or worst.loses_all_data:
         return worst
-    rivals = (
-        outcome
-        for finding in flaws
-        if (finding.harm, finding.is_lasting) == (worst.harm, worst.is_lasting)
-        and finding.placement == INITIAL
-        and not finding.assumed
-        for outcome in finding.outcomes
-        if outcome.mode.fault.kind != STOP_ALL
-    )
+
+    rivals: list[FaultOutcome] = []
+    for flaw in flaws:
+        is_alike = flaw.harm == worst.harm and flaw.is_lasting == worst.is_lasting
+        if is_alike and flaw.placement == INITIAL and not flaw.assumed:
+            rivals += [outcome for outcome in flaw.outcomes if outcome.mode.fault.kind != STOP_ALL]
+
     rival = max(rivals, key=lambda outcome: outcome.writes_lost, default=worst.outcome)
-    lost = worst.outcome.writes_lost
-    is_far_worse = rival.writes_lost > 2 * lost + FEW_WRITES
-    is_simpler = worst.placement != INITIAL and rival.writes_lost > max(0.9 * lost, FEW_WRITES)
-    if rival is worst.outcome or not (is_far_worse or is_simpler):
+    if rival is worst.outcome:
         return worst
-    return describe_harm(rival, worst.harm, design)
 
-
-def _list_worst_cases(design: DesignSpec, flaws: Sequence[Finding]) -> list[Finding]:
-    """Return the worst flaw and, however rare they are, a loss of all data and a split brain."""
-    worst = _find_worst_fault(design, flaws)
-    cases = [worst]
-    if not worst.loses_all_data:
-        cases += [finding for finding in flaws if finding.loses_all_data][:1]
-    if worst.harm != "split brain":
-        cases += [finding for finding in flaws if finding.harm == "split brain"][:1]
-    return cases
+    lost = worst.outcome.writes_lost
+    loses_far_more = rival.writes_lost > 2 * lost + FEW_WRITES
+    loses_about_as_many = rival.writes_lost > max(0.9 * lost, FEW_WRITES)
+    is_simpler = worst.placement != INITIAL
+    if loses_far_more or (is_simpler and loses_about_as_many):
+        return describe_harm(rival, worst.harm, design)
+    return worst

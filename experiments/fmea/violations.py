@@ -22,13 +22,15 @@ def list_violations(design: DesignSpec, files: Deployment | None = None) -> list
 
     # An unused part does no harm.
     rules = [rule for rule in RULES if rule.level != "notice" and rule is not no_client_uses_it]
-    deployments = design_to_deployments(design, lambda path: Mark("", 0, 0))
-    return [
-        finding
-        for deployment in (*filter(None, [files]), *deployments)
-        for finding in find(rules, deployment)
-        if finding.rule.level != "notice"
-    ]
+
+    deployments = list(design_to_deployments(design, lambda path: Mark("", 0, 0)))
+    if files:
+        deployments.insert(0, files)
+
+    findings: list[Finding] = []
+    for deployment in deployments:
+        findings += find(rules, deployment)
+    return [finding for finding in findings if finding.rule.level != "notice"]
 
 
 @cache_per_design

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections import defaultdict
 from collections.abc import Iterable, Mapping, Sequence
 from itertools import islice
-from typing import TYPE_CHECKING, Final
+from typing import TYPE_CHECKING, Final, NamedTuple
 
 from sengu.experiments.fmea.changes import worsened_harm
 from sengu.experiments.fmea.clauses import hosts_of_masters
@@ -43,32 +43,41 @@ def survey_placements(evaluator: FixEvaluator) -> Tables:
     A host that is interchangeable with one already examined is skipped. If an operator moves a
     Sentinel after the failover, the time until then is a temporary placement.
     """
-    design, screen = evaluator.design.spec, evaluator.seeds[:1]
-    deaths = [evaluator.faults(BASELINE)[lose_host(host)] for host in hosts_of_masters(design)]
+    design = evaluator.design.spec
     seen = {
         (program.group, host_signature(design, program.copies))
         for program in design.programs()
         if program.copies
     }
-    queue, tables = reached_placements(evaluator.replay(BASELINE, deaths).values()), {}
+
+    deaths = [evaluator.faults(BASELINE)[lose_host(host)] for host in hosts_of_masters(design)]
+    queue = reached_placements(evaluator.replay(BASELINE, deaths).values())
+
+    # Breadth first: the loop also visits the placements that it adds to the queue.
+    tables = {}
     for placement in islice(queue, MAX_PLACEMENTS):
         scenario = Scenario((), placement)
-        key = placement.store, host_signature(design, placement.host)
-        if key in seen or evaluator.build(scenario) is None:
+        signature = (placement.store, host_signature(design, placement.host))
+        if signature in seen or evaluator.build(scenario) is None:
             continue
-        seen.add(key)
+        seen.add(signature)
+
+        # Screen the faults with one seed.
         modes = evaluator.faults(scenario).values()
-        placed = (mode for mode in modes if mode.fault.depends_on_placement)
-        screened = evaluator.replay(scenario, placed, screen)
+        relevant = [mode for mode in modes if mode.fault.depends_on_placement]
+        screened = evaluator.replay(scenario, relevant, evaluator.seeds[:1])
         queue += [new for new in reached_placements(screened.values()) if new not in queue]
-        weak = [mode for mode, outcome in screened.items() if fault_row(outcome).is_lasting]
-        initial = evaluator.replay(BASELINE, weak)
-        if worse := [mode for mode in weak if worsened_harm(initial.get(mode), screened[mode])]:
-            tables[placement] = [*evaluator.replay(scenario, worse).values()]
+
+        # Use all seeds for the fatal faults that are worse than in the initial placement.
+        fatal = _list_fatal(screened)
+        initial = evaluator.replay(BASELINE, fatal)
+        worse = [mode for mode in fatal if worsened_harm(initial.get(mode), screened[mode])]
+        if worse:
+            tables[placement] = list(evaluator.replay(scenario, worse).values())
 
         temporary = placement._replace(is_temporary=True)
         if temporary.settings(design) != placement.settings(design):
-            survived = [mode for mode in screened if mode not in weak]
+            survived = [mode for mode in screened if mode not in fatal]
             tables[temporary] = _survey_temporary(evaluator, temporary, survived)
     return tables
 
@@ -78,15 +87,20 @@ def _survey_temporary(
 ) -> list[FaultOutcome]:
     """Return the losses of the new master that are fatal only before the operator's steps."""
     design = evaluator.design.spec
-    scenario = Scenario((), placement)
     losses = [
         mode
         for mode in survived
         if mode.fault.is_loss and placement.host in mode.fault.list_hosts(design)
     ]
+
+    scenario = Scenario((), placement)
     screened = evaluator.replay(scenario, losses, evaluator.seeds[:1])
-    fatal = [mode for mode, outcome in screened.items() if fault_row(outcome).is_lasting]
-    return [*evaluator.replay(scenario, fatal).values()]
+    return list(evaluator.replay(scenario, _list_fatal(screened)).values())
+
+
+def _list_fatal(outcomes: Mapping[FailureMode, FaultOutcome]) -> list[FailureMode]:
+    """Return the faults whose harm lasts until the repair, or until an operator acts."""
+    return [mode for mode, outcome in outcomes.items() if fault_row(outcome).is_lasting]
 
 
 def list_weaknesses(
@@ -100,89 +114,139 @@ def list_weaknesses(
     Each is named after its most frequent fault. If only some faults of a cause are flaws, the
     others get a separate finding. ``moved`` are the tables of other placements.
     """
-    rates, weaknesses = FaultRates(design, profile), list[Finding]()
-    for placement, table in {INITIAL: outcomes, **(moved or {})}.items():
-        for members in _group(table, design, placement):
-            members.sort(key=lambda each: -rates.per_year(each.fault))
-            is_frequent = rates.is_frequent(members[0].fault)
-            by_flaw = defaultdict[bool, list[Finding]](list)
-            for member in members:
-                inherent = explain_inherent(member, design, is_frequent=is_frequent)
-                by_flaw[not inherent].append(member._replace(inherent=inherent))
-            weaknesses += (_merge(alike, rates) for alike in by_flaw.values())
+    rates = FaultRates(design, profile)
+    tables = {INITIAL: outcomes, **(moved or {})}
+
+    weaknesses: list[Finding] = []
+    for placement, table in tables.items():
+        for findings in _group_by_root_cause(table, design, placement):
+            weaknesses += _merge_findings(findings, design, rates)
     return sorted(weaknesses, key=measure_severity, reverse=True)
 
 
-def _merge(members: Sequence[Finding], rates: FaultRates) -> Finding:
-    return members[0]._replace(
-        others=tuple(other.outcome for other in members[1:]),
-        rare_faults=tuple(each.fault.name for each in members if rates.is_rare(each.fault)),
-    )
-
-
-def _group(
+def _group_by_root_cause(
     table: Iterable[FaultOutcome], design: DesignSpec, placement: Placement
 ) -> Iterable[list[Finding]]:
     """Group the weaknesses of a table by root cause, except the loss of the only site."""
     groups = defaultdict[object, list[Finding]](list)
     for outcome in table:
-        if len(design.sites) > 1 or outcome.mode.fault.sort != "site":
-            for harm in weaknesses_of(outcome):
-                finding = describe_harm(outcome, harm, design, placement)
-                groups[finding.root_cause].append(finding)
+        if len(design.sites) == 1 and outcome.mode.fault.sort == "site":
+            continue
+        for harm in weaknesses_of(outcome):
+            finding = describe_harm(outcome, harm, design, placement)
+            groups[finding.root_cause].append(finding)
     return groups.values()
+
+
+def _merge_findings(
+    findings: Sequence[Finding], design: DesignSpec, rates: FaultRates
+) -> list[Finding]:
+    """Merge the findings of one root cause: the flaws into one, the inherent ones into another."""
+    by_frequency = sorted(findings, key=lambda finding: -rates.per_year(finding.fault))
+    is_frequent = rates.is_frequent(by_frequency[0].fault)
+
+    by_is_inherent = defaultdict[bool, list[Finding]](list)
+    for finding in by_frequency:
+        inherent = explain_inherent(finding, design, is_frequent=is_frequent)
+        by_is_inherent[bool(inherent)].append(finding._replace(inherent=inherent))
+
+    merged = []
+    for alike in by_is_inherent.values():
+        most_frequent, *rest = alike
+        others = tuple(finding.outcome for finding in rest)
+        rare_faults = tuple(finding.fault.name for finding in alike if rates.is_rare(finding.fault))
+        merged.append(most_frequent._replace(others=others, rare_faults=rare_faults))
+    return merged
 
 
 def explain_inherent(finding: Finding, design: DesignSpec, *, is_frequent: bool) -> str:
     """Return why even a sound design of this kind has a weakness; "" if it is a flaw."""
-    outcome, kinds, fault = finding.outcome, finding.reason.kinds, finding.fault
-    row, is_stall = fault_row(outcome), fault.kind == "disk-stall"
+    outcome = finding.outcome
+
     if finding.harm == "lost redundancy":
-        is_manual = (design.mysql or design.operator) and not outcome.reason_of(finding.harm).option
+        blames_option = bool(outcome.reason_of(finding.harm).option)
+        is_manual = (design.mysql or design.operator) and not blames_option
         return "an operator must rejoin a replaced master" if is_manual else ""
+
     if finding.harm == "split brain":
-        is_minor = row.two_masters < LONG and outcome.writes_lost < MANY_WRITES
+        is_minor = fault_row(outcome).two_masters < LONG and outcome.writes_lost < MANY_WRITES
         return "an old master must be reached before it is demoted" if is_minor else ""
+
     if finding.harm == "lost writes":
         if outcome.writes_lost > MANY_WRITES:
             return ""
         is_weakness = finding.loses_all_data or "lost writes" in weaknesses_of(outcome)
-        is_minor = "partitioned-master" in kinds or not is_weakness
+        is_minor = "partitioned-master" in finding.reason.kinds or not is_weakness
         return "replication is asynchronous" if is_minor else ""
-    if row.worst < (LONG if is_frequent else TWO_DETECTIONS):
+
+    return _explain_inherent_outage(finding, design, is_frequent=is_frequent)
+
+
+def _explain_inherent_outage(finding: Finding, design: DesignSpec, *, is_frequent: bool) -> str:
+    """Return why even a sound design has an outage; "" if it is a flaw."""
+    fault = finding.fault
+    longest = fault_row(finding.outcome).worst
+
+    tolerated = LONG if is_frequent else TWO_DETECTIONS
+    if longest < tolerated:
         return "a failure must be detected before it is handled"
+
     if fault.kind == STOP_ALL:
-        if row.worst.ends == PERSON and finding.reason:
+        if longest.ends == PERSON and finding.reason:
             return finding.reason.keep_options().text
         return "nothing can accept writes while all servers are stopped"
+
     if len(design.sites) == 1 and len(fault.list_hosts(design)) > 1 and fault.sort != "store":
         return "hosts at one site can fail together"
-    # No manager watches the master's disk. But one replica's disk must not stop all writes.
-    masters = hosts_of_masters(design, finding.placement)
-    if kinds == {"undetected"} and (fault.host in masters if is_stall else not is_frequent):
-        return "the failover manager has no check for this fault"
+
+    if finding.reason.kinds == {"undetected"}:
+        if fault.kind == "disk-stall":
+            # No manager watches the master's disk. But one replica's disk must not stop all writes.
+            is_excused = fault.host in hosts_of_masters(design, finding.placement)
+        else:
+            is_excused = not is_frequent
+        if is_excused:
+            return "the failover manager has no check for this fault"
+
+    # The remaining limits excuse only a fault that is not frequent.
     if is_frequent:
         return ""
     if finding.is_client_partition:
         return "only one side of a partition can accept writes"
-    if fault.sort == "process" and outcome.unserved.hosts == (fault.host,):
+    if fault.sort == "process" and finding.outcome.unserved.hosts == (fault.host,):
         return "without a readiness check, an instance depends on the programs on its own host"
     return ""
 
 
-def measure_severity(finding: Finding) -> tuple[bool, ...]:
+class Severity(NamedTuple):
+    """A sort key of findings: each field outranks those after it, and True is more severe."""
+
+    affects_known_hosts: bool
+    loses_all_data: bool
+    affects_users: bool
+    is_unplanned: bool
+    is_lasting_and_lossy: bool
+    is_lasting_total_outage: bool
+    is_lasting_split_brain: bool
+    is_lossy: bool
+    is_lasting: bool
+
+
+def measure_severity(finding: Finding) -> Severity:
     """Return a sort key that ignores the rate: lost data, then an outage, then any split brain."""
     row = fault_row(finding.outcome)
+    is_lasting = finding.is_lasting
     is_lossy = finding.harm in ("split brain", "lost writes") and row.writes_lost >= MANY_WRITES
-    is_total = finding.harm == "outage" and not row.share
-    return (
-        not finding.assumed,
-        finding.loses_all_data,
-        finding.harm != "lost redundancy",
-        finding.fault.kind != STOP_ALL,
-        finding.is_lasting and is_lossy,
-        finding.is_lasting and is_total,
-        finding.is_lasting and finding.harm == "split brain",
-        is_lossy,
-        finding.is_lasting,
+    is_total_outage = finding.harm == "outage" and row.affects_all_users
+
+    return Severity(
+        affects_known_hosts=not finding.assumed,
+        loses_all_data=finding.loses_all_data,
+        affects_users=finding.harm != "lost redundancy",
+        is_unplanned=finding.fault.kind != STOP_ALL,
+        is_lasting_and_lossy=is_lasting and is_lossy,
+        is_lasting_total_outage=is_lasting and is_total_outage,
+        is_lasting_split_brain=is_lasting and finding.harm == "split brain",
+        is_lossy=is_lossy,
+        is_lasting=is_lasting,
     )

@@ -10,7 +10,7 @@ from sengu.experiments.fmea.failure_modes import resolve_faults
 from sengu.experiments.fmea.finding_builder import describe_harm
 from sengu.experiments.fmea.findings import Finding
 from sengu.experiments.fmea.placements import INITIAL
-from sengu.experiments.fmea.weaknesses import measure_severity
+from sengu.experiments.fmea.weaknesses import Severity, measure_severity
 from sengu.experiments.fmea.wording import fault_row
 
 if TYPE_CHECKING:
@@ -44,49 +44,71 @@ def find_worst_loss(
 
     If that loss usually leaves all users down, its harm is the outage, and not a split brain.
     """
-    losses = [_rate(each, design, profile, groups) for each in _list_losses(design, weaknesses)]
+    findings = _list_fatal_losses(design, weaknesses)
+    losses = [_attach_incidents(finding, design, profile, groups) for finding in findings]
     if not losses:
         return None
 
-    worst = max(losses, key=_measure)
-    row = fault_row(worst.finding.outcome)
-    if row.down.is_brief or row.share:
-        return worst
+    worst = max(losses, key=_rank)
+    outcome = worst.finding.outcome
 
-    same_trials = (loss for loss in losses if loss.finding.outcome is worst.finding.outcome)
-    return next((loss for loss in same_trials if loss.finding.harm == "outage"), worst)
-
-
-def _list_losses(design: DesignSpec, weaknesses: Sequence[Finding]) -> Iterator[Finding]:
-    for weakness in weaknesses:
-        for outcome in weakness.outcomes:
-            if weakness.is_flaw and len(outcome.mode.faults) == 1 and outcome.mode.fault.is_loss:
-                loss = describe_harm(outcome, weakness.harm, design, weakness.placement)
-                others = tuple(each for each in weakness.outcomes if each is not outcome)
-                if loss.is_lasting and not loss.assumed:
-                    yield loss._replace(others=others, rare_faults=weakness.rare_faults)
+    row = fault_row(outcome)
+    if row.affects_all_users and not row.down.is_brief:
+        for loss in losses:
+            if loss.finding.outcome is outcome and loss.finding.harm == "outage":
+                return loss
+    return worst
 
 
-def _rate(
+def _list_fatal_losses(design: DesignSpec, weaknesses: Sequence[Finding]) -> Iterator[Finding]:
+    """Yield a finding for each loss of a host or site that does lasting harm because of a flaw."""
+    flaws = [weakness for weakness in weaknesses if weakness.is_flaw]
+    for flaw in flaws:
+        for outcome in flaw.outcomes:
+            is_single_loss = len(outcome.mode.faults) == 1 and outcome.mode.fault.is_loss
+            if not is_single_loss:
+                continue
+
+            loss = describe_harm(outcome, flaw.harm, design, flaw.placement)
+            if loss.is_lasting and not loss.assumed:
+                others = tuple(other for other in flaw.outcomes if other is not outcome)
+                yield loss._replace(others=others, rare_faults=flaw.rare_faults)
+
+
+def _attach_incidents(
     loss: Finding, design: DesignSpec, profile: ProfileSpec, groups: Sequence[HarmGroup]
 ) -> FatalLoss:
     """Add the costliest fault of the profile that includes a loss, unless that is temporary."""
-    faults = profile.faults.items()
-    sources = [name for name, spec in faults if loss.fault in resolve_faults(spec, design)]
-    families = [((source,), loss.harm, True) for source in sources]
-    for group in groups:
-        is_included = group.family in families and loss.fault.target in group.targets
-        if is_included and not loss.placement.is_temporary:
-            return FatalLoss(loss._replace(part_of=group.source.cause), group)
+    sources = [
+        name for name, spec in profile.faults.items() if loss.fault in resolve_faults(spec, design)
+    ]
+
+    if not loss.placement.is_temporary:
+        for group in groups:
+            is_same_harm = group.harm == loss.harm and group.is_severe
+            has_same_source = len(group.causes) == 1 and group.causes[0] in sources
+            if is_same_harm and has_same_source and loss.fault.target in group.targets:
+                return FatalLoss(loss._replace(part_of=group.source.cause), group)
+
     return FatalLoss(loss._replace(part_of=min(sources, default="")))
 
 
-def _measure(loss: FatalLoss) -> tuple[bool, tuple[bool, ...], float, bool, bool]:
-    finding, group = loss
-    return (
-        not finding.placement.is_temporary,
-        measure_severity(finding),
-        group.amount if group else 0.0,
-        finding.placement == INITIAL,
-        finding.fault.sort == "host",
+class _Rank(NamedTuple):
+    """A sort key of fatal losses: each field outranks those after it, and greater is worse."""
+
+    is_permanent: bool
+    severity: Severity
+    annual_harm: float
+    needs_no_failover: bool
+    is_host: bool
+
+
+def _rank(loss: FatalLoss) -> _Rank:
+    finding = loss.finding
+    return _Rank(
+        is_permanent=not finding.placement.is_temporary,
+        severity=measure_severity(finding),
+        annual_harm=loss.group.amount if loss.group else 0.0,
+        needs_no_failover=finding.placement == INITIAL,
+        is_host=finding.fault.sort == "host",
     )
