@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Callable, Iterable, Mapping
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from functools import partial
 from itertools import groupby
@@ -45,7 +45,12 @@ MASTERLESS: Final[tuple[Stage, ...]] = (
 _SMALL_UNDECIDED_S: Final = 1.0
 """The table gives downtime in whole seconds, so less undecided time is accepted in any trial."""
 
-Interval = tuple[int, int]
+
+class _Period(NamedTuple):
+    """A stretch of simulated time."""
+
+    start_ns: int
+    end_ns: int
 
 
 class UnservedUsers(NamedTuple):
@@ -59,6 +64,14 @@ class UnservedUsers(NamedTuple):
 
 
 EVERYBODY: Final = UnservedUsers(1.0)
+
+
+class _UnservedPeriod(NamedTuple):
+    """A period in which the same users are not served; ``users`` is None while service is up."""
+
+    users: UnservedUsers | None
+    start_ns: int
+    end_ns: int
 
 
 @dataclass(frozen=True)
@@ -129,7 +142,11 @@ class Consequences:
 
     @property
     def down_s(self) -> float:
-        """Downtime outside a split brain: the time in the availability class ``down``."""
+        """Downtime outside a split brain: the time in the availability class ``down``.
+
+        This is a released name. The total downtime, which the annual estimate calls ``down_s``,
+        is ``unserved_s``.
+        """
         return self.unserved_s - self.both_s
 
     @property
@@ -143,8 +160,11 @@ class Consequences:
         """Return the size of a harm: seconds, writes, or 1 if redundancy stays lost."""
         if harm == "lost redundancy":
             return float(self.protection == "by a person")
-        amounts = {"outage": self.unserved_s, "split brain": self.split_brain_s}
-        return amounts.get(harm, self.writes_lost)
+        if harm == "outage":
+            return self.unserved_s
+        if harm == "split brain":
+            return self.split_brain_s
+        return self.writes_lost
 
     def stores_of(self, harm: HarmKind) -> Iterable[str]:
         """Return the data stores that take part in a harm."""
@@ -180,7 +200,8 @@ class Consequences:
 def simulate_consequences(config: TrialConfig, *, passes: bool) -> Consequences:
     """Run a trial and return its consequences. Set ``passes`` if no fault needs a repair."""
     recorder = ConsequenceRecorder()
-    return recorder.consequences(run_trial(config, recorder.attach), passes=passes)
+    trial = run_trial(config, recorder.attach)
+    return recorder.consequences(trial, passes=passes)
 
 
 class ConsequenceRecorder:
@@ -191,162 +212,207 @@ class ConsequenceRecorder:
 
     def attach(self, trial: Trial) -> None:
         """Start recording."""
-        self._weights = Weights(trial.world, self._fleet.blocks) if self._fleet else None
-        service, self._baseline = trial.world.service, read_baseline(trial.world)
-        checks = list_reaped_checks(trial.world)
-        self._split = _ConditionMeter(
-            trial, "split-brain", lambda: service.availability_class == "split-brain"
-        )
-        self._unprotected = _ConditionMeter(
-            trial,
-            "unprotected",
-            lambda: not service.is_protected or not all(check.status for check in checks),
-        )
+        world = trial.world
+        service = world.service
+        self._weights = Weights(world, self._fleet.blocks) if self._fleet else None
+        self._baseline = read_baseline(world)
+        reaped_checks = list_reaped_checks(world)
+
+        def is_split() -> bool:
+            return service.availability_class == "split-brain"
+
+        def is_unprotected() -> bool:
+            return not service.is_protected or not all(check.status for check in reaped_checks)
+
+        self._split = _ConditionMeter(trial, "split-brain", is_split)
+        self._unprotected = _ConditionMeter(trial, "unprotected", is_unprotected)
         self._causes = CauseRecorder(trial)
         self._stages = trial.recorder.stages.record_intervals()
+
         self._unserved = StateMeter[UnservedUsers | None](
-            trial.world.kernel, "faults/unserved", partial(_find_unserved_users, service), None
+            world.kernel, "faults/unserved", partial(_find_unserved_users, service), None
         )
         self._unserved_history = self._unserved.record_intervals()
 
     def consequences(self, trial: Trial, *, passes: bool) -> Consequences:
         """Return a finished trial's consequences. Set ``passes`` if no fault needs a repair."""
-        recovery, stores = _Recovery(trial, passes=passes), harm_of(trial)
-        split = self._split.intervals(trial)
-        self._unserved.close()
-        without_outage = Consequences(
-            unserved_s=0.0,
-            split_brain_s=_seconds(split),
+        recovery = _Recovery(trial, passes=passes)
+        stores = harm_of(trial)
+        splits = self._split.finish(trial)
+        history = self._finish_unserved(trial)
+        unprotected = self._unprotected.finish(trial)
+
+        outages = _join_outages(history)
+        unserved_s = _total_seconds(outages)
+        both_s = to_seconds(trial.recorder.unserved.totals_ns.get(True, 0))
+
+        result = Consequences(
+            unserved_s=unserved_s,
+            split_brain_s=_total_seconds(splits),
             writes_lost=sum(store.lost for store in stores),
-            serving="never gone",
-            one_master=recovery.worst(split),
-            protection=recovery.worst(self._unprotected.intervals(trial)),
-            mended=recovery.ends_early(split),
+            serving=recovery.worst(outages),
+            one_master=recovery.worst(splits),
+            protection=recovery.worst(unprotected),
+            mended=recovery.ends_early(splits) and recovery.ends_early(outages),
+            after_repair_s=recovery.seconds_after_repair(outages),
+            first_outage_s=recovery.seconds_before_relapse(outages),
             masterless_s=self._seconds_in(MASTERLESS),
             reconnect_s=self._seconds_in(("reconnect", "stuck")),
+            unserved=_find_longest_unserved(history),
             two_masters_s_of={
                 store.store: store.two_masters_s for store in stores if store.two_masters_s
             },
             writes_lost_of={store.store: store.lost for store in stores if store.lost},
             erased=tuple(store.store for store in stores if store.is_total),
-            both_s=to_seconds(trial.recorder.unserved.totals_ns.get(True, 0)),
+            both_s=min(both_s, unserved_s),
             failover_s=self._causes.failover_s(trial),
             reasons=self._causes.causes(trial),
             blocking_stores=self._causes.blocking_stores,
-            new_masters={
-                name: store.writable_masters[0].process.host.name
-                for name, store in trial.world.stores.items()
-                if len(store.writable_masters) == 1
-                and store.writable_masters[0] is not store.first_master
-            },
-            still_split=tuple(
-                name for name, store in trial.world.stores.items() if store.writable_masters[1:]
-            ),
+            new_masters=_find_new_masters(trial),
+            still_split=_list_split_stores(trial),
             side_effects=self._baseline.find_side_effects(trial.world),
         )
-        unserved = [
-            (users, max(start, trial.fault_ns), end)
-            for users, start, end in self._unserved_history
-            if end > trial.fault_ns
+        return self._apply_to_fleet(result)
+
+    def _finish_unserved(self, trial: Trial) -> list[_UnservedPeriod]:
+        """Stop recording the unserved users, and return their history since the first fault."""
+        self._unserved.close()
+        return [
+            _UnservedPeriod(users, max(start_ns, trial.fault_ns), end_ns)
+            for users, start_ns, end_ns in self._unserved_history
+            if end_ns > trial.fault_ns
         ]
-        result = _add_outage(without_outage, unserved, recovery)
-        if self._fleet is None or self._weights is None:
-            return result
-        down_s, writes = self._weights.read_undecided()
-        return replace(
-            result,
-            unserved=result.unserved._replace(hosts=self._fleet.expand(result.unserved.hosts)),
-            is_decided=down_s <= max(MAX_UNDECIDED * result.unserved_s, _SMALL_UNDECIDED_S)
-            and writes <= MAX_UNDECIDED * result.writes_lost,
-        )
 
     def _seconds_in(self, stages: tuple[Stage, ...]) -> float:
-        return _seconds((start, end) for stage, start, end in self._stages if stage in stages)
+        """Return the downtime in some stages of an outage."""
+        periods = [_Period(start, end) for stage, start, end in self._stages if stage in stages]
+        return _total_seconds(periods)
+
+    def _apply_to_fleet(self, result: Consequences) -> Consequences:
+        """Name all hosts that weighted hosts stand for, and check that their weights were valid."""
+        if self._fleet is None or self._weights is None:
+            return result
+
+        undecided_s, undecided_writes = self._weights.read_undecided()
+        max_undecided_s = max(MAX_UNDECIDED * result.unserved_s, _SMALL_UNDECIDED_S)
+        max_undecided_writes = MAX_UNDECIDED * result.writes_lost
+        is_decided = undecided_s <= max_undecided_s and undecided_writes <= max_undecided_writes
+
+        hosts = self._fleet.expand(result.unserved.hosts)
+        unserved = result.unserved._replace(hosts=hosts)
+        return replace(result, unserved=unserved, is_decided=is_decided)
 
 
 class _Recovery:
-    """Classifies how the intervals of a harm ended in a finished trial."""
+    """Classifies how the periods of a harm ended in a finished trial."""
 
     def __init__(self, trial: Trial, *, passes: bool) -> None:
-        self.repair_ns = trial.start_ns + max(
-            fault.at_ns + (fault.lasts_ns or 0) for fault in trial.config.faults
-        )
-        self._end_ns, self._passes = trial.end_ns, passes
+        fault_ends_ns = [fault.at_ns + (fault.lasts_ns or 0) for fault in trial.config.faults]
+        self._repair_ns = trial.start_ns + max(fault_ends_ns)
+        self._needs_repair = not passes
+        self._end_ns = trial.end_ns
         self._actions_ns = _operator_actions_ns(trial)
 
-    def classify(self, start_ns: int, end_ns: int) -> Return:
-        """Return how one interval ended."""
-        is_repaired = self._spans_repair(start_ns, end_ns)
-        # An action before the repair did not end harm that lasted until the repair.
-        since_ns = self.repair_ns if is_repaired else start_ns
-        if end_ns == self._end_ns or any(since_ns <= at_ns <= end_ns for at_ns in self._actions_ns):
+    def classify(self, period: _Period) -> Return:
+        """Return how one period ended."""
+        if period.end_ns == self._end_ns:
             return "by a person"
-        return "after repair" if is_repaired else "by itself"
 
-    def worst(self, intervals: Iterable[Interval]) -> Return:
-        """Return the worst kind of recovery among some intervals."""
-        kinds = (self.classify(*interval) for interval in intervals)
+        # An action before the repair did not end harm that lasted until the repair.
+        spans_repair = self._spans_repair(period)
+        since_ns = self._repair_ns if spans_repair else period.start_ns
+        if any(since_ns <= action_ns <= period.end_ns for action_ns in self._actions_ns):
+            return "by a person"
+
+        return "after repair" if spans_repair else "by itself"
+
+    def worst(self, periods: Iterable[_Period]) -> Return:
+        """Return the worst kind of recovery among some periods."""
+        kinds = [self.classify(period) for period in periods]
         return max(kinds, key=RETURNS.index, default="never gone")
 
-    def ends_early(self, intervals: Iterable[Interval]) -> bool:
-        """Return whether no interval lasts until the repair or the end of the trial."""
+    def ends_early(self, periods: Iterable[_Period]) -> bool:
+        """Return whether no period lasts until the repair or the end of the trial."""
         return not any(
-            end == self._end_ns or self._spans_repair(start, end) for start, end in intervals
+            period.end_ns == self._end_ns or self._spans_repair(period) for period in periods
         )
 
-    def _spans_repair(self, start_ns: int, end_ns: int) -> bool:
-        return not self._passes and start_ns < self.repair_ns <= end_ns
+    def seconds_after_repair(self, outages: Iterable[_Period]) -> float:
+        """Return the downtime after the repair, in an outage that waited for it."""
+        waiting = [outage for outage in outages if self.classify(outage) == "after repair"]
+        return _total_seconds(_Period(self._repair_ns, outage.end_ns) for outage in waiting)
+
+    def seconds_before_relapse(self, outages: Sequence[_Period]) -> float:
+        """Return the downtime before the repair, if service was up then and failed later; or 0."""
+        early = [outage for outage in outages if outage.start_ns < self._repair_ns]
+        was_up_at_repair = all(outage.end_ns < self._repair_ns for outage in early)
+        fails_again = len(early) < len(outages)
+        return _total_seconds(early) if was_up_at_repair and fails_again else 0.0
+
+    def _spans_repair(self, period: _Period) -> bool:
+        return self._needs_repair and period.start_ns < self._repair_ns <= period.end_ns
 
 
-def _add_outage(
-    consequences: Consequences,
-    history: list[tuple[UnservedUsers | None, int, int]],
-    recovery: _Recovery,
-) -> Consequences:
-    """Fill in the outage of a trial from the history of its unserved users."""
-    runs = groupby(history, key=lambda entry: entry[0] is not None)
-    episodes = ([*entries] for is_down, entries in runs if is_down)
-    down = [(episode[0][1], episode[-1][2]) for episode in episodes]
-    unserved_ns = Counter[UnservedUsers]()
+def _join_outages(history: Iterable[_UnservedPeriod]) -> list[_Period]:
+    """Return the outages. One continues for as long as any users are not served."""
+    outages = []
+    for is_down, group in groupby(history, key=lambda period: period.users is not None):
+        if is_down:
+            periods = list(group)
+            outages.append(_Period(periods[0].start_ns, periods[-1].end_ns))
+    return outages
+
+
+def _find_longest_unserved(history: Iterable[_UnservedPeriod]) -> UnservedUsers:
+    """Return the users who were not served for the longest time in all."""
+    totals_ns = Counter[UnservedUsers]()
     for users, start_ns, end_ns in history:
         if users is not None:
-            unserved_ns[users] += end_ns - start_ns
-    early = [interval for interval in down if interval[0] < recovery.repair_ns]
-    has_relapsed = early != down and all(end < recovery.repair_ns for _, end in early)
-    return replace(
-        consequences,
-        first_outage_s=_seconds(early) if has_relapsed else 0.0,
-        unserved_s=_seconds(down),
-        serving=recovery.worst(down),
-        mended=consequences.mended and recovery.ends_early(down),
-        after_repair_s=_seconds(
-            (recovery.repair_ns, end)
-            for start, end in down
-            if recovery.classify(start, end) == "after repair"
-        ),
-        unserved=max(unserved_ns, key=unserved_ns.__getitem__, default=EVERYBODY),
-        both_s=min(consequences.both_s, _seconds(down)),
-    )
+            totals_ns[users] += end_ns - start_ns
+    return max(totals_ns, key=lambda users: totals_ns[users], default=EVERYBODY)
 
 
 def _find_unserved_users(service: ServiceState) -> UnservedUsers | None:
     """Return the users who are not served now; None while service is up."""
-    shares = service.success_shares
-    if not (failing := service.failing_applications):
+    success_shares = service.success_shares
+    failing = service.failing_applications
+    if not failing:
         return None
+
+    served = sum(success_shares[name] for name in failing) / len(failing)
+    share = round(1.0 - served, 2)
+
     active = [
         instance
         for name in failing
         for instance in service.applications[name]
         if instance.is_in_rotation
     ]
-    limits = service.design.applications
+    specs = service.design.applications
     affected = [
-        instance for instance in active if instance.success_share < limits[instance.name].down_below
+        instance for instance in active if instance.success_share < specs[instance.name].down_below
     ]
-    served = sum(shares[name] for name in failing) / len(failing)
-    hosts = {instance.process.host.name for instance in affected if len(affected) < len(active)}
-    return UnservedUsers(round(1.0 - served, 2), tuple(sorted(hosts)))
+    if len(affected) == len(active):
+        return UnservedUsers(share)
+
+    hosts = {instance.process.host.name for instance in affected}
+    return UnservedUsers(share, hosts=tuple(sorted(hosts)))
+
+
+def _find_new_masters(trial: Trial) -> dict[str, str]:
+    """Return the host of each store's only master, unless that is still its first one."""
+    hosts = {}
+    for name, store in trial.world.stores.items():
+        masters = store.writable_masters
+        if len(masters) == 1 and masters[0] is not store.first_master:
+            hosts[name] = masters[0].process.host.name
+    return hosts
+
+
+def _list_split_stores(trial: Trial) -> tuple[str, ...]:
+    """Return the data stores in which more than one master accepts writes."""
+    stores = trial.world.stores
+    return tuple(name for name, store in stores.items() if len(store.writable_masters) > 1)
 
 
 def _operator_actions_ns(trial: Trial) -> list[int]:
@@ -358,21 +424,21 @@ def _operator_actions_ns(trial: Trial) -> list[int]:
 
 
 class _ConditionMeter:
-    """Records the intervals in which a condition is true."""
+    """Records the periods in which a condition is true."""
 
     def __init__(self, trial: Trial, name: str, condition: Callable[[], bool]) -> None:
         self._meter = StateMeter(trial.world.kernel, f"faults/{name}", condition, initial=False)
-        self._intervals = self._meter.record_intervals()
+        self._history = self._meter.record_intervals()
 
-    def intervals(self, trial: Trial) -> list[Interval]:
-        """Return the intervals since the first fault, in ns."""
+    def finish(self, trial: Trial) -> list[_Period]:
+        """Stop recording, and return the periods since the first fault."""
         self._meter.close()
         return [
-            (max(start, trial.fault_ns), end)
-            for is_true, start, end in self._intervals
-            if is_true and end > trial.fault_ns
+            _Period(max(start_ns, trial.fault_ns), end_ns)
+            for is_true, start_ns, end_ns in self._history
+            if is_true and end_ns > trial.fault_ns
         ]
 
 
-def _seconds(intervals: Iterable[Interval]) -> float:
-    return sum(to_seconds(end - start) for start, end in intervals)
+def _total_seconds(periods: Iterable[_Period]) -> float:
+    return sum(to_seconds(period.end_ns - period.start_ns) for period in periods)
