@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections import defaultdict
+from collections.abc import Iterable
 from functools import lru_cache
 from math import inf
 from typing import TYPE_CHECKING, Final, Literal, NamedTuple
@@ -47,7 +48,9 @@ def measure_year(year: YearlyTotal, harm: str) -> float:
     """Return the mean of a harm, or the downtime that one year in twenty exceeds."""
     if harm != BAD_YEAR:
         return year.mean_of(harm)
-    return year.distribution.quantile(0.95).estimate if year.distribution else 0.0
+    if not year.distribution:
+        return 0.0
+    return year.distribution.quantile(0.95).estimate
 
 
 def weigh_year(year: YearlyTotal) -> float:
@@ -68,13 +71,16 @@ def is_negligible(harm: str, weighted_s: float) -> bool:
 def describe_gain(harm: str, gain: float) -> str:
     """Describe the part of a finding's annual harm that a change removes."""
     noun = f"of {HEADLINE[harm]}" if harm.endswith("_s") else HEADLINE[harm]
-    return f"It saves up to {formatter_for(harm)(gain)} {noun} a year on these faults."
+    amount = formatter_for(harm)(gain)
+    return f"It saves up to {amount} {noun} a year on these faults."
 
 
 @lru_cache(maxsize=4)
 def _list_losses(before: YearlyTotal, after: YearlyTotal) -> tuple[str, ...]:
+    """Return the harms in which the design before a change is decisively better."""
     recommendation = recommend_by_year({"after": after, "before": before})
-    return tuple(_HARMS[metric] for metric in recommendation.decisive["before", "after"])
+    better_before = recommendation.decisive["before", "after"]
+    return tuple(_HARMS[metric] for metric in better_before)
 
 
 class AnnualEffect(NamedTuple):
@@ -96,18 +102,24 @@ class AnnualEffect(NamedTuple):
         counts even if the annual estimates are too imprecise to confirm it. Pass infinity for a
         fault that the profile has no rate for: that gain outweighs any harm that is not far worse.
         """
-        if self.is_harmful and (known_gain_s < inf or any(map(self._is_far_worse, self.losses))):
+        is_unrated = known_gain_s == inf
+        if self.is_harmful and (not is_unrated or self._is_any_far_worse(self.losses)):
             return "harmful"
-        if not (self.gains or known_gain_s):
+
+        if not self.gains and not known_gain_s:
             return "negligible"
-        gain_s = max(known_gain_s, self.net_gain_s if self.gains else 0.0)
-        needed_s = price_hosts_s(added_hosts, weigh_year(self.before))
-        return "costly" if added_hosts > 0 and gain_s < needed_s else ""
+
+        confirmed_gain_s = self.net_gain_s if self.gains else 0.0
+        gain_s = max(known_gain_s, confirmed_gain_s)
+        price_s = price_hosts_s(added_hosts, weigh_year(self.before))
+        if added_hosts > 0 and gain_s < price_s:
+            return "costly"
+        return ""
 
     @property
     def is_doubtful(self) -> bool:
         """Whether the change seems to do harm, but the estimates are too imprecise to show it."""
-        seems_worse = self.net_gain_s < 0 and any(map(self._is_far_worse, NEGLIGIBLE))
+        seems_worse = self.net_gain_s < 0 and self._is_any_far_worse(NEGLIGIBLE)
         return seems_worse and not self.is_harmful
 
     @property
@@ -123,19 +135,19 @@ class AnnualEffect(NamedTuple):
     @property
     def gains(self) -> list[str]:
         """The harms that fall significantly, and by enough to matter."""
-        return [*_list_losses(self.after, self.before)]
+        return list(_list_losses(before=self.after, after=self.before))
 
     @property
     def losses(self) -> list[str]:
         """The harms that rise significantly, and by enough to matter."""
-        return [*_list_losses(self.before, self.after)]
+        return list(_list_losses(before=self.before, after=self.after))
 
     @property
     def is_harmful(self) -> bool:
         """Whether a harm rises without any gain, or rises far without a matching gain."""
         if not self.losses or self.net_gain_s >= 0:
             return False
-        return not self.gains or any(map(self._is_far_worse, self.losses))
+        return not self.gains or self._is_any_far_worse(self.losses)
 
     @property
     def balance(self) -> str:
@@ -143,61 +155,87 @@ class AnnualEffect(NamedTuple):
         falling = self.gains
         if self.expected and may_gain(self.expected, self.before, self.after):
             falling.append(self.expected)
-        return ", but ".join(filter(None, (self._describe(falling, "fall"), self.cost)))
+
+        clauses = [self._describe(falling, "fall"), self.cost]
+        return ", but ".join(clause for clause in clauses if clause)
 
     @property
     def cost(self) -> str:
         """The `losses`, and any other mean that rises clearly, as a clause; or empty."""
+        losses = self.losses
         rising = [harm for harm in HEADLINE if judge_harm(harm, self.before, self.after) == "worse"]
-        losses = self._describe([*self.losses, *rising], "rise")
-        if "long_split_brains" in self.losses:
-            risks = (format_percent(year.risk().estimate) for year in (self.before, self.after))
-            losses = losses or "the split-brain risk rises from {} to {}".format(*risks)
-        if BAD_YEAR in self.losses and "down_s" not in self.losses:
-            years = (
-                format_seconds(measure_year(year, BAD_YEAR)) for year in (self.before, self.after)
-            )
-            bad_year = "downtime in a bad year rises from {} to {}".format(*years)
-            losses = join_words([*filter(None, (losses, bad_year))])
-        return losses
+
+        clauses = []
+        means = self._describe(losses + rising, "rise")
+        if means:
+            clauses.append(means)
+        elif "long_split_brains" in losses:
+            old_risk = format_percent(self.before.risk().estimate)
+            new_risk = format_percent(self.after.risk().estimate)
+            clauses.append(f"the split-brain risk rises from {old_risk} to {new_risk}")
+
+        if BAD_YEAR in losses and "down_s" not in losses:
+            old_time = format_seconds(measure_year(self.before, BAD_YEAR))
+            new_time = format_seconds(measure_year(self.after, BAD_YEAR))
+            clauses.append(f"downtime in a bad year rises from {old_time} to {new_time}")
+
+        return join_words(clauses)
 
     @property
     def text(self) -> str:
         """The `balance` as a sentence; empty if nothing changes."""
-        lead = "A trade-off: per" if self.losses else "Per"
+        balance = self.balance
+        if not balance:
+            return ""
+
+        lead = "A trade-off: per year" if self.losses else "Per year"
         precision = " (rough)" if self.is_rough else ""
-        return self.balance and f"{lead} year, {self.balance}{precision}."
+        return f"{lead}, {balance}{precision}."
 
     def to_json(self) -> dict[str, object]:
         """Convert to JSON data: the means a year, in seconds or writes."""
         return {
-            name: {
-                f"{COLUMN_OF_HARM[harm]}_per_year": round(year.mean_of(harm), 4)
-                for harm in HEADLINE
-            }
-            for name, year in (("before", self.before), ("after", self.after))
-        } | {"trade_off": bool(self.losses), "rough": self.is_rough}
+            "before": _means_to_json(self.before),
+            "after": _means_to_json(self.after),
+            "trade_off": bool(self.losses),
+            "rough": self.is_rough,
+        }
 
     def _reduction(self, harm: str) -> float:
         """Return how much less of a harm a year has with the change."""
         return self.after.reduction(harm, self.before).estimate
 
-    def _is_far_worse(self, harm: str) -> bool:
-        before, after = measure_year(self.before, harm), measure_year(self.after, harm)
-        return after - before > max((FAR_WORSE - 1) * before, NEGLIGIBLE.get(harm, 0.0))
+    def _is_any_far_worse(self, harms: Iterable[str]) -> bool:
+        """Return whether one of some harms grows by `FAR_WORSE`, and by enough to matter."""
+        for harm in harms:
+            before = measure_year(self.before, harm)
+            after = measure_year(self.after, harm)
+            tolerated = max((FAR_WORSE - 1) * before, NEGLIGIBLE.get(harm, 0.0))
+            if after - before > tolerated:
+                return True
+        return False
 
     def _describe(self, harms: list[str], verb: str) -> str:
         """Describe the change of some harms; those that change alike share a clause."""
-        labels = defaultdict[str, list[str]](list)
-        for harm in (harm for harm in HEADLINE if harm in harms):
-            labels[self._describe_amount(harm)].append(HEADLINE[harm])
+        labels_by_amount = defaultdict[str, list[str]](list)
+        for harm, label in HEADLINE.items():
+            if harm in harms:
+                labels_by_amount[self._describe_amount(harm)].append(label)
+
         clauses = []
-        for amount, names in labels.items():
-            is_plural = len(names) > 1 or names[0].endswith("s")
-            clauses.append(f"{join_words(names)} {verb}{'' if is_plural else 's'}{amount}")
+        for amount, labels in labels_by_amount.items():
+            is_plural = len(labels) > 1 or labels[0].endswith("s")
+            predicate = verb if is_plural else f"{verb}s"
+            clauses.append(f"{join_words(labels)} {predicate}{amount}")
         return join_words(clauses)
 
     def _describe_amount(self, harm: str) -> str:
+        """Return both means of a harm as a suffix; empty if they are rough."""
         if self.is_rough:
             return ""
         return f" from {format_mean(self.before, harm)} to {format_mean(self.after, harm)}"
+
+
+def _means_to_json(year: YearlyTotal) -> dict[str, float]:
+    """Return the means of the headline under their JSON keys."""
+    return {f"{COLUMN_OF_HARM[harm]}_per_year": round(year.mean_of(harm), 4) for harm in HEADLINE}
