@@ -242,7 +242,7 @@ def _find_gap(finding: Finding, evaluator: FixEvaluator, change: ProposedChange)
     assert before is not None and after is not None
     row = fault_row(after)
     for harm in weaknesses_of(after):
-        is_total = not (row.duration_of(harm).is_brief or row.share)
+        is_total = row.affects_all_users and not row.duration_of(harm).is_brief
         is_left = harm == finding.harm and (harm == "outage" or not is_reduced(before, after, harm))
         if is_left or (is_total and harm == worsened_harm(before, after)):
             return finding._replace(harm=harm, outcome=after, blamed=())
