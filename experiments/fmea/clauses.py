@@ -290,7 +290,7 @@ def explain_slow_failover(outcome: FaultOutcome) -> str:
     return typical.reasons.get("outage", NO_CAUSE).summary
 
 
-def describe_relapse(outcome: FaultOutcome) -> str:
+def describe_relapse(outcome: FaultOutcome, lead: str = "for ") -> str:
     """Describe the first outage if a lasting one always begins after the repair; or return ""."""
     if fault_row(outcome).worst.ends != PERSON:
         return ""
@@ -298,7 +298,7 @@ def describe_relapse(outcome: FaultOutcome) -> str:
     first_outages_s = [trial.first_outage_s for trial in _list_lasting_trials(outcome)]
     if min(first_outages_s) < 1:
         return ""
-    return f"for {format_seconds(median(first_outages_s))}, and again from the repair "
+    return f"{lead}{format_seconds(median(first_outages_s))}, and again from the repair "
 
 
 def _list_lasting_trials(outcome: FaultOutcome) -> list[Consequences]:

@@ -30,7 +30,7 @@ def format_outage(outcome: FaultOutcome) -> str:
         worst += f" + {_format_time(after_repair_s)}"
 
     if row.down.ends == row.worst.ends:
-        return describe_relapse(outcome).removeprefix("for ") + worst
+        return describe_relapse(outcome, lead="") + worst
 
     if row.down.ends == NO_TIME:
         usual = "0 s"
