@@ -29,7 +29,9 @@ from sengu.experiments.figures.timeline_layout import (
     HARM_KINDS,
     USERS_KIND,
     Label,
+    Mark,
     Span,
+    classify_marks,
     find_breaks,
     merge_repeats,
     place_labels,
@@ -83,7 +85,7 @@ class _Lane(NamedTuple):
     name: str
     kind: str
     bars: list[_Bar]
-    marks: list[tuple[float, str]]
+    marks: list[Mark]
 
 
 def plot_timeline(
@@ -122,7 +124,7 @@ def plot_timeline(
     start_s, end_s = float(intervals["start_s"].min()), float(intervals["end_s"].max())
     origin_s = start_s if origin_s is None else origin_s
     unit_s, unit = next((size, name) for min_s, size, name in _UNITS if end_s - start_s >= min_s)
-    marks = merge_repeats(marks)
+    marks = merge_repeats(classify_marks(marks))
     lanes = [
         _build_lane(name, intervals, marks, origin_s, unit_s)
         for name in select_lanes(intervals, marks, rows, named)
@@ -165,9 +167,8 @@ def _build_lane(
     starts, ends = ((rows[column] - origin_s) / unit_s for column in ("start_s", "end_s"))
     times = (lane_marks["time_s"] - origin_s) / unit_s
     bars = [*zip(rows["state"], starts, ends, strict=True)]
-    return _Lane(
-        name, str(rows["kind"].iloc[0]), bars, [*zip(times, lane_marks["label"], strict=True)]
-    )
+    events = zip(times, lane_marks["label"], lane_marks["is_loss"], strict=True)
+    return _Lane(name, str(rows["kind"].iloc[0]), bars, [Mark(*event) for event in events])
 
 
 def _harm_bars(lane: _Lane) -> list[_Bar]:
@@ -178,7 +179,7 @@ def _shorten_axis(ax: Axes, lanes: Sequence[_Lane], unit_s: float) -> list[Span]
     """Omit long intervals without events from the x-axis, and return the bands that mark them."""
     harms = [(start, end) for lane in lanes for _, start, end in _harm_bars(lane)]
     times = [time for lane in lanes for _, *edges in lane.bars for time in edges]
-    times = sorted({0.0, *times, *(time for lane in lanes for time, _ in lane.marks)})
+    times = sorted({0.0, *times, *(mark.time for lane in lanes for mark in lane.marks)})
     breaks = find_breaks(times, harms)
     after_breaks = [next(time for time in times if time >= end) for _, end in breaks]
     ticks = [time for time in (0.0, *after_breaks, *chain(*harms)) if time < times[-1]]
@@ -299,8 +300,7 @@ def _label_below(ax: Axes, labels: Sequence[tuple[float, str, str]], y: float) -
 
 def _draw_marks(ax: Axes, labels: Sequence[Label], bar_top: float) -> None:
     for label in labels:
-        is_loss = label.text.endswith(" lost") and "write" in label.text
-        colour, y = palette.LOST_WRITES if is_loss else palette.INK, bar_top - label.level
+        colour, y = palette.LOST_WRITES if label.is_loss else palette.INK, bar_top - label.level
         ax.plot([label.time] * 2, [bar_top, y - 0.7], color=colour, linewidth=1.0)
         ax.annotate(label.text, (label.time, y), xytext=(-3 if label.is_flipped else 3, 1),
                     textcoords="offset points", ha="right" if label.is_flipped else "left",

@@ -37,6 +37,14 @@ _MAX_REPEATS: Final = 4
 """A mark that occurs more often than this in one lane is drawn once, with its count."""
 
 
+class Mark(NamedTuple):
+    """A log event on a lane. ``is_loss`` is true if it reports lost writes."""
+
+    time: float
+    text: str
+    is_loss: bool = False
+
+
 class Label(NamedTuple):
     """The position of a mark's label: its time, its line above the bar, and its alignment."""
 
@@ -44,6 +52,7 @@ class Label(NamedTuple):
     text: str
     level: int
     is_flipped: bool
+    is_loss: bool
 
 
 def select_lanes(
@@ -121,6 +130,15 @@ def find_breaks(times: Iterable[float], harms: Sequence[Span]) -> list[Span]:
     ]
 
 
+def classify_marks(marks: pd.DataFrame) -> pd.DataFrame:
+    """Return a copy with the column is_loss, which is true for a mark such as "5 writes lost".
+
+    The public table of marks has only the label to go by, so call this before `merge_repeats`.
+    """
+    labels = marks["label"].astype(str)
+    return marks.assign(is_loss=[label.endswith(" lost") and "write" in label for label in labels])
+
+
 def merge_repeats(marks: pd.DataFrame) -> pd.DataFrame:
     """Collapse a mark that recurs often in one lane into its first occurrence and a count."""
     if marks.empty:
@@ -136,8 +154,8 @@ def merge_repeats(marks: pd.DataFrame) -> pd.DataFrame:
     ]
 
 
-def place_labels(marks: Sequence[tuple[float, str]], ax: Axes, levels: int) -> list[Label]:
-    """Assign each (time, text) mark to the lowest free line, using at most ``levels`` lines.
+def place_labels(marks: Sequence[Mark], ax: Axes, levels: int) -> list[Label]:
+    """Assign each mark to the lowest free line, using at most ``levels`` lines.
 
     Marks that do not fit are omitted. The last mark is placed first, so a stack reads downwards in
     chronological order, and the outcome of a burst of events is never omitted. A label is drawn to
@@ -146,7 +164,7 @@ def place_labels(marks: Sequence[tuple[float, str]], ax: Axes, levels: int) -> l
     placed = []
     starts_px = [float("inf")] * levels
     covered: list[tuple[float, float]] = []
-    for time, text in sorted(marks, key=lambda mark: mark[0])[::-1]:
+    for time, text, is_loss in sorted(marks, key=lambda mark: mark.time)[::-1]:
         x = float(ax.transData.transform((time, 0))[0])
         width = text_width_px(text, ax) + 2 * space_px(ax)
         is_flipped = x + width > ax.bbox.x1
@@ -155,5 +173,5 @@ def place_labels(marks: Sequence[tuple[float, str]], ax: Axes, levels: int) -> l
         if level < levels and not any(low < x < high for low, high in covered):
             starts_px[level] = left
             covered.append((left, right))
-            placed.append(Label(time, text, level, is_flipped))
+            placed.append(Label(time, text, level, is_flipped, is_loss))
     return placed

@@ -13,10 +13,11 @@ from matplotlib.figure import Figure
 from matplotlib.patches import Rectangle
 from matplotlib.text import Annotation
 
+from sengu.experiments.figures import palette
 from sengu.experiments.figures.picture import new_figure
 from sengu.experiments.figures.style import STATE_STYLES
 from sengu.experiments.figures.timeline import plot_timeline
-from sengu.experiments.figures.timeline_layout import place_labels, select_lanes
+from sengu.experiments.figures.timeline_layout import Mark, place_labels, select_lanes
 
 NO_MARKS = pd.DataFrame({"lane": [], "time_s": [], "label": []})
 FAILOVER = (
@@ -165,7 +166,7 @@ def test_the_last_marks_of_a_burst_are_labelled() -> None:
     """If this fails, a failover would show its first suspicion, and not its outcome."""
     _, ax = new_figure()
     ax.set_xlim(0, 180)
-    placed = place_labels([(10.0, text) for text in "abcde"], ax, levels=2)
+    placed = place_labels([Mark(10.0, text) for text in "abcde"], ax, levels=2)
     assert [label.text for label in placed] == ["e", "d"]
 
 
@@ -250,3 +251,24 @@ def test_a_promoted_server_has_priority_over_replicas() -> None:
     rows += [("mysql@b", "process", "master", 1060.0, 1180.0)]
     intervals = pd.concat([incident(), pd.DataFrame(rows, columns=incident().columns)])
     assert "mysql@b" in select_lanes(intervals.reset_index(), marks("sentinel s1"), 6)
+
+
+@pytest.mark.parametrize(
+    ("label", "count", "text", "colour"),
+    [
+        ("1,200 writes lost", 1, "1,200 writes lost", palette.LOST_WRITES),
+        ("1,200 writes lost", 5, "1,200 writes lost, 5 times", palette.LOST_WRITES),
+        ("1 write lost", 5, "1 write lost, 5 times", palette.LOST_WRITES),
+        ("leader lost", 5, "leader lost, 5 times", palette.INK),
+    ],
+)
+def test_a_mark_of_lost_writes_has_their_colour(
+    label: str, count: int, text: str, colour: str
+) -> None:
+    """If this fails, writes that are lost again and again look like any other log event."""
+    rows = [("host a01", 1030.0 + 10 * n, label) for n in range(count)]
+    table = pd.DataFrame(rows, columns=["lane", "time_s", "label"])
+    _, ax = new_figure()
+    plot_timeline(incident(), table, ax)
+    assert [drawn.get_color() for drawn in ax.texts if drawn.get_text() == text] == [colour]
+    assert list(table.columns) == ["lane", "time_s", "label"]
