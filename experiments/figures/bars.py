@@ -26,13 +26,16 @@ _BAR_SHARE: Final = 0.72
 """The share of a row's height that its bars occupy."""
 
 _MIN_BAR_EMS: Final = 2.3
+"""The minimum height of a bar together with its gap. An em is the font size of the labels."""
+
 _MAX_BAR_EMS: Final = 3.5
-"""The least height of a bar with its gap, and the greatest height of the bar."""
+"""The maximum height of a bar itself."""
 
 _MAX_HEADROOM: Final = 1.5
 """Heuristic: an interval is drawn up to this multiple of the longest bar."""
 
 _GAP_EMS: Final = 0.5
+"""The space between a bar and its label, and between the label and the remark."""
 
 
 class Bar(NamedTuple):
@@ -41,7 +44,7 @@ class Bar(NamedTuple):
     Attributes:
         label: its value, which is written at its end.
         interval: the ends of the line below it, if it has one.
-        remark: small text behind the label.
+        remark: small text after the label.
     """
 
     start: float
@@ -71,37 +74,66 @@ def set_up_bar_axes(ax: Axes, rows: Iterable[str], heading: str) -> None:
 
 
 def draw_bars(ax: Axes, rows: Rows, *, grow: bool) -> None:
-    """Draw the bars with space for their labels. Call this after the heading and footnote."""
+    """Draw the bars with space for their labels. Call this after the heading and footnote.
+
+    With ``grow``, the figure is enlarged if the bars or the names of the rows need it.
+    """
     bars = [bar for row in rows.values() for bar in row]
     if grow:
         name_lines = max(label.get_text().count("\n") + 1 for label in ax.get_yticklabels())
-        ensure_height(ax, max(_MIN_BAR_EMS * len(bars), 1.4 * name_lines * len(rows)))
+        bars_ems = _MIN_BAR_EMS * len(bars)
+        names_ems = 1.4 * name_lines * len(rows)
+        ensure_height(ax, max(bars_ems, names_ems))
     apply_layout(ax)
     _set_limits(ax, bars)
 
+    # A row is 1 high. The pitch is the distance between the centres of its bars.
     row_ems = ax.bbox.height / em_px(ax) / len(rows)
+    max_pitch = _MAX_BAR_EMS / _BAR_SHARE / row_ems
     for position, (name, row) in enumerate(rows.items()):
         slots = len(row) + 0.4 if len(row) > 1 else 1  # Leave a gap between groups.
-        pitch = min(1 / slots, _MAX_BAR_EMS / _BAR_SHARE / row_ems)
+        pitch = min(1 / slots, max_pitch)
+        middle = (len(row) - 1) / 2
+
         for number, bar in enumerate(row):
-            y = position + (number - (len(row) - 1) / 2) * pitch
-            ax.barh(y, bar.length, _BAR_SHARE * pitch, left=bar.start, color=bar.colour,
-                    linewidth=0, edgecolor=WHITE, hatch=choose_hatch(ax, number),
-                    gid=f"{name}/{number}")  # fmt: skip
+            y = position + (number - middle) * pitch
+            ax.barh(
+                y,
+                bar.length,
+                height=_BAR_SHARE * pitch,
+                left=bar.start,
+                color=bar.colour,
+                linewidth=0,
+                edgecolor=WHITE,
+                hatch=choose_hatch(ax, number),
+                gid=f"{name}/{number}",
+            )
             if bar.interval:
+                # Halfway between the edge of the bar and the edge of its slot.
                 below = y + (1 + _BAR_SHARE) / 4 * pitch
-                ax.plot(bar.interval, (below, below), color=INK, linewidth=0.1 * em(ax),
-                        gid=f"{name}/interval")  # fmt: skip
-                for end in bar.interval:
-                    mark_clipped(ax, end, below, INK)
+                _draw_interval(ax, bar.interval, below, gid=f"{name}/interval")
             _label_bar(ax, bar, y)
+
+
+def _draw_interval(ax: Axes, interval: tuple[float, float], y: float, *, gid: str) -> None:
+    ax.plot(interval, (y, y), color=INK, linewidth=0.1 * em(ax), gid=gid)
+    for end in interval:
+        mark_clipped(ax, end, y, INK)
 
 
 def _set_limits(ax: Axes, bars: Sequence[Bar]) -> None:
     """Fit the x-axis to the bars, their labels, and as much of their intervals as is useful."""
     longest = max(bar.end for bar in bars)
-    bounds = [end for bar in bars for end in bar.interval or ()]
-    reach = _MAX_HEADROOM * longest or max(map(abs, bounds), default=0.0) or 1.0
+    bounds: list[float] = []
+    for bar in bars:
+        if bar.interval:
+            bounds.extend(bar.interval)
+
+    # Intervals are clipped at this distance from zero.
+    reach = _MAX_HEADROOM * longest
+    if reach == 0:
+        farthest_bound = max((abs(bound) for bound in bounds), default=0.0)
+        reach = farthest_bound or 1.0
     left = max(-reach, min([0.0, *bounds]))
     right = min(reach, max([longest, *bounds]))
 
@@ -111,6 +143,7 @@ def _set_limits(ax: Axes, bars: Sequence[Bar]) -> None:
 
 
 def _measure_label(ax: Axes, bar: Bar) -> float:
+    """Return the width of a bar's label and remark, in pixels."""
     label_px = text_width_px(bar.label, ax, 1.0, "bold")
     remark_px = text_width_px(bar.remark, ax)
     if is_narrow(ax) or not bar.remark:
@@ -119,18 +152,38 @@ def _measure_label(ax: Axes, bar: Bar) -> float:
 
 
 def _label_bar(ax: Axes, bar: Bar, y: float) -> None:
-    """Write the value at the end of a bar, and the remark behind it or, if narrow, below it."""
+    """Write the value at the end of a bar, and the remark after it or, if narrow, below it."""
     gap = (_GAP_EMS * em(ax), 0)
     is_stacked = is_narrow(ax) and bool(bar.remark)
-    label = ax.annotate(bar.label, (bar.end, y), gap, textcoords="offset points", color=INK,
-                        va="bottom" if is_stacked else "center", weight="bold",
-                        in_layout=False)  # fmt: skip
-    if bar.remark:
-        anchor, offset, align = ((0, 0), (0, 0), "top") if is_stacked else ((1, 0.5), gap, "center")
-        ax.annotate(bar.remark, anchor, offset, xycoords=label, textcoords="offset points",
-                    va=align, color=SECONDARY_TEXT, fontsize="small", in_layout=False)  # fmt: skip
+    label = ax.annotate(
+        bar.label,
+        (bar.end, y),
+        xytext=gap,
+        textcoords="offset points",
+        color=INK,
+        va="bottom" if is_stacked else "center",
+        weight="bold",
+        in_layout=False,
+    )
+    if not bar.remark:
+        return
+
+    # The remark is anchored to the label: at its lower left corner, or its right edge.
+    ax.annotate(
+        bar.remark,
+        (0, 0) if is_stacked else (1, 0.5),
+        xycoords=label,
+        xytext=(0, 0) if is_stacked else gap,
+        textcoords="offset points",
+        va="top" if is_stacked else "center",
+        color=SECONDARY_TEXT,
+        fontsize="small",
+        in_layout=False,
+    )
 
 
 def choose_hatch(ax: Axes, number: int) -> str | None:
     """Return the hatch of the design with this index, or None unless the figure is for print."""
-    return _HATCHES[number % len(_HATCHES)] or None if is_print(ax) else None
+    if not is_print(ax):
+        return None
+    return _HATCHES[number % len(_HATCHES)] or None

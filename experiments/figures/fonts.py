@@ -26,19 +26,21 @@ def use_system_fonts(figure: Figure) -> None:
 
     Warns once about characters that no installed font has.
     """
-    texts = {text: _missing_characters(text.get_text()) for text in _all_texts(figure)}
-    letters = frozenset("".join(texts.values()))
+    missing_by_text = {text: _missing_characters(text.get_text()) for text in _all_texts(figure)}
+    letters = frozenset("".join(missing_by_text.values()))
     if not letters:
         return
-    fonts, missing = _find_covering_fonts(letters)
+
+    fonts, uncovered = _find_covering_fonts(letters)
     # Many of these fonts have no bold face, and matplotlib would log a warning for each.
     logging.getLogger("matplotlib.font_manager").setLevel(logging.ERROR)
-    for text, lacking in texts.items():
-        if lacking:
+    for text, missing in missing_by_text.items():
+        if missing:
             text.set_fontfamily([FONT, *fonts])
-    if missing:
+
+    if uncovered:
         warnings.warn(
-            f"no installed font has {''.join(sorted(missing))}; install one that does, such as "
+            f"no installed font has {''.join(sorted(uncovered))}; install one that does, such as "
             "Noto Sans CJK, to see these characters in the figure",
             stacklevel=3,
         )
@@ -55,7 +57,9 @@ def _all_texts(figure: Figure) -> Iterable[Text]:
 
 
 def _missing_characters(text: str) -> str:
-    return "" if text.isascii() else "".join(letter for letter in text if _is_missing(letter))
+    if text.isascii():
+        return ""
+    return "".join(letter for letter in text if _is_missing(letter))
 
 
 @cache
@@ -63,15 +67,17 @@ def _is_missing(letter: str) -> bool:
     from matplotlib.font_manager import findfont, get_font
 
     # Control characters and spaces are not drawn.
-    is_drawn = category(letter)[0] != "Z" and category(letter) not in ("Cc", "Cf")
-    return is_drawn and not get_font(findfont(FONT)).get_char_index(ord(letter))
+    if category(letter).startswith(("Z", "Cc", "Cf")):
+        return False
+    return not get_font(findfont(FONT)).get_char_index(ord(letter))
 
 
 def _find_covering_fonts(letters: frozenset[str]) -> tuple[list[str], set[str]]:
     """Return a set of fonts that covers the characters, and any characters left uncovered."""
     from matplotlib.font_manager import get_font
 
-    names, missing = [], set(letters)
+    names = []
+    missing = set(letters)
     for name, path in chain(_upright_fonts(), _rescan_fonts()):
         font = get_font(path)
         covered = {letter for letter in missing if font.get_char_index(ord(letter))}
@@ -87,7 +93,9 @@ def _rescan_fonts() -> Iterator[tuple[str, str]]:
     """Rescan the system and yield all fonts; matplotlib's cache misses newly installed ones."""
     from matplotlib.font_manager import findSystemFonts, fontManager
 
-    for path in {*findSystemFonts()} - {font.fname for font in fontManager.ttflist}:
+    installed = set(findSystemFonts())
+    known = {font.fname for font in fontManager.ttflist}
+    for path in installed - known:
         # Skip bitmap fonts and damaged files, as matplotlib's own scan does.
         with suppress(OSError, RuntimeError, ValueError):
             fontManager.addfont(path)
@@ -103,4 +111,5 @@ def _upright_fonts() -> Iterator[tuple[str, str]]:
         for font in fontManager.ttflist
         if font.style == "normal" and font.name != FONT and not font.name.startswith("Last Resort")
     }
-    yield from sorted(fonts.items(), key=lambda font: ("Sans" not in font[0], font))
+    for name in sorted(fonts, key=lambda name: ("Sans" not in name, name)):
+        yield name, fonts[name]

@@ -3,6 +3,8 @@
 From top to bottom, a figure has a title, a subtitle, a heading above each panel, the panels, a
 legend and a footnote. Label the axes, then call `set_heading`, `add_legend_below` and
 `set_footnote` in that order. All text is horizontal: the y label of a panel is its heading.
+
+Lengths are in pixels (``_px``), in points (1/72 inch), or in ems (the font size of the labels).
 """
 
 from __future__ import annotations
@@ -10,7 +12,7 @@ from __future__ import annotations
 import math
 import re
 from collections.abc import Sequence
-from functools import lru_cache, partial
+from functools import lru_cache
 from typing import TYPE_CHECKING, Any, NamedTuple
 
 from sengu.experiments.figures.captions import Captions, get_captions
@@ -29,7 +31,7 @@ if TYPE_CHECKING:
     from matplotlib.artist import Artist
     from matplotlib.axes import Axes
     from matplotlib.axis import Axis
-    from matplotlib.transforms import Transform
+    from matplotlib.transforms import Bbox, Transform
 
     from sengu.experiments.results.summary import DesignSummary
 
@@ -46,11 +48,17 @@ _LARGEST_TITLE = 1.5
 _SMALLEST_TITLE = 1.05
 """The font size of a one-line title, relative to the labels."""
 
+_FILL_SHARE = 0.98
+"""The share of the available width that a line of text may fill."""
+
 LINE_EMS = 1.45
 """The line height, in ems."""
 
 _LOG_SCALE = re.compile(r"\blog(arithmic)?\s+scale|対数", re.IGNORECASE)
+"""Matches an axis label that already names its scale, in English or Japanese."""
+
 _KANA = re.compile("[\u3041-\u30ff]")
+"""Matches a label in Japanese."""
 
 _DURATIONS_S = (0.01, 0.1, 1, 3, 10, 30, 60, 180, 600, 1800, 3600, 10_800, 36_000, 86_400, 864_000)
 """Tick positions for a logarithmic time axis."""
@@ -63,6 +71,13 @@ PADDING_EMS = 0.4
 
 LARGE = 1.2
 """The scale factor of matplotlib's font size "large"."""
+
+MIN_HEIGHT_EMS = 17.0
+"""The minimum height of the axes, in ems."""
+
+_BOTTOM = 0
+_TOP = 1
+"""The edges of the axes, as fractions of their height."""
 
 
 class SampleText(NamedTuple):
@@ -77,8 +92,10 @@ NO_SAMPLE = SampleText()
 
 def choose_title(*titles: str) -> str:
     """Return the first title that fits on one line, or else the last; empty ones are skipped."""
-    fitting = (title for title in titles if 0 < count_columns(title) <= TITLE_COLUMNS)
-    return next(fitting, titles[-1])
+    for title in titles:
+        if 0 < count_columns(title) <= TITLE_COLUMNS:
+            return title
+    return titles[-1]
 
 
 def set_heading(ax: Axes, title: str, subtitle: str = "") -> None:
@@ -90,26 +107,39 @@ def set_heading(ax: Axes, title: str, subtitle: str = "") -> None:
     """
     captions = get_captions(ax)
     panels = list_panels(ax)
-    points = em(ax)
+    font_size = em(ax)
     _replace_axis_labels(panels, captions)
 
+    # The texts are stacked upwards; `top` is the height used so far, in points.
     top = _place_headings(panels)
     if any(panel.get_ylabel() for panel in panels):
-        top += 0.6 * points
-    top += 0.8 * points
+        top += 0.6 * font_size
+    top += 0.8 * font_size
 
     left_px, available_px = _text_column(ax)
     if captions.subtitle is not None:
         subtitle = captions.subtitle
-    if lines := _wrap_paragraphs(subtitle, available_px, ax):
-        text = ax.text(0, 1, lines, transform=_anchor(ax, left_px, top), va="bottom",
-                       color=SECONDARY_TEXT, in_layout=False, gid="sample")  # fmt: skip
-        top += _to_points(text.get_window_extent().height, ax) + 0.7 * points
+    subtitle = _wrap_paragraphs(subtitle, available_px, ax)
+    if subtitle:
+        subtitle_text = ax.text(
+            0,
+            1,
+            subtitle,
+            transform=_anchor(ax, left_px, top),
+            va="bottom",
+            color=SECONDARY_TEXT,
+            in_layout=False,
+            gid="sample",
+        )
+        top += _height_points(subtitle_text, ax) + 0.7 * font_size
 
-    wrapped, scale = _fit_title(captions.title or title, available_px, ax)
-    text = ax.set_title(wrapped, y=1, pad=top, fontsize=scale * points, color=INK, gid="title")
-    text.set_transform(_anchor(ax, left_px, top))
-    _reserve_space(ax, 1, top + _to_points(text.get_window_extent().height, ax))
+    title, scale = _fit_title(captions.title or title, available_px, ax)
+    title_text = ax.set_title(
+        title, y=1, pad=top, fontsize=scale * font_size, color=INK, gid="title"
+    )
+    title_text.set_transform(_anchor(ax, left_px, top))
+
+    _reserve_space(ax, _TOP, top + _height_points(title_text, ax))
     apply_layout(ax)
 
 
@@ -118,6 +148,7 @@ def _replace_axis_labels(panels: Sequence[Axes], captions: Captions) -> None:
         raise NotDrawable(f"more y labels than panels; this figure has {len(panels)}")
     for panel, heading in zip(panels, captions.headings, strict=False):
         panel.yaxis.label.set_text(heading or panel.get_ylabel())
+
     if captions.x_label:
         labelled = [panel for panel in panels if panel.get_xlabel()]
         for panel in labelled or panels[-1:]:
@@ -137,29 +168,38 @@ def _place_headings(panels: Sequence[Axes]) -> float:
     first = panels[0]
     apply_layout(first)
 
-    points = em(first)
+    font_size = em(first)
     tops = []
     for panel, heading, x_label in zip(panels, headings, x_labels, strict=True):
         width_px = float(panel.bbox.width)
-        panel.xaxis.label.set(text=_wrap_paragraphs(x_label, width_px, first), fontsize=points)
+        panel.xaxis.label.set(text=_wrap_paragraphs(x_label, width_px, first), fontsize=font_size)
+
         top = _height_above(panel)
         if heading:
-            top += 0.6 * points
+            top += 0.6 * font_size
             above = offset_copy(panel.transAxes, panel.get_figure(root=True), 0, top, "points")
             panel.yaxis.set_label_coords(0, 1, above)
-            panel.yaxis.label.set(text=_wrap_heading(heading, width_px, first),
-                                  rotation=0, ha="left", va="bottom", weight="bold",
-                                  fontsize=points, color=INK)  # fmt: skip
-            top += _to_points(panel.yaxis.label.get_window_extent().height, first)
-            _reserve_space(panel, 1, top)
-        if panel.bbox.y1 > first.bbox.y0:
+            panel.yaxis.label.set(
+                text=_wrap_heading(heading, width_px, first),
+                rotation=0,
+                ha="left",
+                va="bottom",
+                weight="bold",
+                fontsize=font_size,
+                color=INK,
+            )
+            top += _height_points(panel.yaxis.label, first)
+            _reserve_space(panel, _TOP, top)
+
+        is_in_top_row = panel.bbox.y1 > first.bbox.y0
+        if is_in_top_row:
             tops.append(top)
     return max(tops)
 
 
 def _wrap_heading(heading: str, available_px: float, ax: Axes) -> str:
     """Wrap a heading that is too long, first between the metric and its unit."""
-    if text_width_px(heading, ax, 1.0, "bold") > 0.98 * available_px and "\n" not in heading:
+    if text_width_px(heading, ax, 1.0, "bold") > _FILL_SHARE * available_px and "\n" not in heading:
         heading = heading.replace(", ", ",\n", 1)
     return _wrap_paragraphs(heading, available_px, ax, weight="bold")
 
@@ -167,17 +207,21 @@ def _wrap_heading(heading: str, available_px: float, ax: Axes) -> str:
 def _name_scale(axis: Axis) -> str:
     """Return the label of an axis, with "(log scale)" if that applies."""
     label = axis.label.get_text()
-    if not label or axis.get_scale() not in ("log", "symlog") or _LOG_SCALE.search(label):
+    is_log = axis.get_scale() in ("log", "symlog")
+    if not label or not is_log or _LOG_SCALE.search(label):
         return label
-    return label + (" (対数)" if _KANA.search(label) else " (log\N{NO-BREAK SPACE}scale)")
+    if _KANA.search(label):
+        return f"{label} (対数)"
+    return label + " (log\N{NO-BREAK SPACE}scale)"
 
 
 def _fit_title(title: str, available_px: float, ax: Axes) -> tuple[str, float]:
     """Return a title and its relative font size. It is wrapped only if shrinking is not enough."""
     width_px = max(text_width_px(line, ax, 1.0, "bold") for line in title.split("\n"))
-    scale = min(_LARGEST_TITLE, 0.98 * available_px / max(width_px, 1.0))
+    scale = min(_LARGEST_TITLE, _FILL_SHARE * available_px / max(width_px, 1.0))
     if scale >= _SMALLEST_TITLE and title.count("\n") < TITLE_LINES:
         return title, scale
+
     max_chars = count_fitting_characters(title, available_px, ax, LARGE, "bold")
     return wrap_title(title, max_chars), LARGE
 
@@ -187,19 +231,20 @@ def _wrap_paragraphs(
 ) -> str:
     lines = []
     for paragraph in text.splitlines():
-        if text_width_px(paragraph, ax, size, weight) <= 0.98 * available_px:
+        if text_width_px(paragraph, ax, size, weight) <= _FILL_SHARE * available_px:
             lines.append(paragraph)
         else:
             lines += wrap_text(paragraph, available_px, ax, size, weight)
-    return "\n".join(filter(None, lines))
+    return "\n".join(line for line in lines if line)
 
 
 def _text_column(ax: Axes) -> tuple[float, float]:
     """Return the left edge of titles and notes, and their width, in pixels."""
     cell = cell_bbox(ax)
-    margin_px = MARGIN * em(ax) * figure_dpi(ax) / 72
+    margin_px = _to_pixels(MARGIN * em(ax), ax)
     left_px = float(min(cell.x0 + margin_px, ax.bbox.x0))
-    return left_px, float(cell.x1) - margin_px - left_px
+    right_px = float(cell.x1) - margin_px
+    return left_px, right_px - left_px
 
 
 def _anchor(ax: Axes, left_px: float, up_points: float) -> Transform:
@@ -214,14 +259,21 @@ def _anchor(ax: Axes, left_px: float, up_points: float) -> Transform:
 
 
 def _reserve_space(ax: Axes, edge: float, up_points: float) -> None:
-    """Make the layout leave room above the top (1) or below the bottom (0) of the axes.
+    """Make the layout leave room above the `_TOP` or below the `_BOTTOM` of the axes.
 
     An empty box does so without a width, whereas a long note would push the next panel aside.
     """
     from matplotlib.offsetbox import AnnotationBbox, DrawingArea
 
-    spacer = AnnotationBbox(DrawingArea(1, 1), (0, edge), (0, up_points), xycoords="axes fraction",
-                            boxcoords="offset points", frameon=False, pad=0)  # fmt: skip
+    spacer = AnnotationBbox(
+        DrawingArea(1, 1),
+        xy=(0, edge),
+        xycoords="axes fraction",
+        xybox=(0, up_points),
+        boxcoords="offset points",
+        frameon=False,
+        pad=0,
+    )
     ax.add_artist(spacer)
 
 
@@ -229,25 +281,43 @@ def _to_points(length_px: float, ax: Axes) -> float:
     return float(length_px) * 72 / figure_dpi(ax)
 
 
+def _to_pixels(length_points: float, ax: Axes) -> float:
+    return length_points * figure_dpi(ax) / 72
+
+
+def _height_points(artist: Artist, ax: Axes) -> float:
+    return _to_points(artist.get_window_extent().height, ax)
+
+
+def _x_labels_bbox(ax: Axes) -> Bbox | None:
+    """Return the box around the ticks and the label of the x-axis, or None if it is hidden."""
+    return ax.xaxis.get_tightbbox() if ax.axison else None
+
+
 def _height_above(ax: Axes) -> float:
     """Return the height of the labels and annotations above the axes, in points."""
     tops = [text.get_window_extent().y1 for text in ax.texts if text.get_text()]
-    if ax.axison and (labels := ax.xaxis.get_tightbbox()) is not None:
-        tops.append(labels.y1)
+    x_labels = _x_labels_bbox(ax)
+    if x_labels is not None:
+        tops.append(x_labels.y1)
     return _to_points(max([ax.bbox.y1, *tops]) - ax.bbox.y1, ax)
 
 
 def _find_bottom(ax: Axes) -> tuple[Axes, float]:
     """Return the first of the lowest panels, and the height of the labels below it in points."""
     panels = list_panels(ax)
-    lowest = panels[-1] if panels[-1].bbox.y1 < ax.bbox.y0 else ax
-    ends = [lowest.bbox.y0]
+    is_stacked = panels[-1].bbox.y1 < ax.bbox.y0
+    lowest = panels[-1] if is_stacked else ax
+
+    bottoms = [lowest.bbox.y0]
     for panel in panels:
-        if legend := panel.get_legend():
-            ends.append(legend.get_window_extent().y0)
-        if panel.axison and (labels := panel.xaxis.get_tightbbox()) is not None:
-            ends.append(labels.y0)
-    return lowest, _to_points(lowest.bbox.y0 - min(ends), ax)
+        legend = panel.get_legend()
+        if legend:
+            bottoms.append(legend.get_window_extent().y0)
+        x_labels = _x_labels_bbox(panel)
+        if x_labels is not None:
+            bottoms.append(x_labels.y0)
+    return lowest, _to_points(lowest.bbox.y0 - min(bottoms), ax)
 
 
 def count_fitting_characters(
@@ -259,9 +329,12 @@ def count_fitting_characters(
     """
     lines = text.split("\n")
     char_ems = max(_width_ems(line, weight) / max(1, count_columns(line)) for line in lines)
-    char_px = char_ems * size * em(ax) * figure_dpi(ax) / 72
+    char_px = _to_pixels(char_ems * size * em(ax), ax)
+    if not char_px:
+        return 80
+
     # Leave a margin, because some lines have more wide characters than the average.
-    return max(12, int(0.92 * available_px / char_px)) if char_px else 80
+    return max(12, int(0.92 * available_px / char_px))
 
 
 def wrap_title(title: str, max_chars: int) -> str:
@@ -271,23 +344,36 @@ def wrap_title(title: str, max_chars: int) -> str:
     """
     lines = []
     for line in title.splitlines():
-        words_fit = max(map(len, line.split()), default=0) <= max_chars
-        wrap_at = partial(wrap, line, break_on_hyphens=not words_fit)
-        count = len(wrap_at(max_chars))
-        # Balanced lines avoid an orphaned last word. The slack allows for word boundaries.
-        widths = range(math.ceil(count_columns(line) / max(count, 1)) + 8, max_chars)
-        lines += wrap_at(
-            next((width for width in widths if len(wrap_at(width)) <= count), max_chars)
-        )
+        lines += _wrap_balanced(line, max_chars)
+
     if len(lines) > TITLE_LINES:
-        lines = [*lines[: TITLE_LINES - 1], lines[TITLE_LINES - 1][: max_chars - 1] + "…"]
+        lines = lines[:TITLE_LINES]
+        lines[-1] = lines[-1][: max_chars - 1] + "…"
     return "\n".join(lines)
+
+
+def _wrap_balanced(text: str, max_chars: int) -> list[str]:
+    """Wrap a text into lines of similar length, which avoids an orphaned last word."""
+    longest_word = max((len(word) for word in text.split()), default=0)
+    break_on_hyphens = longest_word > max_chars
+    full_lines = wrap(text, max_chars, break_on_hyphens=break_on_hyphens)
+
+    # Take the first width that needs no additional line. The slack allows for word boundaries.
+    even_width = math.ceil(count_columns(text) / max(len(full_lines), 1))
+    slack = 8
+    for width in range(even_width + slack, max_chars):
+        lines = wrap(text, width, break_on_hyphens=break_on_hyphens)
+        if len(lines) <= len(full_lines):
+            return lines
+    return full_lines
 
 
 def set_footnote(ax: Axes, note: str = "") -> None:
     """Add a footnote of a line or two below the panels and legend. ``ax`` is the first panel."""
-    if (own := get_captions(ax).footnote) is not None:
-        note = own
+    replacement = get_captions(ax).footnote
+    if replacement is not None:
+        note = replacement
+
     apply_layout(ax)
     left_px, available_px = _text_column(ax)
     lines = _wrap_paragraphs(note, available_px, ax, SMALL)
@@ -296,10 +382,19 @@ def set_footnote(ax: Axes, note: str = "") -> None:
 
     lowest, depth = _find_bottom(ax)
     depth += 0.9 * em(ax)
-    text = lowest.text(0, 0, lines, transform=_anchor(lowest, left_px, -depth), va="top",
-                       fontsize="small", color=SECONDARY_TEXT, in_layout=False,
-                       gid="notes")  # fmt: skip
-    _reserve_space(lowest, 0, -depth - _to_points(text.get_window_extent().height, ax))
+    text = lowest.text(
+        0,
+        0,
+        lines,
+        transform=_anchor(lowest, left_px, -depth),
+        va="top",
+        fontsize="small",
+        color=SECONDARY_TEXT,
+        in_layout=False,
+        gid="notes",
+    )
+
+    _reserve_space(lowest, _BOTTOM, -depth - _height_points(text, ax))
     apply_layout(ax)
 
 
@@ -314,19 +409,30 @@ def add_legend_below(ax: Axes, handles: Sequence[Artist], columns: int = 5) -> N
 
     # Long dash patterns need a long handle to be distinguishable.
     handle_length = 1.3 if all(isinstance(handle, Patch) for handle in handles) else 3.5
-    label_px = available_px - (handle_length + 1.5) * em(ax) * figure_dpi(ax) / 72
+    label_px = available_px - _to_pixels((handle_length + 1.5) * em(ax), ax)
     labels = [_wrap_paragraphs(str(handle.get_label()), label_px, ax, SMALL) for handle in handles]
 
-    for number in range(min(columns, len(handles)), 0, -1):
-        legend = lowest.legend(handles=handles, labels=labels, loc="upper left", ncols=number,
-                               bbox_to_anchor=(0, 0), borderaxespad=0, borderpad=0,
-                               bbox_transform=_anchor(lowest, left_px, -depth),
-                               handlelength=handle_length, handleheight=1.3, columnspacing=1.4,
-                               handletextpad=0.5)  # fmt: skip
+    # Each attempt replaces the legend of the previous one.
+    for column_count in range(min(columns, len(handles)), 0, -1):
+        legend = lowest.legend(
+            handles=handles,
+            labels=labels,
+            loc="upper left",
+            ncols=column_count,
+            bbox_to_anchor=(0, 0),
+            bbox_transform=_anchor(lowest, left_px, -depth),
+            borderaxespad=0,
+            borderpad=0,
+            handlelength=handle_length,
+            handleheight=1.3,
+            columnspacing=1.4,
+            handletextpad=0.5,
+        )
         if legend.get_window_extent().width <= available_px:
             break
+
     legend.set_in_layout(False)
-    _reserve_space(lowest, 0, -depth - _to_points(legend.get_window_extent().height, ax))
+    _reserve_space(lowest, _BOTTOM, -depth - _height_points(legend, ax))
     apply_layout(ax)
 
 
@@ -356,7 +462,8 @@ def describe_sample(
     """
     largest = max(counts)
     number = format_range(min(counts), largest, "{:,}".format)
-    size = f"{number} simulated {period if largest == 1 else f'{period}s'}"
+    periods = period if largest == 1 else f"{period}s"
+    size = f"{number} simulated {periods}"
     if len(counts) > 1:
         size += " each"
     if seed is not None:
@@ -373,18 +480,20 @@ def describe_sample(
 def apply_layout(ax: Axes) -> None:
     """Run the layout engine, so that later artists can be positioned in pixels."""
     figure = ax.get_figure(root=True)
-    if figure is not None and (layout := figure.get_layout_engine()) is not None:
-        layout.execute(figure)
-        # The layout adds ticks to the caller's axes too, which must keep their own style.
-        for axis in (axis for each in figure.axes for axis in (each.xaxis, each.yaxis)):
+    if figure is None:
+        return
+    layout = figure.get_layout_engine()
+    if layout is None:
+        return
+    layout.execute(figure)
+
+    # The layout adds ticks to the caller's axes too, which must keep their own style.
+    for panel in figure.axes:
+        for axis in (panel.xaxis, panel.yaxis):
             parse_math = axis.majorTicks[0].label1.get_parse_math()
             for tick in (*axis.majorTicks, *axis.minorTicks):
                 tick.label1.set_parse_math(parse_math)
                 tick.label2.set_parse_math(parse_math)
-
-
-MIN_HEIGHT_EMS = 17.0
-"""The minimum height of the axes, in ems."""
 
 
 def ensure_height(ax: Axes, ems: float = MIN_HEIGHT_EMS, *, exactly: bool = False) -> None:
@@ -393,36 +502,63 @@ def ensure_height(ax: Axes, ems: float = MIN_HEIGHT_EMS, *, exactly: bool = Fals
     With ``exactly``, a figure that is not a slide may also shrink, as a table requires.
     """
     apply_layout(ax)
-    figure, has_fixed_aspect = ax.get_figure(root=True), is_slide(ax)
-    missing_px = ems * em(ax) * figure_dpi(ax) / 72 - float(ax.bbox.height)
-    if figure is not None and (missing_px > 0 or (exactly and not has_fixed_aspect)):
+    figure = ax.get_figure(root=True)
+    if figure is None:
+        return
+
+    has_fixed_aspect = is_slide(ax)
+    may_shrink = exactly and not has_fixed_aspect
+    missing_px = _to_pixels(ems * em(ax), ax) - float(ax.bbox.height)
+    if missing_px > 0 or may_shrink:
         height = (figure.bbox.height + missing_px) / figure.dpi
-        figure.set_size_inches(
-            height * 16 / 9 if has_fixed_aspect else figure.get_figwidth(), height
-        )
+        width = height * 16 / 9 if has_fixed_aspect else figure.get_figwidth()
+        figure.set_size_inches(width, height)
         apply_layout(ax)
 
 
 def log_tick_values(low: float, high: float, unit_s: float | None, limit: int = 9) -> list[float]:
-    """Return ticks for a log axis at round numbers, or at round durations if ``unit_s`` is set."""
-    for times_s in (_DURATIONS_S, _CLOSE_DURATIONS_S):
-        if unit_s and (ticks := [s / unit_s for s in times_s if low <= s / unit_s <= high])[1:]:
-            return ticks[:: math.ceil(len(ticks) / limit)]
-    decades = range(math.floor(math.log10(low)), math.ceil(math.log10(high)) + 1)
-    finest = [(1, 1.5, 2, 3, 5, 7)] if high < 10 * low else []
-    for steps in (*finest, (1, 2, 5), (1,)):
-        ticks = [tick for n in decades for step in steps if low <= (tick := step * 10.0**n) <= high]
+    """Return at most ``limit`` round values between ``low`` and ``high``, for a log axis.
+
+    If the axis shows durations, ``unit_s`` is its unit, and round durations are preferred.
+    """
+    if unit_s:
+        for durations_s in (_DURATIONS_S, _CLOSE_DURATIONS_S):
+            candidates = [duration_s / unit_s for duration_s in durations_s]
+            ticks = [tick for tick in candidates if low <= tick <= high]
+            if len(ticks) >= 2:
+                return _thin_out(ticks, limit)
+
+    # Try ever fewer ticks in each decade.
+    subdivisions: list[tuple[float, ...]] = [(1, 2, 5), (1,)]
+    if high < 10 * low:
+        subdivisions.insert(0, (1, 1.5, 2, 3, 5, 7))
+    exponents = range(math.floor(math.log10(low)), math.ceil(math.log10(high)) + 1)
+
+    for multiples in subdivisions:
+        candidates = [multiple * 10.0**exponent for exponent in exponents for multiple in multiples]
+        ticks = [tick for tick in candidates if low <= tick <= high]
         if len(ticks) <= limit:
             break
-    return ticks[:: math.ceil(len(ticks) / limit)] if ticks else [low, high]
+
+    if not ticks:
+        return [low, high]
+    return _thin_out(ticks, limit)
+
+
+def _thin_out(ticks: list[float], limit: int) -> list[float]:
+    """Return every n-th tick, so that at most ``limit`` remain."""
+    step = math.ceil(len(ticks) / limit)
+    return ticks[::step]
 
 
 def set_log_ticks(axis: Axis, unit_s: float | None = None) -> None:
     """Set the ticks of a logarithmic axis from its current limits."""
     low, high = axis.get_view_interval()
     ticks = log_tick_values(low, high, unit_s)
+    labels = [format_seconds(tick * unit_s) if unit_s else format_tick(tick) for tick in ticks]
+
     axis.set_ticks([], minor=True)
-    axis.set_ticks(ticks, [format_seconds(t * unit_s) if unit_s else format_tick(t) for t in ticks])
+    axis.set_ticks(ticks, labels)
 
 
 def format_tick(value: float, _position: float = 0) -> str:
@@ -434,22 +570,37 @@ def mark_clipped(ax: Axes, x: float, y: float, colour: str, **options: Any) -> N
     """Draw an arrowhead at the edge of the axes if an error bar's end (x, y) lies outside them."""
     left, right = ax.get_xlim()
     bottom, top = sorted(ax.get_ylim())
-    beyond = {">": x > right, "<": x < left, "^": y > top, "v": y < bottom}
-    for marker in (marker for marker, is_beyond in beyond.items() if is_beyond):
-        ax.plot(min(max(x, left), right), min(max(y, bottom), top), marker, color=colour,
-                markersize=0.6 * em(ax), clip_on=False, gid="clipped", **options)  # fmt: skip
+    edge_x = min(max(x, left), right)
+    edge_y = min(max(y, bottom), top)
+
+    arrowheads = {">": x > right, "<": x < left, "^": y > top, "v": y < bottom}
+    for marker, is_beyond in arrowheads.items():
+        if is_beyond:
+            ax.plot(
+                edge_x,
+                edge_y,
+                marker,
+                color=colour,
+                markersize=0.6 * em(ax),
+                clip_on=False,
+                gid="clipped",
+                **options,
+            )
 
 
 def summary_names(summaries: Sequence[DesignSummary]) -> list[str]:
     """Return the name of each design, plus its profile if the summaries have several profiles."""
-    has_profiles = len({point.profile for point in summaries}) > 1
-    return [point.design + f", {point.profile}" * has_profiles for point in summaries]
+    profiles = {summary.profile for summary in summaries}
+    if len(profiles) > 1:
+        return [f"{summary.design}, {summary.profile}" for summary in summaries]
+    return [summary.design for summary in summaries]
 
 
 def point_names(table: pd.DataFrame) -> list[str]:
     """Return the design name of each row, plus its profile if the table has several profiles."""
     if table["profile"].nunique() > 1:
-        return [f"{d}, {p}" for d, p in zip(table["design"], table["profile"], strict=True)]
+        points = zip(table["design"], table["profile"], strict=True)
+        return [f"{design}, {profile}" for design, profile in points]
     return [str(design) for design in table["design"]]
 
 
@@ -462,21 +613,25 @@ def wrap_text(
 
 def wrap_name(name: str, ax: Axes, max_chars: int = 26) -> str:
     """Wrap a name into lines of about ``max_chars`` characters, preferably after a comma."""
-    max_chars = max_chars // 2 if is_narrow(ax) else max_chars
+    if is_narrow(ax):
+        max_chars //= 2
     if count_columns(name) > max_chars:
         name = name.replace(", ", ",\n", 1)
-    lines = (wrap(line, max_chars, break_long_words=False) for line in name.splitlines())
-    return "\n".join(part for line in lines for part in line)
+
+    lines = []
+    for line in name.splitlines():
+        lines += wrap(line, max_chars, break_long_words=False)
+    return "\n".join(lines)
 
 
 def text_width_px(text: str, ax: Axes, size: float = SMALL, weight: str = "normal") -> float:
     """Return the width of a label in pixels."""
-    return _width_ems(text, weight) * size * em(ax) * figure_dpi(ax) / 72
+    return _to_pixels(_width_ems(text, weight) * size * em(ax), ax)
 
 
 def space_px(ax: Axes) -> float:
     """Return the padding around a label in pixels."""
-    return PADDING_EMS * em(ax) * figure_dpi(ax) / 72
+    return _to_pixels(PADDING_EMS * em(ax), ax)
 
 
 def fit_xlim_to_labels(starts: Sequence[float], widths_px: Sequence[float], ax: Axes) -> float:
@@ -491,17 +646,22 @@ def fit_xlim_to_labels(starts: Sequence[float], widths_px: Sequence[float], ax: 
 
 @lru_cache(maxsize=1024)
 def _width_ems(text: str, weight: str) -> float:
+    """Return the width of one line of text, measured from the outlines of its glyphs."""
     import numpy as np
     from matplotlib.font_manager import FontProperties
     from matplotlib.textpath import TextPath
 
     # FONT lacks wide characters, which take a full em in the fallback font.
     narrow = "".join(letter for letter in text if not is_wide(letter))
-    wide = len(text) - len(narrow)
+    wide_ems = len(text) - len(narrow)
     if not narrow.strip():
-        return wide
+        return wide_ems
+
     with figure_style():
         path = TextPath((0, 0), narrow, size=100, prop=FontProperties(family=FONT, weight=weight))
+
     # The control points bound each glyph, and are ten times faster than the exact extents.
-    across = np.asarray(path.vertices)[np.asarray(path.codes) != path.CLOSEPOLY, 0]
-    return (float(np.ptp(across)) / 100 if len(across) else 0.0) + wide
+    is_control_point = np.asarray(path.codes) != path.CLOSEPOLY
+    xs = np.asarray(path.vertices)[is_control_point, 0]
+    narrow_ems = float(np.ptp(xs)) / 100 if len(xs) else 0.0
+    return narrow_ems + wide_ems

@@ -18,8 +18,12 @@ class SpanningTitleLayout(ConstrainedLayoutEngine):
 
     def execute(self, fig: Figure) -> Any:
         """Lay out the figure while its titles are hidden."""
-        artists = (artist for ax in fig.axes for artist in ax.get_children())
-        titles = [each for each in artists if each.get_gid() == "title" and each.get_visible()]
+        titles = []
+        for ax in fig.axes:
+            for artist in ax.get_children():
+                if artist.get_gid() == "title" and artist.get_visible():
+                    titles.append(artist)
+
         for title in titles:
             title.set_visible(False)
         try:

@@ -15,8 +15,19 @@ if TYPE_CHECKING:
     from sengu.experiments.results.summary import DesignSummary
 
 METRICS = (
-    *("design", "profile", "runs", "period", "metric"),
-    *("estimate", "low", "high", "events", "thin", "needed", "p_any_high", "text"),
+    "design",
+    "profile",
+    "runs",
+    "period",
+    "metric",
+    "estimate",
+    "low",
+    "high",
+    "events",
+    "thin",
+    "needed",
+    "p_any_high",
+    "text",
 )
 """The columns of `metrics_table`."""
 
@@ -32,17 +43,27 @@ def metrics_table(summaries: Sequence[DesignSummary]) -> pd.DataFrame:
     """
     import pandas as pd
 
-    rows = [
-        (
-            *(summary.design, summary.profile, summary.runs, summary.period, metric),
-            *(value.estimate, value.low, value.high, value.events, value.thin),
-            required_sample_size(value),
-            value.p_any_high,
-            value.text(choose_formatter(metric)),
-        )
-        for summary in summaries
-        for metric, value in summary.numbers.items()
-    ]
+    rows = []
+    for summary in summaries:
+        for metric, value in summary.numbers.items():
+            rows.append(
+                {
+                    "design": summary.design,
+                    "profile": summary.profile,
+                    "runs": summary.runs,
+                    "period": summary.period,
+                    "metric": metric,
+                    "estimate": value.estimate,
+                    "low": value.low,
+                    "high": value.high,
+                    "events": value.events,
+                    "thin": value.thin,
+                    "needed": required_sample_size(value),
+                    "p_any_high": value.p_any_high,
+                    "text": value.text(choose_formatter(metric)),
+                }
+            )
+
     table = pd.DataFrame(rows, columns=list(METRICS))
     numbers = ("estimate", "low", "high", "events", "needed", "p_any_high")
     return table.astype({**dict.fromkeys(numbers, "float64"), "thin": "bool", "runs": "int64"})
@@ -52,7 +73,8 @@ def collect_intervals(summaries: Sequence[DesignSummary], metric: str) -> list[I
     """Return a metric's interval from each summary; raise NotDrawable if a summary lacks it."""
     values = []
     for summary in summaries:
-        if (value := summary.estimate(metric)) is None:
+        value = summary.estimate(metric)
+        if value is None:
             raise NotDrawable(f"{summary.design} under {summary.profile} has no {metric}")
         values.append(value)
     return values
