@@ -82,6 +82,15 @@ class _Curve(NamedTuple):
     artist: Line2D
 
 
+class _PointLabel(NamedTuple):
+    """The label of one point of a line. Required labels are placed before the others."""
+
+    artist: Line2D
+    point_index: int
+    text: str
+    is_required: bool
+
+
 def plot_curve(
     record: SweepRecord, ax: Axes, metrics: Sequence[Metric], x_parameter: str, text: CurveText
 ) -> Axes:
@@ -99,33 +108,45 @@ def plot_curve(
     order = {point: index for index, point in enumerate(record.points)}
     lines = sorted(record.lines[x_parameter], key=lambda line: order[line.points[0]])
     _require_drawable(record, lines, metrics)
+
     line_labels = _label_lines(record, lines, text)
     ticks = _list_ticks(record, x_parameter, text.x_ticks)
-    is_direct = text.legend is None and len(lines) <= _MAX_LABELLED_LINES
+    may_label_directly = text.legend is None and len(lines) <= _MAX_LABELLED_LINES
+    headroom = 1.4 if may_label_directly and line_labels else 1.2
 
     with figure_style(em(ax)):
         axis = plan_axis(ax, ticks, panels=len(metrics))
         panels = split_into_panels(ax, len(metrics), stacked=axis.is_stacked)
-        curves = []
+        curves_by_panel = []
         for panel, metric in zip(panels, metrics, strict=True):
             set_x_axis(panel, axis)
-            _set_y_axis(panel, record, metric, headroom=1.4 if is_direct and line_labels else 1.2)
-            curves.append(_draw_lines(panel, record, lines, metric, axis.positions, axis.is_joined))
-        for panel in panels[-1:] if axis.is_stacked else panels:
+            _set_y_axis(panel, record, metric, headroom)
+            curves = _draw_lines(panel, record, lines, metric, axis.positions, axis.is_joined)
+            curves_by_panel.append(curves)
+
+        bottom_panels = panels[-1:] if axis.is_stacked else panels
+        for panel in bottom_panels:
             panel.set_xlabel(text.names[x_parameter])
 
-        for curve, label in zip(curves[0], line_labels, strict=False):
+        legend_curves = curves_by_panel[0]
+        for curve, label in zip(legend_curves, line_labels, strict=False):
             curve.artist.set_label(label)
         set_heading(ax, text.title, text.subtitle)
         footnote = _compose_footnote(record, panels, metrics, text)
         set_footnote(ax, footnote)
 
         placers = [LabelPlacer(panel) for panel in panels]
-        if line_labels and not (is_direct and _label_directly(placers, curves, line_labels)):
-            _insert_legend(ax, curves[0], footnote)
-            placers = [LabelPlacer(panel) for panel in panels]
-        for placer, metric, drawn in zip(placers, metrics, curves, strict=True):
-            _label_points(record, placer, drawn, record.format_of(metric), text, ticks, x_parameter)
+        if line_labels:
+            is_labelled = False
+            if may_label_directly:
+                is_labelled = _label_directly(placers, curves_by_panel, line_labels)
+            if not is_labelled:
+                _insert_legend(ax, legend_curves, footnote)
+                placers = [LabelPlacer(panel) for panel in panels]  # The layout has changed.
+
+        for placer, metric, curves in zip(placers, metrics, curves_by_panel, strict=True):
+            amounts = record.format_of(metric)
+            _label_points(record, placer, curves, amounts, text, ticks, x_parameter)
     return ax
 
 
@@ -145,11 +166,11 @@ def _require_drawable(
 # Axes ---------------------------------------------------------------------------------------------
 
 
-def _list_ticks(record: SweepRecord, parameter: str, own: Sequence[str]) -> list[Tick]:
+def _list_ticks(record: SweepRecord, parameter: str, custom_labels: Sequence[str]) -> list[Tick]:
     """Return a tick for each value. It says if that is the current one, or never fails over."""
     values = list(dict.fromkeys(point.values[parameter] for point in record.points))
-    if own:
-        labels = _require_one_each(own, values, "tick")
+    if custom_labels:
+        labels = _require_one_each(custom_labels, values, "tick")
         return [Tick(value, label) for value, label in zip(values, labels, strict=True)]
 
     ticks = []
@@ -158,9 +179,9 @@ def _list_ticks(record: SweepRecord, parameter: str, own: Sequence[str]) -> list
         if value == record.current.get(parameter):
             remarks.append("(current)")
         points = [point for point in record.points if point.values[parameter] == value]
-        if all(map(record.lacks_failover, points)):
+        if all(record.lacks_failover(point) for point in points):
             remarks.append(NO_FAILOVER)
-        ticks.append(Tick(value, value, remarks))
+        ticks.append(Tick(value=value, label=value, remarks=remarks))
     return ticks
 
 
@@ -169,17 +190,22 @@ def _set_y_axis(ax: Axes, record: SweepRecord, metric: Metric, headroom: float) 
     from matplotlib.ticker import MaxNLocator
 
     values = [point.estimates[metric] for point in record.points if metric in point.estimates]
-    largest = max(value.estimate for value in values)
-    highest = max(largest, *(value.high or 0.0 for value in values))
-    amounts = record.format_of(metric)
-    top = amounts.factor * headroom * min(highest, _MAX_HEADROOM * largest or highest) or 1.0
+    largest_mean = max(value.estimate for value in values)
+    highest_bound = max(value.high or 0.0 for value in values)
+    highest_shown = max(largest_mean, highest_bound)
+    if largest_mean:
+        highest_shown = min(highest_shown, _MAX_HEADROOM * largest_mean)
 
+    # Round ticks are chosen in the unit of the labels, and then converted to that of the data.
+    amounts = record.format_of(metric)
+    top = (amounts.factor * headroom * highest_shown) or 1.0
     ticks = [float(tick) for tick in MaxNLocator(5, steps=[1, 2, 5, 10]).tick_values(0, top)]
     if amounts.unit == "%":
         ticks = [tick for tick in ticks if tick <= 100]
-    per_unit = 1.0 if amounts.unit == "%" else 1 / amounts.factor
-    ax.set_yticks([tick * per_unit for tick in ticks], [format_tick(tick) for tick in ticks])
-    ax.set_ylim(0, top * per_unit)
+    to_data = 1.0 if amounts.unit == "%" else 1 / amounts.factor
+
+    ax.set_yticks([tick * to_data for tick in ticks], [format_tick(tick) for tick in ticks])
+    ax.set_ylim(0, top * to_data)
 
     ax.set_ylabel(PanelUnit(amounts).heading)
     ax.grid(True, axis="y")
@@ -202,6 +228,8 @@ def _draw_lines(
 
     figure = ax.get_figure(root=True)
     colours = _choose_colours(record, lines, metric)
+    middle = (len(lines) - 1) / 2
+
     curves = []
     for number, line in enumerate(lines):
         points = [point for point in line.points if metric in point.estimates]
@@ -209,7 +237,7 @@ def _draw_lines(
         xs = [positions[line.value_of(point)] for point in points]
         values = [to_display(point.estimates[metric], metric) for point in points]
 
-        shift = (number - (len(lines) - 1) / 2) * _SHIFT_EMS * em(ax)
+        shift = (number - middle) * _SHIFT_EMS * em(ax)
         style: dict[str, Any] = {
             "color": colours[number],
             "transform": offset_copy(ax.transData, figure, shift, 0, "points"),
@@ -218,11 +246,12 @@ def _draw_lines(
             _draw_interval(ax, x, value, style)
 
         style |= {"marker": MARKERS[number], "markersize": 0.7 * em(ax), "clip_on": False}
+        _, line_style = series_style(number)
         (artist,) = ax.plot(
             xs,
             [value.estimate for value in values],
             linewidth=0.15 * em(ax),
-            linestyle=series_style(number)[1] if is_joined else "none",
+            linestyle=line_style if is_joined else "none",
             gid="curve",
             **style,
         )
@@ -249,7 +278,11 @@ def _draw_interval(ax: Axes, x: float, value: Interval, style: Mapping[str, Any]
 
 
 def _choose_colours(record: SweepRecord, lines: Sequence[SweepLine], metric: Metric) -> list[str]:
-    """Give the line through the reference the colour of its harm, and the others neutral ones."""
+    """Return the colour of each line.
+
+    Among few lines, the one through the sweep's reference point has the metric's colour, and the
+    others are neutral.
+    """
     if len(lines) > _MAX_LABELLED_LINES:
         return [series_style(number)[0] for number in range(len(lines))]
 
@@ -257,10 +290,18 @@ def _choose_colours(record: SweepRecord, lines: Sequence[SweepLine], metric: Met
     if main == palette.INK and len(lines) > 1:
         main = palette.DESIGNS[0]  # Black means the second line, in every panel.
     neutral = [palette.INK, palette.MUTED, palette.BASELINE]
-    return [main if record.reference in line.points else neutral.pop(0) for line in lines]
+
+    colours = []
+    for line in lines:
+        if record.reference in line.points:
+            colours.append(main)
+        else:
+            colours.append(neutral.pop(0))
+    return colours
 
 
 def _is_rough(value: Interval) -> bool:
+    """Return whether a marker is hollow: its mean is unreliable, or no event was seen."""
     return not value.has_mean or value.p_any_high is not None
 
 
@@ -279,10 +320,13 @@ def _label_lines(record: SweepRecord, lines: Sequence[SweepLine], text: CurveTex
 
     if text.legend is None:
         return generated if len(lines) > 1 else []
-    return _require_one_each(text.legend, generated, "legend") if any(text.legend) else []
+    if not any(text.legend):
+        return []
+    return _require_one_each(text.legend, generated, "legend")
 
 
 def _require_one_each(labels: Sequence[str], replaced: Sequence[str], kind: str) -> Sequence[str]:
+    """Return the user's labels; raise NotDrawable unless there is one for each generated label."""
     if len(labels) != len(replaced):
         expected = pluralise(len(replaced), f"{kind} label")
         order = f", in this order: {'; '.join(replaced)}" if len(replaced) > 1 else ""
@@ -304,8 +348,10 @@ def _label_directly(
 def _insert_legend(ax: Axes, curves: Sequence[_Curve], footnote: str) -> None:
     """Put a legend between the panels and the footnote."""
     for panel in list_panels(ax):
-        for note in [text for text in panel.texts if text.get_gid() == "notes"]:
-            note.remove()
+        old_footnotes = [text for text in panel.texts if text.get_gid() == "notes"]
+        for old_footnote in old_footnotes:
+            old_footnote.remove()
+
     add_legend_below(ax, [curve.artist for curve in curves])
     set_footnote(ax, footnote)
 
@@ -320,24 +366,32 @@ def _label_points(
     x_parameter: str,
 ) -> None:
     """Write the estimates beside their points, where there is room."""
-    said_by_tick = {tick.value for tick in ticks if NO_FAILOVER in tick.remarks or text.x_ticks}
+    # A point does not repeat its tick's "no failover", and adds none to the user's own ticks.
+    exempt_values = {tick.value for tick in ticks if NO_FAILOVER in tick.remarks or text.x_ticks}
 
     labels = []
     for curve in curves:
         for index, point in enumerate(curve.points):
             value = point.estimates[amounts.metric]
-            label = text.zero if is_unseen(value) else str(amounts.estimate(value))
-            is_warning = (
-                record.lacks_failover(point) and point.values[x_parameter] not in said_by_tick
-            )
-            if is_warning:
-                label += f",\n{NO_FAILOVER}"
-            is_needed = is_warning or point.name in text.named_points
-            labels.append((is_needed, curve.artist, index, label))
+            label_text = text.zero if is_unseen(value) else str(amounts.estimate(value))
 
-    for is_needed, artist, index, label in sorted(labels, key=lambda each: not each[0]):
-        if is_needed or len(curves) <= _MAX_LABELLED_LINES:
-            placer.label_point(artist, index, label)
+            is_exempt = point.values[x_parameter] in exempt_values
+            has_warning = record.lacks_failover(point) and not is_exempt
+            if has_warning:
+                label_text += f",\n{NO_FAILOVER}"
+
+            is_required = has_warning or point.name in text.named_points
+            labels.append(
+                _PointLabel(
+                    artist=curve.artist, point_index=index, text=label_text, is_required=is_required
+                )
+            )
+
+    to_place = [label for label in labels if label.is_required]
+    if len(curves) <= _MAX_LABELLED_LINES:
+        to_place += [label for label in labels if not label.is_required]
+    for label in to_place:
+        placer.label_point(label.artist, label.point_index, label.text)
 
 
 def _compose_footnote(
@@ -346,13 +400,16 @@ def _compose_footnote(
     if text.footnote is not None:
         return text.footnote
 
-    values = [p.estimates[m] for p in record.points for m in metrics if m in p.estimates]
+    values = []
+    for point in record.points:
+        values += [point.estimates[metric] for metric in metrics if metric in point.estimates]
+
     notes = ["Pale bars: 95 % CI."]
     if any(line.get_gid() == "clipped" for panel in panels for line in panel.lines):
         notes.append("Arrow: it extends further.")
-    if any(map(_is_rough, values)):
+    if any(_is_rough(value) for value in values):
         notes.append("Hollow: rough.")
     notes += describe_no_failover(record)
-    if any(map(record.lacks_failover, record.points)):
+    if any(record.lacks_failover(point) for point in record.points):
         notes.append(f"No failover: none within {FAILOVER_LIMIT} when {record.dead_host} dies.")
     return " ".join([*notes, *text.definitions, text.sample])

@@ -1,4 +1,4 @@
-"""The x-axis of a curve: where each swept value stands, and tick labels that do not collide.
+"""The x-axis of a curve: the position of each swept value, and tick labels that do not collide.
 
 Numbers and durations are placed to scale if their labels then fit, and otherwise evenly.
 """
@@ -42,7 +42,9 @@ class CurveAxis(NamedTuple):
     """The layout of an x-axis.
 
     Attributes:
-        positions, labels: those of each value. A label is empty if there is no room for it.
+        positions: the x coordinate of each swept value.
+        labels: the tick label of each value; it is empty if there is no room for it.
+        is_log: whether the scale is logarithmic.
         is_joined: whether the values are numbers, so that lines may connect them.
         is_stacked: whether two panels need the whole width each.
     """
@@ -55,7 +57,7 @@ class CurveAxis(NamedTuple):
 
 
 def plan_axis(ax: Axes, ticks: Sequence[Tick], panels: int) -> CurveAxis:
-    """Return the layout of the x-axis that some panels in the place of ``ax`` will have."""
+    """Return the layout of the x-axis, before ``ax`` is split into this number of panels."""
     numbers = parse_numeric_values([tick.value for tick in ticks])
     is_numeric = numbers is not None and len(set(numbers)) == len(ticks)
     to_scale = {}
@@ -64,16 +66,19 @@ def plan_axis(ax: Axes, ticks: Sequence[Tick], panels: int) -> CurveAxis:
         ticks = sorted(ticks, key=lambda tick: to_scale[tick.value])
     evenly = {tick.value: float(index) for index, tick in enumerate(ticks)}
 
+    # Panels are stacked if even the narrowest labels would collide side by side.
     whole_px = _PANEL_SHARE * float(cell_bbox(ax).width)
-    shortest = {tick.value: _break_label(tick) for tick in ticks}
-    fits_beside = _fit(ax, shortest, evenly, whole_px / panels, is_log=False)
+    narrowest = {tick.value: _break_label(tick) for tick in ticks}
+    fits_beside = _labels_fit(ax, narrowest, evenly, whole_px / panels, is_log=False)
     is_stacked = panels > 1 and (is_narrow(ax) or not fits_beside)
     width_px = whole_px if is_stacked else whole_px / panels
 
     labels = {tick.value: _wrap_label(ax, tick, width_px / len(ticks)) for tick in ticks}
     is_log = is_numeric and 0 < _LOG_FROM_RATIO * min(to_scale.values()) < max(to_scale.values())
-    positions = to_scale
-    if not (is_numeric and _fit(ax, labels, to_scale, width_px, is_log=is_log)):
+    fits_to_scale = is_numeric and _labels_fit(ax, labels, to_scale, width_px, is_log=is_log)
+    if fits_to_scale:
+        positions = to_scale
+    else:
         positions = evenly
         is_log = False
         labels = _thin_out(ax, ticks, labels, width_px)
@@ -101,7 +106,7 @@ def set_x_axis(ax: Axes, axis: CurveAxis) -> None:
     if axis.is_log:
         ax.set_xlim(low / (high / low) ** before, high * (high / low) ** after)
     else:
-        span = high - low or 1.0
+        span = (high - low) or 1.0
         ax.set_xlim(low - before * span, high + after * span)
 
 
@@ -116,17 +121,22 @@ def _break_label(tick: Tick) -> str:
 
 
 def _wrap_label(ax: Axes, tick: Tick, slot_px: float) -> str:
-    lines = [tick.label]
-    if _measure(ax, tick.label) > slot_px and not parse_numeric_values([tick.value]):
-        lines = [line for part in tick.label.split("\n") for line in wrap_text(part, slot_px, ax)]
+    """Return a label with its remarks, wrapped if it is too wide and is not a number."""
+    is_too_wide = _label_width_px(ax, tick.label) > slot_px
+    if is_too_wide and not parse_numeric_values([tick.value]):
+        lines = []
+        for part in tick.label.split("\n"):
+            lines += wrap_text(part, slot_px, ax)
+    else:
+        lines = [tick.label]
     return "\n".join([*lines, *tick.remarks])
 
 
-def _measure(ax: Axes, label: str) -> float:
+def _label_width_px(ax: Axes, label: str) -> float:
     return max(text_width_px(line, ax, size=1.0) for line in label.split("\n")) + space_px(ax)
 
 
-def _fit(
+def _labels_fit(
     ax: Axes,
     labels: Mapping[str, str],
     positions: Mapping[str, float],
@@ -136,10 +146,13 @@ def _fit(
 ) -> bool:
     """Return whether the labels of neighbouring values leave each other room."""
     places = {value: log(x) if is_log else x for value, x in positions.items()}
-    span = (max(places.values()) - min(places.values())) * (1 + sum(_choose_margins(len(places))))
+    margins = sum(_choose_margins(len(places)))
+    span = (max(places.values()) - min(places.values())) * (1 + margins)
+
     for left, right in pairwise(sorted(places, key=lambda value: places[value])):
         gap_px = width_px * (places[right] - places[left]) / span
-        if gap_px < (_measure(ax, labels[left]) + _measure(ax, labels[right])) / 2:
+        needed_px = (_label_width_px(ax, labels[left]) + _label_width_px(ax, labels[right])) / 2
+        if gap_px < needed_px:
             return False
     return True
 
@@ -147,11 +160,24 @@ def _fit(
 def _thin_out(
     ax: Axes, ticks: Sequence[Tick], labels: Mapping[str, str], width_px: float
 ) -> dict[str, str]:
-    """Return the labels of evenly spaced ticks that have room; those with remarks come first."""
-    step_px = width_px / (max(1, len(ticks) - 1) * (1 + sum(_choose_margins(len(ticks)))))
-    kept: dict[int, float] = {}
-    for index, tick in sorted(enumerate(ticks), key=lambda each: not each[1].remarks):
-        own_px = _measure(ax, labels[tick.value])
-        if all(abs(index - other) * step_px >= (own_px + px) / 2 for other, px in kept.items()):
-            kept[index] = own_px
-    return {t.value: labels[t.value] if index in kept else "" for index, t in enumerate(ticks)}
+    """Return the labels of evenly spaced ticks, with "" for each one that would collide.
+
+    Ticks with remarks have priority.
+    """
+    margins = sum(_choose_margins(len(ticks)))
+    step_px = width_px / (max(1, len(ticks) - 1) * (1 + margins))
+    by_priority = sorted(range(len(ticks)), key=lambda index: not ticks[index].remarks)
+
+    shown = {tick.value: "" for tick in ticks}
+    shown_widths_px: dict[int, float] = {}
+    for index in by_priority:
+        value = ticks[index].value
+        label_px = _label_width_px(ax, labels[value])
+        has_room = all(
+            abs(index - other_index) * step_px >= (label_px + other_px) / 2
+            for other_index, other_px in shown_widths_px.items()
+        )
+        if has_room:
+            shown[value] = labels[value]
+            shown_widths_px[index] = label_px
+    return shown

@@ -112,18 +112,25 @@ def _shade_cells(
             estimates[cell] = value.estimate
 
     positive = estimates[estimates > 0]
-    low, high = (float(positive.min()), float(positive.max())) if positive.size else (0.1, 1.0)
+    low = float(positive.min()) if positive.size else 0.1
+    high = float(positive.max()) if positive.size else 1.0
     norm = LogNorm(low / 2, high) if high > 10 * low else Normalize(0, high)
     shades = LinearSegmentedColormap.from_list("", [WHITE, harm_colour(metric.number)])
     colours = shades.with_extremes(bad=PALE)
 
+    row_count, column_count = shape
     ax.imshow(np.ma.masked_equal(estimates, 0), cmap=colours, norm=norm, aspect="auto")
-    ax.hlines(np.arange(shape[0]) - 0.5, *ax.get_xlim(), color=WHITE, linewidth=3)
-    ax.vlines(np.arange(shape[1]) - 0.5, *ax.get_ylim(), color=WHITE, linewidth=3)
-    return {
-        cell: to_hex(colours(float(norm(estimates[cell])))) if estimates[cell] else PALE
-        for cell in cells
-    }
+    ax.hlines(np.arange(row_count) - 0.5, *ax.get_xlim(), color=WHITE, linewidth=3)
+    ax.vlines(np.arange(column_count) - 0.5, *ax.get_ylim(), color=WHITE, linewidth=3)
+
+    fills = {}
+    for cell in cells:
+        if estimates[cell]:
+            darkness = float(norm(estimates[cell]))
+            fills[cell] = to_hex(colours(darkness))
+        else:
+            fills[cell] = PALE
+    return fills
 
 
 def _label_cell(
@@ -136,6 +143,7 @@ def _label_cell(
     has_bounds: bool,
     lacks_failover: bool,
 ) -> None:
+    """Write a cell's estimate: large and above its interval if ``has_bounds``, otherwise small."""
     row, column = cell
     value = point.estimates[amounts.metric]
     estimate = str(amounts.estimate(value))
@@ -153,8 +161,13 @@ def _label_cell(
         ax.text(column, row, estimate, va="center", size="small", **style)
         return
 
-    remarks = ["rough"] if value.is_rough and value.estimate else []
-    remarks += filter(None, [amounts.bounds(value)])
+    remarks = []
+    if value.is_rough and value.estimate:
+        remarks.append("rough")
+    bounds = amounts.bounds(value)
+    if bounds:
+        remarks.append(bounds)
+
     below = [f"({', '.join(remarks)})"] if remarks else []
     if lacks_failover:
         below.append(NO_FAILOVER)
