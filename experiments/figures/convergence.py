@@ -24,7 +24,7 @@ from sengu.experiments.figures.labels import (
 )
 from sengu.experiments.figures.panel_unit import PanelUnit
 from sengu.experiments.figures.picture import NotDrawable
-from sengu.experiments.figures.size import SMALL, em, figure_dpi
+from sengu.experiments.figures.size import SMALL, em, em_px, figure_dpi
 from sengu.experiments.figures.style import figure_style, series_style
 from sengu.experiments.results.formatting import Formatter, short_number
 from sengu.experiments.results.metrics import HARM, RECOVERY_DEBT
@@ -38,13 +38,16 @@ if TYPE_CHECKING:
 
     from sengu.experiments.annual.harm import Floats
 
-_NUMBERS: Final = {
+_SUMMARY_KEYS: Final = {
     **{metric.word: metric.number for metric in HARM},
     "availability": "availability",
     RECOVERY_DEBT.word: RECOVERY_DEBT.number,
 }
-LABELS: Final = {name: metric_title(number) for name, number in _NUMBERS.items()} | {
-    "availability": "share of requests that failed"
+"""The key in `DesignSummary.numbers` of each metric, by its name on the command line."""
+
+LABELS: Final = {
+    **{word: metric_title(key) for word, key in _SUMMARY_KEYS.items()},
+    "availability": "share of requests that failed",
 }
 """Axis labels of the metrics that a stopping rule can use (`sengu.experiments.study.precision`)."""
 
@@ -91,30 +94,38 @@ def convergence_table(
     from sengu.experiments.results.sample import NEEDED, read_sample
     from sengu.experiments.study.precision import PRECISION_ESTIMATORS
 
+    finished = runs[runs["status"] == "ok"]
     rows = []
-    for (design, profile), point_runs in runs[runs["status"] == "ok"].groupby(
-        ["design", "profile"], sort=False
-    ):
-        point_incidents = incidents[
-            (incidents["design"] == design) & (incidents["profile"] == profile)
-        ]
-        point_incidents = point_incidents[list(NEEDED["incidents"])]
+    for (design, profile), point_runs in finished.groupby(["design", "profile"], sort=False):
+        is_of_point = (incidents["design"] == design) & (incidents["profile"] == profile)
+        point_incidents = incidents[is_of_point][list(NEEDED["incidents"])]
+
         for size in choose_sample_sizes(len(point_runs)):
             first_runs = point_runs.iloc[:size][list(NEEDED["runs"])]
-            first_incidents = point_incidents[
-                point_incidents["replication"].isin(first_runs["replication"])
-            ]
+            is_in_first_runs = point_incidents["replication"].isin(first_runs["replication"])
+            first_incidents = point_incidents[is_in_first_runs]
             sample = read_sample(
                 [pa.Table.from_pandas(first_runs)], [pa.Table.from_pandas(first_incidents)]
             )
+
             value = PRECISION_ESTIMATORS[metric](sample)
             rows.append(
-                (design, profile, size, value.estimate, value.low, value.high, value.thin, metric,
-                 value.p_any_high is None)
-            )  # fmt: skip
-    columns = ("design", "profile", "years", "estimate", "low", "high", "thin", "metric", "seen")
-    table = pd.DataFrame(rows, columns=list(columns))
-    return table.astype(dict.fromkeys(("estimate", "low", "high"), "float64"))
+                {
+                    "design": design,
+                    "profile": profile,
+                    "years": size,
+                    "estimate": value.estimate,
+                    "low": value.low,
+                    "high": value.high,
+                    "thin": value.thin,
+                    "metric": metric,
+                    "seen": value.p_any_high is None,
+                }
+            )
+
+    columns = ["design", "profile", "years", "estimate", "low", "high", "thin", "metric", "seen"]
+    table = pd.DataFrame(rows, columns=columns)
+    return table.astype({"estimate": "float64", "low": "float64", "high": "float64"})
 
 
 def plot_convergence(
@@ -145,27 +156,27 @@ def plot_convergence(
     """
     if steps.empty:
         raise NotDrawable("no finished run to draw")
+
     points = zip(steps["design"], steps["profile"], strict=True)
-    table = steps.assign(name=point_names(steps), needed=[needed.get(point, 0) for point in points])
+    years_needed = [needed.get(point, 0) for point in points]
+    table = steps.assign(name=point_names(steps), needed=years_needed)
+    by_name = table.groupby("name", sort=False)
+    has_bands = by_name.ngroups <= MAX_BANDS
+
     metric = str(steps["metric"].iloc[0])
     unit = _fit_unit(table, metric)
-    formatter = unit.text if unit else choose_formatter(_NUMBERS[metric])
+    formatter = unit.text if unit else choose_formatter(_SUMMARY_KEYS[metric])
+
     with figure_style(em(ax)):
         ax.set_xscale("log")
-        groups = table.groupby("name", sort=False)
-        band = groups.ngroups <= MAX_BANDS
         ends = [
-            _draw_line(ax, str(name), rows, number, formatter, band=band)
-            for number, (name, rows) in enumerate(groups)
+            _draw_line(ax, str(name), rows, number, formatter, has_band=has_bands)
+            for number, (name, rows) in enumerate(by_name)
         ]
         _set_limits(ax, table)
         if stopped_at is not None:
-            label = f"stopped at {stopped_at:,} {period}s"
-            label += f"\nwithin {100 * error_share:g} %" if error_share is not None else ""
-            ax.axvline(stopped_at, color="black", linewidth=1.6, linestyle="--", gid="stop")
-            ax.annotate(label, (stopped_at, 0.98), xycoords=("data", "axes fraction"),
-                        xytext=(-8, 0), textcoords="offset points", ha="right", va="top",
-                        fontsize="small")  # fmt: skip
+            _mark_stop(ax, stopped_at, error_share, period)
+
         ax.set_xlabel(f"Simulated {period}s so far")
         set_log_ticks(ax.xaxis)
         if unit:
@@ -175,7 +186,8 @@ def plot_convergence(
             ax.set_ylabel(capitalise_first(LABELS[metric]))
             ax.yaxis.set_major_formatter(format_tick)
         ax.grid(True)
-        counts = [int(count) for count in groups["years"].max()]
+
+        counts = [int(count) for count in by_name["years"].max()]
         sample = describe_sample(counts, period, list(steps["profile"]), seed)
         set_heading(ax, convergence_title(table, period), sample.condition)
         set_footnote(ax, f"{_footnote(table, stopped_at, period)} {sample.size}")
@@ -184,41 +196,84 @@ def plot_convergence(
 
 
 def _draw_line(
-    ax: Axes, name: str, rows: pd.DataFrame, number: int, formatter: Formatter, *, band: bool
+    ax: Axes, name: str, rows: pd.DataFrame, number: int, formatter: Formatter, *, has_band: bool
 ) -> LineEnd:
-    colour, line = series_style(number)
-    years, low, high, estimate = (
-        rows[column].to_numpy(dtype=np.float64) for column in ("years", "low", "high", "estimate")
-    )
-    if band:
-        ax.fill_between(years, low, high, color=colour, alpha=0.16, linewidth=0,
-                        gid=f"{name}/interval")  # fmt: skip
+    """Draw the running estimate of one design, and return what to write at its end."""
+    colour, line_style = series_style(number)
+    years = rows["years"].to_numpy(dtype=np.float64)
+    estimate = rows["estimate"].to_numpy(dtype=np.float64)
+    low = rows["low"].to_numpy(dtype=np.float64)
+    high = rows["high"].to_numpy(dtype=np.float64)
+
+    if has_band:
+        ax.fill_between(
+            years, low, high, color=colour, alpha=0.16, linewidth=0, gid=f"{name}/interval"
+        )
         for edge in (low, high):
-            ax.plot(years, edge, color=colour, linewidth=0.9, linestyle=line, alpha=0.8)
-    ax.plot(years, estimate, color=colour, linewidth=0.19 * em(ax), linestyle=line, gid=name)
-    last = rows.iloc[-1]
-    bounds = (float(bound) if np.isfinite(bound) else None for bound in (low[-1], high[-1]))
-    mean = Interval(float(estimate[-1]), next(bounds), next(bounds), "", int(years[-1]), None,
-                    bool(last["thin"]), needed=int(last["needed"]) or None)  # fmt: skip
-    text = "\n".join(mean.text_parts(formatter, brief=True)).rstrip()
-    return LineEnd(f"{wrap_name(name, ax, 24)}\n{text}", mean.estimate, colour)
+            ax.plot(years, edge, color=colour, linewidth=0.9, linestyle=line_style, alpha=0.8)
+    ax.plot(years, estimate, color=colour, linewidth=0.19 * em(ax), linestyle=line_style, gid=name)
+
+    last_row = rows.iloc[-1]
+    mean = Interval(
+        estimate=float(estimate[-1]),
+        low=float(low[-1]) if np.isfinite(low[-1]) else None,
+        high=float(high[-1]) if np.isfinite(high[-1]) else None,
+        method="",
+        n=int(years[-1]),
+        events=None,
+        thin=bool(last_row["thin"]),
+        needed=int(last_row["needed"]) or None,
+    )
+    mean_text = "\n".join(mean.text_parts(formatter, brief=True)).rstrip()
+    label = f"{wrap_name(name, ax, 24)}\n{mean_text}"
+    return LineEnd(label=label, estimate=mean.estimate, colour=colour)
 
 
-def _fit_unit(table: pd.DataFrame, metric: str) -> PanelUnit | None:
+def _mark_stop(ax: Axes, stopped_at: int, error_share: float | None, period: str) -> None:
+    """Draw a vertical line where the stopping rule ended the study."""
+    label = f"stopped at {stopped_at:,} {period}s"
+    if error_share is not None:
+        label += f"\nwithin {100 * error_share:g} %"
+
+    ax.axvline(stopped_at, color="black", linewidth=1.6, linestyle="--", gid="stop")
+    ax.annotate(
+        label,
+        (stopped_at, 0.98),
+        xycoords=("data", "axes fraction"),
+        xytext=(-8, 0),
+        textcoords="offset points",
+        ha="right",
+        va="top",
+        fontsize="small",
+    )
+
+
+def _final_rows(table: pd.DataFrame) -> pd.DataFrame:
+    """Return the last row of each line, which is based on all its years."""
+    return table.groupby("name", sort=False).tail(1)
+
+
+def _fit_unit(table: pd.DataFrame, metric_word: str) -> PanelUnit | None:
     """Return the unit that suits the final estimates; None for the availability."""
-    final = table.groupby("name", sort=False).tail(1)["estimate"]
-    for each in (*HARM, RECOVERY_DEBT):
-        if each.word == metric:
-            return PanelUnit.fit(each, final)
+    for metric in (*HARM, RECOVERY_DEBT):
+        if metric.word == metric_word:
+            return PanelUnit.fit(metric, _final_rows(table)["estimate"])
     return None
 
 
 def _set_limits(ax: Axes, table: pd.DataFrame) -> None:
     """Fit the axes to all estimates and the last intervals; early intervals may be clipped."""
-    last = table.groupby("name", sort=False).tail(8)
-    top = max(float(table["estimate"].max()), float(last["high"].max(skipna=True) or 0.0))
-    largest = float(table["estimate"].max())
-    ax.set_ylim(0, (min(top, 4 * largest) if largest > 0 else top or 1.0) * 1.06)
+    late_rows = table.groupby("name", sort=False).tail(8)
+    highest_bound = float(late_rows["high"].max(skipna=True) or 0.0)
+    largest_estimate = float(table["estimate"].max())
+
+    top = max(largest_estimate, highest_bound)
+    if largest_estimate > 0:
+        top = min(top, 4 * largest_estimate)
+    elif top == 0:
+        top = 1.0
+
+    ax.set_ylim(0, top * 1.06)
     ax.set_xlim(float(table["years"].min()), float(table["years"].max()))
 
 
@@ -227,23 +282,38 @@ def _label_ends(ax: Axes, ends: Sequence[LineEnd], *, grow: bool) -> None:
 
     A displaced label gets a leader line.
     """
-    texts = [end.label for end in ends]
-    em_px = em(ax) * figure_dpi(ax) / 72
-    heights = [em_px * (LINE_EMS * SMALL * (text.count("\n") + 1) + PADDING_EMS) for text in texts]
+    heights_px = []
+    for end in ends:
+        line_count = end.label.count("\n") + 1
+        heights_px.append(em_px(ax) * (LINE_EMS * SMALL * line_count + PADDING_EMS))
     if grow:
-        ensure_height(ax, sum(heights) / em_px)
+        ensure_height(ax, sum(heights_px) / em_px(ax))
     apply_layout(ax)
-    top = ax.get_ylim()[1]
-    line_ys = [end.estimate / top * ax.bbox.height for end in ends]
-    label_ys = spread_labels(line_ys, heights, float(ax.bbox.height))
-    for end, text, line_y, label_y in zip(ends, texts, line_ys, label_ys, strict=True):
-        placement: dict[str, Any] = {"xycoords": "axes fraction", "textcoords": "offset points"}
-        placement["xytext"] = (1.6 * em(ax), (label_y - line_y) * 72 / figure_dpi(ax))
-        anchor = (1.0, line_y / ax.bbox.height)
-        ax.annotate(text, anchor, va="center", color=end.colour, weight="bold", fontsize="small",
-                    linespacing=1.15, annotation_clip=False, **placement)  # fmt: skip
-        line = {"arrowstyle": "-", "color": end.colour, "linewidth": 0.8, "shrinkA": 0}
-        ax.annotate("", anchor, arrowprops=line, annotation_clip=False, **placement)
+
+    _, top = ax.get_ylim()
+    line_ys_px = [end.estimate / top * ax.bbox.height for end in ends]
+    label_ys_px = spread_labels(line_ys_px, heights_px, float(ax.bbox.height))
+
+    for end, line_y_px, label_y_px in zip(ends, line_ys_px, label_ys_px, strict=True):
+        shift_points = (label_y_px - line_y_px) * 72 / figure_dpi(ax)
+        placement: dict[str, Any] = {
+            "xy": (1.0, line_y_px / ax.bbox.height),
+            "xycoords": "axes fraction",
+            "xytext": (1.6 * em(ax), shift_points),
+            "textcoords": "offset points",
+            "annotation_clip": False,
+        }
+        ax.annotate(
+            end.label,
+            va="center",
+            color=end.colour,
+            weight="bold",
+            fontsize="small",
+            linespacing=1.15,
+            **placement,
+        )
+        leader = {"arrowstyle": "-", "color": end.colour, "linewidth": 0.8, "shrinkA": 0}
+        ax.annotate("", arrowprops=leader, **placement)
 
 
 def spread_labels(preferred: Sequence[float], heights: Sequence[float], available: float) -> Floats:
@@ -253,39 +323,46 @@ def spread_labels(preferred: Sequence[float], heights: Sequence[float], availabl
     """
     from scipy.optimize import isotonic_regression
 
-    middles, sizes = np.asarray(preferred, dtype=float), np.asarray(heights, dtype=float)
+    middles = np.asarray(preferred, dtype=float)
+    sizes = np.asarray(heights, dtype=float)
     order = np.argsort(middles, kind="stable")
-    below = np.cumsum(sizes[order]) - sizes[order]
-    # After subtracting the heights of the labels below, the lower edges must be non-decreasing.
-    edges = isotonic_regression(middles[order] - sizes[order] / 2 - below).x
-    edges = np.clip(edges, 0.0, max(0.0, available - float(sizes.sum())))
+    sorted_sizes = sizes[order]
+    height_below = np.cumsum(sorted_sizes) - sorted_sizes
+
+    # The free space under a label is its lower edge, less the height of the labels below it.
+    # Labels do not overlap if that never decreases; isotonic regression finds the nearest such fit.
+    preferred_space = middles[order] - sorted_sizes / 2 - height_below
+    total_space = max(0.0, available - float(sizes.sum()))
+    space_below = np.clip(isotonic_regression(preferred_space).x, 0.0, total_space)
+
     centres = np.empty_like(middles)
-    centres[order] = edges + below + sizes[order] / 2
+    centres[order] = space_below + height_below + sorted_sizes / 2
     return centres
 
 
 def convergence_title(table: pd.DataFrame, period: str = "year") -> str:
     """Return a title that states by how much the true mean may exceed the final estimate."""
-    last = table.groupby("name", sort=False).tail(1)
-    label = LABELS.get(str(table["metric"].iloc[0]), "").split(",")[0]
-    is_reliable = ~last["thin"].astype(bool) & (last["needed"] == 0)
-    reliable = last[(last["estimate"] > 0) & last["high"].notna() & is_reliable]
-    if len(reliable) < len(last):
-        return (
-            f"After {last['years'].max():,} {period}s, the mean {label} is still a rough estimate"
-        )
-    margins = ((reliable["high"] - reliable["estimate"]) / reliable["estimate"]).to_numpy(
-        dtype=np.float64
-    )
-    margin, widest = float(margins.max()), str(reliable["name"].iloc[int(margins.argmax())])
-    count = int(last["years"].max())
-    percent = f"{short_number(100 * margin)} %"
-    subject = f"After {count:,} {period}s, the true mean {label}"
-    owner = f" of {widest}" if len(last) > 1 else ""
+    final = _final_rows(table)
+    axis_label = LABELS.get(str(table["metric"].iloc[0]), "")
+    metric_name, _, _ = axis_label.partition(",")
+    after = f"After {int(final['years'].max()):,} {period}s"
+
+    has_enough_data = ~final["thin"].astype(bool) & (final["needed"] == 0)
+    has_margin = (final["estimate"] > 0) & final["high"].notna()
+    if not (has_enough_data & has_margin).all():
+        return f"{after}, the mean {metric_name} is still a rough estimate"
+
+    excess = final["high"] - final["estimate"]
+    margins = (excess / final["estimate"]).to_numpy(dtype=np.float64)
+    percent = f"{short_number(100 * float(margins.max()))} %"
+    least_certain = final["name"].iloc[int(margins.argmax())]
+
+    subject = f"{after}, the true mean {metric_name}"
+    owner = f" of {least_certain}" if len(final) > 1 else ""
     return choose_title(
         f"{subject}{owner} may be up to {percent} higher",
         f"{subject} may be up to {percent} higher",
-        f"After {count:,} {period}s, a true mean may be up to {percent} higher",
+        f"{after}, a true mean may be up to {percent} higher",
     )
 
 
@@ -297,8 +374,10 @@ def _footnote(table: pd.DataFrame, stopped_at: int | None, period: str) -> str:
         notes.append("Below each mean: its 95 % CI.")
     if stopped_at is None:
         notes.append(f"The number of {period}s was fixed in advance.")
-    final_rows = table.groupby("name", sort=False).tail(1)
-    unobserved = [str(name) for name in final_rows.loc[~final_rows["seen"].astype(bool), "name"]]
+
+    final = _final_rows(table)
+    is_seen = final["seen"].astype(bool)
+    unobserved = [str(name) for name in final.loc[~is_seen, "name"]]
     if unobserved:
         notes.append(
             f"Never observed for {join_words(unobserved)}, so only an upper bound is known."

@@ -36,16 +36,16 @@ class _Lead(NamedTuple):
 
     Attributes:
         gains: those metrics, in the order of the panels.
-        costs: the metrics in which another design is clearly better, under any profile.
-        is_cost_general: whether the first drawn cost applies under every profile.
+        drawbacks: the metrics in which another design is clearly better, under any profile.
+        always_has_drawback: whether the first of those applies under every profile.
         ratio: the design's value in its best metric, relative to that of the runner-up.
         is_rough: whether a gain rests on a mean of few events.
     """
 
     design: str
     gains: list[Metric]
-    costs: list[Metric]
-    is_cost_general: bool
+    drawbacks: list[Metric]
+    always_has_drawback: bool
     ratio: float
     is_rough: bool = False
 
@@ -62,22 +62,26 @@ def compose_design_title(
         return DesignTitle(choose_title(_state_downtime(summaries, metrics), description))
 
     leads = [_find_lead(design, summaries, recommendations, metrics) for design in designs]
-    lead = min((lead for lead in leads if lead.gains), key=lambda lead: lead.ratio, default=None)
-    if lead is None:
+    leads = [lead for lead in leads if lead.gains]
+    if not leads:
         return DesignTitle(choose_title(_state_tie(recommendations, metrics), description))
+    lead = min(leads, key=lambda lead: lead.ratio)
 
-    drawn_costs = [metric for metric in lead.costs if metric in metrics]
+    # The other design is named only if there is just one, under one profile.
     rival = None
     if len(summaries) == 2:
         (rival,) = (design for design in designs if design != lead.design)
-    if drawn_costs:
-        claims = _word_trade_off(lead, drawn_costs[0], rival)
+
+    drawn_drawbacks = [metric for metric in lead.drawbacks if metric in metrics]
+    if drawn_drawbacks:
+        claims = _word_trade_off(lead, drawn_drawbacks[0], rival)
     else:
         claims = _word_gains(lead, rival)
-
     title = choose_title(*claims, description)
-    if title in claims and lead.costs and not drawn_costs:
-        return DesignTitle(title, f"But it does not have the {_least(lead.costs[0])}.")
+
+    hides_drawback = bool(lead.drawbacks) and not drawn_drawbacks
+    if title in claims and hides_drawback:
+        return DesignTitle(title, caveat=f"But it does not have the {_least(lead.drawbacks[0])}.")
     return DesignTitle(title)
 
 
@@ -87,51 +91,61 @@ def _find_lead(
     recommendations: Mapping[str, Recommendation],
     metrics: Sequence[Metric],
 ) -> _Lead:
-    own = {summary.profile: summary for summary in summaries if summary.design == design}
+    """Compare a design with all others. It has no gains if it lacks one of their profiles."""
+    by_profile = {summary.profile: summary for summary in summaries if summary.design == design}
     rivals = [summary for summary in summaries if summary.design != design]
-    if any(rival.profile not in own for rival in rivals):
-        return _Lead(design=design, gains=[], costs=[], is_cost_general=False, ratio=1.0)
+    if any(rival.profile not in by_profile for rival in rivals):
+        return _Lead(design=design, gains=[], drawbacks=[], always_has_drawback=False, ratio=1.0)
 
     gains = list(metrics)
-    losses: dict[str, set[Metric]] = {profile: set() for profile in own}
+    lost_by_profile: dict[str, set[Metric]] = {profile: set() for profile in by_profile}
     for rival in rivals:
+        # `decisive[a, b]` has the metrics in which a is clearly better than b.
         decisive = recommendations[rival.profile].decisive
         gains = [metric for metric in gains if metric in decisive[design, rival.design]]
-        losses[rival.profile].update(decisive[rival.design, design])
+        lost_by_profile[rival.profile].update(decisive[rival.design, design])
 
-    lost = set.union(*losses.values())
-    costs = [metric for metric in dict.fromkeys((*metrics, *HEADLINE)) if metric in lost]
-    is_cost_general = bool(costs) and all(costs[0] in each for each in losses.values())
-    ratios = [
-        max(_divide(own[rival.profile], rival, metric) for rival in rivals) for metric in gains
-    ]
+    lost_anywhere = set.union(*lost_by_profile.values())
+    lost_everywhere = set.intersection(*lost_by_profile.values())
+    drawn_first = dict.fromkeys((*metrics, *HEADLINE))
+    drawbacks = [metric for metric in drawn_first if metric in lost_anywhere]
+
+    # In each metric, the runner-up is the rival that gives the highest ratio.
+    ratios = []
+    for metric in gains:
+        ratios.append(max(_ratio(by_profile[rival.profile], rival, metric) for rival in rivals))
+
+    means = [summary.numbers[metric.number] for summary in summaries for metric in gains]
     return _Lead(
         design=design,
         gains=gains,
-        costs=costs,
-        is_cost_general=is_cost_general,
+        drawbacks=drawbacks,
+        always_has_drawback=bool(drawbacks) and drawbacks[0] in lost_everywhere,
         ratio=min(ratios, default=1.0),
-        is_rough=any(each.numbers[gain.number].thin for each in summaries for gain in gains),
+        is_rough=any(mean.thin for mean in means),
     )
 
 
-def _divide(summary: DesignSummary, rival: DesignSummary, metric: Metric) -> float:
-    theirs = rival.numbers[metric.number].estimate
-    return summary.numbers[metric.number].estimate / theirs if theirs else 1.0
+def _ratio(summary: DesignSummary, rival: DesignSummary, metric: Metric) -> float:
+    """Return a design's mean relative to that of its rival; 1 if the rival's is zero."""
+    rival_mean = rival.numbers[metric.number].estimate
+    if not rival_mean:
+        return 1.0
+    return summary.numbers[metric.number].estimate / rival_mean
 
 
-def _word_trade_off(lead: _Lead, cost: Metric, rival: str | None) -> list[str]:
+def _word_trade_off(lead: _Lead, drawback: Metric, rival: str | None) -> list[str]:
     """Return ever shorter titles that name both sides."""
     gain = lead.gains[0]
-    without_names = f"Trade-off: {_less(gain)} or {_less(cost)}"
+    without_names = f"Trade-off: {_less(gain)} or {_less(drawback)}"
     if rival is not None:
         return [
-            f"“{lead.design}” has {_less(gain)} than “{rival}”, but {_more(cost)}",
-            f"“{lead.design}” has {_less(gain)}, but {_more(cost)}",
+            f"“{lead.design}” has {_less(gain)} than “{rival}”, but {_more(drawback)}",
+            f"“{lead.design}” has {_less(gain)}, but {_more(drawback)}",
             without_names,
         ]
-    but_not = "but not" if lead.is_cost_general else "but not always"
-    return [f"“{lead.design}” has the {_least(gain)}, {but_not} the {_least(cost)}"]
+    but_not = "but not" if lead.always_has_drawback else "but not always"
+    return [f"“{lead.design}” has the {_least(gain)}, {but_not} the {_least(drawback)}"]
 
 
 def _word_gains(lead: _Lead, rival: str | None) -> list[str]:
@@ -147,12 +161,12 @@ def _word_gains(lead: _Lead, rival: str | None) -> list[str]:
 
     gains = join_words([_less(metric) for metric in main])
     titles = [f"“{lead.design}” has {gains} than “{rival}”", f"“{lead.design}” has {gains}"]
+
     # A percentage of a percentage would be ambiguous.
     has_ratio = len(main) == 1 and first != SPLIT_BRAIN_RISK and not lead.is_rough
-    if has_ratio and 1 - lead.ratio < _MAX_PERCENTAGE:
-        titles.insert(
-            0, f"“{lead.design}” has {format_percent(1 - lead.ratio)} {gains} than “{rival}”"
-        )
+    reduction = 1 - lead.ratio
+    if has_ratio and reduction < _MAX_PERCENTAGE:
+        titles.insert(0, f"“{lead.design}” has {format_percent(reduction)} {gains} than “{rival}”")
     return [*titles, f"“{lead.design}” has {_less(first)}"]
 
 
@@ -172,11 +186,14 @@ def _state_tie(recommendations: Mapping[str, Recommendation], metrics: Sequence[
     """Say that no drawn metric differs significantly; "" if one does, or was not compared."""
     if not recommendations or any(metric not in HEADLINE for metric in metrics):
         return ""
+
     for advice in recommendations.values():
         if advice.outcome == "too few years":
             return "Too few years to tell the designs apart"
-        if any(metric in wins for wins in advice.better.values() for metric in metrics):
-            return ""
+        for won_metrics in advice.better.values():
+            if any(metric in won_metrics for metric in metrics):
+                return ""
+
     return f"No clear difference in {join_words([metric.name for metric in metrics], 'or')}"
 
 
@@ -184,6 +201,7 @@ def _state_downtime(summaries: Sequence[DesignSummary], metrics: Sequence[Metric
     """Say how long a single design is down; "" if the figure does not show that."""
     if DOWNTIME not in metrics:
         return ""
+
     design = summaries[0].design
     means = [summary.numbers[DOWNTIME.number] for summary in summaries]
     if any(mean.needed for mean in means):
@@ -201,6 +219,7 @@ def _state_downtime(summaries: Sequence[DesignSummary], metrics: Sequence[Metric
 
 
 def _describe(summaries: Sequence[DesignSummary], metrics: Sequence[Metric]) -> str:
+    """Return a title that names what is drawn, and makes no claim."""
     varied = []
     if len({summary.design for summary in summaries}) > 1:
         varied.append("design")

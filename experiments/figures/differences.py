@@ -35,8 +35,12 @@ def plot_differences(
 ) -> Axes:
     """Draw a bar for each design's excess over the best; it is grey unless it is significant.
 
-    ``rankings`` has one metric under each profile. ``caveat`` begins the subtitle. ``grow`` may
-    enlarge the figure.
+    Args:
+        rankings: the designs, ranked by the same metric under each profile.
+        ax: the axes to draw on, which are also returned.
+        sample: what was simulated, for the subtitle and the footnote.
+        caveat: a sentence that begins the subtitle.
+        grow: enlarge the figure if the bars need it.
     """
     metric = rankings[0].metric
     means = [standing.value.estimate for ranking in rankings for standing in ranking.standings]
@@ -45,19 +49,21 @@ def plot_differences(
     rows = {}
     for ranking in rankings:
         best = ranking.standings[0]
-        under = f", {ranking.profile}" if len(rankings) > 1 else ""
-        rows[best.design + under] = [Bar(0.0, 0.0, f"lowest: {unit.estimate(best.value)}", INK)]
+        suffix = f", {ranking.profile}" if len(rankings) > 1 else ""
+        label = f"lowest: {unit.estimate(best.value)}"
+        rows[best.design + suffix] = [Bar(start=0.0, length=0.0, label=label, colour=INK)]
         for gap in verdicts(ranking):
-            rows[gap.other + under] = [_make_bar(gap, unit)]
+            rows[gap.other + suffix] = [_make_bar(gap, unit)]
 
     gaps = verdicts(rankings[0])
     description = f"Differences in {metric.name} between the designs"
-    claim = _state_lead(gaps, unit) if len(rankings) == 1 else ()
+    claims = _state_lead(gaps, unit) if len(rankings) == 1 else ()
     level = f"{100 * gaps[0].more.confidence:g} %"
+
     with figure_style(em(ax)):
         set_up_bar_axes(ax, rows, f"{unit.heading}, in excess of the lowest")
         ax.axvline(0, color=INK, linewidth=1)
-        set_heading(ax, choose_title(*claim, description), f"{caveat} {sample.condition}".strip())
+        set_heading(ax, choose_title(*claims, description), f"{caveat} {sample.condition}".strip())
         marks = f"Thin lines: {level} CI of the paired difference. Grey: not significant."
         set_footnote(ax, f"{marks} {sample.size}".strip())
         draw_bars(ax, rows, grow=grow)
@@ -65,14 +71,24 @@ def plot_differences(
 
 
 def _make_bar(gap: Verdict, unit: PanelUnit) -> Bar:
-    more = gap.more
-    colour = harm_colour(gap.metric.number) if more.is_significantly_positive else BASELINE
-    ends = None if more.low is None or more.high is None else (more.low, more.high)
-    if not more.estimate:
-        return Bar(0.0, 0.0, "no difference", colour, interval=ends)
-    remark = "" if more.is_significantly_positive else "not significant"
-    label = f"{unit.text(more.estimate)} more"
-    return Bar(0.0, more.estimate, label, colour, interval=ends, remark=remark)
+    excess = gap.more
+    is_significant = excess.is_significantly_positive
+    colour = harm_colour(gap.metric.number) if is_significant else BASELINE
+
+    interval = None
+    if excess.low is not None and excess.high is not None:
+        interval = (excess.low, excess.high)
+
+    if not excess.estimate:
+        return Bar(start=0.0, length=0.0, label="no difference", colour=colour, interval=interval)
+    return Bar(
+        start=0.0,
+        length=excess.estimate,
+        label=f"{unit.text(excess.estimate)} more",
+        colour=colour,
+        interval=interval,
+        remark="" if is_significant else "not significant",
+    )
 
 
 def _state_lead(gaps: Sequence[Verdict], unit: PanelUnit) -> list[str]:

@@ -19,7 +19,7 @@ from sengu.experiments.figures.panel_unit import PanelUnit
 from sengu.experiments.figures.picture import NotDrawable
 from sengu.experiments.figures.size import em
 from sengu.experiments.figures.style import figure_style, series_style, state_style
-from sengu.experiments.results.metrics import NAME_EMPTY
+from sengu.experiments.results.metrics import NAME_DOUBLE, NAME_EMPTY, NAME_WRONG
 
 if TYPE_CHECKING:
     from matplotlib.axes import Axes
@@ -27,7 +27,11 @@ if TYPE_CHECKING:
     from sengu.experiments.results.summary import DesignSummary
 
 _TIME: Final = NAME_EMPTY._replace(name="time in each state of DNS", unit=" s")
+"""The metric that gives the panel its heading and unit."""
+
 _STATES: Final = {"empty": "no master", "wrong": "a wrong master", "double": "two masters"}
+_METRICS: Final = {"empty": NAME_EMPTY, "wrong": NAME_WRONG, "double": NAME_DOUBLE}
+"""The label and the metric of each state of a name."""
 
 
 def plot_name_states(
@@ -46,27 +50,41 @@ def plot_name_states(
     Raises:
         NotDrawable: if every name was always correct.
     """
-    seconds = {state: collect_intervals(summaries, f"name_{state}_s_per_year") for state in _STATES}
-    worst = max(seconds, key=lambda state: max(mean.estimate for mean in seconds[state]))
-    if not any(mean.estimate for mean in seconds[worst]):
+    seconds = {
+        state: collect_intervals(summaries, metric.number) for state, metric in _METRICS.items()
+    }
+    longest_s = {state: max(mean.estimate for mean in means) for state, means in seconds.items()}
+    worst_state = max(longest_s, key=lambda state: longest_s[state])
+    worst_estimates = [mean.estimate for mean in seconds[worst_state]]
+    if not any(worst_estimates):
         raise NotDrawable("no design publishes a DNS name, or all names were always correct")
-    unit = PanelUnit.fit(_TIME, (mean.estimate for mean in seconds[worst]))
+    unit = PanelUnit.fit(_TIME, worst_estimates)
 
-    names = summary_names(summaries)
     rows = {}
     for state, means in seconds.items():
-        colours = [series_style(number)[0] for number in range(len(means))]
-        if len(means) == 1:
-            colours = [state_style("name", state).face]
-        rows[_STATES[state]] = [
-            Bar(0.0, mean.estimate, unit.estimate(mean), colour, remark=unit.bounds(mean))
-            for mean, colour in zip(means, colours, strict=True)
-        ]
+        bars = []
+        for number, mean in enumerate(means):
+            colour, _ = series_style(number)
+            if len(means) == 1:
+                colour = state_style("name", state).face
+            bars.append(
+                Bar(
+                    start=0.0,
+                    length=mean.estimate,
+                    label=unit.estimate(mean),
+                    colour=colour,
+                    remark=unit.bounds(mean),
+                )
+            )
+        rows[_STATES[state]] = bars
 
-    mean, name = max(zip(seconds[worst], names, strict=True), key=lambda pair: pair[0].estimate)
-    amount = unit.approximate(mean.estimate, is_rough=not mean.has_mean)
-    claim = f"With {name}, DNS has {_STATES[worst]} for {amount} a year"
+    names = summary_names(summaries)
+    worst_index = worst_estimates.index(longest_s[worst_state])
+    worst_mean = seconds[worst_state][worst_index]
+    amount = unit.approximate(worst_mean.estimate, is_rough=not worst_mean.has_mean)
+    claim = f"With {names[worst_index]}, DNS has {_STATES[worst_state]} for {amount} a year"
     sample = describe_study(summaries, seed)
+
     with figure_style(em(ax)):
         set_up_bar_axes(ax, rows, unit.heading)
         set_heading(ax, choose_title(claim, "Time in which DNS is wrong"), sample.condition)
@@ -81,9 +99,9 @@ def plot_name_states(
 def _add_legend(ax: Axes, names: Sequence[str]) -> None:
     from matplotlib.patches import Patch
 
-    handles = [
-        Patch(facecolor=series_style(number)[0], hatch=choose_hatch(ax, number), edgecolor="white",
-              label=name)
-        for number, name in enumerate(names)
-    ]  # fmt: skip
+    handles = []
+    for number, name in enumerate(names):
+        colour, _ = series_style(number)
+        hatch = choose_hatch(ax, number)
+        handles.append(Patch(facecolor=colour, hatch=hatch, edgecolor="white", label=name))
     add_legend_below(ax, handles)

@@ -25,6 +25,15 @@ if TYPE_CHECKING:
 
 BAR_HEIGHT: Final = 0.6
 
+_GROUP_KEYS: Final = ("design", "profile", "application")
+"""The columns that identify a group of bars: the instances of one application."""
+
+_UNEVEN_FROM_RATIO: Final = 1.1
+"""The load is uneven if an instance receives this multiple of an even share."""
+
+_LABEL_LEFT_FROM_PERCENT: Final = 72
+"""A whisker that ends beyond this has its label on the left."""
+
 
 def plot_loads(
     loads: pd.DataFrame, ax: Axes, *, seed: int | None = None, period: str = "year"
@@ -46,22 +55,27 @@ def plot_loads(
     if loads.empty:
         raise NotDrawable("no application is called by another, so there is no load to plot")
     table = aggregate_loads(loads)
+    has_profiles = table["profile"].nunique() > 1
+    positions = _row_positions(table)
+    position_of = dict(zip(table.index, positions, strict=True))
+
     with figure_style(em(ax)):
-        rows, labels = _row_positions(table), list(table["backend"])
-        ax.set_ylim(max(rows) + 0.7, -1.0)
+        ax.set_ylim(max(positions) + 0.7, -1.0)
         ax.set_xlim(0, 101)
-        ax.set_yticks(rows, labels, fontsize=em(ax))
-        groups = list(table.groupby(["design", "profile", "application"], sort=False))
-        row_of = dict(zip(table.index, rows, strict=True))
+        ax.set_yticks(positions, list(table["backend"]), fontsize=em(ax))
+
+        groups = table.groupby(list(_GROUP_KEYS), sort=False)
         for number, ((design, profile, application), group) in enumerate(groups):
-            has_profiles = table["profile"].nunique() > 1
-            title = f"{design}{f', {profile}' if has_profiles else ''}: {application}"
-            _draw_group(ax, title, group, [row_of[index] for index in group.index], number)
+            name = f"{design}, {profile}" if has_profiles else design
+            ys = [position_of[index] for index in group.index]
+            _draw_group(ax, f"{name}: {application}", group, ys, number)
+
         ax.tick_params(axis="y", length=0)
         ax.spines["left"].set_visible(False)
         ax.set_ylabel("Share of the requests, %")
         ax.xaxis.set_major_formatter(lambda value, _: f"{value:g} %")
         ax.grid(True, axis="x")
+
         counts = loads.groupby(["design", "profile"])["replication"].nunique()
         sample = describe_sample(list(counts), period, list(loads["profile"]), seed)
         set_heading(ax, load_title(table), sample.condition)
@@ -76,10 +90,11 @@ def aggregate_loads(loads: pd.DataFrame) -> pd.DataFrame:
     most (the extreme shares in runs with requests), fair (an even share), overloaded_s (mean per
     run).
     """
-    keys = ["design", "profile", "application"]
+    keys = list(_GROUP_KEYS)
     numeric = loads.astype({"requests": float, "share": float, "overloaded_s": float})
     run_requests = numeric.groupby([*keys, "replication"], sort=False)["requests"].transform("sum")
     numeric = numeric[run_requests > 0]
+
     table = (
         numeric.groupby([*keys, "backend"], sort=False)
         .agg(
@@ -90,6 +105,7 @@ def aggregate_loads(loads: pd.DataFrame) -> pd.DataFrame:
         )
         .reset_index()
     )
+
     groups = table.groupby(keys, sort=False)
     return table.assign(
         share=table["requests"] / groups["requests"].transform("sum"),
@@ -99,39 +115,85 @@ def aggregate_loads(loads: pd.DataFrame) -> pd.DataFrame:
 
 def _row_positions(table: pd.DataFrame) -> list[float]:
     """Return the y position of each row, leaving space for a heading above each application."""
-    rows, row, previous = [], -1.0, None
-    for design, profile, application in zip(
-        table["design"], table["profile"], table["application"], strict=True
-    ):
-        row += 1.0 if previous in (None, (design, profile, application)) else 2.0
-        previous = (design, profile, application)
-        rows.append(row)
-    return rows
+    positions = []
+    y = 0.0
+    previous_group = None
+    for group in zip(table["design"], table["profile"], table["application"], strict=True):
+        if previous_group is not None and group != previous_group:
+            y += 1.0
+        positions.append(y)
+        y += 1.0
+        previous_group = group
+    return positions
 
 
 def _draw_group(
-    ax: Axes, title: str, group: pd.DataFrame, rows: Sequence[float], number: int
+    ax: Axes, title: str, group: pd.DataFrame, ys: Sequence[float], number: int
 ) -> None:
-    colour = series_style(number)[0]
-    ax.annotate(title, (0, rows[0] - 0.42), xytext=(0, 0), textcoords="offset points",
-                va="bottom")  # fmt: skip
-    fair = 100 * float(group["fair"].iloc[0])
-    ax.plot([fair, fair], [rows[0] - 0.4, rows[-1] + 0.4], color="black", linestyle=":",
-            linewidth=1.6, zorder=4, gid="fair")  # fmt: skip
-    for row, (_, backend) in zip(rows, group.iterrows(), strict=True):
-        share, least, most = (100 * float(backend[name]) for name in ("share", "least", "most"))
-        ax.barh(row, share, BAR_HEIGHT, color=colour, alpha=0.55, edgecolor=colour, linewidth=1.2,
-                hatch=choose_hatch(ax, number), gid=str(backend["backend"]))  # fmt: skip
-        ax.plot([least, most], [row, row], color="black", linewidth=1.6, marker="|",
-                markersize=9, zorder=5, gid=f"{backend['backend']}/runs")  # fmt: skip
-        overloaded_s = float(backend["overloaded_s"])
-        overload = f", overloaded {format_seconds(overloaded_s)} a run" if overloaded_s > 0 else ""
-        inside = most > 72
-        ax.annotate(_format_share(share) + overload, (least if inside else most, row),
-                    xytext=(-9 if inside else 9, 0), textcoords="offset points", va="center",
-                    ha="right" if inside else "left", fontsize="small", zorder=6,
-                    bbox={"facecolor": "white", "edgecolor": "none", "alpha": 0.8, "pad": 1.5}
-                    )  # fmt: skip
+    """Draw the heading of one application, the line of an even share, and a bar per instance."""
+    ax.annotate(title, (0, ys[0] - 0.42), xytext=(0, 0), textcoords="offset points", va="bottom")
+
+    even_percent = 100 * float(group["fair"].iloc[0])
+    ax.plot(
+        [even_percent, even_percent],
+        [ys[0] - 0.4, ys[-1] + 0.4],
+        color="black",
+        linestyle=":",
+        linewidth=1.6,
+        zorder=4,
+        gid="fair",
+    )
+
+    for y, (_, instance) in zip(ys, group.iterrows(), strict=True):
+        _draw_instance(ax, instance, y, number)
+
+
+def _draw_instance(ax: Axes, instance: pd.Series, y: float, group_number: int) -> None:
+    """Draw the bar, the whisker and the label of one row of `aggregate_loads`."""
+    colour, _ = series_style(group_number)
+    percent = 100 * float(instance["share"])
+    least = 100 * float(instance["least"])
+    most = 100 * float(instance["most"])
+
+    ax.barh(
+        y,
+        percent,
+        BAR_HEIGHT,
+        color=colour,
+        alpha=0.55,
+        edgecolor=colour,
+        linewidth=1.2,
+        hatch=choose_hatch(ax, group_number),
+        gid=str(instance["backend"]),
+    )
+    ax.plot(
+        [least, most],
+        [y, y],
+        color="black",
+        linewidth=1.6,
+        marker="|",
+        markersize=9,
+        zorder=5,
+        gid=f"{instance['backend']}/runs",
+    )
+
+    label = _format_share(percent)
+    overloaded_s = float(instance["overloaded_s"])
+    if overloaded_s > 0:
+        label += f", overloaded {format_seconds(overloaded_s)} a run"
+
+    is_left = most > _LABEL_LEFT_FROM_PERCENT
+    ax.annotate(
+        label,
+        (least if is_left else most, y),
+        xytext=(-9 if is_left else 9, 0),
+        textcoords="offset points",
+        va="center",
+        ha="right" if is_left else "left",
+        fontsize="small",
+        zorder=6,
+        bbox={"facecolor": "white", "edgecolor": "none", "alpha": 0.8, "pad": 1.5},
+    )
 
 
 def _format_share(percent: float) -> str:
@@ -140,9 +202,11 @@ def _format_share(percent: float) -> str:
 
 def load_title(table: pd.DataFrame) -> str:
     """Return a title that names the instance with the most disproportionate load."""
-    busiest = table.assign(times=table["share"] / table["fair"]).sort_values("times").iloc[-1]
-    if float(busiest["times"]) < 1.1:
+    with_ratios = table.assign(ratio=table["share"] / table["fair"])
+    busiest = with_ratios.sort_values("ratio").iloc[-1]
+    if float(busiest["ratio"]) < _UNEVEN_FROM_RATIO:
         return "The load is shared evenly"
+
     share = short_number(100 * float(busiest["share"]))
     fair = short_number(100 * float(busiest["fair"]))
     claim = f"{busiest['backend']} gets {share} % of the requests, instead of {fair} %"
@@ -154,8 +218,7 @@ def load_title(table: pd.DataFrame) -> str:
 
 
 def _footnote(table: pd.DataFrame) -> str:
-    is_overloaded = bool(np.any(table["overloaded_s"] > 0))
-    overload_note = "" if is_overloaded else " No instance was ever overloaded."
-    return (
-        f"Bars: mean share. Lines: the range over all runs. Dotted: an even share.{overload_note}"
-    )
+    note = "Bars: mean share. Lines: the range over all runs. Dotted: an even share."
+    if not np.any(table["overloaded_s"] > 0):
+        note += " No instance was ever overloaded."
+    return note

@@ -43,9 +43,11 @@ _MIN_INTERVAL_SHARE: Final = 0.01
 """A shorter interval, relative to its panel, would be drawn as a stray dot."""
 
 _LINE_EMS: Final = 1.25
+"""The height of a line of text. An em is the font size of the labels."""
+
 _MIN_ROW_EMS: Final = 2.6
 _MAX_ROW_EMS: Final = 12.0
-"""The height of a line of text, and of a row with one such line above its bar."""
+"""The height of a row with one line of text above its bar."""
 
 _GROUP_ROWS: Final = 0.6
 """The height of a group's heading, relative to a row."""
@@ -94,7 +96,7 @@ def plot_nines(
     """Draw a bar with its value and confidence interval for each point and metric.
 
     Args:
-        points: the rows. Those of one profile are grouped, if several designs meet several.
+        points: the rows. With several designs and several profiles, they are grouped by profile.
         ax: the axes to draw on, which become the first panel and are returned.
         metrics: one metric for each panel.
         title, subtitle: the result, and its main condition.
@@ -105,6 +107,7 @@ def plot_nines(
     """
     if len(metrics) > MAX_PANELS:
         raise NotDrawable(f"nines has at most {MAX_PANELS} metrics")
+
     groups = list(dict.fromkeys(point.group for point in points))
     points = sorted(points, key=lambda point: groups.index(point.group))
     columns = [_read_column(points, metric) for metric in metrics]
@@ -119,7 +122,8 @@ def plot_nines(
         set_heading(ax, title, subtitle)
         set_footnote(ax, " ".join([*_explain_marks(columns), *notes]))
 
-        style = _fit_rows(ax, columns, positions[-1] + 1, grow=grow)
+        height_rows = positions[-1] + 1
+        style = _fit_rows(ax, columns, height_rows, grow=grow)
         for panel, column in zip(panels, columns, strict=True):
             for point, cell, top in zip(points, column.cells, positions, strict=True):
                 colour = BASELINE if point.is_current else harm_colour(column.unit.metric.number)
@@ -133,11 +137,14 @@ def _read_column(points: Sequence[NamedPoint], metric: Metric) -> _Column:
     if not known:
         raise NotDrawable(f"the study has no value for {metric.word}")
 
+    # A value that needs more years gets no bar.
     drawn = [value for value in known if value.needed is None]
     unit = PanelUnit.fit(metric, (value.estimate for value in drawn))
-    largest = max((value.estimate for value in drawn), default=0.0)
-    highest = max((value.high or 0.0 for value in drawn), default=0.0)
-    end = max(largest, min(highest, _MAX_HEADROOM * largest)) or 1.0
+
+    longest_bar = max((value.estimate for value in drawn), default=0.0)
+    highest_bound = max((value.high or 0.0 for value in drawn), default=0.0)
+    visible_bound = min(highest_bound, _MAX_HEADROOM * longest_bar)
+    end = max(longest_bar, visible_bound) or 1.0
 
     cells = []
     for point, value in zip(points, values, strict=True):
@@ -155,9 +162,12 @@ def _choose_remark(point: NamedPoint, value: Interval, unit: PanelUnit, end: flo
         return unit.bounds(value)
     if value.high is None:
         return "no upper bound"
+
+    is_clipped = value.high > end
     is_wide = value.high > _WIDE_FACTOR * value.estimate
-    if value.high > end or (is_wide and unit.text(value.high) != unit.text(value.estimate)):
+    if is_clipped or (is_wide and unit.text(value.high) != unit.text(value.estimate)):
         return f"up to {unit.text(value.high)}"
+
     uptime = point.summary.estimate("uptime")
     if unit.metric == DOWNTIME and uptime is not None:
         return f"{format_percent(uptime.estimate)} uptime"
@@ -175,15 +185,19 @@ def _explain_marks(columns: Sequence[_Column]) -> list[str]:
 def _label_rows(ax: Axes, points: Sequence[NamedPoint]) -> list[float]:
     """Name the rows and their groups, and return the top of each row; a row is 1 high."""
     name_ems = _MAX_NAME_SHARE * cell_bbox(ax).width / em_px(ax)
-    max_chars = round(name_ems / 0.55) * (2 if is_narrow(ax) else 1)
+    char_ems = 0.55
+    max_chars = round(name_ems / char_ems)
+    if is_narrow(ax):
+        max_chars *= 2  # `wrap_name` halves it again.
 
     positions: list[float] = []
     labels: dict[float, str] = {}
-    headings = []
+    heading_indices = []
     top = 0.0
     for index, point in enumerate(points):
-        if point.group and (index == 0 or point.group != points[index - 1].group):
-            headings.append(len(labels))
+        starts_group = index == 0 or point.group != points[index - 1].group
+        if point.group and starts_group:
+            heading_indices.append(len(labels))
             labels[top + 0.6 * _GROUP_ROWS] = wrap_name(point.group, ax, max_chars)
             top += _GROUP_ROWS
         labels[top + 0.5] = wrap_name(point.label(in_group=True), ax, max_chars)
@@ -192,7 +206,7 @@ def _label_rows(ax: Axes, points: Sequence[NamedPoint]) -> list[float]:
 
     ax.set_yticks(list(labels), list(labels.values()))
     ax.set_ylim(top, 0)
-    for index in headings:
+    for index in heading_indices:
         ax.get_yticklabels()[index].set_fontweight("bold")
     return positions
 
@@ -201,8 +215,12 @@ def _fit_rows(ax: Axes, columns: Sequence[_Column], rows: float, *, grow: bool) 
     """Give the rows the height that their texts need, and return their style."""
     name_lines = max(label.get_text().count("\n") + 1 for label in ax.get_yticklabels())
     is_stacked = not _fits_on_one_line(ax, columns, 1.0)
-    text_ems = _MIN_ROW_EMS + (1.3 * _LINE_EMS if is_stacked else 0.0)
-    needed_ems = max(text_ems, _LINE_EMS * name_lines + 0.4)
+
+    cell_ems = _MIN_ROW_EMS
+    if is_stacked:
+        cell_ems += 1.3 * _LINE_EMS
+    name_ems = _LINE_EMS * name_lines + 0.4
+    needed_ems = max(cell_ems, name_ems)
     if grow:
         ensure_height(ax, needed_ems * rows, exactly=True)
     apply_layout(ax)
@@ -211,16 +229,20 @@ def _fit_rows(ax: Axes, columns: Sequence[_Column], rows: float, *, grow: bool) 
     height_ems = min(_MAX_ROW_EMS, available_ems / rows)
     ax.set_ylim(available_ems / height_ems, 0)
 
-    # Only the caller's own axes can be too low; their text then shrinks.
-    scale = min(_MAX_VALUE_SCALE, (height_ems / text_ems) ** 0.5, height_ems / text_ems)
+    # Values grow with the square root of the height ratio, but shrink in proportion to it.
+    # Only axes that the caller supplied can be too low.
+    height_ratio = height_ems / cell_ems
+    scale = min(_MAX_VALUE_SCALE, height_ratio**0.5, height_ratio)
     while scale > 1 and not _fits_on_one_line(ax, columns, scale):
         scale = max(1.0, scale - 0.1)
+
     if height_ems < needed_ems:
         ax.tick_params(axis="y", labelsize=em(ax) * height_ems / needed_ems)
     return _RowStyle(height_ems=height_ems, value_scale=scale, is_stacked=is_stacked)
 
 
 def _fits_on_one_line(ax: Axes, columns: Sequence[_Column], value_scale: float) -> bool:
+    """Return whether every value and its remark fit side by side in a panel."""
     widths_px = (
         text_width_px(cell.label, ax, value_scale, "bold") + text_width_px(cell.remark, ax)
         for column in columns
@@ -237,34 +259,73 @@ def _draw_cell(
     text_ems = 1.2 * style.value_scale
     remark_ems = 1.4 * remark_scale if style.is_stacked else 0.0
     bar_ems = min(3.6, 0.45 * (style.height_ems - text_ems - remark_ems))
+    bar_bottom_ems = text_ems + bar_ems
     margin_ems = (style.height_ems - text_ems - bar_ems - remark_ems - 0.5) / 2
 
-    def locate(ems: float) -> float:
+    def y_at(ems: float) -> float:
+        """Return the y coordinate at this distance below the row's top margin."""
         return top + (margin_ems + ems) / style.height_ems
 
-    baseline = (0, locate(0.85 * style.value_scale))
-    ax.text(*baseline, cell.label, color=INK, weight="bold", fontsize=style.value_scale * em(ax),
-            in_layout=False, gid=f"{gid}/value")  # fmt: skip
+    label_y = y_at(0.85 * style.value_scale)
+    ax.text(
+        0,
+        label_y,
+        cell.label,
+        color=INK,
+        weight="bold",
+        fontsize=style.value_scale * em(ax),
+        in_layout=False,
+        gid=f"{gid}/value",
+    )
+
     if cell.remark:
-        right_ems = text_width_px(cell.label, ax, style.value_scale, "bold") / em_px(ax) + 0.8
         if style.is_stacked:
-            baseline = (0, locate(text_ems + bar_ems + 0.2 + remark_ems))
-            right_ems = 0.0
-        ax.annotate(cell.remark, baseline, (right_ems * em(ax), 0),
-                    textcoords="offset points", color=SECONDARY_TEXT, in_layout=False,
-                    fontsize=remark_scale * em(ax), gid=f"{gid}/remark")  # fmt: skip
+            remark_y = y_at(bar_bottom_ems + 0.2 + remark_ems)
+            indent_ems = 0.0
+        else:
+            remark_y = label_y
+            label_px = text_width_px(cell.label, ax, style.value_scale, "bold")
+            indent_ems = label_px / em_px(ax) + 0.8
+        ax.annotate(
+            cell.remark,
+            (0, remark_y),
+            xytext=(indent_ems * em(ax), 0),
+            textcoords="offset points",
+            color=SECONDARY_TEXT,
+            in_layout=False,
+            fontsize=remark_scale * em(ax),
+            gid=f"{gid}/remark",
+        )
 
     value = cell.value
     if value is None or value.needed is not None:
         return
-    ax.barh(locate(text_ems + bar_ems / 2), value.estimate, bar_ems / style.height_ems,
-            color=colour, alpha=0.5 if value.is_rough else 1.0, gid=gid)  # fmt: skip
-    ax.plot([0, 0], [locate(text_ems), locate(text_ems + bar_ems)], color=colour, linewidth=1.5,
-            solid_capstyle="butt", clip_on=False)  # fmt: skip
+
+    ax.barh(
+        y_at(text_ems + bar_ems / 2),
+        value.estimate,
+        height=bar_ems / style.height_ems,
+        color=colour,
+        alpha=0.5 if value.is_rough else 1.0,
+        gid=gid,
+    )
+    # A line at the base of the bar, which is visible even if the value is zero.
+    ax.plot(
+        [0, 0],
+        [y_at(text_ems), y_at(bar_bottom_ems)],
+        color=colour,
+        linewidth=1.5,
+        solid_capstyle="butt",
+        clip_on=False,
+    )
+    _draw_interval(ax, value, y_at(bar_bottom_ems + 0.3), gid=f"{gid}/interval")
+
+
+def _draw_interval(ax: Axes, value: Interval, y: float, *, gid: str) -> None:
     if value.low is None or value.high is None or not value.estimate:
         return
-    if value.high - value.low > _MIN_INTERVAL_SHARE * ax.get_xlim()[1]:
-        y = locate(text_ems + bar_ems + 0.3)
-        ax.plot([value.low, value.high], [y, y], color=INK, linewidth=0.1 * em(ax),
-                gid=f"{gid}/interval")  # fmt: skip
+
+    _, right = ax.get_xlim()
+    if value.high - value.low > _MIN_INTERVAL_SHARE * right:
+        ax.plot([value.low, value.high], [y, y], color=INK, linewidth=0.1 * em(ax), gid=gid)
         mark_clipped(ax, value.high, y, INK)
