@@ -56,7 +56,8 @@ class Printed(Answer):
 
 
 def report_on(
-    words: Sequence[str],
+    paths: Sequence[str],
+    *,
     sites: Mapping[str, str],
     versions: Mapping[str, str],
     clients: Sequence[str],
@@ -64,28 +65,40 @@ def report_on(
     out: Path | None,
     profile: ProfileLike | None,
     workers: int,
-    *,
     everything: bool,
     no_fixes: bool,
 ) -> Printed:
-    """Check the files, draft a design from them if necessary, and simulate each design."""
-    file_set = read_all(words)
+    """Check the files, draft a design from them if necessary, and simulate each design.
+
+    The arguments are those of `look`. A path may also be the name of a built-in design or profile.
+    """
+    file_set = read_all(paths)
     configs = file_set.configs
     reject_unused_options(configs, sites, versions, clients, places)
     if out is not None and not configs:
         raise ArgumentError("out", "applies to configuration files, not to a design")
-    documents = {word: load_document(word) for word in file_set.designs}
-    designs = {word: each for word, each in documents.items() if isinstance(each, Design)}
-    profiles = {word: each for word, each in documents.items() if isinstance(each, Profile)}
-    unprinted = {word: _check_design(each, everything=everything) for word, each in designs.items()}
-    for word, given in profiles.items():
-        has_caveat = given.assumptions or given.spec.people is None
-        if everything or has_caveat or not (designs or configs):
-            emit(_wrap(describe_profile(given)))
-        if not designs and not configs:
-            print_status(f"to simulate it: sengu run DESIGN --profile {quote(word)}")
+
+    documents = {path: load_document(path) for path in file_set.designs}
+    designs: dict[str, Design] = {}
+    profiles: dict[str, Profile] = {}
+    unprinted_violations: dict[str, list[Violation]] = {}
+    for path, document in documents.items():
+        if isinstance(document, Design):
+            designs[path] = document
+            unprinted_violations[path] = _check_design(document, everything=everything)
+        elif isinstance(document, Profile):
+            profiles[path] = document
+
+    has_only_profiles = not designs and not configs
+    for path, given_profile in profiles.items():
+        has_caveat = given_profile.assumptions or given_profile.spec.people is None
+        if everything or has_caveat or has_only_profiles:
+            emit(_wrap(describe_profile(given_profile)))
+        if has_only_profiles:
+            print_status(f"to simulate it: sengu run DESIGN --profile {quote(path)}")
         elif profile is not None:
-            print_status(f"{word} is not used, because --profile is given")
+            print_status(f"{path} is not used, because --profile is given")
+
     if configs:
         deployment = file_set.deployment(sites, versions, clients, places)
         emit(
@@ -93,17 +106,20 @@ def report_on(
             *_describe_unsimulated(deployment, everything=everything),
         )
         _check_files(deployment, everything=everything)
-        place, design = write_draft(deployment, out, words)
-        designs[place] = design
-    chosen: list[ProfileLike | None] = [profile]
+        draft_path, draft = write_draft(deployment, out, paths)
+        designs[draft_path] = draft
+
+    simulated_profiles: list[ProfileLike | None] = [profile]
     if profiles and profile is None:
-        chosen = [*profiles.values()]
-    sources = [word for word in words if word not in profiles]
-    for (word, design), rates in product(designs.items(), chosen):
+        simulated_profiles = list(profiles.values())
+
+    input_paths = [path for path in paths if path not in profiles]
+    for (path, design), simulated_profile in product(designs.items(), simulated_profiles):
         from sengu.experiments.commands.look.simulation import FirstLook
 
-        look = FirstLook(design, word, sources if configs else [word], rates, workers)
-        look.run(unprinted.get(word, ()), everything=everything, no_fixes=no_fixes)
+        sources = input_paths if configs else [path]
+        look = FirstLook(design, path, sources, simulated_profile, workers)
+        look.run(unprinted_violations.get(path, ()), everything=everything, no_fixes=no_fixes)
     return Printed()
 
 
@@ -113,9 +129,12 @@ def _describe_unsimulated(deployment: Deployment, *, everything: bool) -> Iterat
         lines = list_not_simulated(deployment)
     except SpecError:
         return  # reported after the rule violations
-    if lines:
-        visible = lines if everything else _truncate(lines)
-        yield Verbatim("\n".join(("Not simulated:", *(f"  {line}" for line in visible), "")))
+    if not lines:
+        return
+
+    visible = lines if everything else _truncate(lines)
+    items = "".join(f"  {line}\n" for line in visible)
+    yield Verbatim(f"Not simulated:\n{items}")
 
 
 def _check_files(deployment: Deployment, *, everything: bool) -> None:
@@ -138,13 +157,21 @@ def _check_design(design: Design, *, everything: bool) -> list[Violation]:
     refuse_large_design(design.name, design.spec)
     describe = describe_design if everything else introduce_design
     emit(_wrap(describe(design.require_service())))
-    violations = check_design(design)
-    # A loose end means that another system is simulated than the user had in mind.
-    in_full = [each for each in violations if everything or each.rule.name in LOOSE_END_RULES]
-    others = [each for each in violations if each not in in_full]
-    errors = [each for each in others if each.rule.level == "error"]
-    emit(*map(Verbatim, map(format_finding_lines, in_full)), *format_headlines(errors))
-    return [each for each in others if each not in errors]
+
+    explained = []
+    errors = []
+    unprinted = []
+    for violation in check_design(design):
+        # A loose end means that another system is simulated than the user had in mind.
+        if everything or violation.rule.name in LOOSE_END_RULES:
+            explained.append(Verbatim(format_finding_lines(violation)))
+        elif violation.rule.level == "error":
+            errors.append(violation)
+        else:
+            unprinted.append(violation)
+
+    emit(*explained, *format_headlines(errors))
+    return unprinted
 
 
 def _wrap(description: str) -> str:
@@ -152,10 +179,14 @@ def _wrap(description: str) -> str:
     wrapper = textwrap.TextWrapper(
         max(width(), 40), subsequent_indent="      ", break_long_words=False, break_on_hyphens=False
     )
-    return Verbatim("\n".join(map(wrapper.fill, description.splitlines())))
+    lines = [wrapper.fill(line) for line in description.splitlines()]
+    return Verbatim("\n".join(lines))
 
 
 def _truncate(lines: Sequence[str]) -> list[str]:
+    """Return at most `MAX_LINES` lines; the last one counts those that are left out."""
     if len(lines) <= MAX_LINES:
-        return [*lines]
-    return [*lines[: MAX_LINES - 1], f"and {len(lines) - MAX_LINES + 1} more (--all)"]
+        return list(lines)
+
+    shown = lines[: MAX_LINES - 1]
+    return [*shown, f"and {len(lines) - len(shown)} more (--all)"]

@@ -1,4 +1,7 @@
-"""The findings of the first screen: under each fault, its shares of the harm and their causes."""
+"""The "What breaks" section of ``sengu FILE``: findings, grouped by the fault behind them.
+
+Each finding states its share of the annual downtime, split brain or lost writes, and its causes.
+"""
 
 from __future__ import annotations
 
@@ -15,43 +18,55 @@ from sengu.experiments.results.formatting import format_rate
 from sengu.experiments.spec.phrases import capitalise_first, join_first, join_words
 
 _MAX_FAULTS: Final = 2
-"""Heuristic: of more further faults with the same cause, only the costliest is named."""
+"""Heuristic: if more faults than this repeat a finding, only the costliest of them is named."""
 
 
 def format_by_fault(findings: Sequence[Finding]) -> Iterator[str]:
-    """Yield a heading for each fault. Its findings keep their numbers, to which the steps refer."""
+    """Yield a heading for each fault, followed by its findings.
+
+    Findings are numbered in the given order, since the recommended changes refer to those numbers.
+    """
     by_fault: dict[str, list[tuple[int, Finding]]] = {}
     for number, finding in enumerate(findings, 1):
-        by_fault.setdefault(_describe_fault(finding), []).append((number, finding))
+        heading = _describe_fault(finding)
+        by_fault.setdefault(heading, []).append((number, finding))
+
     if findings:
         yield "What breaks"
-    for heading, numbered in by_fault.items():
+    for heading, numbered_findings in by_fault.items():
         yield wrap_item(f"{heading}:")
-        for number, finding in numbered:
-            first, *rest = _explain(finding)
-            yield wrap_item(f"{number}. {first}")
-            yield from (wrap_item(f"   {text}") for text in rest)
+        for number, finding in numbered_findings:
+            first_line, *further_lines = _explain(finding)
+            yield wrap_item(f"{number}. {first_line}")
+            for line in further_lines:
+                yield wrap_item(f"   {line}")
 
 
 def _describe_fault(finding: Finding) -> str:
+    """Name the fault behind a finding, with its frequency if there is an annual estimate."""
     annual = finding.annual
     if annual is None:
         return f"{finding.when} ({finding.origin})"
     if annual.second_event or not isfinite(annual.faults_per_year):
         return f"{capitalise_first(annual.faults)}, {annual.frequency}"
+
     rate = format_rate(annual.faults_per_year)
     return f"{capitalise_first(annual.event)} ({annual.group.causes[0]}, {rate})"
 
 
 def _explain(finding: Finding) -> list[str]:
-    """Return the harm with its first cause, and a line for each further cause."""
+    """Return a line with the harm and its first cause, and a line for each further cause."""
     harm = _describe_annual_harm(finding) if finding.annual else finding.effect
-    first, *rest = (f"{label}: {cause}" for label, cause in finding.explanations)
-    return [f"{capitalise_first(harm)}. {first}", *rest]
+    first_cause, *further_causes = [f"{label}: {cause}" for label, cause in finding.explanations]
+    return [f"{capitalise_first(harm)}. {first_cause}", *further_causes]
 
 
 def _describe_annual_harm(finding: Finding) -> str:
-    """State the share of all faults of a finding, and the outcome of its fatal loss, if any."""
+    """State a finding's share of the annual harm.
+
+    If it includes the loss of a host or site that the design does not survive, also say what
+    happens then.
+    """
     share = describe_shares(finding.shares)
     if finding.loses_all_data:
         share += f" ({finding.effect})"
@@ -65,23 +80,25 @@ def _describe_annual_harm(finding: Finding) -> str:
     if finding.reason and finding.placement.moves:
         share += f", for example{finding.placement.condition}"
     if loss:
-        return (
-            f"{share}. If {loss.fault.sort} {loss.fault.target} is lost, {_describe_outcome(loss)}"
-        )
+        target = f"{loss.fault.sort} {loss.fault.target}"
+        return f"{share}. If {target} is lost, {_describe_outcome(loss)}"
     return share
 
 
 def _name_other_faults(finding: Finding) -> str:
-    names = [*finding.other_faults]
-    return join_words(names) if len(names) <= _MAX_FAULTS else join_first(names, _MAX_FAULTS - 1)
+    names = list(finding.other_faults)
+    if len(names) <= _MAX_FAULTS:
+        return join_words(names)
+    return join_first(names, _MAX_FAULTS - 1)
 
 
 def _describe_outcome(loss: Finding) -> str:
-    """Describe the lasting harm of a loss, without the details of its other harms."""
+    """Describe the lasting harm when a host or site is lost, and the condition for it, if any."""
     outcome = loss.effect
     if loss.harm == "split brain":
         duration = fault_row(loss.outcome).two_masters._replace(seconds=0.0)
         outcome = f"two masters run {duration.text}"
+
     premise = loss.placement.premise
     if loss.placement.is_temporary:
         premise += f" and {UNTIL_MOVED}"

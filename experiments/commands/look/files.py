@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from dataclasses import replace
-from itertools import chain, count
 from pathlib import Path
 from shlex import quote
 from tempfile import mkdtemp
+from typing import Final
 from uuid import uuid4
 
 from sengu.experiments.api.arguments import report_write_errors
@@ -23,28 +23,34 @@ from sengu.models.assembly.configs.deployment import Deployment
 from sengu.models.assembly.configs.reading import ForeignFileError
 from sengu.models.base.files.errors import SpecError
 
+_MAX_DIFFERENCES: Final = 3
+"""How many differences between an existing draft and the new one are named."""
 
-def read_all(words: Sequence[str]) -> FileSet:
+
+def read_all(paths: Sequence[str]) -> FileSet:
     """Read files and directories.
 
     If there are configuration files, earlier drafts are ignored; only designs that the user wrote
     are kept. Raises SpecError if a file cannot be read, or if all files belong to other programs.
     """
-    file_set = read_files(words).require_readable()
-    for word in [*file_set.designs] if file_set.configs else ():
+    file_set = read_files(paths).require_readable()
+    if not file_set.configs:
+        return file_set
+
+    for path in list(file_set.designs):
         try:
-            kind_of(document_of(word))
-            if is_drafted(word):
-                file_set.designs.remove(word)
+            kind_of(document_of(path))  # Raises ForeignFileError for another program's file.
+            if is_drafted(path):
+                file_set.designs.remove(path)
         except ForeignFileError as error:
             file_set.skipped.append(error)
-            file_set.designs.remove(word)
+            file_set.designs.remove(path)
     return file_set
 
 
-def is_drafted(word: str) -> bool:
+def is_drafted(filename: str) -> bool:
     """Return whether a file is an earlier draft that sengu wrote."""
-    path = Path(word)
+    path = Path(filename)
     return (
         path.name.startswith(DRAFT_NAME)
         and path.is_file()
@@ -57,23 +63,30 @@ def write_draft(
 ) -> tuple[str, Design]:
     """Draft a design and save it; return its path and the design."""
     text = draft_yaml(deployment)
-    preferred = out or _choose_directory(arguments) / f"{DRAFT_NAME}.yaml"
     if out is None:
-        text = append_source_note(text, Path(deployment.configs[0].name).parent, preferred.parent)
-    path = out or _unused_path(preferred, text)
+        preferred = _choose_directory(arguments) / f"{DRAFT_NAME}.yaml"
+        config_directory = Path(deployment.configs[0].name).parent
+        text = append_source_note(text, config_directory, preferred.parent)
+        path = _unused_path(preferred, text)
+    else:
+        preferred = path = out
+
     with report_write_errors("out", path), atomic_write(path) as temporary:
         temporary.write_text(text, encoding="utf-8")
     print_status(f"{path}: the design made from these files; its assumptions are listed at the top")
-    design = Design(replace(document_of(str(path)), deployment=deployment)).require_service()
-    if out is None and path != preferred:
+
+    document = replace(document_of(str(path)), deployment=deployment)
+    design = Design(document).require_service()
+    if path != preferred:
         print_status(_describe_conflict(preferred, design))
-    if source := describe_site_source(deployment):
-        print_status(source)
-    hosts = sorted(
+    if site_source := describe_site_source(deployment):
+        print_status(site_source)
+
+    data_hosts = sorted(
         {program.host for program in design.spec.programs() if program.system.stores_data}
     )
-    if len(design.spec.sites) == 1 and len(hosts) > 1:
-        example = f"--site east={hosts[0]} --site west={hosts[1]}"
+    if len(design.spec.sites) == 1 and len(data_hosts) > 1:
+        example = f"--site east={data_hosts[0]} --site west={data_hosts[1]}"
         print_status(f"if the hosts are at several sites, add: {example}")
     return str(path), design
 
@@ -84,7 +97,7 @@ def _choose_directory(arguments: Sequence[str]) -> Path:
     A draft must not be saved among the inputs, because Patroni reads all YAML files in its
     directory.
     """
-    if any(Path.cwd().is_relative_to(Path(word).resolve()) for word in arguments):
+    if any(Path.cwd().is_relative_to(Path(argument).resolve()) for argument in arguments):
         reason = "this directory is an input"
     elif not _is_writable(Path()):
         reason = "this directory is read-only"
@@ -105,22 +118,26 @@ def _is_writable(directory: Path) -> bool:
     return True
 
 
-def _unused_path(first: Path, text: str) -> Path:
+def _unused_path(preferred: Path, text: str) -> Path:
     """Return a path that is unused or has the same text, so that edits are never overwritten."""
-    others = (first.with_stem(f"{first.stem}-{number}") for number in count(2))
-    return next(
-        path
-        for path in chain([first], others)
-        if not path.exists() or path.read_text(encoding="utf-8", errors="replace") == text
-    )
+    path = preferred
+    number = 1
+    while path.exists() and path.read_text(encoding="utf-8", errors="replace") != text:
+        number += 1
+        path = preferred.with_stem(f"{preferred.stem}-{number}")
+    return path
 
 
-def _describe_conflict(first: Path, design: Design) -> str:
+def _describe_conflict(existing: Path, design: Design) -> str:
     """Explain why an existing draft was not replaced, and how to replace it."""
     try:
-        changes = list_differences(Design(document_of(str(first))).spec, design.spec)
+        old_design = Design(document_of(str(existing)))
+        differences = list_differences(old_design.spec, design.spec)
     except SpecError:
-        changes = []  # the existing draft is invalid
-    examples = ", ".join([*changes[:3], *(["and more"] if len(changes) > 3 else [])])
-    detail = f"; the new one has {examples}" if changes else ""
-    return f"{first} was not overwritten{detail}. To replace it: --out {quote(str(first))}"
+        differences = []  # the existing draft is invalid
+
+    examples = list(differences[:_MAX_DIFFERENCES])
+    if len(differences) > _MAX_DIFFERENCES:
+        examples.append("and more")
+    detail = f"; the new one has {', '.join(examples)}" if examples else ""
+    return f"{existing} was not overwritten{detail}. To replace it: --out {quote(str(existing))}"

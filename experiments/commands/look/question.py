@@ -53,5 +53,15 @@ def look(
     """
     from sengu.experiments.commands.look.answer import report_on
 
-    options = sites or {}, versions or {}, clients, places or {}, out, profile, workers
-    return report_on(files, *options, everything=everything, no_fixes=no_fixes)
+    return report_on(
+        files,
+        sites=sites or {},
+        versions=versions or {},
+        clients=clients,
+        places=places or {},
+        out=out,
+        profile=profile,
+        workers=workers,
+        everything=everything,
+        no_fixes=no_fixes,
+    )

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Iterator, Sequence
 from shlex import join
-from typing import TYPE_CHECKING, Final
+from typing import TYPE_CHECKING, Final, NamedTuple
 
 from sengu.experiments.api.arguments import read_workers
 from sengu.experiments.api.design_input import choose_profile
@@ -28,9 +28,7 @@ from sengu.experiments.fmea.findings import SHOWN, Finding
 from sengu.experiments.fmea.safeguards import describe_safeguards
 from sengu.experiments.fmea.source_table import format_sources
 from sengu.experiments.fmea.table import format_findings
-from sengu.experiments.results.formatting import (
-    format_percent,
-)
+from sengu.experiments.results.formatting import format_percent
 from sengu.experiments.spec.phrases import join_words, pluralise
 from sengu.experiments.study.analysis.assumed_rates import (
     describe_mistakes,
@@ -55,25 +53,40 @@ if TYPE_CHECKING:
 CAPACITY: Final = "Not simulated: whether the remaining hosts can carry the load."
 
 
-class FirstLook:
-    """The simulations of one design.
+class _Assessment(NamedTuple):
+    """What the single faults and the annual model say about a design."""
 
-    ``word`` is the command-line argument that names the design, and ``sources`` lists the files
-    that it was made from.
+    verdict: DesignVerdict
+    findings: list[Finding]
+    year: YearlyTotal
+
+
+class FirstLook:
+    """Simulates one design under one profile, and prints the results.
+
+    Args:
+        design: the design to simulate.
+        path: the command-line argument that names the design.
+        sources: the files that it was made from.
+        profile: the failure profile; None selects one that fits the design's sites.
+        workers: the number of processes.
     """
 
     def __init__(
         self,
         design: Design,
-        word: str,
+        path: str,
         sources: Sequence[str],
         profile: ProfileLike | None,
         workers: int,
     ) -> None:
-        self._design, self._sources, self._workers = design, sources, read_workers(workers)
+        self._design = design
+        self._sources = sources
+        self._workers = read_workers(workers)
         self._profile = choose_profile(design, profile)
-        self._is_guessed = profile is None
-        self._called = [word, *format_script_args(available_files())]
+        self._is_profile_guessed = profile is None
+        # The arguments that select this design in the suggested commands.
+        self._arguments = [path, *format_script_args(available_files())]
 
     def run(self, violations: Sequence[Violation], *, everything: bool, no_fixes: bool) -> None:
         """Print each part as soon as it is simulated; with ``everything``, include the tables.
@@ -86,64 +99,78 @@ class FirstLook:
         refuse_large_design(self._design.name, self._design.spec)
         (point,) = build_study(self._design, self._profile, StudyRequest(years=1)).points
         emit(*format_notes([*describe_frequent_faults(point)]), "")
+
+        profile = self._profile.spec
         faults = analyse_design(
-            self._design, workers=self._workers, called=self._called, profile=self._profile.spec
+            self._design, workers=self._workers, called=self._arguments, profile=profile
         )
         with worker_map(self._workers) as map_over:
-            profile = self._profile.spec
             evaluator = FixEvaluator(self._design, map_over, faults.outcomes, profile=profile)
-            verdict, findings, year = self._print_answer(evaluator, faults, violations, everything)
+            verdict, findings, year = self._assess(evaluator, faults, violations, everything)
+
             if everything:
                 emit(*format_sources(year, profile, findings))
-                emit(*format_findings(findings, self._called, everything=True))
+                emit(*format_findings(findings, self._arguments, everything=True))
                 emit(*faults.table_parts(), CAPACITY)
             else:
                 emit(*_summarise_findings(findings, violations))
-            # A single fault that is not survived matters more than any chain.
-            search = self._print_chain(everything) if everything or not verdict.worst_flaw else ""
+
+            # A single fault that is not survived matters more than any chain of faults.
+            search_command = ""
+            if everything or not verdict.worst_flaw:
+                search_command = self._print_chain(everything)
             emit(*describe_unmeasured(self._design.spec))
+
             if not no_fixes:
                 self._print_changes(evaluator, findings, year, everything)
-        review = f"sengu review {join([*self._called, '--profile', self._profile.word])}"
+
+        review = f"sengu review {join([*self._arguments, '--profile', self._profile.word])}"
         emit(Verbatim(f"Next: {review}"))
         if everything:
-            commands = self._suggest_commands(faults, search)
+            commands = self._suggest_commands(faults, search_command)
             emit(*(Verbatim(f"  or: {command}") for command in commands))
 
-    def _print_answer(
+    def _assess(
         self,
         evaluator: FixEvaluator,
         faults: Faults,
         violations: Sequence[Violation],
         everything: bool,
-    ) -> tuple[DesignVerdict, list[Finding], YearlyTotal]:
+    ) -> _Assessment:
         """Print the verdict and the annual figures, and find their causes.
 
         If the estimate is interrupted or refused, print the findings of the single faults alone.
         """
-        spec, profile, outcomes = self._design.spec, self._profile.spec, faults.outcomes
+        outcomes = faults.outcomes
         weaknesses = find_weaknesses(evaluator, outcomes)
         verdict, findings = analyse(evaluator, outcomes, weaknesses, None)
+
         # The annual estimate may still find a flaw; it changes no other verdict.
-        if is_early := verdict.worst_flaw is not None:
+        is_verdict_final = verdict.worst_flaw is not None
+        if is_verdict_final:
             emit(*_format_verdict(verdict, everything))
+
         try:
             with show_annual_progress() as progress:
                 year = estimate_year(
-                    spec, profile, on_progress=progress, map_over=evaluator.map_over
+                    self._design.spec,
+                    self._profile.spec,
+                    on_progress=progress,
+                    map_over=evaluator.map_over,
                 )
-            if not is_early:
+            if not is_verdict_final:
                 verdict, findings = find_causes(evaluator, outcomes, weaknesses, year)
                 emit(*_format_verdict(verdict, everything))
+
             emit(*describe_safeguards(evaluator), "")
             emit(*self._describe_year(year, everything), "")
-            if is_early:
+            if is_verdict_final:
                 _, findings = find_causes(evaluator, outcomes, weaknesses, year)
         except BaseException:
             emit(*format_findings(findings, is_rated=False, everything=everything))
             emit(*format_headlines(violations))
             raise
-        return verdict, findings, year
+        return _Assessment(verdict=verdict, findings=findings, year=year)
 
     def _print_changes(
         self, evaluator: FixEvaluator, findings: list[Finding], year: YearlyTotal, everything: bool
@@ -155,51 +182,63 @@ class FirstLook:
             plan = plan_changes(evaluator, findings, year, drafts.append, with_others=everything)
             drafts.append(plan)
         finally:
-            command = format_command(drafts[-1], self._design, self._called)
-            emit(*format_changes(drafts[-1], command, everything=everything, brief=not everything))
+            latest = drafts[-1]
+            command = format_command(latest, self._design, self._arguments)
+            emit(*format_changes(latest, command, everything=everything, brief=not everything))
 
     def _print_chain(self, everything: bool) -> str:
-        """Print the result of a quick search for chains; return the command for a full search."""
+        """Print a quick search for harmful sequences of faults; return the full search command."""
         from sengu.experiments.commands.faults.search.preview import preview
 
-        chains = preview(self._design.spec, self._called)
+        result = preview(self._design.spec, self._arguments)
+
         # A single fault would repeat a finding.
-        if everything or chains.chain is None or len(chains.chain.outcome.mode.faults) > 1:
-            emit(chains.text)
-        if everything and chains.replay:
-            emit(Verbatim(f"  {chains.replay}"))
-        return chains.search
+        is_single_fault = result.chain is not None and len(result.chain.outcome.mode.faults) <= 1
+        if everything or not is_single_fault:
+            emit(result.text)
+        if everything and result.replay:
+            emit(Verbatim(f"  {result.replay}"))
+        return result.search
 
     def _describe_year(self, year: YearlyTotal, everything: bool) -> Iterator[Table | str]:
+        """Yield the annual table, and the caveats about the profile and the design."""
         from sengu.experiments.api.annual_table import remark_on_year, yearly_table
         from sengu.experiments.api.planning import StudyRequest, build_study
 
+        design = self._design.spec
+        profile = self._profile
+
+        # The study is built only for its warnings.
         notes: list[str] = []
-        build_study(self._design, self._profile, StudyRequest(years=1), notes.append)
+        build_study(self._design, profile, StudyRequest(years=1), notes.append)
+
         if everything:
             yield yearly_table(year, "Annual cost of each fault")
-        design, profile = self._design.spec, self._profile
-        if self._is_guessed:
+        if self._is_profile_guessed:
             yield from describe_profile_guess([design])
         else:
             yield from describe_profile_mismatch(design, profile.name, profile.spec)
+
         if everything:
             yield year_table(profile.name, {self._design.name: read_year(year)})
             yield from describe_mistakes([profile.spec])
         else:
             yield from format_year(year, profile)
+
         yield from remark_on_year(year, brief=not everything)
         yield from format_notes(notes)
-        if (share := year.assumed_share(self._design.spec)) >= ANNUAL_SHARE:
-            yield f"{format_percent(share)} of the downtime comes from assumed parts."
-        arguments = [*self._called, "--profile", profile.word]
-        yield from describe_latent_faults(self._design.spec, profile.spec, arguments)
+        assumed_share = year.assumed_share(design)
+        if assumed_share >= ANNUAL_SHARE:
+            yield f"{format_percent(assumed_share)} of the downtime comes from assumed parts."
 
-    def _suggest_commands(self, faults: Faults, search: str) -> Iterator[str]:
+        arguments = [*self._arguments, "--profile", profile.word]
+        yield from describe_latent_faults(design, profile.spec, arguments)
+
+    def _suggest_commands(self, faults: Faults, search_command: str) -> Iterator[str]:
         from sengu.experiments.commands.tune.timeouts import list_timeouts
 
         yield from faults.commands[:1]
-        yield search
+        yield search_command
         if list_timeouts(self._design.spec):
             yield f"sengu tune {join(self._sources)}"
 
@@ -218,7 +257,10 @@ def _summarise_findings(
     warnings = select_warnings(violations, shown)
     yield from format_by_fault(shown)
     yield from format_headlines(warnings)
-    counts = Counter({"more finding": len(findings) - len(shown)})
-    counts.update(each.rule.level for each in violations if each not in warnings)
-    hidden = [pluralise(count, noun) for noun, count in counts.items() if count]
+
+    hidden_counts = Counter({"more finding": len(findings) - len(shown)})
+    for violation in violations:
+        if violation not in warnings:
+            hidden_counts[violation.rule.level] += 1
+    hidden = [pluralise(count, noun) for noun, count in hidden_counts.items() if count]
     yield f"--all adds {join_words([*hidden, 'the single faults', 'examples'])}."

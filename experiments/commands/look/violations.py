@@ -1,4 +1,7 @@
-"""The rule violations of the first screen: each once, and no warning that a finding explains."""
+"""Rule violations as ``sengu FILE`` lists them: one line for each problem, without repetition.
+
+A violation comes from a static check of the settings, and a finding from a simulated fault.
+"""
 
 from __future__ import annotations
 
@@ -16,10 +19,12 @@ if TYPE_CHECKING:
 
 def format_headlines(violations: Iterable[Violation]) -> Iterator[str]:
     """Yield a line for each distinct problem, at its first position."""
-    alike: dict[tuple[str, str], list[Violation]] = {}
+    by_problem: dict[tuple[str, str], list[Violation]] = {}
     for violation in violations:
-        alike.setdefault((violation.rule.level, violation.rule.title), []).append(violation)
-    for first, *others in alike.values():
+        problem = (violation.rule.level, violation.rule.title)
+        by_problem.setdefault(problem, []).append(violation)
+
+    for first, *others in by_problem.values():
         more = f" (and {len(others)} more)" if others else ""
         yield Verbatim(format_finding_headline(first) + more)
 
@@ -29,21 +34,31 @@ def select_warnings(violations: Sequence[Violation], shown: Sequence[Finding]) -
 
     A rule that is broken in several places stays, since a finding may concern only one of them.
     """
-    blamed = {option for finding in shown for option in _list_options(finding)}
-    counts = Counter(violation.rule.name for violation in violations)
-    return [
-        violation
-        for violation in violations
-        if violation.rule.level == "warning"
-        if counts[violation.rule.name] > 1 or _read_option(violation) not in blamed
-    ]
+    blamed_options: set[str] = set()
+    for finding in shown:
+        blamed_options.update(_list_blamed_options(finding))
+    count_by_rule = Counter(violation.rule.name for violation in violations)
+
+    warnings = []
+    for violation in violations:
+        if violation.rule.level != "warning":
+            continue
+        is_repeated = count_by_rule[violation.rule.name] > 1
+        if is_repeated or _read_option(violation) not in blamed_options:
+            warnings.append(violation)
+    return warnings
 
 
-def _list_options(finding: Finding) -> Iterator[str]:
-    for cause in (finding.reason, *(factor.cause for factor in finding.reason.factors)):
-        yield from (part.option for part in cause.walk() if part.option)
+def _list_blamed_options(finding: Finding) -> Iterator[str]:
+    """Yield the options that a finding's main cause and contributing factors name."""
+    contributing = [factor.cause for factor in finding.reason.factors]
+    for cause in (finding.reason, *contributing):
+        for part in cause.walk():
+            if part.option:
+                yield part.option
 
 
 def _read_option(violation: Violation) -> str:
     """Return the option with which a violation's values begin, in the spelling of a design."""
-    return violation.breach.values.partition(" ")[0].replace("slaves", "replicas")
+    option, _, _ = violation.breach.values.partition(" ")
+    return option.replace("slaves", "replicas")
