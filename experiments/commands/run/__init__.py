@@ -2,6 +2,7 @@
 
 question.py         `sengu.run`, `sengu.adjust` and their commands
 answer.py           `Results`: estimates, tables and figures
+summary.py          `Summary` and `Overview`: tables of all metrics
 headline.py         the table of the main metrics
 promises.py         SLO compliance
 data_frames.py      tables with plain NumPy types

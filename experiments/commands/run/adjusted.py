@@ -37,11 +37,13 @@ class Adjusted(Rows):
         In the former, downtime excludes the time in split brain.
         """
         released_metrics = (CLASS_DOWN.with_label(DOWNTIME.label), *ADJUSTED[1:])
-        headline = (mean for mean in self.means if mean.metric == DOWNTIME)
-        return [
-            *map(build_adjusted_row, adjusted_means(self._directory, released_metrics)),
-            *(build_adjusted_row(mean) | {"metric": "unserved, min/year"} for mean in headline),
-        ]
+        released_means = adjusted_means(self._directory, released_metrics)
+        rows = [build_adjusted_row(mean) for mean in released_means]
+
+        for mean in self.means:
+            if mean.metric == DOWNTIME:
+                rows.append(build_adjusted_row(mean) | {"metric": "unserved, min/year"})
+        return rows
 
     def parts(self) -> Iterable[Table | str]:
         if not self.means:
@@ -69,11 +71,10 @@ def build_adjusted_table(adjusted: Sequence[AdjustedMean]) -> Table:
         ("as simulated", "adjusted", "gain"),
     )
     for mean in adjusted:
-        means = (
-            number_cell(interval, number=mean.metric.format)
-            for interval in (mean.plain, mean.adjusted)
-        )
-        table.add_row(strip_time_unit(mean.metric.title), *means, _format_gain(mean.factor))
+        label = strip_time_unit(mean.metric.title)
+        plain_cell = number_cell(mean.plain, number=mean.metric.format)
+        adjusted_cell = number_cell(mean.adjusted, number=mean.metric.format)
+        table.add_row(label, plain_cell, adjusted_cell, _format_gain(mean.factor))
     return table
 
 

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import warnings
 from collections.abc import Iterable, Mapping, Sequence
-from dataclasses import replace
 from functools import cached_property, partial
 from pathlib import Path
 from shlex import quote
@@ -21,7 +20,7 @@ from sengu.experiments.api.arguments import (
     read_duration,
     read_integer,
 )
-from sengu.experiments.api.display import Renderable, Verbatim, format_notes, format_paragraph
+from sengu.experiments.api.display import Verbatim, format_notes, format_paragraph
 from sengu.experiments.api.planning import StudyRequest
 from sengu.experiments.api.studies import (
     derive_exit_status,
@@ -45,26 +44,20 @@ from sengu.experiments.commands.run.promises import (
     derive_slo_exit_code,
     require_shares,
 )
-from sengu.experiments.figures.metrics_table import metrics_table
+from sengu.experiments.commands.run.summary import Overview, StudyOverview, Summary
 from sengu.experiments.figures.picture import Picture, PlotTarget, make_target
 from sengu.experiments.figures.plot_options import PlotOptions, join_metrics
 from sengu.experiments.results.metrics import (
-    DETECTION_TIME,
     DOWNTIME,
-    FAILOVERS_FALSE,
     HARM_COLUMNS,
-    REPORTED_COUNTERS,
-    SPLIT_BRAIN,
     SPLIT_BRAIN_RISK,
     WRITES_LOST,
     Metric,
 )
-from sengu.experiments.results.statistics.interval import INCIDENT
 from sengu.experiments.results.summary import DesignSummary, summarise_stored
-from sengu.experiments.results.summary_table import render_summary, to_json
+from sengu.experiments.results.summary_table import to_json
 from sengu.experiments.results.tables import Tables
 from sengu.experiments.study.analysis.loads import read_balances, render_balances
-from sengu.experiments.study.analysis.metric_table import render_metrics
 from sengu.experiments.study.analysis.periods import (
     CHANCE_COLUMNS,
     NOT_STORED,
@@ -79,10 +72,6 @@ from sengu.experiments.study.analysis.sweep import list_swept_keys
 from sengu.experiments.study.analysis.sweep_changes import SweptPoints
 from sengu.experiments.study.analysis.sweep_conclusion import conclude
 from sengu.experiments.study.analysis.sweep_judging import judge_sweep
-from sengu.experiments.study.analysis.sweep_metrics import (
-    add_sweep_metrics,
-    read_sweep_points,
-)
 from sengu.experiments.study.annual_tables import estimate_study
 from sengu.experiments.study.context import read_context
 from sengu.experiments.study.decision import Decision
@@ -175,9 +164,11 @@ class Results(AnnualResults):
 
         def __getattr__(self, name: str) -> NoReturn:
             """Raise AttributeError, with a hint if another library uses this name."""
-            hint = next(
-                (text for names, text in _ATTRIBUTE_HINTS.items() if name in names.split()), ""
-            )
+            hint = ""
+            for names, text in _ATTRIBUTE_HINTS.items():
+                if name in names.split():
+                    hint = text
+                    break
             raise AttributeError(f"results have no '{name}'{hint}", name=name, obj=self)
 
     def _list_points(self) -> list[DesignSummary]:
@@ -248,7 +239,8 @@ class Results(AnnualResults):
         Raises ValueError if the period is unknown or longer than the runs.
         """
         designs = list(dict.fromkeys(self.tables.runs["design"]))
-        return add_total_downtime(add_swept_columns(self._group_by_period(period), designs))
+        periods = add_swept_columns(self._group_by_period(period), designs)
+        return add_total_downtime(periods)
 
     def exceeds(
         self, amount: str | float, *, per: str = "month", metric: str = "downtime"
@@ -273,11 +265,14 @@ class Results(AnnualResults):
             more_than = float(amount)
         else:
             more_than = read_duration("amount", amount, least_ns=0) / NS_PER_S
+
         periods = self._group_by_period(per)
         if column == DOWNTIME.column and downtime_column(periods) != column:
             warnings.warn(NOT_STORED, stacklevel=user_stacklevel())
             column = downtime_column(periods)
-        return add_swept_columns(exceedance_probabilities(periods, column, more_than, per))
+
+        probabilities = exceedance_probabilities(periods, column, more_than, per)
+        return add_swept_columns(probabilities)
 
     def check_slo(self, share: float, *, at_most: float = AT_MOST, per: str = "month") -> Promises:
         """Check a monthly or annual availability SLO, such as 0.9995.
@@ -307,7 +302,9 @@ class Results(AnnualResults):
     def ending(self) -> ExitStatus:  # type: ignore[override]
         """The exit status; its code is 1 if runs failed, or a goal or the SLO was missed."""
         status = derive_exit_status(self._stored)
-        return status._replace(exit_code=status.exit_code or derive_slo_exit_code(self.slo_results))
+        if status.exit_code:
+            return status
+        return status._replace(exit_code=derive_slo_exit_code(self.slo_results))
 
     def _group_by_period(self, period: str) -> pd.DataFrame:
         read_choice("period", period, list(PERIODS))
@@ -329,11 +326,12 @@ class Results(AnnualResults):
             limit_s = self._stored.long_split_brain_s
         else:
             limit_s = read_duration("longer_than", longer_than, least_ns=0) / NS_PER_S
-        rows = [
-            (point.design, point.profile, risk.estimate, risk.low, risk.high, risk.events, risk.n)
-            for point in summarise_stored(self.directory, limit_s)
-            if (risk := point.numbers.get(SPLIT_BRAIN_RISK.number))
-        ]
+
+        rows = []
+        for summary in summarise_stored(self.directory, limit_s):
+            if risk := summary.numbers.get(SPLIT_BRAIN_RISK.number):
+                numbers = (risk.estimate, risk.low, risk.high, risk.events, risk.n)
+                rows.append((summary.design, summary.profile, *numbers))
         return add_swept_columns(pd.DataFrame(rows, columns=list(CHANCE_COLUMNS)))
 
     def summary(self) -> Summary:
@@ -345,7 +343,7 @@ class Results(AnnualResults):
 
         It prints the headline figures. Its ``frame`` has every metric of :meth:`summary`.
         """
-        return _StudyOverview(self._stored)
+        return StudyOverview(self._stored)
 
     def compare(self) -> Comparison:
         """Compare the designs, using common random numbers.
@@ -394,9 +392,11 @@ class Results(AnnualResults):
         Raises ValueError for an unknown column.
         """
         table = self.tables.incidents
-        numbers = [str(name) for name in table.select_dtypes("number").columns]
-        if by not in numbers:
-            raise ValueError(f"by: expected one of {', '.join(numbers)}; got '{str(by)[:60]}'")
+        numeric_columns = [str(name) for name in table.select_dtypes("number").columns]
+        if by not in numeric_columns:
+            choices = ", ".join(numeric_columns)
+            raise ValueError(f"by: expected one of {choices}; got '{str(by)[:60]}'")
+
         harmful = table[table[by] > 0].sort_values(by, ascending=False, kind="stable")
         if worst is not None:
             harmful = harmful.head(read_integer("worst", worst, 1))
@@ -428,10 +428,13 @@ class Results(AnnualResults):
         """Return the id of an incident, or of the first of several."""
         if isinstance(incident, str):
             return incident
-        if hasattr(incident, "__index__"):
-            worst = self.incidents()["id"]
-            return str(worst[read_integer("incident", incident, 0, len(worst) - 1)])
-        ids = incident["id"]
+
+        if hasattr(incident, "__index__"):  # An integer, including those of NumPy.
+            worst_first = self.incidents()["id"]
+            rank = read_integer("incident", incident, 0, len(worst_first) - 1)
+            return str(worst_first[rank])
+
+        ids = incident["id"]  # A row has one id, and a data frame a column of them.
         return ids if isinstance(ids, str) else str(ids.iloc[0])
 
     @expose_to_python
@@ -481,6 +484,8 @@ class Results(AnnualResults):
         Warns of an option that the kind ignores. Raises ValueError for an unknown kind, or its
         subclass NotDrawable if data is missing.
         """
+        # None selects the generated legend, and no labels remove it.
+        legend_labels = None if legend is True else _as_labels(legend or ())
         options = PlotOptions(
             designs=tuple(as_list(designs)),
             profile=profile,
@@ -494,15 +499,18 @@ class Results(AnnualResults):
             note=note,
             subtitle=subtitle,
             footnote=footnote,
-            legend=None if legend is True else tuple(map(str, as_list(legend or ()))),
-            x_ticks=tuple(map(str, as_list(xticklabels))),
+            legend=legend_labels,
+            x_ticks=_as_labels(xticklabels),
         )
         return self._draw_figure(kind, options, make_target(ax, size))
 
     def _draw_figure(self, kind: str | None, options: PlotOptions, target: PlotTarget) -> Picture:
         from sengu.experiments.commands.run.figures import KINDS, OF_WHOLE_YEARS, draw_figure
 
-        kind = read_choice("kind", self._default_figure if kind is None else kind, list(KINDS))
+        if kind is None:
+            kind = self._default_figure
+        kind = read_choice("kind", kind, list(KINDS))
+
         result = self._estimate_from_years() if kind in OF_WHOLE_YEARS else self._stored
         return Picture(draw_figure(kind, result, options, target), KINDS[kind].description)
 
@@ -514,7 +522,8 @@ class Results(AnnualResults):
 
     @property
     def _is_sweep(self) -> bool:
-        return bool(list_swept_keys([each.point for each in self._stored.estimates.summaries]))
+        points = [summary.point for summary in self._stored.estimates.summaries]
+        return bool(list_swept_keys(points))
 
     @cached_property
     def _sweep(self) -> SweptPoints:
@@ -527,6 +536,7 @@ class Results(AnnualResults):
 
     @cached_property
     def _record(self) -> SweepRecord:
+        """A sweep's estimates, and which of their differences are clear."""
         return judge_sweep(self._sweep, self._metrics)
 
     @cached_property
@@ -539,9 +549,10 @@ class Results(AnnualResults):
     def __repr__(self) -> str:
         summaries = self._stored.estimates.summaries
         names = ", ".join(dict.fromkeys(summary.design for summary in summaries))
-        runs = sum(summary.runs for summary in summaries)
         if self._stored.estimates.totals:
             return f"<results of {names}: annual estimates>"
+
+        runs = sum(summary.runs for summary in summaries)
         failed = f", {self.failed} failed" if self.failed else ""
         return f"<results of {names}: {runs} runs{failed}>"
 
@@ -551,10 +562,7 @@ class Results(AnnualResults):
         estimates = self._stored.estimates
         balances = read_balances(stored)
         return [
-            *format_paragraph(
-                [*(verdict.text for verdict in self.slo_results), *self._site_losses]
-            ),
-            *format_paragraph(self.decisions),
+            *self._describe_verdicts(),
             *headline(estimates.summaries, stored.points, estimates.advice),
             *estimates.describe_years(),
             *describe_stuck_clients(stored),
@@ -562,6 +570,12 @@ class Results(AnnualResults):
             *stored.describe_methods(),
             *format_notes(self.notes),
         ]
+
+    def _describe_verdicts(self) -> Iterable[str]:
+        """Yield a paragraph on the requested SLO, and one on the outcome of ``decide``."""
+        slo_verdicts = [verdict.text for verdict in self.slo_results]
+        yield from format_paragraph([*slo_verdicts, *self._site_losses])
+        yield from format_paragraph(self.decisions)
 
     def printed(self) -> Iterable[Table | str]:
         yield from self.parts()
@@ -572,10 +586,7 @@ class Results(AnnualResults):
 
     def every_number(self) -> Iterable[Table | str]:
         """Yield the output of ``--all``; an annual estimate is followed by the whole years."""
-        yield from format_paragraph(
-            [*(verdict.text for verdict in self.slo_results), *self._site_losses]
-        )
-        yield from format_paragraph(self.decisions)
+        yield from self._describe_verdicts()
         if self._stored.estimates.totals:
             yield from headline(self._stored.estimates.summaries, self._stored.points)
             yield "\nFrom whole years, which have more metrics but wider intervals:"
@@ -595,7 +606,13 @@ class Results(AnnualResults):
         if self._slo is not None:
             document["promise"] = [slo.to_json() for slo in self.slo_results]
         document["summaries"] = to_json(years.summaries)
-        return document | self._stored.annual_json(slo=[s.to_json() for s in self.slo_results])
+
+        slo_verdicts = [verdict.to_json() for verdict in self.slo_results]
+        return document | self._stored.annual_json(slo=slo_verdicts)
+
+
+def _as_labels(values: str | Sequence[str]) -> tuple[str, ...]:
+    return tuple(str(value) for value in as_list(values))
 
 
 def run_designs(
@@ -610,88 +627,9 @@ def run_designs(
 ) -> Results:
     """Run the study of `sengu.run`; with an SLO, first try the loss of each site."""
     site_losses: list[str] = []
-    warn = partial(add_site_losses, site_losses, slo)
+    try_site_losses = partial(add_site_losses, site_losses, slo)
+    request = request.choose_method()
     result, notes = simulate_designs(
-        designs, profile, request.choose_method(), execution, out, force=force, before_start=warn
+        designs, profile, request, execution, out, force=force, before_start=try_site_losses
     )
     return Results(result, notes, asked=slo, lost=site_losses)
-
-
-class Summary(Renderable):
-    """All metrics of the designs, as `sengu run --all` prints them.
-
-    Attributes:
-        designs: a summary for each design and profile; its ``numbers`` map metric names to
-            ``Interval`` objects.
-        notes: the warnings of the results.
-    """
-
-    def __init__(self, designs: list[DesignSummary], notes: Sequence[str] = ()) -> None:
-        self.designs = designs
-        self.notes = tuple(notes)
-
-    @property
-    def frame(self) -> pd.DataFrame:
-        """A data frame with one row per metric and its 95 % confidence interval.
-
-        Columns: design, profile, runs (successful ones), period (year or run), metric (such as
-        ``unserved_minutes_per_year``), estimate, low, high, events, thin (too few events for a
-        reliable mean), p_any_high (if no event was seen, the upper bound on the share of periods
-        with an event), text, and any swept parameters (durations in s).
-        """
-        return add_swept_columns(metrics_table(self.designs))
-
-    def of(self, design: str, profile: str | None = None) -> DesignSummary:
-        """Return the summary of one design and profile; raises ValueError if there is none."""
-        for summary in self.designs:
-            if summary.design == design and profile in (None, summary.profile):
-                return summary
-        names = ", ".join(dict.fromkeys(summary.design for summary in self.designs))
-        profile_note = "" if profile is None else f" under '{str(profile)[:60]}'"
-        raise ValueError(f"no design '{str(design)[:60]}'{profile_note}; choose from {names}")
-
-    def parts(self) -> Iterable[Table | str]:
-        return [render_summary(self.designs), *format_notes(self.notes)]
-
-    def __repr__(self) -> str:
-        return f"<summary of {', '.join(summary.design for summary in self.designs)}>"
-
-
-class Overview(Summary):
-    """The main metrics with one row per design, in the table of `sengu compare`."""
-
-    def parts(self) -> Iterable[Table | str]:
-        points = self._list_rows()
-        optional = (DETECTION_TIME, *REPORTED_COUNTERS)
-        seen = [metric for metric in optional if _is_seen(metric, points)]
-        metrics = [DOWNTIME, *seen, FAILOVERS_FALSE, SPLIT_BRAIN, SPLIT_BRAIN_RISK, WRITES_LOST]
-        for profile in dict.fromkeys(summary.profile for summary in points):
-            rows = [summary for summary in points if summary.profile == profile]
-            runs = "/".join(map(str, sorted({row.runs for row in rows})))
-            unit = "incidents" if rows[0].observation == INCIDENT else "runs"
-            title = f"under {profile}, {runs} {unit} per point"
-            yield render_metrics(rows, metrics, title, ["", *(row.design for row in rows)])
-
-    def _list_rows(self) -> list[DesignSummary]:
-        return self.designs
-
-
-def _is_seen(metric: Metric, summaries: Sequence[DesignSummary]) -> bool:
-    return any(float(summary.estimate(metric.number) or 0) for summary in summaries)
-
-
-class _StudyOverview(Overview):
-    """An overview that simulates whole years only when ``designs`` or ``frame`` needs them."""
-
-    def __init__(self, stored: StudyResult) -> None:
-        self._stored = stored
-        self.notes = ()
-
-    def _list_rows(self) -> list[DesignSummary]:
-        return read_sweep_points(self._stored)
-
-    @cached_property
-    def designs(self) -> list[DesignSummary]:  # type: ignore[override]
-        years = add_sweep_metrics(self._stored, self._stored.simulate_years().summaries)
-        rows = {row.point: row.numbers for row in self._list_rows()}
-        return [replace(row, numbers=rows[row.point] | row.numbers) for row in years]

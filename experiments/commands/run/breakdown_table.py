@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Final
 
-from sengu.experiments.results.metrics import SPLIT_BRAIN, WRITES_LOST
+from sengu.experiments.results.metrics import DOWNTIME, SPLIT_BRAIN, WRITES_LOST
 from sengu.experiments.results.wording import STAGES, cause_label
 from sengu.experiments.study.analysis.breakdown import split_metric
 
@@ -13,32 +13,36 @@ if TYPE_CHECKING:
 
     from sengu.experiments.study.analysis.annual_estimates import AnnualEstimates
 
-_MINUTES: Final = "downtime_min_per_year"
+_DOWNTIME_COLUMN: Final = DOWNTIME.frame_column
 
 
 def tabulate_breakdown(estimates: AnnualEstimates, by: str) -> pd.DataFrame:
-    """Return a row for each point and "stage" or "cause". A cause may have no downtime."""
+    """Return a row for each design, profile and "stage" or "cause".
+
+    Only causes have columns for split brain and lost writes. A cause may have no downtime.
+    """
     import pandas as pd
 
-    rows: dict[tuple[str, str], dict[str, dict[str, float]]] = {}
-    for part in estimates.split_downtime(by).to_dict("records"):
-        rows.setdefault((part["design"], part["profile"]), {})[part[by]] = {
-            _MINUTES: part[_MINUTES]
-        }
+    # By (design, profile), then by stage or cause, then by column.
+    means: dict[tuple[str, str], dict[str, dict[str, float]]] = {}
+    for row in estimates.split_downtime(by).to_dict("records"):
+        parts = means.setdefault((row["design"], row["profile"]), {})
+        parts[row[by]] = {_DOWNTIME_COLUMN: row[_DOWNTIME_COLUMN]}
 
-    harms = (SPLIT_BRAIN, WRITES_LOST) if by == "cause" else ()
-    for metric in harms:
+    other_harms = (SPLIT_BRAIN, WRITES_LOST) if by == "cause" else ()
+    for metric in other_harms:
         for point, breakdown in split_metric(estimates, metric, by).items():
             for cause, share in breakdown.parts.items():
-                rows.setdefault(point, {}).setdefault(cause, {})[metric.number] = share.mean
+                parts = means.setdefault(point, {})
+                parts.setdefault(cause, {})[metric.number] = share.mean
 
-    means = [_MINUTES, *(metric.number for metric in harms)]
-    records = [
-        (*point, key, _label(key, by), *(values.get(column, 0.0) for column in means))
-        for point, parts in rows.items()
-        for key, values in parts.items()
-    ]
-    return pd.DataFrame(records, columns=["design", "profile", by, "label", *means])
+    columns = [_DOWNTIME_COLUMN, *(metric.number for metric in other_harms)]
+    rows = []
+    for (design, profile), parts in means.items():
+        for key, by_column in parts.items():
+            numbers = [by_column.get(column, 0.0) for column in columns]
+            rows.append((design, profile, key, _label(key, by), *numbers))
+    return pd.DataFrame(rows, columns=["design", "profile", by, "label", *columns])
 
 
 def _label(key: str, by: str) -> str:

@@ -37,8 +37,15 @@ class RiskAttribute(staticmethod):  # type: ignore[type-arg]
     def __get__(self, instance: Any, owner: type | None = None) -> Any:
         if instance is None:
             return self.__func__
-        risk = vars(AnnualResults)["split_brain_risk"].fget(instance)
-        is_single = isinstance(risk, Interval)
-        copy = _CallableInterval(**vars(risk)) if is_single else _CallableEstimates(risk)
-        copy._method = partial(self.__func__, instance)
-        return copy
+
+        # `Results` hides the property of its base class with this descriptor.
+        inherited_property = vars(AnnualResults)["split_brain_risk"]
+        risk = inherited_property.fget(instance)
+
+        callable_risk: _Method
+        if isinstance(risk, Interval):
+            callable_risk = _CallableInterval(**vars(risk))
+        else:
+            callable_risk = _CallableEstimates(risk)
+        callable_risk._method = partial(self.__func__, instance)
+        return callable_risk

@@ -7,6 +7,7 @@ from operator import itemgetter
 from typing import TYPE_CHECKING
 
 from sengu.experiments.annual.harm import DOWN, LOST, SPLIT
+from sengu.experiments.results.metrics import DOWNTIME
 from sengu.experiments.results.tables import Tables
 from sengu.experiments.study.analysis.periods import PERIODS
 from sengu.experiments.study.analysis.sweep import (
@@ -22,6 +23,7 @@ if TYPE_CHECKING:
     from sengu.experiments.results.summary import Point
 
 _DRAWN_COLUMNS = {"total_downtime_s": DOWN, "split_brain_s": SPLIT, "writes_lost": LOST}
+"""The columns of the drawn years, each with its index in an incident's vector of harms."""
 
 
 def convert_tables(stored: Tables) -> Tables:
@@ -32,9 +34,9 @@ def convert_tables(stored: Tables) -> Tables:
     ``runs`` and ``incidents`` get ``total_downtime_s``.
     """
     designs = list(dict.fromkeys(stored.runs["design"]))
-    tables = Tables(
-        *(add_swept_columns(convert_to_numpy_types(table), designs) for table in stored)
-    )
+    converted = [add_swept_columns(convert_to_numpy_types(table), designs) for table in stored]
+    tables = Tables(*converted)
+
     month = tables.incidents["start_s"] // PERIODS["month"] + 1
     incidents = tables.incidents.assign(month=month.astype("int64"))
     return tables._replace(
@@ -49,30 +51,30 @@ def tabulate_drawn_years(totals: Mapping[Point, YearlyTotal]) -> pd.DataFrame:
     tables = []
     for (design, profile), total in totals.items():
         assert total.distribution is not None
-        harms = {
+        columns: dict[str, object] = {"design": design, "profile": profile, "method": "drawn"}
+        for column, index in _DRAWN_COLUMNS.items():
+            select_harm = itemgetter((slice(None), index))  # harms[:, index]
+            yearly = total.distribution.totals(per_year=1, measure=select_harm)
             # An overlap corrects the sum of two incidents, and can be negative.
-            column: total.distribution.totals(1, itemgetter((slice(None), index))).clip(0)
-            for column, index in _DRAWN_COLUMNS.items()
-        }
-        tables.append(
-            pd.DataFrame({"design": design, "profile": profile, "method": "drawn"} | harms)
-        )
+            columns[column] = yearly.clip(0)
+        tables.append(pd.DataFrame(columns))
     return add_swept_columns(pd.concat(tables, ignore_index=True))
 
 
 def add_total_downtime(table: pd.DataFrame) -> pd.DataFrame:
     """Append the printed downtime under its standard name; ``downtime_s`` excludes split brain."""
-    return table.assign(total_downtime_s=table["unserved_s"])
+    return table.assign(total_downtime_s=table[DOWNTIME.column])
 
 
 def convert_to_numpy_types(table: pd.DataFrame) -> pd.DataFrame:
     """Replace pandas' nullable types, which NumPy treats as objects."""
-    kinds = {
-        name: "int64" if kind == "Int64" and not table[name].isna().any() else "float64"
-        for name, kind in table.dtypes.astype(str).items()
-        if kind in ("Int64", "Float64")
-    }
-    return table.astype(kinds)
+    numpy_types = {}
+    for name, dtype in table.dtypes.astype(str).items():
+        if dtype == "Int64" and not table[name].isna().any():
+            numpy_types[name] = "int64"
+        elif dtype in ("Int64", "Float64"):
+            numpy_types[name] = "float64"
+    return table.astype(numpy_types)
 
 
 def add_swept_columns(table: pd.DataFrame, designs: Sequence[str] | None = None) -> pd.DataFrame:
@@ -83,20 +85,25 @@ def add_swept_columns(table: pd.DataFrame, designs: Sequence[str] | None = None)
     """
     if designs is None:
         designs = list(dict.fromkeys(table.get("design", ())))
-    values = {design: swept_values(design) for design in designs}
-    names = {tuple(point_values) for point_values in values.values()}
-    if len(names) != 1:
+
+    # The designs are a sweep only if their names all state the same parameters.
+    values_by_design = {design: swept_values(design) for design in designs}
+    parameter_lists = {tuple(values) for values in values_by_design.values()}
+    if len(parameter_lists) != 1:
         return table
+    (parameters,) = parameter_lists
+
     columns: dict[str, Sequence[object]] = {}
     durations: dict[str, Sequence[object]] = {}
-    for name in names.pop():
-        texts = [values[design][name] for design in designs]
-        columns[name] = parse_numeric_values(texts) or texts
+    for parameter in parameters:
+        texts = [values_by_design[design][parameter] for design in designs]
+        columns[parameter] = parse_numeric_values(texts) or texts
         if seconds := parse_durations_s(texts):
-            durations[f"{name}_s"] = seconds
-    added = {
-        name: table["design"].map(dict(zip(designs, column, strict=True)))
-        for name, column in (columns | durations).items()
-        if name not in table.columns
-    }
-    return table.assign(**added)
+            durations[f"{parameter}_s"] = seconds
+
+    new_columns = {}
+    for name, column in (columns | durations).items():
+        if name not in table.columns:
+            value_of_design = dict(zip(designs, column, strict=True))
+            new_columns[name] = table["design"].map(value_of_design)
+    return table.assign(**new_columns)

@@ -32,6 +32,7 @@ from sengu.experiments.results.metrics import (
     PAGES,
     SPLIT_BRAIN,
     SPLIT_BRAIN_RISK,
+    WORST_YEAR,
     WRITES_LOST,
     Metric,
     canonical_spelling,
@@ -59,6 +60,7 @@ if TYPE_CHECKING:
 
     from sengu.experiments.figures.labels import SampleText
     from sengu.experiments.figures.point_names import NamedPoint
+    from sengu.experiments.results.summary import DesignSummary
     from sengu.experiments.study.analysis.recommendation import Recommendation
     from sengu.experiments.study.result import StudyResult
 
@@ -66,7 +68,7 @@ METRICS: Final[Mapping[str, Mapping[str, str]]] = {
     "curve": {metric.word: metric.number for metric in SWEPT},
     "heat": {
         **{metric.word: metric.number for metric in (*HARM, PAGES)},
-        "worst-year": "unserved_minutes_p95",
+        WORST_YEAR.word: WORST_YEAR.number,
         "false-failovers": FAILOVERS_FALSE.number,
         "missed-failovers": FAILOVERS_MISSED.number,
         "needless-failovers": FAILOVERS_NEEDLESS.number,
@@ -104,12 +106,15 @@ def draw_figure(kind: str, result: StudyResult, options: PlotOptions, target: Pl
     """
     if kind == "nines" and options.x_label:
         raise NotDrawable("nines has no x-axis to label")
-    if kind != "curve" and (texts := options.list_curve_texts()):
-        raise NotDrawable(f"only a curve takes {join_words(texts)}")
+    curve_texts = options.list_curve_texts()
+    if curve_texts and kind != "curve":
+        raise NotDrawable(f"only a curve takes {join_words(curve_texts)}")
     options = drop_ignored_options(kind, options)
+
     captions = Captions(title=options.title, x_label=options.x_label, headings=options.y_labels)
     if kind != "curve":  # A curve adds its note to the subtitle.
         captions = captions._replace(subtitle=options.subtitle, footnote=options.footnote)
+
     study = StoredStudy(result, options)
     if kind in OF_WHOLE_YEARS:
         study = study.simulate_years()
@@ -118,21 +123,30 @@ def draw_figure(kind: str, result: StudyResult, options: PlotOptions, target: Pl
 
 
 def _resolve_metric(study: StoredStudy, kind: str) -> str:
+    """Return the entry of `METRICS` for the chosen metric; by default for downtime."""
     known = METRICS[kind]
-    name = canonical_spelling(study.choice.metric or "downtime", known)
+    name = canonical_spelling(study.choice.metric or DOWNTIME.word, known)
     return known[read_choice("metric", name, list(known))]
+
+
+def _resolve_harm(study: StoredStudy, kind: str) -> Metric:
+    """Return the chosen metric of a figure that draws downtime, split brain or lost writes."""
+    by_column = {harm.column: harm for harm in HARM}
+    return by_column[_resolve_metric(study, kind)]
 
 
 def _recommend(study: StoredStudy) -> dict[str, Recommendation]:
     """Return the recommendation of `sengu compare` under each profile with several designs."""
     from sengu.experiments.study.analysis.recommendation import recommend
 
-    points = [summary.point for summary in study.finished_summaries]
-    groups = {profile: [point for point in points if point[1] == profile] for _, profile in points}
+    points_by_profile: dict[str, list[tuple[str, str]]] = {}
+    for summary in study.finished_summaries:
+        points_by_profile.setdefault(summary.profile, []).append(summary.point)
+
     return {
-        name: recommend(study.result.estimates, group)
-        for name, group in groups.items()
-        if len(group) > 1
+        profile: recommend(study.result.estimates, points)
+        for profile, points in points_by_profile.items()
+        if len(points) > 1
     }
 
 
@@ -157,7 +171,7 @@ def _name_points(study: StoredStudy) -> list[NamedPoint]:
 
 
 def _describe_sample(study: StoredStudy) -> SampleText:
-    """Describe the sample, after the note that the labels of `_name_points` need."""
+    """Describe the sample; for a sweep, first explain the failover marks in its labels."""
     from sengu.experiments.figures.point_names import explain_failover_marks
 
     marks = explain_failover_marks(_select_finished(study)) if _is_sweep(study) else ""
@@ -174,7 +188,8 @@ def _title_comparison(study: StoredStudy, metrics: Sequence[Metric]) -> tuple[st
     if _is_sweep(study) and len(summaries) > 1:
         words = name_swept(study.document, swept_values(summaries[0].design))
         claim = compose_title(_select_finished(study), metrics, words)
-        title, remark = claim.text, claim.condition
+        title = claim.text
+        remark = claim.condition
     else:
         title, remark = compose_design_title(summaries, _recommend(study), metrics)
     return title, f"{remark} {study.sample.condition}".strip()
@@ -208,7 +223,9 @@ def _draw_nines(study: StoredStudy, target: PlotTarget) -> Axes:
 def _choose_panels(study: StoredStudy) -> list[Metric]:
     """Return the metrics of ``nines``. A study that lacks the risk shows the split brain."""
     if study.choice.metric:
-        return list(dict.fromkeys(map(find_swept_metric, study.choice.metric.split(","))))
+        metrics = [find_swept_metric(name) for name in study.choice.metric.split(",")]
+        return list(dict.fromkeys(metrics))
+
     has_risk = all(point.estimate(SPLIT_BRAIN_RISK.number) for point in study.finished_summaries)
     return [DOWNTIME, SPLIT_BRAIN_RISK if has_risk else SPLIT_BRAIN, WRITES_LOST]
 
@@ -228,7 +245,7 @@ def _draw_waterfall(study: StoredStudy, target: PlotTarget) -> Axes:
     from sengu.experiments.study.analysis.breakdown import split_metric
 
     by = cast("By", read_choice("by", study.choice.by or "cause", ("stage", "cause")))
-    metric = next(harm for harm in HARM if harm.column == _resolve_metric(study, "waterfall"))
+    metric = _resolve_harm(study, "waterfall")
     try:
         by_point = split_metric(study.result.estimates, metric, by)
     except ResultsError as error:
@@ -253,22 +270,22 @@ def _draw_curve(study: StoredStudy, target: PlotTarget) -> Axes:
     choice = study.choice
     metric_names = _name_curve_metrics(study, target)
     study = _measure_missing(study, set(metric_names))
-    names = _list_swept_parameters(study)
-    x_parameter = read_choice("by", choice.by or names[0], names)
+    parameters = _list_swept_parameters(study)
+    x_parameter = read_choice("by", choice.by or parameters[0], parameters)
 
     sweep = _select_points(study)
     metrics = _find_curve_metrics(study, sweep, metric_names)
     record = judge_sweep(sweep, metrics)
     metrics = metrics or choose_default_metrics(record)
 
-    words = name_swept(study.document, names)
-    title = render_title(record, metrics, words, x_parameter)
+    parameter_names = name_swept(study.document, parameters)
+    title = render_title(record, metrics, parameter_names, x_parameter)
     subtitle = title.condition if choice.subtitle is None else choice.subtitle
     text = CurveText(
         title=title.text,
         named_points=title.points,
-        subtitle=" ".join(filter(None, (subtitle, choice.note))),
-        names=words,
+        subtitle=" ".join(part for part in (subtitle, choice.note) if part),
+        names=parameter_names,
         definitions=define_metrics(sweep, metrics, brief=True),
         sample=_describe_swept_sample(study),
         footnote=choice.footnote,
@@ -290,6 +307,7 @@ def _name_curve_metrics(study: StoredStudy, target: PlotTarget) -> list[str]:
 
 
 def _select_points(study: StoredStudy) -> SweptPoints:
+    """Return the selected points, whether or not they have finished."""
     sweep = SweptPoints.of(study.result)
     selected = {summary.point for summary in study.selected_summaries}
     summaries = [summary for summary in sweep.summaries if summary.point in selected]
@@ -313,10 +331,14 @@ def _measure_missing(study: StoredStudy, metric_names: set[str]) -> StoredStudy:
     only_in_years = set(NUMBERS) - set(study.summaries[0].numbers)
     if metric_names & only_in_years:
         study = study.simulate_years()
+
     result = study.result
-    if result.load_runs is None and any(metric.word in metric_names for metric in LOAD_METRICS):
+    needs_loads = any(metric.word in metric_names for metric in LOAD_METRICS)
+    if needs_loads and result.load_runs is None:
         result.simulate_years()  # From now on, these are its load runs.
-    if FAILOVER_OUTAGE.word in metric_names and result.context.outages is None and result.study:
+
+    needs_outages = FAILOVER_OUTAGE.word in metric_names
+    if needs_outages and result.context.outages is None and result.study:
         outages = measure_failover_outages(result.study, workers=1)
         result = replace(result, context=replace(result.context, outages=outages))
     return StoredStudy(result, study.choice)
@@ -324,12 +346,18 @@ def _measure_missing(study: StoredStudy, metric_names: set[str]) -> StoredStudy:
 
 def _list_swept_parameters(study: StoredStudy) -> tuple[str, ...]:
     """Return the parameters of the selected points; raises NotDrawable if they are no sweep."""
-    varied = {tuple(swept_values(summary.design)) for summary in study.selected_summaries}
+    parameters = _find_shared_parameters(study.selected_summaries)
     # A sweep has at least two points; a single design may merely have "=" in its name.
     is_single = len({summary.design for summary in study.summaries}) < 2
-    if is_single or len(varied) != 1 or () in varied:
+    if is_single or not parameters:
         raise NotDrawable("a curve needs a sweep: sengu sweep DESIGN --vary PATH=V1,V2 --out DIR")
-    return varied.pop()
+    return parameters
+
+
+def _find_shared_parameters(summaries: Sequence[DesignSummary]) -> tuple[str, ...]:
+    """Return the swept parameters in the points' names; none unless all points have the same."""
+    parameter_lists = {tuple(swept_values(summary.design)) for summary in summaries}
+    return parameter_lists.pop() if len(parameter_lists) == 1 else ()
 
 
 def _draw_heat(study: StoredStudy, target: PlotTarget) -> Axes:
@@ -341,9 +369,10 @@ def _draw_heat(study: StoredStudy, target: PlotTarget) -> Axes:
     number = _resolve_metric(study, "heat")
     if len({summary.profile for summary in summaries}) > 1:
         raise NotDrawable("a heat map needs a single profile; select one with --profile")
-    parameters, *others = {tuple(swept_values(summary.design)) for summary in summaries}
-    if others or len(parameters) != 2:
-        present = "none" if others or not parameters else join_words(parameters)
+
+    parameters = _find_shared_parameters(summaries)
+    if len(parameters) != 2:
+        present = join_words(parameters) if parameters else "none"
         raise NotDrawable(f"a heat map needs a sweep over two parameters (swept here: {present})")
 
     metric = find_swept_metric(number, [number])
@@ -366,7 +395,9 @@ def _describe_swept_sample(study: StoredStudy) -> str:
     from sengu.experiments.figures.stored_study import describe_subject
 
     subject = describe_subject(study.result)
-    return " ".join(filter(None, (subject and f"{subject}.", *study.sample)))
+    sentences = [f"{subject}."] if subject else []
+    sentences.extend(sentence for sentence in study.sample if sentence)
+    return " ".join(sentences)
 
 
 def _draw_pareto(study: StoredStudy, target: PlotTarget) -> Axes:
@@ -375,12 +406,17 @@ def _draw_pareto(study: StoredStudy, target: PlotTarget) -> Axes:
 
     hosts = count_hosts(study.document)
     summaries = study.finished_summaries
-    advice = _recommend(study)
-    dominated = {
-        (design, profile)
-        for design, profile in (summary.point for summary in summaries if summary.profile in advice)
-        if any(hosts[other] <= hosts[design] for other in advice[profile].list_dominating(design))
-    }
+    recommendations = _recommend(study)
+
+    # A design is dominated only by a better one that needs no more hosts.
+    dominated = set()
+    for summary in summaries:
+        if summary.profile not in recommendations:
+            continue
+        better_designs = recommendations[summary.profile].list_dominating(summary.design)
+        if any(hosts[better] <= hosts[summary.design] for better in better_designs):
+            dominated.add(summary.point)
+
     title, subtitle = _title_comparison(study, PARETO_METRICS)
     return plot_pareto(
         _name_points(study),
@@ -397,17 +433,19 @@ def _draw_paired(study: StoredStudy, target: PlotTarget) -> Axes:
     from sengu.experiments.study.analysis.comparison_table import confidence_levels
     from sengu.experiments.study.analysis.verdict import verdicts
 
-    metric = next(harm for harm in HARM if harm.column == _resolve_metric(study, "paired"))
+    metric = _resolve_harm(study, "paired")
     study.require_single_profile()
     runs = study.runs(metric.column)
     names = list(dict.fromkeys(runs["design"]))
     if len(names) != 2:
         raise NotDrawable(f"paired needs two designs, got {', '.join(names)}; use --design")
+
     confidence = confidence_levels(study.stopping).get(metric, 0.95)
     points = [summary.point for summary in study.finished_summaries]
     ranking = study.result.estimates.rank(points, metric, confidence)
     if ranking is None:
         raise NotDrawable(f"{' and '.join(names)} have no completed year in common")
+
     (verdict,) = verdicts(ranking)
     return plot_paired(runs, target.axes(), verdict, first=names[0], seed=study.seed)
 
@@ -421,7 +459,9 @@ def _draw_convergence(study: StoredStudy, target: PlotTarget) -> Axes:
     metric = _resolve_metric(study, "convergence")
     if study.choice.metric is None and isinstance(goal, Decision):
         metric = goal.metric
-    runs, incidents = (study.table(name, NEEDED[name]) for name in ("runs", "incidents"))
+
+    runs = study.table("runs", NEEDED["runs"])
+    incidents = study.table("incidents", NEEDED["incidents"])
     steps = convergence_table(runs, incidents, metric)
     return plot_convergence(
         steps,
@@ -442,12 +482,15 @@ def _get_period(study: StoredStudy) -> str:
 
 def _estimate_years_needed(study: StoredStudy, metric_name: str) -> dict[tuple[str, str], int]:
     """Return the years required by each design and profile whose sample is too small."""
-    number = {"availability": "availability"} | {metric.word: metric.number for metric in HARM}
-    means = {
-        (point.design, point.profile): point.estimate(number.get(metric_name, ""))
-        for point in study.finished_summaries
-    }
-    return {point: mean.needed for point, mean in means.items() if mean and mean.needed}
+    numbers = {"availability": "availability"} | {metric.word: metric.number for metric in HARM}
+    number = numbers.get(metric_name, "")
+
+    years_needed = {}
+    for summary in study.finished_summaries:
+        mean = summary.estimate(number)
+        if mean and mean.needed:
+            years_needed[summary.point] = mean.needed
+    return years_needed
 
 
 def _draw_names(study: StoredStudy, target: PlotTarget) -> Axes:

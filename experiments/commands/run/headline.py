@@ -36,14 +36,21 @@ def headline(
 
     ``points`` is empty if this version cannot read the study's designs and profiles.
     """
-    warnings = dict.fromkeys(f"{each.sample_warning}." for each in summaries if each.sample_warning)
+    warnings = dict.fromkeys(
+        f"{summary.sample_warning}." for summary in summaries if summary.sample_warning
+    )
     if warnings:
-        yield from format_paragraph([*warnings, *filter(None, [advice])])
+        sentences = list(warnings)
+        if advice:
+            sentences.append(advice)
+        yield from format_paragraph(sentences)
+
     for profile in dict.fromkeys(summary.profile for summary in summaries):
         yield from _format_profile(
             [summary for summary in summaries if summary.profile == profile],
             [point for point in points if point.profile_name == profile],
         )
+
     yield from _suggest_own_rate(summaries, points)
     yield from describe_study_latent_faults(points)
     yield from describe_mistakes(point.profile for point in points)
@@ -57,9 +64,13 @@ def _format_profile(
     if points:
         widest = max(points, key=lambda point: len(point.design.sites))
         yield from describe_profile_mismatch(widest.design, name, widest.profile)
+
     has_stores = not points or any(point.design.stores for point in points)
-    designs = {each.design: read_summary(each, has_stores=has_stores) for each in summaries}
-    yield year_table(name, designs)
+    columns = {
+        summary.design: read_summary(summary, has_stores=has_stores) for summary in summaries
+    }
+    yield year_table(name, columns)
+
     lead = f"{summaries[0].design}, from" if len(summaries) == 1 else "From"
     legend = f"{lead} {_describe_sample(summaries)}. {describe_intervals(summaries)}".rstrip()
     yield legend + small_sample_note(summaries) + incident_mode_note(summaries)
@@ -71,18 +82,26 @@ def _suggest_own_rate(
     summaries: Sequence[DesignSummary], points: Sequence[StudyPoint]
 ) -> Iterator[str]:
     """Yield the override of the rate that causes the most downtime in the first design."""
-    if points and (cause := next(iter(summaries[0].by_origin(DOWNTIME.number)), "")):
-        yield from suggest_own_rate(cause, points[0].profile_name, points[0].profile)
+    if not points:
+        return
+
+    downtime_by_cause = summaries[0].by_origin(DOWNTIME.number)
+    main_cause = next(iter(downtime_by_cause), "")
+    if main_cause:
+        yield from suggest_own_rate(main_cause, points[0].profile_name, points[0].profile)
 
 
 def _describe_sample(summaries: Sequence[DesignSummary]) -> str:
     """Describe the sample size: ``100 simulated years of each design``."""
-    runs = "/".join(f"{number:,}" for number in sorted({summary.runs for summary in summaries}))
-    periods = {summary.observation for summary in summaries}
-    if periods == {INCIDENT}:
+    observations = {summary.observation for summary in summaries}
+    if observations == {INCIDENT}:
         return f"{sum(summary.runs for summary in summaries):,} simulated incidents"
-    each = " of each design" if len(summaries) > 1 else ""
-    if periods == {"year"}:
-        return f"{runs} simulated years{each}"
-    length = max(summaries, key=lambda summary: summary.runs).period_length
-    return f"{runs} simulated runs{each}, {length} long"
+
+    sample_sizes = sorted({summary.runs for summary in summaries})
+    runs = "/".join(f"{size:,}" for size in sample_sizes)
+    of_each = " of each design" if len(summaries) > 1 else ""
+    if observations == {"year"}:
+        return f"{runs} simulated years{of_each}"
+
+    largest = max(summaries, key=lambda summary: summary.runs)
+    return f"{runs} simulated runs{of_each}, {largest.period_length} long"

@@ -45,10 +45,14 @@ def find_swept_metric(text: str, numbers: Collection[str] = ()) -> Metric:
 
 
 def _find_total(name: str, numbers: Collection[str]) -> Metric:
+    """Look up a metric of the whole design, by its key in ``numbers`` or its command-line name."""
     if name in numbers:
+        for metric in SWEPT:
+            if metric.number == name:
+                return metric
         heading = METRICS[name].label if name in METRICS else ""
-        other = Metric(column="", label=name, number=name, word=name, name=name, heading=heading)
-        return next((metric for metric in SWEPT if metric.number == name), other)
+        return Metric(column="", label=name, number=name, word=name, name=name, heading=heading)
+
     known = {metric.word: metric for metric in SWEPT}
     return known[read_choice("metric", canonical_spelling(name, known), list(known))]
 

@@ -67,21 +67,26 @@ def add_site_losses(
     """Append a warning for each site loss that causes a lasting outage, however rare it is."""
     if slo is None:
         return
-    allowed = format_elapsed(error_budget_s("month", slo.share))
+
+    budget = format_elapsed(error_budget_s("month", slo.share))
     designs = {point.design_name: point.design for point in study.points}
     for name, design in designs.items():
-        modes = possible_faults(design, REPAIRED_NS)
-        possible = [
-            mode for mode in modes if mode.fault.is_loss and mode.fault.target in design.sites
+        site_losses = [
+            mode
+            for mode in possible_faults(design, REPAIRED_NS)
+            if mode.fault.is_loss and mode.fault.target in design.sites
         ]
         outcomes = survey_faults(
-            design, possible, trials=1, seed=study.seed, workers=execution.workers
+            design, site_losses, trials=1, seed=study.seed, workers=execution.workers
         )
+
         prefix = f"With {name}: " if len(designs) > 1 else ""
         for outcome in outcomes:
-            if fault_row(outcome).is_lasting and (finding := build_finding(outcome, design)):
+            if not fault_row(outcome).is_lasting:
+                continue
+            if finding := build_finding(outcome, design):
                 sentences.append(
-                    f"{prefix}{finding.when}, {finding.effect}; the SLO allows {allowed}."
+                    f"{prefix}{finding.when}, {finding.effect}; the SLO allows {budget}."
                 )
 
 
@@ -128,16 +133,19 @@ class Promises(Renderable, list[Promise]):
         from rich import box
         from rich.table import Table
 
-        share = self[0].share
-        at_most = format_exact_percent(self[0].at_most)
-        slo = format_exact_percent(share)
-        per = self[0].per
-        allowed = format_elapsed(error_budget_s(per, share))
-        title = f"{per.capitalize()}ly SLO of {slo}, which may be missed in {at_most} of {per}s"
+        first = self[0]  # All verdicts are on the same SLO.
+        period = first.per
+        slo = format_exact_percent(first.share)
+        at_most = format_exact_percent(first.at_most)
+        title = (
+            f"{period.capitalize()}ly SLO of {slo}, which may be missed in {at_most} of {period}s"
+        )
+
         table = Table(box=box.SIMPLE_HEAD, title=title)
-        profiles = {verdict.profile for verdict in self}
         for heading in ("", "met", "missed in", "frequency", "main cause"):
             table.add_column(heading)
+
+        profiles = {verdict.profile for verdict in self}
         for verdict in self:
             name = verdict.design
             if len(profiles) > 1:
@@ -149,7 +157,9 @@ class Promises(Renderable, list[Promise]):
                 answer += f"\n(about {verdict.years_needed:,} years)"
             table.add_row(name, answer, verdict.rate, verdict.credit, verdict.worst)
         yield table
-        yield f"A {per} misses the SLO with more than {allowed} of downtime."
+
+        budget = format_elapsed(error_budget_s(period, first.share))
+        yield f"A {period} misses the SLO with more than {budget} of downtime."
 
     def __repr__(self) -> str:
         answers = ", ".join(f"{verdict.design}: {verdict.answer}" for verdict in self)

@@ -77,10 +77,18 @@ def run(
     target = read_slo(slo, at_most)
     execution = build_execution(workers, dask, max_time)
     request = StudyRequest(
-        years=years, seed=seed, horizon=horizon, settings=settings,
-        fresh_start=fresh_start, long_split_brain=long_split_brain,
-        precision=precision, metrics=metrics, decide=decide, worth=worth, max_years=max_years,
-    )  # fmt: skip
+        years=years,
+        seed=seed,
+        horizon=horizon,
+        settings=settings,
+        fresh_start=fresh_start,
+        long_split_brain=long_split_brain,
+        precision=precision,
+        metrics=metrics,
+        decide=decide,
+        worth=worth,
+        max_years=max_years,
+    )
     return run_designs(designs, profile, request, execution, slo=target, out=out, force=force)
 
 

@@ -159,46 +159,56 @@ def incident_mode(
         ValueError: if an argument is invalid, or no fault affects a design.
     """
     notes = Notes()
-    study = build_study(designs, profile, StudyRequest(1, seed, settings=settings), notes.add)
-    size = read_integer("incidents", incidents, 1, _MAX_INCIDENTS)
+    request = StudyRequest(years=1, seed=seed, settings=settings)
+    study = build_study(designs, profile, request, notes.add)
+    sample_size = read_integer("incidents", incidents, 1, _MAX_INCIDENTS)
     estimated = _read_metric(metric)
     execution = build_execution(workers, dask)
+
     configs = [
         IncidentConfig(
             design_name=point.design_name,
             design=point.design,
             profile_name=point.profile_name,
             profile=point.profile,
-            incidents=size,
+            incidents=sample_size,
             metric=estimated,
             seed=study.seed,
             life_years=study.life_runs,
         )
         for point in study.points
     ]
-    years = [_count_equivalent_years(config) for config in configs]
+    fallback_years = [_count_equivalent_years(config) for config in configs]
+
     with (
         show_annual_progress(len(configs)) as progress,
         worker_map(min(execution.workers, len(configs)), dask, long=True) as map_over,
     ):
         work = partial(run_incident_study, on_progress=progress)
         samples = list(progress.track(map_over(work, configs)))
-    studies = [
-        _fall_back(config, count, execution, sample, notes)
-        if isinstance(sample, NotIntegrable)
-        else sample
-        for config, count, sample in zip(configs, years, samples, strict=True)
-    ]
+
+    studies = []
+    for config, years, sample in zip(configs, fallback_years, samples, strict=True):
+        if isinstance(sample, NotIntegrable):
+            studies.append(_fall_back(config, years, execution, reason=sample, notes=notes))
+        else:
+            studies.append(sample)
     return IncidentMeans(studies, notes)
 
 
 def _count_equivalent_years(config: IncidentConfig) -> int:
-    """Return the whole years that have as many faults; raises ArgumentError if there are none."""
-    per_year = sum(source.per_year for source in list_sources(config.design, config.profile))
-    if not per_year:
+    """Return how many whole years have about as many faults as the requested incidents.
+
+    Raises ArgumentError if no fault affects the design.
+    """
+    sources = list_sources(config.design, config.profile)
+    faults_per_year = sum(source.per_year for source in sources)
+    if not faults_per_year:
         point = f"{config.design_name} under {config.profile_name}"
         raise ArgumentError("", f"{point}: no fault of the profile affects anything in the design")
-    return min(max(FULL.years, math.ceil(config.incidents / per_year)), MAX_YEARS)
+
+    years = math.ceil(config.incidents / faults_per_year)
+    return min(max(FULL.years, years), MAX_YEARS)
 
 
 def _fall_back(
@@ -241,13 +251,15 @@ def splitting(
         ValueError: if an argument is invalid.
     """
     notes = Notes()
-    study = build_study(designs, profile, StudyRequest(years, seed, horizon, settings), notes.add)
+    request = StudyRequest(years=years, seed=seed, horizon=horizon, settings=settings)
+    study = build_study(designs, profile, request, notes.add)
     estimated = _read_metric(metric)
     processes = read_workers(workers)
     by_level = _read_splits(splits)
     if estimated.column not in HARMS:
         message = f"splitting estimates downtime or split-brain; got '{metric}' (use incident mode)"
         raise ArgumentError("metric", message)
+
     configs = [
         SplittingConfig(
             design_name=point.design_name,
