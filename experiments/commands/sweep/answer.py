@@ -83,10 +83,10 @@ def run_sweep(
     design = Design.of(base)
     variations = read_variations(vary)
     notes = Notes()
-    metric = join_metrics(metric)
-    metrics = [] if metric is None else [find_swept_metric(name) for name in split_metrics(metric)]
+    metrics = _read_metrics(metric)
     paths = [variation.path for variation in variations]
     _refuse_conflicts(request.settings, paths)
+
     try:
         points = [(label(point), point) for point in combinations(variations)]
     except ValueError as error:
@@ -95,13 +95,19 @@ def run_sweep(
         study = build_varied_study(design, profile, points, request, notes.add)
     stores = (store for point in study.points for store in point.design.stores)
     require_stores(metrics, stores, has_model=study.estimator == "annual")
-    current = _find_current(design, Profile.of(profile), variations, request.settings)
-    first = study.points[0]
-    names = zip(swept_values(first.design_name), paths, strict=False)
-    designs_differ = any(point.design != first.design for point in study.points)
+
+    # The names of the points abbreviate the paths, and the tables use those short names.
+    first_point = study.points[0]
+    current_by_path = _find_current(design, Profile.of(profile), variations, request.settings)
+    current_by_name = {}
+    for name, path in zip(swept_values(first_point.design_name), paths, strict=False):
+        if path in current_by_path:
+            current_by_name[name] = current_by_path[path]
+
+    designs_differ = any(point.design != first_point.design for point in study.points)
     context = StudyContext(
         long_split_brain_s=request.long_split_brain_s,
-        current={name: current[path] for name, path in names if path in current},
+        current=current_by_name,
         metrics=tuple(requested.word for requested in metrics),
         needs_outages=designs_differ or FAILOVER_OUTAGE in metrics,
         base=design.name,
@@ -109,12 +115,23 @@ def run_sweep(
         caption=caption_changed_design(design, request.settings),
     )
     result = simulate_study(study, execution, out, context, force=force)
+
+    # The annual model does not measure the load of each instance, so runs of a month do.
     if not result.has_years and _needs_loads(study, metrics):
         month = replace(study, horizon_ns=YEAR_NS // 12, life_runs=1, estimator="years")
         result = replace(result, short_runs=simulate_study(month, execution).load_runs)
+
     for warning in describe_missing_operators(study, result):
         notes.add(warning)
     return Sweep(result, notes, base=design.name, paths=paths)
+
+
+def _read_metrics(argument: str | None) -> list[Metric]:
+    """Return the metrics that the ``metric`` argument names; none if it is not given."""
+    names = join_metrics(argument)
+    if names is None:
+        return []
+    return [find_swept_metric(name) for name in split_metrics(names)]
 
 
 def _refuse_conflicts(settings: Sequence[str], paths: Sequence[str]) -> None:
@@ -145,12 +162,12 @@ def _find_current(
             return object()  # The value is valid only together with another varied value.
 
     unchanged = load()
-    return {
-        variation.path: value
-        for variation in variations
-        for value in reversed(variation.values)
-        if load(f"{variation.path}={value}") == unchanged
-    }
+    current = {}
+    for variation in variations:
+        for value in reversed(variation.values):  # An earlier value overwrites a later one.
+            if load(f"{variation.path}={value}") == unchanged:
+                current[variation.path] = value
+    return current
 
 
 class Sweep(Results):
@@ -198,18 +215,23 @@ class Sweep(Results):
                 estimates, self._sweep.summaries, self.paths, stored.points
             )
         has_effect = len(ineffective) < len(self.paths)
+
         if complete:
             yield from self._render_all_tables(has_effect=has_effect)
         else:
             yield from self._render_main_table()
         yield ""
+
         if has_effect:
-            first, *rest = conclude(self._record, ineffective) or [self._describe_no_effect()]
-            yield from (f"Conclusion: {first}", *rest)
+            paragraphs = conclude(self._record, ineffective) or [self._describe_no_effect()]
+            yield f"Conclusion: {paragraphs[0]}"
+            yield from paragraphs[1:]
         yield from describe_no_failover(self._record)
         yield from ineffective.values()
+
         for metric in self._metrics:
-            if metric.store and metric.total == SPLIT_BRAIN_RISK and not estimates.totals:
+            is_risk_of_store = metric.store and metric.total == SPLIT_BRAIN_RISK
+            if is_risk_of_store and not estimates.totals:
                 yield f"The {metric.name} is omitted, because whole years do not record it."
         yield from describe_stuck_clients(stored)
         if complete:
@@ -263,14 +285,19 @@ class Sweep(Results):
         points = to_json(add_sweep_metrics(self._stored, years.summaries))
         for point, estimated in zip(points, self._stored.estimates.to_json(), strict=False):
             point["annual"] = estimated
+
         reference = sweep.find_reference(sweep.summaries)
         metrics = choose_columns(sweep, self._metrics)
         for point, summary in zip(points, sweep.summaries, strict=True):
-            changes = (
-                sweep.compare(m, reference, summary) for m in metrics if summary is not reference
-            )
-            gaps = {c.metric.number: replace_infinities(asdict(c.difference)) for c in changes if c}
-            point |= {"reference": reference.design, "differences": gaps}
+            differences = {}
+            if summary is not reference:
+                for metric in metrics:
+                    if change := sweep.compare(metric, reference, summary):
+                        difference = asdict(change.difference)
+                        differences[change.metric.number] = replace_infinities(difference)
+
+            point["reference"] = reference.design
+            point["differences"] = differences
             if outage := summary.estimate(FAILOVER_OUTAGE.number):
                 point[FAILOVER_OUTAGE.number] = asdict(outage)
         return points

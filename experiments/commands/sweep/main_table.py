@@ -34,26 +34,30 @@ _MAX_HEADING: Final = 12
 
 
 def format_main_table(record: SweepRecord, sweep: SweptPoints) -> Iterator[Table | str]:
-    """Yield the table, a line for each further metric that matters, and the legend."""
+    """Yield the table, a line for each further metric that matters, and the legend.
+
+    The columns are downtime, the other harms that occurred, and the metrics that the user asked
+    for. A side metric has no column; its values are listed in one line below the table.
+    """
     harms = [metric for metric in FOUR_HARMS if metric == DOWNTIME or record.is_seen(metric)]
-    asked = [
-        metric
-        for metric in record.asked
-        if metric not in harms and any(metric in point.estimates for point in record.points)
-    ]
-    columns = [*harms, *asked]
-    side_metrics = [
-        metric
-        for metric in record.metrics
-        if metric not in (*FOUR_HARMS, *columns)
-        if record.varies(metric) or (metric == OVERLOAD and record.is_seen(metric))
-    ]
+    columns = list(harms)
+    for metric in record.asked:
+        is_measured = any(metric in point.estimates for point in record.points)
+        if is_measured and metric not in harms:
+            columns.append(metric)
+
+    side_metrics = []
+    for metric in record.metrics:
+        if metric in FOUR_HARMS or metric in columns:
+            continue
+        if record.varies(metric) or (metric == OVERLOAD and record.is_seen(metric)):
+            side_metrics.append(metric)
 
     heading = record.parameters[0]
     if len(heading) > _MAX_HEADING:
         yield heading
         heading = ""
-    headings = [heading, *map(name_briefly, columns)]
+    headings = [heading] + [name_briefly(metric) for metric in columns]
     yield BlockTable(headings, _list_rows(record, columns), first_block=len(harms))
 
     for metric in side_metrics:
@@ -67,7 +71,7 @@ def has_intervals(record: SweepRecord) -> bool:
     return len(record.points) <= MAX_ROWS_WITH_INTERVALS
 
 
-def _nest(record: SweepRecord) -> dict[str, list[SweepPoint]]:
+def _group_points(record: SweepRecord) -> dict[str, list[SweepPoint]]:
     """Group the points by the values of all parameters but the first."""
     _, *others = record.parameters
     groups: dict[str, list[SweepPoint]] = {}
@@ -79,7 +83,7 @@ def _nest(record: SweepRecord) -> dict[str, list[SweepPoint]]:
 
 def _list_rows(record: SweepRecord, columns: Sequence[Metric]) -> Iterator[list[str]]:
     formats = [record.format_of(metric) for metric in columns]
-    for condition, points in _nest(record).items():
+    for condition, points in _group_points(record).items():
         if condition:
             yield [f"with {condition}"]
         for point in points:
@@ -96,17 +100,22 @@ def _label_row(record: SweepRecord, point: SweepPoint) -> str:
 
 def _format_cell(record: SweepRecord, point: SweepPoint, amounts: AmountFormat) -> str:
     """Format an estimate above its confidence interval."""
-    text = _format_estimate(record, point, amounts, "{}, rough")
+    text = _format_estimate(record, point, amounts, rough_template="{}, rough")
     value = point.estimates.get(amounts.metric)
-    if value is not None and has_intervals(record) and (bounds := amounts.bounds(value)):
-        text += f"\n({bounds})"
-    return text
+    if value is None or not has_intervals(record):
+        return text
+
+    bounds = amounts.bounds(value)
+    return f"{text}\n({bounds})" if bounds else text
 
 
 def _format_estimate(
-    record: SweepRecord, point: SweepPoint, amounts: AmountFormat, if_rough: str
+    record: SweepRecord, point: SweepPoint, amounts: AmountFormat, *, rough_template: str
 ) -> str:
-    """Format an estimate, with a mark if it differs clearly from the reference's."""
+    """Format an estimate, with an asterisk if it differs clearly from the reference point's.
+
+    An imprecise estimate is inserted into ``rough_template``.
+    """
     metric = amounts.metric
     value = point.estimates.get(metric)
     if value is None:
@@ -114,17 +123,20 @@ def _format_estimate(
     else:
         text = str(amounts.estimate(value))
         if value.is_rough and not is_unseen(value):
-            text = if_rough.format(text)
+            text = rough_template.format(text)
     return f"{text} *" if record.is_marked(point, metric) else text
 
 
 def _format_side_line(record: SweepRecord, metric: Metric) -> str:
     """List a metric's values in the order of the table's rows."""
     amounts = record.format_of(metric)
-    groups = [
-        ", ".join(_format_estimate(record, point, amounts, "roughly {}") for point in points)
-        for points in _nest(record).values()
-    ]
+    groups = []
+    for points in _group_points(record).values():
+        estimates = [
+            _format_estimate(record, point, amounts, rough_template="roughly {}")
+            for point in points
+        ]
+        groups.append(", ".join(estimates))
 
     name = capitalise_first(name_briefly(metric))
     if metric == FAILOVER_OUTAGE:
@@ -140,6 +152,7 @@ def _describe_table(
     columns: Sequence[Metric],
     side_metrics: Sequence[Metric],
 ) -> Iterator[str]:
+    """Yield the sentences of the legend."""
     shown = [*columns, *side_metrics]
     if any(record.is_marked(point, metric) for point in record.points for metric in shown):
         yield f"* Differs clearly from {record.reference.name}."

@@ -67,7 +67,14 @@ def sweep(
     from sengu.experiments.api.studies import build_execution
     from sengu.experiments.commands.sweep.answer import run_sweep
 
-    request = StudyRequest(years, seed, horizon, settings, fresh_start, long_split_brain)
+    request = StudyRequest(
+        years=years,
+        seed=seed,
+        horizon=horizon,
+        settings=settings,
+        fresh_start=fresh_start,
+        long_split_brain=long_split_brain,
+    )
     execution = build_execution(workers, dask)
     request = request.choose_method()
     return run_sweep(design, profile, vary, request, execution, out, force=force, metric=metric)

@@ -34,31 +34,44 @@ MAIN_METRICS: Final = (*HARM, SPLIT_BRAIN_RISK)
 """The metrics that have a column whether or not they change."""
 
 
-def _list_changing_metrics(sweep: SweptPoints, metrics: Sequence[Metric]) -> list[Metric]:
-    """Return the metrics in which some point differs from the current one enough to matter."""
+def _has_material_change(sweep: SweptPoints, metrics: Sequence[Metric]) -> bool:
+    """Return whether some point differs from the reference enough to matter, in any metric."""
     reference = sweep.find_reference(sweep.summaries)
     others = [point for point in sweep.summaries if point is not reference]
-    return [
-        metric
-        for metric in metrics
-        if any((c := sweep.compare(metric, reference, point)) and c.matters for point in others)
-    ]
+    for metric in metrics:
+        for point in others:
+            change = sweep.compare(metric, reference, point)
+            if change and change.matters:
+                return True
+    return False
 
 
 def choose_columns(sweep: SweptPoints, asked: Sequence[Metric] = ()) -> list[Metric]:
-    """Return all measured metrics, the main ones first; the load has a table of its own."""
-    others = [*MEASURED_METRICS]
+    """Return the metrics that some point has an estimate of, in the order of the columns.
+
+    The main metrics come first, then those that were ``asked`` for, then the others. The load has
+    a table of its own, so it is a column only on request, at the end.
+    """
+    candidates = list(asked)
     if sweep.outages and len(sweep.outages.seconds) < len(sweep.summaries):
-        others.insert(0, FAILOVER_OUTAGE)  # Some point does not recover.
-    wanted = dict.fromkeys((*asked, *others))
-    extra = [metric for metric in wanted if metric not in (*MAIN_METRICS, *LOAD_METRICS)]
-    loads = [metric for metric in asked if metric in LOAD_METRICS]
-    columns = *MAIN_METRICS, *extra, *loads
-    return [m for m in columns if any(point.estimate(m.number) for point in sweep.summaries)]
+        candidates.append(FAILOVER_OUTAGE)  # Some point does not recover.
+    candidates.extend(MEASURED_METRICS)
+
+    columns = list(MAIN_METRICS)
+    for metric in candidates:
+        if metric not in columns and metric not in LOAD_METRICS:
+            columns.append(metric)
+    columns.extend(metric for metric in asked if metric in LOAD_METRICS)
+
+    return [
+        metric
+        for metric in columns
+        if any(point.estimate(metric.number) for point in sweep.summaries)
+    ]
 
 
 def render_levels(sweep: SweptPoints, metrics: Sequence[Metric], title: str) -> Table:
-    """Return a row for each point."""
+    """Return a table of each point's estimates, with their confidence intervals."""
     notes = define_metrics(sweep, metrics)
     if FAILOVER_OUTAGE in metrics:
         notes += describe_slow_trials(sweep)
@@ -69,20 +82,25 @@ def render_differences(sweep: SweptPoints, metrics: Sequence[Metric]) -> Table:
     """Return each other point's differences from the current one, or else from the first."""
     reference = sweep.find_reference(sweep.summaries)
     others = [point for point in sweep.summaries if point is not reference]
-    columns = [*metrics[:1], *(metric for metric in metrics[1:] if _is_seen(sweep, metric))]
+
+    # The first metric always has a column; the others only if they are not 0 throughout.
+    columns = list(metrics[:1])
+    columns.extend(metric for metric in metrics[1:] if _is_seen(sweep, metric))
+
     notes = []
-    if _list_changing_metrics(sweep, columns):
+    if _has_material_change(sweep, columns):
         notes.append("(!) Significant, and large enough to matter.")
     for name in swept_values(reference.design):
         if name not in sweep.current:
             notes.append(f"The current {name} is not among the values, so the first is used.")
+
     title = f"Paired difference from {reference.design}"
-    cell = partial(_format_difference, sweep, reference)
-    return _render(sweep, others, columns, cell, title, notes)
+    format_cell = partial(_format_difference, sweep, reference)
+    return _render(sweep, others, columns, format_cell, title, notes)
 
 
 def _is_seen(sweep: SweptPoints, metric: Metric) -> bool:
-    """Return whether any point has some of a metric."""
+    """Return whether a metric's estimate is not 0 at some point."""
     return any(float(point.estimate(metric.number) or 0.0) for point in sweep.summaries)
 
 
@@ -90,24 +108,38 @@ def _render(
     sweep: SweptPoints,
     points: Sequence[DesignSummary],
     metrics: Sequence[Metric],
-    cell: Callable[[DesignSummary, Metric, Scale, int], str],
+    format_cell: Callable[[DesignSummary, Metric, Scale, int], str],
     title: str,
     notes: Sequence[str],
 ) -> Table:
+    """Return a table with a row for each point, and a column for each metric."""
     scales = {metric: sweep.fit_scale(metric) for metric in metrics}
     headings = [name_with_unit(metric, scale.unit) for metric, scale in scales.items()]
-    values = [swept_values(point.design) for point in points]
-    names = ["", *(point.design for point in points)]
-    if values[0] and len({tuple(point) for point in values}) == 1:
-        names = [",\n".join(values[0])]
-        for point_values in values:
-            label = ", ".join(point_values.values())
-            names.append(f"{label} (current)" if point_values == sweep.current else label)
+    labels = _label_rows(sweep, points)
 
     def build_rows(width: int) -> list[list[str]]:
-        return [[cell(point, *column, width) for column in scales.items()] for point in points]
+        rows = []
+        for point in points:
+            cells = [format_cell(point, metric, scale, width) for metric, scale in scales.items()]
+            rows.append(cells)
+        return rows
 
-    return fit_number_table(title, names, headings, build_rows, notes, complete=True)
+    return fit_number_table(title, labels, headings, build_rows, notes, complete=True)
+
+
+def _label_rows(sweep: SweptPoints, points: Sequence[DesignSummary]) -> list[str]:
+    """Return the first column with its heading: the swept values, or else the points' names."""
+    values_by_point = [swept_values(point.design) for point in points]
+    parameters = list(values_by_point[0])
+    share_parameters = all(list(values) == parameters for values in values_by_point)
+    if not parameters or not share_parameters:
+        return ["", *(point.design for point in points)]
+
+    labels = [",\n".join(parameters)]
+    for values in values_by_point:
+        label = ", ".join(values.values())
+        labels.append(f"{label} (current)" if values == sweep.current else label)
+    return labels
 
 
 def format_missing(metric: Metric) -> str:
@@ -116,13 +148,17 @@ def format_missing(metric: Metric) -> str:
 
 
 def _format_level(point: DesignSummary, metric: Metric, scale: Scale, width: int) -> str:
-    if (value := point.estimate(metric.number)) is None:
+    """Format a point's estimate above its confidence interval."""
+    value = point.estimate(metric.number)
+    if value is None:
         return format_missing(metric)
+
     value = to_display(value, metric)
-    number = scale.refine(value.estimate or value.high or 0.0).number
+    magnitude = value.estimate or value.high or 0.0
+    format_number = scale.refine(magnitude).number
     if metric.total == SPLIT_BRAIN_RISK and is_unseen(value):
-        return write_probability(value, number).join("\n")
-    return stacked_cell(value, number, width=width)
+        return write_probability(value, format_number).join("\n")
+    return stacked_cell(value, format_number, width=width)
 
 
 def _format_difference(
@@ -133,11 +169,16 @@ def _format_difference(
     scale: Scale,
     width: int,
 ) -> str:
-    if (change := sweep.compare(metric, reference, point)) is None:
+    """Format a point's signed difference from the reference above its confidence interval."""
+    change = sweep.compare(metric, reference, point)
+    if change is None:
         return "-"
     if isclose(change.before.estimate, change.after.estimate):
         return "0"
-    gap = replace(to_display(change.difference, metric), p_any_high=None)
-    largest = max(abs(end or 0.0) for end in (gap.low, gap.estimate, gap.high))
-    number = partial(scale.refine(largest).number, sign="+")
-    return stacked_cell(gap, number, " (!)" if change.matters else "", width)
+
+    difference = replace(to_display(change.difference, metric), p_any_high=None)
+    numbers = (difference.low, difference.estimate, difference.high)
+    magnitude = max(abs(number or 0.0) for number in numbers)
+    format_number = partial(scale.refine(magnitude).number, sign="+")
+    mark = " (!)" if change.matters else ""
+    return stacked_cell(difference, format_number, mark, width)
