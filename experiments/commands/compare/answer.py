@@ -18,7 +18,7 @@ from sengu.experiments.commands.compare.survival import Resilience, describe_sur
 from sengu.experiments.figures.plot_options import join_metrics
 from sengu.experiments.figures.stored_study import count_hosts
 from sengu.experiments.fmea.source_table import format_study_sources
-from sengu.experiments.results.metrics import HARM, SPLIT_BRAIN_RISK
+from sengu.experiments.results.metrics import DOWNTIME, HARM, SPLIT_BRAIN_RISK, Metric
 from sengu.experiments.results.summary_table import replace_infinities
 from sengu.experiments.spec.phrases import join_words
 from sengu.experiments.study.analysis.assumed_rates import (
@@ -94,7 +94,7 @@ class Comparison(AnnualResults):
         faults: Sequence[str] = (),
     ) -> None:
         """Store the comparison; ``found`` becomes ``rankings``."""
-        self.rankings = self._shown = found
+        self.rankings = found
         self.hosts = dict(hosts or {})
         self.decisions = tuple(decisions)
         self.notes = tuple(notes)
@@ -103,6 +103,9 @@ class Comparison(AnnualResults):
         self.faults = tuple(faults)
         self.recommendations: dict[str, Recommendation] = {}
         self.summaries: list[DesignSummary] = []
+
+        # What is printed and drawn. In `_StudyComparison`, it may come from the annual model.
+        self._shown = found
         self._shown_summaries = self.summaries
 
     @classmethod
@@ -123,9 +126,10 @@ class Comparison(AnnualResults):
 
     def json(self) -> dict[str, object]:
         """Return the study's provenance, the sentences and the rankings."""
-        study = (
-            {} if self._stored is None else read_provenance(self._stored.simulate_years().stored)
-        )
+        provenance: Mapping[str, object] = {}
+        if self._stored is not None:
+            provenance = read_provenance(self._stored.simulate_years().stored)
+
         risks = [
             {
                 "design": summary.design,
@@ -136,7 +140,7 @@ class Comparison(AnnualResults):
             for summary in self.summaries
         ]
         return {
-            **study,
+            **provenance,
             **self.said,
             **rankings_to_json(self.rankings, self.hosts),
             "split_brain_risk": risks,
@@ -162,9 +166,15 @@ class Comparison(AnnualResults):
     @property
     def conclusion(self) -> str:
         """The recommendation with its reason; under several profiles, one line for each."""
-        lead = "Under {}. " if len(self.recommendations) > 1 else ""
-        advice = self.recommendations.items()
-        return "\n".join(lead.format(profile) + item.brief for profile, item in advice)
+        lines = [
+            self._name_profile(profile) + advice.brief
+            for profile, advice in self.recommendations.items()
+        ]
+        return "\n".join(lines)
+
+    def _name_profile(self, profile: str) -> str:
+        """Return the words that open a recommendation; none if there is only one profile."""
+        return f"Under {profile}. " if len(self.recommendations) > 1 else ""
 
     @property
     def frame(self) -> pd.DataFrame:
@@ -206,10 +216,15 @@ class Comparison(AnnualResults):
         difference_low and difference_high (its 95 % CI), and significant.
         """
         frame = self.frame
-        frame = frame[frame["metric"].isin([metric.label for metric in HARM])]
+        is_harm = frame["metric"].isin([metric.label for metric in HARM])
+        frame = frame[is_harm]
+
+        # Each ranking lists its best design first.
         best = frame.groupby(["profile", "metric"])["design"].transform("first")
+        frame = frame.assign(best=best)
+
         columns = ["profile", "metric", "design", "best", *_STANDARD_COLUMNS]
-        return frame.assign(best=best).loc[frame["rank"] > 1, columns].reset_index(drop=True)
+        return frame.loc[frame["rank"] > 1, columns].reset_index(drop=True)
 
     @expose_to_python
     def figure(
@@ -233,39 +248,52 @@ class Comparison(AnnualResults):
         from sengu.experiments.figures.picture import make_target, to_picture
 
         harms = {harm.word: harm for harm in HARM}
-        harm = harms[read_choice("metric", join_metrics(metric) or "downtime", [*harms])]
+        word = read_choice("metric", join_metrics(metric) or DOWNTIME.word, list(harms))
+        harm = harms[word]
+
         by_profile = {ranking.profile: ranking for ranking in self._shown if ranking.metric == harm}
         if profile is not None:
-            by_profile = {profile: by_profile[read_choice("profile", profile, [*by_profile])]}
+            profile = read_choice("profile", profile, list(by_profile))
+            by_profile = {profile: by_profile[profile]}
         summaries = [summary for name in by_profile for summary in self._select_summaries(name)]
-        rivals = (
-            f"{ranking.standings[0].design} has the {ranking.metric.least}"
-            + (f" under {ranking.profile}." if len(by_profile) > 1 else ".")
-            for ranking in self._shown
-            if ranking.profile in by_profile
-            and ranking.metric in HARM
-            and ranking.standings[1].sure
-            if ranking.standings[0].design != by_profile[ranking.profile].standings[0].design
-        )
+
         target = make_target(ax, size, subtitle, footnote, title)
         drawn = plot_differences(
-            [*by_profile.values()],
+            list(by_profile.values()),
             target.axes(),
             sample=describe_study(summaries) if summaries else SampleText(),
-            caveat=" ".join(rivals),
+            caveat=" ".join(self._describe_other_winners(by_profile)),
             grow=target.is_resizable,
         )
         return to_picture(drawn, f"the differences in {harm.name} between the designs")
 
+    def _describe_other_winners(self, drawn: Mapping[str, Ranking]) -> Iterable[str]:
+        """Yield a sentence for each harm in which another design is significantly the best.
+
+        ``drawn`` has the ranking that the figure shows for each profile.
+        """
+        for ranking in self._shown:
+            if ranking.profile not in drawn or ranking.metric not in HARM:
+                continue
+
+            winner = ranking.standings[0]
+            runner_up = ranking.standings[1]
+            drawn_winner = drawn[ranking.profile].standings[0]
+            if runner_up.sure and winner.design != drawn_winner.design:
+                condition = f" under {ranking.profile}" if len(drawn) > 1 else ""
+                yield f"{winner.design} has the {ranking.metric.least}{condition}."
+
     def _draw(self) -> Picture:
         """Draw the figure of ``--figure``: the first harm that differs enough to matter."""
-        decisive = {
-            metric
-            for advice in self.recommendations.values()
-            for metrics in advice.decisive.values()
-            for metric in metrics
-        }
-        return self.figure(next((harm for harm in HARM if harm in decisive), HARM[0]).word)
+        decisive: set[Metric] = set()
+        for advice in self.recommendations.values():
+            for metrics in advice.decisive.values():
+                decisive.update(metrics)
+
+        for harm in HARM:
+            if harm in decisive:
+                return self.figure(harm.word)
+        return self.figure(DOWNTIME.word)
 
     def parts(self) -> Iterable[Table | str]:
         """Yield the single faults, then each profile's recommendation and headline metrics."""
@@ -284,36 +312,38 @@ class Comparison(AnnualResults):
             yield from self._fault_parts or self.faults
             yield ""
         yield from format_paragraph(self.decisions)
+
         for profile in dict.fromkeys(ranking.profile for ranking in self._shown):
-            summaries = self._select_summaries(profile)
-            advice = self.recommendations.get(profile)
-            if advice is not None:
-                prefix = f"Under {profile}. " if len(self.recommendations) > 1 else ""
-                gaps = describe_gaps(self._shown, profile)
-                yield from format_paragraph(
-                    [
-                        prefix
-                        + (advice.text if complete else advice.brief)
-                        + self._host_count_note,
-                        *gaps,
-                        *self._explain(advice, profile),
-                    ]
-                )
-            yield from self._describe_profile(profile)
-            if complete or advice is None:
-                yield render_rankings(self._shown, profile, summaries)
-            else:
-                first = next(ranking for ranking in self._shown if ranking.profile == profile)
-                yield from format_comparison(first, summaries, advice)
+            yield from self._compare_under(profile, complete=complete)
         if flips := describe_flips(self._shown):
             yield flips
+
         yield from self._describe_sources()
         if complete:
-            yield from (
-                summary.range_told for summary in self._shown_summaries if summary.range_told
-            )
-        yield from self._stored.describe_methods() if self._stored else ()
+            for summary in self._shown_summaries:
+                if summary.range_told:
+                    yield summary.range_told
+        if self._stored:
+            yield from self._stored.describe_methods()
         yield from format_notes(self.notes)
+
+    def _compare_under(self, profile: str, *, complete: bool) -> Iterable[Table | str]:
+        """Yield the recommendation and the table of one profile."""
+        advice = self.recommendations.get(profile)
+        if advice is not None:
+            text = advice.text if complete else advice.brief
+            recommendation = self._name_profile(profile) + text + self._host_count_note
+            gaps = describe_gaps(self._shown, profile)
+            explanations = self._explain(advice, profile)
+            yield from format_paragraph([recommendation, *gaps, *explanations])
+        yield from self._describe_profile(profile)
+
+        summaries = self._select_summaries(profile)
+        if complete or advice is None:
+            yield render_rankings(self._shown, profile, summaries)
+        else:
+            first = next(ranking for ranking in self._shown if ranking.profile == profile)
+            yield from format_comparison(first, summaries, advice)
 
     def _describe_profile(self, name: str) -> Iterable[str]:
         """Say that a profile was guessed, or that it does not fit the sites."""
@@ -348,8 +378,11 @@ class Comparison(AnnualResults):
 
     @property
     def _host_count_note(self) -> str:
+        """A sentence on the hosts that each design needs; empty if all need equally many."""
+        if len(set(self.hosts.values())) <= 1:
+            return ""
         counts = join_words([f"{design} {count}" for design, count in self.hosts.items()])
-        return f" Hosts needed: {counts}." if len({*self.hosts.values()}) > 1 else ""
+        return f" Hosts needed: {counts}."
 
     def __repr__(self) -> str:
         designs = dict.fromkeys(row.design for ranking in self._shown for row in ranking.standings)
@@ -384,7 +417,8 @@ class _StudyComparison(Comparison):
         self._shown = rankings(stored.estimates, confidence_levels(stopping))
         if any(len(ranking.standings) < 2 for ranking in self._shown):
             raise ValueError("a comparison needs two designs")
-        self.decisions = tuple(describe_decisions(self._shown, stopping) if stopping else ())
+
+        self.decisions = tuple(describe_decisions(self._shown, stopping)) if stopping else ()
         self.hosts = count_hosts(stored.document)
         self.rates = tuple(describe_study_rates(stored))
         self.ending = derive_exit_status(stored)

@@ -19,21 +19,29 @@ def format_comparison(
     ranking: Ranking, summaries: Sequence[DesignSummary], advice: Recommendation
 ) -> Iterator[Table | str]:
     """Yield the table of the designs of a ranking, and its legend."""
-    worse = {(other, m.word) for (_, other), metrics in advice.clear.items() for m in metrics}
+    clearly_worse: set[tuple[str, str]] = set()
+    for (_, worse_design), metrics in advice.clear.items():
+        for metric in metrics:
+            clearly_worse.add((worse_design, metric.word))
+
     columns = {}
     for summary in summaries:
         column = read_summary(summary)
-        marked = {
-            metric: _mark(text) if (summary.design, metric.word) in worse else text
-            for metric, text in column.estimates.items()
-        }
-        columns[summary.design] = column._replace(estimates=marked)
+        cells = dict(column.estimates)
+        for metric, text in column.estimates.items():
+            if (summary.design, metric.word) in clearly_worse:
+                cells[metric] = _mark(text)
+        columns[summary.design] = column._replace(estimates=cells)
     yield year_table(ranking.profile, columns)
+
     sample = f"{ranking.runs} paired {ranking.period}s" if ranking.runs else "paired incidents"
     legend = f"From {sample}. {describe_intervals(summaries)}"
-    yield f"{legend} * Clearly above another design." if worse else legend
+    if clearly_worse:
+        legend += " * Clearly above another design."
+    yield legend
 
 
 def _mark(cell: str) -> str:
+    """Put an asterisk between an estimate and its confidence interval."""
     estimate, bracket, interval = cell.partition(" (")
     return f"{estimate} *{bracket}{interval}"

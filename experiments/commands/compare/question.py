@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from dataclasses import replace
 from pathlib import Path
 from typing import TYPE_CHECKING
 
@@ -67,13 +66,25 @@ def compare(
 
     if len(as_list(designs)) < 2:
         raise ArgumentError("", "a comparison needs two designs; use sengu run for a single one")
+
     is_guessed = profile is None
     if profile is None:
         profile = choose_profile_name(designs, settings)
+
     execution = build_execution(workers, dask, max_time)
+    request = StudyRequest(
+        years=years,
+        seed=seed,
+        horizon=horizon,
+        settings=settings,
+        fresh_start=fresh_start,
+        long_split_brain=long_split_brain,
+        decide=decide,
+        worth=worth,
+        max_years=max_years,
+    ).choose_method()
+
     faults = FaultContrast()
-    request = StudyRequest(years, seed, horizon, settings, fresh_start, long_split_brain)
-    request = replace(request, decide=decide, worth=worth, max_years=max_years).choose_method()
     result, notes = simulate_designs(
         designs, profile, request, execution, out, force=force, before_start=faults.simulate
     )

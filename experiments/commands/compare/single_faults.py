@@ -37,13 +37,19 @@ class FaultContrast:
             for name, design in designs.items()
         }
         self.resilience = {name: Resilience.of(designs[name], outcomes[name]) for name in designs}
+
         contrasts = contrast_designs(designs, outcomes)
-        commits = [*describe_commit_latency(designs)]
+        commits = list(describe_commit_latency(designs))
         self.sentences = [contrast.text for contrast in contrasts] + commits
-        if rows := list_contrast_rows(designs, outcomes, contrasts):
-            heads = [describe_trials([*designs.values()], REPAIRED_NS), *designs]
-            cells = ([fault, *map(summarise_harms, found)] for fault, found in rows)
-            self.parts.append(compact_table(heads, *cells, text_columns=None))
+
+        rows = []
+        for fault, design_outcomes in list_contrast_rows(designs, outcomes, contrasts):
+            cells = [summarise_harms(outcome) for outcome in design_outcomes]
+            rows.append([fault, *cells])
+        if rows:
+            headings = [describe_trials(list(designs.values()), REPAIRED_NS), *designs]
+            self.parts.append(compact_table(headings, *rows, text_columns=None))
+
         self.parts += (contrast.text for contrast in contrasts if not contrast.outcomes)
         self.parts += commits
         emit(*self.parts)

@@ -1,4 +1,4 @@
-"""Among designs that the annual figures cannot tell apart, the one that survives more."""
+"""The tie-break of a comparison: which design survives the loss of more hosts and sites."""
 
 from __future__ import annotations
 
@@ -29,7 +29,10 @@ class Resilience(NamedTuple):
         return cls(hosts=len(design.hosts), sites=len(design.sites), fatal=fatal, survived=survived)
 
     def list_advantages(self, other: Resilience) -> list[str]:
-        """Return the losses that only the other design dies of; none if this one has others."""
+        """Return the hosts and sites whose loss this design survives, and the other does not.
+
+        The list is empty if some loss is fatal only to this design.
+        """
         if not set(self.fatal) <= set(other.fatal):
             return []
         return [target for target in other.fatal if target in self.survived]
@@ -37,24 +40,26 @@ class Resilience(NamedTuple):
 
 def describe_survivor(tied: Mapping[str, Resilience]) -> str:
     """Name the designs that survive more than the others, on no more hardware; may be empty."""
-    fewest = min((len(own.fatal) for own in tied.values()), default=0)
-    leaders = [name for name, own in tied.items() if len(own.fatal) == fewest]
+    fewest_fatal = min((len(design.fatal) for design in tied.values()), default=0)
+    leaders = [name for name, design in tied.items() if len(design.fatal) == fewest_fatal]
     others = [name for name in tied if name not in leaders]
     if not others:
         return ""
 
     advantages = []
-    for leader in leaders:
-        for other in others:
-            own = tied[leader]
-            rival = tied[other]
-            if own.hosts > rival.hosts or own.sites > rival.sites:
+    for leader_name in leaders:
+        for other_name in others:
+            leader = tied[leader_name]
+            other = tied[other_name]
+            if leader.hosts > other.hosts or leader.sites > other.sites:
                 return ""
-            advantages.append(own.list_advantages(rival))
+            advantages.append(leader.list_advantages(other))
     if not all(advantages):
         return ""
 
     verb = "survives" if len(leaders) == 1 else "survive"
     sentence = f"But {join_words(leaders)} {verb} more, on no more hardware"
-    shared = [target for target in advantages[0] if all(target in each for each in advantages)]
-    return f"{sentence}: also the loss of {join_first(shared)}." if shared else f"{sentence}."
+    shared = [loss for loss in advantages[0] if all(loss in losses for losses in advantages)]
+    if not shared:
+        return f"{sentence}."
+    return f"{sentence}: also the loss of {join_first(shared)}."
