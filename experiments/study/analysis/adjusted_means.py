@@ -1,8 +1,11 @@
 """Annual means of a stored study, as simulated and adjusted by control variates.
 
-The means are computed for each design, and for its paired difference from the first design under
-the same profile. Designs that share hosts share most random draws, so the differences already vary
-little; the adjustment also covers the draws that only one design made.
+A control variate is a random quantity of a simulated year whose expectation is known. Removing its
+effect from a metric leaves the expected value unchanged, and reduces the variance.
+
+The means are computed for each point (a design under a profile), and for its paired difference from
+the first design under the same profile. Designs that share hosts share most random draws, so the
+differences already vary little; the adjustment also covers the draws that only one design made.
 """
 
 from __future__ import annotations
@@ -27,7 +30,7 @@ from sengu.experiments.results.statistics.differences import (
 )
 from sengu.experiments.results.statistics.interval import Interval
 from sengu.experiments.results.statistics.means import mean
-from sengu.experiments.results.summary import DesignSummary, summarise_stored
+from sengu.experiments.results.summary import DesignSummary, Point, summarise_stored
 from sengu.experiments.study.analysis.paired_comparison import PAIRED_BY, collect_means
 from sengu.experiments.study.errors import StudyRefused
 from sengu.sim.clock import YEAR_S
@@ -37,6 +40,8 @@ if TYPE_CHECKING:
 
 _ROUNDING: Final = 1e-12
 """Residuals below this share of the values are rounding errors."""
+
+_CONTROL_COLUMNS: Final = ("replication", "control", "value")
 
 
 @dataclass(frozen=True)
@@ -62,8 +67,17 @@ class AdjustedMean:
 
 @dataclass(frozen=True)
 class _Years:
-    """The successful years of one point: values and means by metric, and variates by name."""
+    """The successful years of one point. Each array has one entry per year.
 
+    Attributes:
+        replications: the number of each year, in ascending order.
+        values: each metric's value in each year, in the metric's unit.
+        controls: the control variates, by name.
+        means: each metric's unadjusted mean.
+    """
+
+    design: str
+    profile: str
     replications: NDArray[np.int64]
     values: dict[Metric, Floats]
     controls: dict[str, Floats]
@@ -81,83 +95,122 @@ def adjusted_means(directory: Path, metrics: Sequence[Metric] = ADJUSTED) -> lis
             f"{directory} has no control variates (there is no controls.parquet); run the "
             "study again"
         )
-    runs = read_columns(directory, "runs", [*PAIRED_BY, *(metric.column for metric in metrics)])
+
+    metric_columns = [metric.column for metric in metrics]
+    runs = read_columns(directory, "runs", [*PAIRED_BY, *metric_columns])
     row_ranges = read_row_ranges(directory, "controls")
     summaries = summarise_stored(directory)
-    means: list[AdjustedMean] = []
+
+    results: list[AdjustedMean] = []
     for profile, profile_runs in runs.groupby("profile", sort=False):
-        first: tuple[str, _Years] | None = None
+        baseline: _Years | None = None
         for design, point_runs in profile_runs.groupby("design", sort=False):
             point = (str(design), str(profile))
-            row_range = row_ranges.get(point)
-            control_batches = (
-                iter_batches(directory, "controls", ("replication", "control", "value"), *row_range)
-                if row_range is not None
-                else ()
-            )
+            batches: Iterable[Any] = ()
+            if point in row_ranges:
+                batches = iter_batches(directory, "controls", _CONTROL_COLUMNS, *row_ranges[point])
+
+            finished_runs = point_runs[point_runs["status"] == "ok"]
             point_summaries = [summary for summary in summaries if summary.point == point]
-            years = _read_years(
-                point_runs[point_runs["status"] == "ok"], control_batches, point_summaries, metrics
+            years = _read_years(point, finished_runs, batches, point_summaries, metrics)
+
+            results += _adjust_means(
+                design=years.design,
+                profile=years.profile,
+                against="",
+                values=years.values,
+                means=years.means,
+                controls=list(years.controls.values()),
             )
-            controls = list(years.controls.values())
-            means += _adjust_means(*point, "", years.values, years.means, controls)
-            if first is None:
-                first = (point[0], years)
+            if baseline is None:
+                baseline = years
             else:
-                means += _adjust_differences(point, years, *first)
-    return means
+                results += _adjust_differences(years, baseline)
+    return results
 
 
 def _read_years(
+    point: Point,
     runs: pd.DataFrame,
     control_batches: Iterable[Any],
     summaries: Sequence[DesignSummary],
     metrics: Sequence[Metric],
 ) -> _Years:
+    """Collect the values, variates and means of one point's successful runs."""
+    design, profile = point
     replications = runs["replication"].to_numpy(dtype=np.int64)
-    per_year = YEAR_S / runs["horizon_s"].to_numpy(dtype=np.float64)
+    runs_per_year = YEAR_S / runs["horizon_s"].to_numpy(dtype=np.float64)
     values = {
-        metric: runs[metric.column].to_numpy(dtype=np.float64) * per_year / metric.scale
+        metric: runs[metric.column].to_numpy(dtype=np.float64) * runs_per_year / metric.scale
         for metric in metrics
     }
+    controls = _read_controls(control_batches, replications)
+
+    means = {}
+    for metric in metrics:
+        for summary in summaries:
+            if summary.runs:
+                mean_by_design = collect_means({design: values[metric]}, summaries, metric)
+                means[metric] = mean_by_design[design]
+
+    return _Years(
+        design=design,
+        profile=profile,
+        replications=replications,
+        values=values,
+        controls=controls,
+        means=means,
+    )
+
+
+def _read_controls(batches: Iterable[Any], replications: NDArray[np.int64]) -> dict[str, Floats]:
+    """Return each variate's value in each of the sorted ``replications``; 0 if none is stored."""
+    last_position = max(replications.size - 1, 0)
     controls: dict[str, Floats] = {}
-    for batch in control_batches:
+    for batch in batches:
         rows = batch.to_pandas()
-        numbers = rows["replication"].to_numpy(dtype=np.int64)
-        # Replications are sorted. Variates of failed runs are dropped.
-        position = np.minimum(np.searchsorted(replications, numbers), max(replications.size - 1, 0))
-        rows = rows.assign(place=position)[np.isin(numbers, replications)]
+        row_replications = rows["replication"].to_numpy(dtype=np.int64)
+        positions = np.minimum(np.searchsorted(replications, row_replications), last_position)
+
+        # The variates of failed runs are dropped.
+        is_finished = np.isin(row_replications, replications)
+        rows = rows.assign(position=positions)[is_finished]
+
         for name, control_rows in rows.groupby("control", sort=False):
             column = controls.setdefault(str(name), np.zeros(replications.size))
-            column[control_rows["place"]] = control_rows["value"]
-    means = {
-        metric: collect_means({summary.design: values[metric]}, summaries, metric)[summary.design]
-        for metric in metrics
-        for summary in summaries
-        if summary.runs
-    }
-    return _Years(replications, values, dict(sorted(controls.items())), means)
+            column[control_rows["position"]] = control_rows["value"]
+    return dict(sorted(controls.items()))
 
 
-def _adjust_differences(
-    point: tuple[str, str], years: _Years, against: str, others: _Years
-) -> list[AdjustedMean]:
-    """Return the mean differences between two designs, over the years that both finished."""
-    shared, own_rows, other_rows = np.intersect1d(
-        years.replications, others.replications, assume_unique=True, return_indices=True
+def _adjust_differences(years: _Years, baseline: _Years) -> list[AdjustedMean]:
+    """Return the means of a design minus the baseline, over the years that both finished."""
+    shared, rows, baseline_rows = np.intersect1d(
+        years.replications, baseline.replications, assume_unique=True, return_indices=True
     )
     if not shared.size:
         return []
-    values, means = {}, {}
-    for metric, own_values in years.values.items():
-        minuend, subtrahend = own_values[own_rows], others.values[metric][other_rows]
-        mean_pair = years.means[metric], others.means[metric]
-        values[metric] = subtract_paired(minuend, subtrahend)
-        means[metric] = difference_of_designs(minuend, subtrahend, mean_pair)
+
+    differences = {}
+    mean_differences = {}
+    for metric in years.values:
+        values = years.values[metric][rows]
+        baseline_values = baseline.values[metric][baseline_rows]
+        mean_pair = years.means[metric], baseline.means[metric]
+        differences[metric] = subtract_paired(values, baseline_values)
+        mean_differences[metric] = difference_of_designs(values, baseline_values, mean_pair)
+
     # Use both designs' variates: even a shared draw can affect them differently.
-    controls = [column[own_rows] for column in years.controls.values()]
-    controls += [column[other_rows] for column in others.controls.values()]
-    return _adjust_means(*point, against, values, means, controls)
+    controls = [column[rows] for column in years.controls.values()]
+    controls += [column[baseline_rows] for column in baseline.controls.values()]
+
+    return _adjust_means(
+        design=years.design,
+        profile=years.profile,
+        against=baseline.design,
+        values=differences,
+        means=mean_differences,
+        controls=controls,
+    )
 
 
 def _adjust_means(
@@ -168,36 +221,59 @@ def _adjust_means(
     means: dict[Metric, Interval],
     controls: Sequence[Floats],
 ) -> list[AdjustedMean]:
+    """Adjust each metric that is not always 0. With ``against``, the values are differences."""
+    estimate_mean = difference if against else mean
+
     results = []
     for metric, sample in values.items():
         if not sample.any():
             continue
+
         matrix = np.column_stack(controls) if controls else np.zeros((sample.size, 0))
-        residuals = adjusted(sample, matrix)
-        plain_variance, adjusted_variance = float(sample.var()), float(residuals.var())
-        if adjusted_variance <= (_ROUNDING * np.abs(sample).max()) ** 2:
+        adjusted_sample = adjusted(sample, matrix)
+
+        plain_variance = float(sample.var())
+        adjusted_variance = float(adjusted_sample.var())
+        rounding_error = _ROUNDING * np.abs(sample).max()
+        if adjusted_variance <= rounding_error**2:
             adjusted_variance = 0.0
-        plain = improved = means[metric]
+
+        plain_mean = means[metric]
         if adjusted_variance < plain_variance:
             events = int(np.count_nonzero(sample))
-            improved = (difference if against else mean)(residuals, events=events)
-            improved = _limit_width(improved, plain)
+            adjusted_mean = _limit_width(estimate_mean(adjusted_sample, events=events), plain_mean)
         else:
             # The weights were overfitted to a few extreme years.
+            adjusted_mean = plain_mean
             adjusted_variance = plain_variance
-        factor = _variance_ratio(plain_variance, adjusted_variance)
-        results.append(AdjustedMean(design, profile, against, metric, plain, improved, factor))
+
+        results.append(
+            AdjustedMean(
+                design=design,
+                profile=profile,
+                against=against,
+                metric=metric,
+                plain=plain_mean,
+                adjusted=adjusted_mean,
+                factor=_variance_ratio(plain_variance, adjusted_variance),
+            )
+        )
     return results
 
 
-def _limit_width(improved: Interval, plain: Interval) -> Interval:
+def _limit_width(interval: Interval, plain: Interval) -> Interval:
     """Limit an adjusted interval's half-widths to those of the plain interval."""
-    centre, low, high = improved.estimate, improved.low, improved.high
+    low = interval.low
     if plain.low is not None and low is not None:
-        low = max(low, centre - (plain.estimate - plain.low))
+        width_below = plain.estimate - plain.low
+        low = max(low, interval.estimate - width_below)
+
+    high = interval.high
     if plain.high is not None and high is not None:
-        high = min(high, centre + (plain.high - plain.estimate))
-    return replace(improved, low=low, high=high)
+        width_above = plain.high - plain.estimate
+        high = min(high, interval.estimate + width_above)
+
+    return replace(interval, low=low, high=high)
 
 
 def _variance_ratio(plain_variance: float, adjusted_variance: float) -> float | None:

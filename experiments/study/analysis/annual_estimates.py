@@ -1,7 +1,10 @@
 """The interface to the annual estimates of a study, whichever method has estimated them.
 
-`model_estimates.py` implements it for the annual model, and `whole_years.py` for whole years.
-Tables, plots, pages, recommendations and exit codes read only this.
+There are two methods. The annual model (`model_estimates.py`) simulates single incidents, and
+weights them by their rates. The other (`whole_years.py`) simulates entire years.
+Tables, plots, pages, recommendations and exit codes read only this interface.
+
+A *point* is one design under one profile, given as the pair of their names.
 """
 
 from __future__ import annotations
@@ -63,16 +66,22 @@ class AnnualEstimates(ABC):
         """
         if metric != WORST_YEAR:
             return self._subtract(metric, first, second, confidence)
-        one = self.estimate(first, metric)
-        other = self.estimate(second, metric)
-        if not (one and other) or None in (one.high, other.high) or one.estimate == other.estimate:
+
+        first_p95 = self.estimate(first, metric)
+        second_p95 = self.estimate(second, metric)
+        if not first_p95 or not second_p95:
             return None
-        return difference_of_means(one, other, confidence=confidence)
+
+        is_unbounded = first_p95.high is None or second_p95.high is None
+        if is_unbounded or first_p95.estimate == second_p95.estimate:
+            return None
+        return difference_of_means(first_p95, second_p95, confidence=confidence)
 
     @abstractmethod
     def _subtract(
         self, metric: Metric, first: Point, second: Point, confidence: float
-    ) -> Interval | None: ...
+    ) -> Interval | None:
+        """Implement `difference` for every metric except the downtime of a bad year."""
 
     @abstractmethod
     def rank(
@@ -86,7 +95,13 @@ class AnnualEstimates(ABC):
 
     @abstractmethod
     def check_slo(self, share: float, at_most: float, per: str = "month") -> list[Promise]:
-        """Return each point's verdict on an SLO that ``at_most`` of the periods may miss."""
+        """Return each point's verdict on an SLO.
+
+        Args:
+            share: the share of the time in which users must be served, such as 0.999.
+            at_most: the share of the periods that may miss the SLO.
+            per: the period, "month" or "year".
+        """
 
     @abstractmethod
     def sample_downtime(self, point: Point) -> Floats:
@@ -110,8 +125,11 @@ class AnnualEstimates(ABC):
 
     @abstractmethod
     def describe_method(self, stored: StoredYears | None) -> Iterable[str]:
-        """Say why whole years replace the model, where it overstates, or years contradict it."""
+        """Return notes on the method: why it was used, and its limits.
+
+        ``stored`` has the study's whole years, if any; a note says if they contradict the model.
+        """
 
     def to_json(self) -> list[dict[str, object]]:
-        """Return what each point has beyond the summary of its whole years."""
+        """Return each point's model estimates as plain values; none for whole years."""
         return []

@@ -1,4 +1,8 @@
-"""The verdict on an SLO from the annual model's drawn months."""
+"""The verdict on an SLO, from months and years that are drawn from simulated incidents.
+
+A period misses the SLO if its downtime exceeds the error budget. The verdict says whether the share
+of such periods is within a limit.
+"""
 
 from __future__ import annotations
 
@@ -32,40 +36,46 @@ class EstimatedSlo(Promise):
     def text(self) -> str:
         """The frequency of misses and the verdict, in words."""
         target = format_exact_percent(self.share)
-        head = f"{target} a {self.per} with {self.design} under {self.profile}"
-        allowed = format_elapsed(error_budget_s(self.per, self.share))
-        misses = f"{self.rate} has more than {allowed} of downtime"
+        heading = f"{target} a {self.per} with {self.design} under {self.profile}"
+
+        budget = format_elapsed(error_budget_s(self.per, self.share))
+        misses = f"{self.rate} has more than {budget} of downtime"
+        if self.worst:
+            misses += f", {self.worst}"
+
         limit = f"{format_exact_percent(self.at_most)} of {self.per}s"
-        reason = (
-            f"depends on the rate of {self.to_count}" if self.to_count else "is too close to call"
-        )
-        verdicts = {
-            "yes": f"yes, the SLO is missed in at most {limit}",
-            "no": f"no, the SLO is missed in more than {limit}",
-            "not sure yet": f"not sure yet; whether that is at most {limit} {reason}",
-        }
-        cause = f", {self.worst}" if self.worst else ""
-        verdict = f"Verdict: {verdicts[self.answer]}. Expect a missed {self.per} {self.credit}."
-        return f"{head}: {misses}{cause}. {verdict}{self.planned}"
+        if self.answer == "yes":
+            verdict = f"yes, the SLO is missed in at most {limit}"
+        elif self.answer == "no":
+            verdict = f"no, the SLO is missed in more than {limit}"
+        else:
+            doubt = "is too close to call"
+            if self.to_count:
+                doubt = f"depends on the rate of {self.to_count}"
+            verdict = f"not sure yet; whether that is at most {limit} {doubt}"
+
+        outlook = f"Expect a missed {self.per} {self.credit}."
+        return f"{heading}: {misses}. Verdict: {verdict}. {outlook}{self.planned}"
 
     @property
     def rate(self) -> str:
         """The frequency of missed months, as text: ``1 month in 200``."""
         if self.missed.seen:
             return format_odds(self.missed.share, self.per)
-        return (
-            f"at most {format_odds(self.missed.high, self.per)}"
-            if self.missed.high
-            else f"no {self.per}"
-        )
+        if self.missed.high:
+            return f"at most {format_odds(self.missed.high, self.per)}"
+        return f"no {self.per}"
 
     @property
     def worst(self) -> str:
         """The main cause of downtime in the months that miss the SLO; empty if there are none."""
-        for cause, times in self.causes.items():
-            extent = "mostly" if 2 * times > sum(self.causes.values()) else "most often"
-            return f"{extent} from {CAUSES.get(cause, cause)}"
-        return ""
+        if not self.causes:
+            return ""
+
+        cause = next(iter(self.causes))  # The most frequent comes first.
+        is_majority = 2 * self.causes[cause] > sum(self.causes.values())
+        extent = "mostly" if is_majority else "most often"
+        return f"{extent} from {CAUSES.get(cause, cause)}"
 
     def to_json(self) -> dict[str, object]:
         return {**super().to_json(), "drawn": True}
@@ -74,30 +84,59 @@ class EstimatedSlo(Promise):
 def estimate_slo(
     point: Point, year: YearlyTotal, share: float, at_most: float, per: str
 ) -> EstimatedSlo:
-    """Return the verdict on an SLO; it allows for uncertain failure rates."""
+    """Return the verdict on an SLO; it allows for uncertain failure rates.
+
+    Args:
+        point: the names of the design and the profile.
+        year: the annual estimate of that point.
+        share: the share of the time in which users must be served, such as 0.999.
+        at_most: the share of the periods that may miss the SLO.
+        per: the period, "month" or "year".
+    """
     assert isinstance(year.distribution, DrawnYears)
     drawn = year.distribution.without_excluded_work()
-    shares = {
-        period: drawn.exceedance(error_budget_s(period, share), count)
-        for period, count in PERIODS_A_YEAR.items()
+
+    p_missed_by_period = {
+        period: drawn.exceedance(error_budget_s(period, share), periods_a_year)
+        for period, periods_a_year in PERIODS_A_YEAR.items()
     }
+    p_missed = p_missed_by_period[per]
+    misses_by_cause = drawn.main_causes(error_budget_s(per, share), PERIODS_A_YEAR[per])
+    answer = judge_slo(p_missed, at_most)
+
+    # The answer stands only if it is the same with the uncertainty of the failure rates.
+    uncertain_cause = ""
+    uncertainty = year.rate_uncertainty(misses_by_cause)
+    if uncertainty is not None:
+        all_misses = sum(misses_by_cause.values())
+        p_missed_by_cause = {
+            cause: p_missed.scaled(misses / all_misses) for cause, misses in misses_by_cause.items()
+        }
+        widened = add_rate_uncertainty(p_missed, p_missed_by_cause, uncertainty)
+        if judge_slo(widened, at_most) != answer:
+            answer = "not sure yet"
+            uncertain_cause = most_uncertain_cause(p_missed_by_cause, uncertainty)
+
+    design, profile = point
+    drawn_years = drawn.lives.years
     planned = {source.cause: source.planned for source in drawn.model.sources if source.planned}
-    missed, causes = shares[per], drawn.main_causes(error_budget_s(per, share), PERIODS_A_YEAR[per])
-    answer, to_count = judge_slo(missed, at_most), ""
-    if (unknown := year.rate_uncertainty(causes)) is not None:
-        total = sum(causes.values())
-        parts = {cause: missed.scaled(times / total) for cause, times in causes.items()}
-        if judge_slo(add_rate_uncertainty(missed, parts, unknown), at_most) != answer:
-            answer, to_count = "not sure yet", most_uncertain_cause(parts, unknown)
-    months, years = (_count(shares[p], n * drawn.lives.years) for p, n in PERIODS_A_YEAR.items())
     return EstimatedSlo(
-        *(*point, share, months, years, causes, "", at_most),
+        design=design,
+        profile=profile,
+        share=share,
+        months=_count_misses(p_missed_by_period["month"], PERIODS_A_YEAR["month"] * drawn_years),
+        years=_count_misses(p_missed_by_period["year"], drawn_years),
+        causes=misses_by_cause,
+        too_few="",
+        at_most=at_most,
         per=per,
         answer=answer,
-        to_count=to_count,
+        to_count=uncertain_cause,
         planned=describe_planned(planned),
     )
 
 
-def _count(missed: Interval, periods: int) -> Broken:
-    return Broken(round(missed.estimate * periods), periods, 0.0, 0.0).with_bounds(missed)
+def _count_misses(p_missed: Interval, periods: int) -> Broken:
+    """Convert the probability of a miss to a count among ``periods``, keeping its bounds."""
+    misses = round(p_missed.estimate * periods)
+    return Broken(seen=misses, periods=periods, low=0.0, high=0.0).with_bounds(p_missed)

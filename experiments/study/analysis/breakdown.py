@@ -49,19 +49,27 @@ def split_metric(estimates: AnnualEstimates, metric: Metric, by: str) -> dict[Po
 
     parts: dict[Point, dict[str, Part]] = {summary.point: {} for summary in summaries}
     for row in estimates.split_downtime(by).to_dict("records"):
+        point = (row["design"], row["profile"])
+        cause_or_stage = row[by]
         part = Part(mean=row[_MINUTES], is_rough=row["is_rough"], is_largest=row["is_largest"])
         if part.mean:
-            parts[row["design"], row["profile"]][row[by]] = part
-    return {s.point: Breakdown(s.numbers[metric.number], parts[s.point]) for s in summaries}
+            parts[point][cause_or_stage] = part
+
+    return {
+        summary.point: Breakdown(total=summary.numbers[metric.number], parts=parts[summary.point])
+        for summary in summaries
+    }
 
 
 def _split_data_harm(summary: DesignSummary, metric: Metric) -> Breakdown:
+    """Split the split brain or lost writes by cause; any remainder is `UNATTRIBUTED`."""
     means = summary.by_cause(metric.number)
     parts = {
         cause: Part(mean.estimate, is_rough=mean.thin, is_largest=leads_all_others(cause, means))
         for cause, mean in means.items()
         if mean.estimate
     }
+
     total = summary.numbers[metric.number]
     remainder = total.estimate - sum(part.mean for part in parts.values())
     if remainder > _ROUNDING_SHARE * total.estimate:

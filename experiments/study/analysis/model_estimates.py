@@ -13,7 +13,7 @@ from sengu.experiments.annual.estimate import YearlyTotal
 from sengu.experiments.annual.harm import Floats
 from sengu.experiments.annual.summary import HARMS, minutes_by_stage, summarise_year
 from sengu.experiments.results.downtime_breakdown import tabulate_parts
-from sengu.experiments.results.metrics import HARM, SPLIT_BRAIN_RISK, WORST_YEAR, Metric
+from sengu.experiments.results.metrics import DOWNTIME, HARM, SPLIT_BRAIN_RISK, WORST_YEAR, Metric
 from sengu.experiments.results.statistics.differences import change_confidence
 from sengu.experiments.results.statistics.interval import Interval
 from sengu.experiments.results.summary import DesignSummary, Point
@@ -49,7 +49,15 @@ def _name_harm(metric: Metric) -> str:
 
 
 class ModelEstimates(AnnualEstimates):
-    """The annual model's estimates for each point, computed when they are needed."""
+    """The annual model's estimates for each point, computed when they are needed.
+
+    `AnnualEstimates` documents the methods.
+
+    Args:
+        totals: the model's estimate of each point.
+        long_split_brain_s: the duration above which a split brain counts in the risk.
+        versions: the versions of sengu that stored the model's tables.
+    """
 
     def __init__(
         self,
@@ -59,19 +67,27 @@ class ModelEstimates(AnnualEstimates):
     ) -> None:
         self.totals = totals
         self.versions = versions
-        self._long_s = long_split_brain_s
+        self._long_split_brain_s = long_split_brain_s
 
     @cached_property
     def summaries(self) -> list[DesignSummary]:
-        return [summarise_year(*point, year, self._long_s) for point, year in self.totals.items()]
+        return [
+            summarise_year(design, profile, year, self._long_split_brain_s)
+            for (design, profile), year in self.totals.items()
+        ]
 
     def estimate(self, point: Point, metric: Metric) -> Interval | None:
         year = self.totals[point]
         if metric == WORST_YEAR:
-            return year.distribution.quantile(0.95).scaled(1 / 60) if year.distribution else None
+            if not year.distribution:
+                return None
+            return year.distribution.quantile(0.95).scaled(1 / metric.scale)
+
         if metric.store and metric.total == SPLIT_BRAIN_RISK:
-            return year.store_risk(metric.store, self._long_s)
-        return year.risk(self._long_s) if metric == SPLIT_BRAIN_RISK else self._mean(point, metric)
+            return year.store_risk(metric.store, self._long_split_brain_s)
+        if metric == SPLIT_BRAIN_RISK:
+            return year.risk(self._long_split_brain_s)
+        return self._mean(point, metric)
 
     def _mean(self, point: Point, metric: Metric) -> Interval:
         return self.totals[point].interval_of(_name_harm(metric)).scaled(1 / metric.scale)
@@ -82,8 +98,14 @@ class ModelEstimates(AnnualEstimates):
         excess = self._estimate_excess(metric, self.totals[first], self.totals[second])
         if excess is None:
             return None
-        is_zero = max(-(excess.low or 0.0), excess.high or 0.0) < 1e-9
-        excess = replace(excess.scaled(1 / metric.scale), p_any_high=1.0 if is_zero else None)
+
+        # ``p_any_high`` marks two points that never differed, apart from rounding errors.
+        low = excess.low or 0.0
+        high = excess.high or 0.0
+        is_zero = low > -1e-9 and high < 1e-9
+        p_any_high = 1.0 if is_zero else None
+
+        excess = replace(excess.scaled(1 / metric.scale), p_any_high=p_any_high)
         return change_confidence(excess, confidence)
 
     def _estimate_excess(
@@ -91,9 +113,9 @@ class ModelEstimates(AnnualEstimates):
     ) -> Interval | None:
         """Return ``first`` minus ``second``, in the unit of the metric's column."""
         if metric == SPLIT_BRAIN_RISK:
-            return second.risk_reduction(first, self._long_s)
+            return second.risk_reduction(first, self._long_split_brain_s)
         if metric.total == SPLIT_BRAIN_RISK:
-            return second.store_risk_reduction(metric.store, first, self._long_s)
+            return second.store_risk_reduction(metric.store, first, self._long_split_brain_s)
         if metric.column in HARMS:
             return second.reduction(_name_harm(metric), first)
         return None
@@ -101,42 +123,56 @@ class ModelEstimates(AnnualEstimates):
     def rank(self, points: Sequence[Point], metric: Metric, confidence: float = 0.95) -> Ranking:
         means = {point: self._mean(point, metric) for point in points}
         best, *others = sorted(points, key=lambda point: means[point].estimate)
-        standings = [Standing(best[0], 1, means[best], None, None)]
+        best_design, profile = best
+
+        standings = [
+            Standing(design=best_design, rank=1, value=means[best], difference=None, p_better=None)
+        ]
         for rank, point in enumerate(others, start=2):
+            design, _ = point
             excess = self.difference(metric, point, best, confidence)
-            standings.append(Standing(point[0], rank, means[point], excess, None))
-        return Ranking(best[1], metric, 0, tuple(standings))
+            standing = Standing(
+                design=design, rank=rank, value=means[point], difference=excess, p_better=None
+            )
+            standings.append(standing)
+        return Ranking(profile=profile, metric=metric, runs=0, standings=tuple(standings))
 
     def check_slo(self, share: float, at_most: float, per: str = "month") -> list[Promise]:
-        return [estimate_slo(*item, share, at_most, per) for item in self.totals.items()]
+        return [
+            estimate_slo(point, year, share, at_most, per) for point, year in self.totals.items()
+        ]
 
     def sample_downtime(self, point: Point) -> Floats:
         years = self.totals[point].distribution
         assert years is not None
-        return np.quantile(years.totals(), (np.arange(_QUANTILES) + 0.5) / _QUANTILES) / 60.0
+        levels = (np.arange(_QUANTILES) + 0.5) / _QUANTILES
+        return np.quantile(years.totals(), levels) / DOWNTIME.scale
 
     def mean_with_error(self, point: Point, metric: Metric) -> tuple[float, float]:
         estimate = self.totals[point].estimate_of(_name_harm(metric))
         return estimate.value / metric.scale, np.sqrt(estimate.variance) / metric.scale
 
     def split_downtime(self, by: str) -> pd.DataFrame:
-        parts = {s.point: self._split(s)[by] for s in self.summaries}
+        parts = {summary.point: self._split(summary)[by] for summary in self.summaries}
         return tabulate_parts(parts, by)
 
     def _split(self, summary: DesignSummary) -> dict[str, dict[str, Interval]]:
+        """Return a point's minutes of downtime a year, by "cause" and by "stage"."""
         stages = minutes_by_stage(self.totals[summary.point])
         return {"cause": summary.unserved_minutes_by_cause, "stage": stages}
 
     def measure_stuck_shares(self) -> dict[Point, float]:
-        return {
-            point: year.mean_of("stage:stuck") / down_s
-            for point, year in self.totals.items()
-            if (down_s := year.mean_of("down_s"))
-        }
+        shares = {}
+        for point, year in self.totals.items():
+            downtime_s = year.mean_of(DOWNTIME.harm)
+            if downtime_s:
+                shares[point] = year.mean_of("stage:stuck") / downtime_s
+        return shares
 
     def describe_years(self) -> Iterator[str]:
         for point, year in self.totals.items():
-            if text := f"{describe_first_year(year)} {describe_escalation(year)}".strip():
+            text = f"{describe_first_year(year)} {describe_escalation(year)}".strip()
+            if text:
                 yield self._add_name(point, text)
 
     def _add_name(self, point: Point, text: str) -> str:
@@ -151,18 +187,41 @@ class ModelEstimates(AnnualEstimates):
     def _describe_worst(
         self, describe: Callable[[YearlyTotal], str], measure: Callable[[YearlyTotal], float]
     ) -> Iterator[str]:
-        """Yield one note: that of all points if they agree, or else that of the largest measure."""
+        """Yield at most one note for all points: that of the point with the largest measure.
+
+        ``describe`` returns a point's note, or "". The point is named unless all notes are equal.
+        """
         notes = {point: describe(year) for point, year in self.totals.items()}
-        if noted := [point for point in notes if notes[point]]:
-            worst = max(noted, key=lambda point: measure(self.totals[point]))
-            is_general = len(set(notes.values())) == 1
-            yield notes[worst] if is_general else self._add_name(worst, notes[worst])
+        points_with_note = [point for point, note in notes.items() if note]
+        if not points_with_note:
+            return
+
+        worst = max(points_with_note, key=lambda point: measure(self.totals[point]))
+        if len(set(notes.values())) == 1:
+            yield notes[worst]
+        else:
+            yield self._add_name(worst, notes[worst])
 
     def describe_method(self, stored: StoredYears | None) -> Iterator[str]:
+        yield from self._describe_data_losses()
+        yield from self._describe_worst(describe_three_faults, measure=compute_three_faults_s)
+        yield from self._describe_worst(
+            partial(describe_wide_risk, longer_than_s=self._long_split_brain_s),
+            measure=lambda year: year.risk(self._long_split_brain_s).high or 0.0,
+        )
+
+        if stored is not None:
+            for summary in stored.summaries(self._long_split_brain_s):
+                yield from self._describe_contradictions(summary)
+
+    def _describe_data_losses(self) -> Iterator[str]:
+        """Yield each distinct note on data loss; it names its designs unless it concerns all."""
         points_by_note: dict[str, list[Point]] = {}
         for point, year in self.totals.items():
-            if note := describe_data_loss(year):
+            note = describe_data_loss(year)
+            if note:
                 points_by_note.setdefault(note, []).append(point)
+
         for note, points in points_by_note.items():
             if len(points) == len(self.totals):
                 yield note
@@ -170,22 +229,16 @@ class ModelEstimates(AnnualEstimates):
                 designs = list(dict.fromkeys(design for design, _ in points))
                 yield describe_data_loss(self.totals[points[0]], designs)
 
-        yield from self._describe_worst(describe_three_faults, compute_three_faults_s)
-        yield from self._describe_worst(
-            partial(describe_wide_risk, longer_than_s=self._long_s),
-            lambda year: year.risk(self._long_s).high or 0.0,
-        )
-        if stored is not None:
-            for summary in stored.summaries(self._long_s):
-                yield from self._describe_contradictions(summary)
-
     def _describe_contradictions(self, years: DesignSummary) -> Iterator[str]:
         """Yield a sentence for each harm whose interval in whole years misses the model's."""
         for metric in HARM:
             modelled = self._mean(years.point, metric)
             counted = years.estimate(metric.number)
-            if counted is None or counted.low is None or counted.high is None or counted.needed:
+            if counted is None or counted.low is None or counted.high is None:
                 continue
+            if counted.needed:  # There are too few years to trust the interval.
+                continue
+
             if counted.high < (modelled.low or 0.0):
                 hint = "So few years can miss rare faults"
             elif counted.low > (modelled.high or 0.0) + 1 / metric.scale:
@@ -199,19 +252,25 @@ class ModelEstimates(AnnualEstimates):
             )
 
     def to_json(self) -> list[dict[str, object]]:
-        def convert(values: Mapping[str, Interval]) -> dict[str, object]:
-            return {name: replace_infinities(asdict(value)) for name, value in values.items()}
-
-        return [
-            {
+        entries = []
+        for summary in self.summaries:
+            stores = {name: _to_plain(store.numbers) for name, store in summary.stores.items()}
+            downtime = self._split(summary)
+            entry: dict[str, object] = {
                 "design": summary.design,
                 "profile": summary.profile,
                 "incidents": summary.runs,
                 "long_split_brain_s": summary.long_split_brain_s,
                 "three_faults_s_per_year": compute_three_faults_s(self.totals[summary.point]),
-                "numbers": convert(summary.numbers),
-                "stores": {name: convert(harm.numbers) for name, harm in summary.stores.items()},
-                **{f"unserved_minutes_by_{k}": convert(v) for k, v in self._split(summary).items()},
+                "numbers": _to_plain(summary.numbers),
+                "stores": stores,
+                "unserved_minutes_by_cause": _to_plain(downtime["cause"]),
+                "unserved_minutes_by_stage": _to_plain(downtime["stage"]),
             }
-            for summary in self.summaries
-        ]
+            entries.append(entry)
+        return entries
+
+
+def _to_plain(intervals: Mapping[str, Interval]) -> dict[str, object]:
+    """Convert named intervals to values that JSON can represent."""
+    return {name: replace_infinities(asdict(interval)) for name, interval in intervals.items()}

@@ -10,7 +10,7 @@ from sengu.experiments.annual.bounds import NEVER_SEEN, WIDE_RISK_BOUND
 from sengu.experiments.annual.distribution import DrawnYears
 from sengu.experiments.annual.harm import NEGLIGIBLE
 from sengu.experiments.results.formatting import format_percent, format_seconds
-from sengu.experiments.results.metrics import LONG_SPLIT_BRAIN_S
+from sengu.experiments.results.metrics import DOWNTIME, LONG_SPLIT_BRAIN_S
 from sengu.experiments.study.analysis.materiality import ANNUAL_SHARE
 from sengu.sim.clock import YEAR_S
 
@@ -20,8 +20,10 @@ if TYPE_CHECKING:
 
 def compute_three_faults_s(year: YearlyTotal) -> float:
     """Return the seconds a year with three or more active faults, if they are independent."""
+    # The probabilities of 0, 1, 2, and 3 or more active faults, among those added so far.
     p_counts = np.array([1.0, 0.0, 0.0, 0.0])
     for fault in year.faults:
+        # While this fault is active, each count rises by one.
         p_one_more = p_counts[:-1] * fault.source.p_active
         p_counts[:-1] -= p_one_more
         p_counts[1:] += p_one_more
@@ -30,12 +32,12 @@ def compute_three_faults_s(year: YearlyTotal) -> float:
 
 def describe_three_faults(year: YearlyTotal) -> str:
     """Say that three faults at once are left out, if they could matter; otherwise return ""."""
-    three_s = compute_three_faults_s(year)
-    least_s = max(NEGLIGIBLE["down_s"], ANNUAL_SHARE * year.mean_of("down_s"))
-    if year.fallback or three_s < least_s:
+    three_faults_s = compute_three_faults_s(year)
+    material_s = max(NEGLIGIBLE[DOWNTIME.harm], ANNUAL_SHARE * year.mean_of(DOWNTIME.harm))
+    if year.fallback or three_faults_s < material_s:
         return ""
     return (
-        f"Three faults at once ({format_seconds(three_s)} a year) are left out; "
+        f"Three faults at once ({format_seconds(three_faults_s)} a year) are left out; "
         "--years includes them."
     )
 
@@ -45,9 +47,14 @@ def describe_wide_risk(year: YearlyTotal, longer_than_s: float = LONG_SPLIT_BRAI
     years = year.distribution
     if not isinstance(years, DrawnYears):
         return ""
+
+    # The sample may have missed up to NEVER_SEEN outcomes, and each would add ``risk.hidden``.
     risk = years.estimate_risk(longer_than_s)
-    if NEVER_SEEN * risk.hidden <= max(WIDE_RISK_BOUND, risk.value):
+    p_missed_high = NEVER_SEEN * risk.hidden
+    if p_missed_high <= max(WIDE_RISK_BOUND, risk.value):
         return ""
-    bound = format_percent(round(years.risk(longer_than_s).high or 1.0, 2))
+
+    p_high = years.risk(longer_than_s).high or 1.0
+    bound = format_percent(round(p_high, 2))
     cause = years.find_least_certain_cause(longer_than_s)
     return f"Too few samples of {cause} to rule out a split-brain risk of {bound}; try --years."
