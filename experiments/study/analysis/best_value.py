@@ -1,4 +1,9 @@
-"""The best value of a swept setting: by `recommend`, and in a trade-off by the weighted harm."""
+"""The best value of a swept setting.
+
+A *line* is the points of a sweep that differ in one setting only. `recommend` chooses among them.
+If it finds a trade-off, the *weighted harm* decides: the sum of downtime, split brain and lost
+writes, each converted to seconds of downtime.
+"""
 
 from __future__ import annotations
 
@@ -38,17 +43,17 @@ def rank_values(sweep: SweptPoints, line: Sequence[DesignSummary]) -> Ranked | N
         return None
 
     contenders = [point for point in line if point.design in advice.contenders]
-    least, *others = sorted(contenders, key=weigh_point)
+    leader, *tied = sorted(contenders, key=weigh_point)
     is_weighted = advice.outcome == "trade-off"
     if is_weighted:
-        others = [point for point in others if not _does_more_harm(sweep, point, least)]
-    best = [least, *others]
+        tied = [point for point in tied if not _does_more_harm(sweep, point, leader)]
+    best = [leader, *tied]
 
     # The table must show why a value beats the reference. If it cannot, the two are tied.
     reference = sweep.find_reference(line)
     needs_bad_year = False
-    if reference not in best and not _gains(sweep, reference, least, FOUR_HARMS):
-        needs_bad_year = _gains(sweep, reference, least, [WORST_YEAR])
+    if reference not in best and not _gains(sweep, reference, leader, FOUR_HARMS):
+        needs_bad_year = _gains(sweep, reference, leader, [WORST_YEAR])
         if not needs_bad_year:
             best.append(reference)
     return Ranked(best=best, is_weighted=is_weighted, needs_bad_year=needs_bad_year)
@@ -70,17 +75,21 @@ def _gains(
     return False
 
 
-def _does_more_harm(sweep: SweptPoints, point: DesignSummary, least: DesignSummary) -> bool:
+def _does_more_harm(sweep: SweptPoints, point: DesignSummary, leader: DesignSummary) -> bool:
     """Return whether a point has significantly more weighted harm, by enough to matter.
 
     The sum of the harms' lower bounds is a lower bound, however the harms are correlated.
     """
-    low_s = 0.0
+    excess_low_s = 0.0
     for metric in HARM:
-        if change := sweep.compare(metric, least, point):
-            low = change.difference.low
-            low_s += weigh(metric, -change.before.estimate if low is None else low)
+        change = sweep.compare(metric, leader, point)
+        if not change:
+            continue
+        low = change.difference.low
+        if low is None:
+            low = -change.before.estimate  # A harm cannot fall below 0.
+        excess_low_s += weigh(metric, low)
 
     level_min = weigh_point(point) / 60
-    excess_min = level_min - weigh_point(least) / 60
-    return low_s > 0 and is_material(DOWNTIME, excess_min, level_min)
+    excess_min = level_min - weigh_point(leader) / 60
+    return excess_low_s > 0 and is_material(DOWNTIME, excess_min, level_min)

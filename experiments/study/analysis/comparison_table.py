@@ -1,4 +1,8 @@
-"""Rankings as tables for the terminal and as JSON."""
+"""Rankings as tables and sentences for the terminal, and as JSON.
+
+A `Ranking` orders the designs by one metric under one profile. A `Verdict` compares one of them
+with the best; its field ``more`` is the confidence interval of that design's excess.
+"""
 
 from __future__ import annotations
 
@@ -49,15 +53,25 @@ _MAX_GAPS: Final = 3
 
 
 def describe_gaps(rankings: Sequence[Ranking], profile: str) -> list[str]:
-    """State the gaps in downtime, and where means are inconclusive, who is better in most years."""
-    harms = [r for r in rankings if r.profile == profile and r.metric in HARM]
-    gaps = [v for r in harms if r.metric == DOWNTIME for v in verdicts(r)[:_MAX_GAPS]]
-    undecided = [v for r in harms for v in verdicts(r) if not v.more.is_significantly_positive]
-    return [
-        *(f"{verdict.text()}." for verdict in gaps if verdict.more.is_significantly_positive),
-        *(f"{verdict.text()}." for verdict in undecided if verdict.apart.is_significant()),
-        *filter(None, (verdict.upper_bound_text for verdict in gaps)),
-    ]
+    """Return sentences on how far the designs are behind the best one under a profile."""
+    downtime_gaps: list[Verdict] = []
+    harm_gaps: list[Verdict] = []
+    for ranking in rankings:
+        if ranking.profile == profile and ranking.metric in HARM:
+            gaps = verdicts(ranking)
+            harm_gaps += gaps
+            if ranking.metric == DOWNTIME:
+                downtime_gaps += gaps[:_MAX_GAPS]
+
+    sentences = [f"{gap.text()}." for gap in downtime_gaps if gap.more.is_significantly_positive]
+
+    # Where the means are inconclusive, one design may still be better in most years.
+    for gap in harm_gaps:
+        if not gap.more.is_significantly_positive and gap.apart.is_significant():
+            sentences.append(f"{gap.text()}.")
+
+    sentences += [gap.upper_bound_text for gap in downtime_gaps if gap.upper_bound_text]
+    return sentences
 
 
 def confidence_levels(stopping: Stopping | None) -> dict[Metric, float]:
@@ -65,78 +79,102 @@ def confidence_levels(stopping: Stopping | None) -> dict[Metric, float]:
 
     At these levels, `rankings` and `describe_decisions` agree on what is significant.
     """
-    return {stopping.decision_metric: CONFIDENCE} if stopping and stopping.decision_metric else {}
+    if stopping and stopping.decision_metric:
+        return {stopping.decision_metric: CONFIDENCE}
+    return {}
 
 
 def describe_decisions(rankings: Sequence[Ranking], stopping: Stopping) -> list[str]:
-    """Describe the decision on each pair of designs; empty if no decision was requested."""
-    goal, look = stopping.precision, stopping.looks[-1]
+    """Describe the outcome of ``--decide`` for each pair of designs, the decided pairs first.
+
+    The list is empty if no decision was requested.
+    """
+    goal = stopping.precision
+    last_check = stopping.looks[-1]
     if not isinstance(goal, Decision):
         return []
-    reached = {(reach.design, reach.profile): reach.share <= goal.bound for reach in look.reaches}
-    pairs = [
-        (verdict, ranking.profile)
-        for ranking in rankings
-        if ranking.metric == stopping.decision_metric
-        for verdict in verdicts(ranking)
-    ]
-    # Stored studies may have stopped after too few years to contain a rare cause.
-    decided = [
-        reached[verdict.other, profile] and verdict.more.needed is None
-        for verdict, profile in pairs
-    ]
-    # Decided pairs come first.
-    sentences = [
-        _describe_decided(*pair, goal.margin_share) if is_decided else _describe_undecided(*pair)
-        for wanted in (True, False)
-        for pair, is_decided in zip(pairs, decided, strict=True)
-        if is_decided is wanted
-    ]
-    if stopping.is_goal_reached and all(decided):
-        singles = f" and {look.incidents:,} single incidents of each design"
-        period = pairs[0][0].period
-        sample_size = f"{look.years:,} {period}s{singles if look.incidents else ''}"
-        sentences.append(
-            f"Stopped after {sample_size}: more years would not settle the comparison."
-            if any(_depends_on_rates(verdict) for verdict, _ in pairs)
-            else f"Decided after {sample_size} (sequential test, error rate {100 * RISK:g} %)."
-        )
-    return sentences
+
+    has_reached_goal = {
+        (reach.design, reach.profile): reach.share <= goal.bound for reach in last_check.reaches
+    }
+    all_verdicts = []
+    decided = []
+    undecided = []
+    for ranking in rankings:
+        if ranking.metric != stopping.decision_metric:
+            continue
+        for verdict in verdicts(ranking):
+            all_verdicts.append(verdict)
+            # Stored studies may have stopped after too few years to contain a rare cause.
+            has_enough_years = verdict.more.needed is None
+            if has_reached_goal[verdict.other, ranking.profile] and has_enough_years:
+                decided.append(_describe_decided(verdict, ranking.profile, goal.margin_share))
+            else:
+                undecided.append(_describe_undecided(verdict, ranking.profile))
+
+    if undecided or not stopping.is_goal_reached:
+        return decided + undecided
+
+    sample = f"{last_check.years:,} {all_verdicts[0].period}s"
+    if last_check.incidents:
+        sample += f" and {last_check.incidents:,} single incidents of each design"
+
+    if any(_depends_on_rates(verdict) for verdict in all_verdicts):
+        conclusion = f"Stopped after {sample}: more years would not settle the comparison."
+    else:
+        conclusion = f"Decided after {sample} (sequential test, error rate {100 * RISK:g} %)."
+    return [*decided, conclusion]
+
+
+def _excess_bounds(verdict: Verdict) -> tuple[float, float]:
+    """Return the bounds of a design's excess over the best one; a missing bound is 0."""
+    return verdict.more.low or 0.0, verdict.more.high or 0.0
 
 
 def _depends_on_rates(verdict: Verdict) -> bool:
     """Return whether the sign of the difference depends on uncertain failure rates."""
-    low, high = verdict.more.low or 0.0, verdict.more.high or 0.0
+    low, high = _excess_bounds(verdict)
     return verdict.more.allows_for_unknown_rates and low < 0 < high
 
 
 def _describe_decided(verdict: Verdict, profile: str, margin_share: float) -> str:
-    """Describe a conclusive comparison between a design and the best one."""
-    metric, pair, under = verdict.metric, f"{verdict.best} and {verdict.other}", f" under {profile}"
-    low, high = verdict.more.low or 0.0, verdict.more.high or 0.0
+    """Describe a conclusive comparison between a design and the best one.
+
+    They count as equal if the excess is at most ``margin_share`` of the best design's mean.
+    """
+    metric = verdict.metric
+    low, high = _excess_bounds(verdict)
     if _depends_on_rates(verdict):
         return (
             f"{verdict.best} has {metric.less} than {verdict.other} at the failure rates of "
             f"{profile}. Given the uncertainty of these rates, it may have up to "
             f"{metric.format(-low)} a year more."
         )
+
     if high <= margin_share * verdict.best_mean:
         subject = metric.name if metric.unit else f"number of {metric.name}"
-        limit = f"they differ by less than {100 * margin_share:g} %"
-        return f"{pair} have about the same {subject}{under}: {limit}."
-    return f"{verdict.text(under)}."
+        return (
+            f"{verdict.best} and {verdict.other} have about the same {subject} under {profile}: "
+            f"they differ by less than {100 * margin_share:g} %."
+        )
+
+    return verdict.text(f" under {profile}") + "."
 
 
 def _describe_undecided(verdict: Verdict, profile: str) -> str:
     """Describe an inconclusive comparison, with bounds on the difference."""
-    low, high, number = verdict.more.low or 0.0, verdict.more.high or 0.0, verdict.metric.format
-    limits = verdict.upper_bound_text
-    if not limits and low < 0 < high:
-        limits = (
-            f"The difference ({verdict.other} minus {verdict.best}) is between -{number(-low)} "
-            f"and +{number(high)} a year."
+    sentence = f"{verdict.undecided_text} under {profile}."
+    if verdict.upper_bound_text:
+        return f"{sentence} {verdict.upper_bound_text}"
+
+    low, high = _excess_bounds(verdict)
+    if low < 0 < high:
+        metric = verdict.metric
+        return (
+            f"{sentence} The difference ({verdict.other} minus {verdict.best}) is between "
+            f"-{metric.format(-low)} and +{metric.format(high)} a year."
         )
-    return f"{verdict.undecided_text} under {profile}. {limits}".rstrip()
+    return sentence
 
 
 def _format_title(ranking: Ranking) -> str:
@@ -151,56 +189,71 @@ def render_rankings(
 
     The table covers the metrics of harm, and every other compared metric that was observed.
     """
-    compared = [
-        ranking for ranking in rankings if ranking.profile == profile and ranking.metric in COMPARED
-    ]
-    displayed = [
-        ranking
-        for ranking in compared
-        if ranking.metric in HARM or any(row.value.estimate for row in ranking.standings)
-    ]
-    headings, worse_in = ["a year", "more than the best"], ""
-    if displayed[0].runs:
-        headings.append("worse in")
-        worse_in = f" Worse in: the share of {displayed[0].period}s in which the best did better."
-    table = number_table(
-        _format_title(displayed[0]),
-        headings,
+    displayed = []
+    for ranking in rankings:
+        if ranking.profile != profile or ranking.metric not in COMPARED:
+            continue
+        is_observed = any(standing.value.estimate for standing in ranking.standings)
+        if ranking.metric in HARM or is_observed:
+            displayed.append(ranking)
+    first = displayed[0]
+
+    headings = ["a year", "more than the best"]
+    caption = (
         "In brackets: 95 % CI. More than the best: the paired difference; (!) marks a\n"
-        f"significant one.{worse_in}\n"
-        f"{ROUGH_NOTE}{_confidence_note(displayed)}{_pairing_note(displayed)}"
-        f"{_estimator_note(displayed)}{small_sample_note(summaries)}",
+        "significant one."
     )
+    if first.runs:
+        headings.append("worse in")
+        caption += f" Worse in: the share of {first.period}s in which the best did better."
+    caption += f"\n{ROUGH_NOTE}"
+    caption += _confidence_note(displayed)
+    caption += _pairing_note(displayed)
+    caption += _estimator_note(displayed)
+    caption += small_sample_note(summaries)
+
+    table = number_table(_format_title(first), headings, caption)
     for ranking in displayed:
         table.add_row(strip_time_unit(ranking.metric.title), style="bold")
-        number = choose_formatter(ranking.metric.number or ranking.metric.column)
+        formatter = choose_formatter(ranking.metric.number or ranking.metric.column)
         for standing in ranking.standings:
-            table.add_row(*_standing_cells(standing, number)[: 1 + len(headings)])
+            name, *cells = _standing_cells(standing, formatter)
+            table.add_row(name, *cells[: len(headings)])
+
         if ranking.metric == SPLIT_BRAIN and summaries:
-            table.add_row(summaries[0].label_of(SPLIT_BRAIN_RISK.number), style="bold")
-            risks = {
-                summary.design: summary.numbers[SPLIT_BRAIN_RISK.number] for summary in summaries
-            }
-            for rank, design in enumerate(sorted(risks, key=lambda name: risks[name].estimate), 1):
-                table.add_row(f"  {rank} {design}", format_probability(risks[design], "\n"))
+            _add_risk_rows(table, summaries)
     return table
 
 
-def _standing_cells(standing: Standing, number: Formatter) -> tuple[str, str, str, str]:
+def _add_risk_rows(table: Table, summaries: Sequence[DesignSummary]) -> None:
+    """Add a section that ranks the designs by their split-brain risk."""
+    table.add_row(summaries[0].label_of(SPLIT_BRAIN_RISK.number), style="bold")
+
+    risks = {summary.design: summary.numbers[SPLIT_BRAIN_RISK.number] for summary in summaries}
+    safest_first = sorted(risks, key=lambda design: risks[design].estimate)
+    for rank, design in enumerate(safest_first, start=1):
+        table.add_row(f"  {rank} {design}", format_probability(risks[design], "\n"))
+
+
+def _standing_cells(standing: Standing, formatter: Formatter) -> tuple[str, str, str, str]:
     """Return a design's cells; each interval has its own line, so that no cell wraps."""
     name = f"  {standing.rank} {standing.design}"
-    value = NONE_SEEN if is_unseen(standing.value) else stacked_cell(standing.value, number)
+    value = NONE_SEEN if is_unseen(standing.value) else stacked_cell(standing.value, formatter)
     if standing.difference is None:
         return name, value, "", ""
-    difference = stacked_cell(standing.difference, number, " (!)" if standing.sure else "")
-    return name, value, difference, stacked_cell(standing.p_better, format_percent)
+
+    mark = " (!)" if standing.sure else ""
+    difference = stacked_cell(standing.difference, formatter, mark)
+    worse_in = stacked_cell(standing.p_better, format_percent)
+    return name, value, difference, worse_in
 
 
 def _confidence_note(displayed: Sequence[Ranking]) -> str:
     """Name the metric whose differences have a higher confidence level due to ``--decide``."""
     for ranking in displayed:
         for verdict in verdicts(ranking):
-            if verdict.more.confidence != 0.95 and verdict.more.p_any_high is None:
+            designs_differ = verdict.more.p_any_high is None
+            if designs_differ and verdict.more.confidence != 0.95:
                 return (
                     f"\nThe differences in {ranking.metric.name} have a "
                     f"{100 * verdict.more.confidence:g} % CI, as the sequential test requires."
@@ -236,34 +289,39 @@ def describe_flips(rankings: Sequence[Ranking]) -> str:
     sentences = describe_ranking_changes(rankings)
     if not sentences:
         return ""
-    return "The best design changes significantly with the profile:\n" + "\n".join(
-        f"  {sentence}" for sentence in sentences
-    )
+
+    lines = ["The best design changes significantly with the profile:"]
+    lines += [f"  {sentence}" for sentence in sentences]
+    return "\n".join(lines)
 
 
 def rankings_to_json(rankings: Sequence[Ranking], hosts: Mapping[str, int]) -> dict[str, object]:
-    """Return the rankings and each profile's Pareto front as plain values."""
-    profiles = [*dict.fromkeys(ranking.profile for ranking in rankings)]
-    best = {profile: pareto_front(rankings, profile, hosts) for profile in profiles}
+    """Return the rankings and each profile's Pareto front as plain values.
 
+    ``hosts`` is the number of hosts of each design.
+    """
+    profiles = list(dict.fromkeys(ranking.profile for ranking in rankings))
+    fronts = {profile: pareto_front(rankings, profile, hosts) for profile in profiles}
+
+    # Callers index the list by position. So each profile begins with CLASS_DOWN (``downtime_s``),
+    # and the rankings by total downtime come after those of all profiles.
     def position(ranking: Ranking) -> tuple[bool, int, bool]:
-        """Put ``downtime_s`` first, because callers use positions."""
-        metric = ranking.metric
-        return metric == DOWNTIME, profiles.index(ranking.profile), metric != CLASS_DOWN
+        is_at_end = ranking.metric == DOWNTIME
+        is_first_of_profile = ranking.metric == CLASS_DOWN
+        return is_at_end, profiles.index(ranking.profile), not is_first_of_profile
 
-    ranked = [
+    entries = [
         {
             "profile": ranking.profile,
             "metric": ranking.metric.column,
             "runs": ranking.runs,
-            "standings": [
-                {
-                    **{key: replace_infinities(value) for key, value in asdict(standing).items()},
-                    "sure": standing.sure,
-                }
-                for standing in ranking.standings
-            ],
+            "standings": [_standing_to_json(standing) for standing in ranking.standings],
         }
         for ranking in sorted(rankings, key=position)
     ]
-    return {"rankings": ranked, "hosts": dict(hosts), "beaten_by_none": best}
+    return {"rankings": entries, "hosts": dict(hosts), "beaten_by_none": fronts}
+
+
+def _standing_to_json(standing: Standing) -> dict[str, object]:
+    fields = {key: replace_infinities(value) for key, value in asdict(standing).items()}
+    return {**fields, "sure": standing.sure}

@@ -6,7 +6,6 @@ from collections import defaultdict
 from collections.abc import Iterator, Mapping
 from typing import TYPE_CHECKING, NamedTuple
 
-from sengu.experiments.annual.estimate import HARM_OF
 from sengu.experiments.results.metrics import HARM, Metric
 from sengu.experiments.results.wording import cause_label
 
@@ -22,7 +21,8 @@ class DifferenceSource(NamedTuple):
     Attributes:
         cause: its entry in the profile.
         target: its target; empty if no one target explains half of the difference.
-        part, whole: its part of the difference, and the difference, in the unit of the metric.
+        part: the difference that is due to this fault, in the unit of the metric.
+        whole: the difference that is due to all faults, in the same unit.
     """
 
     metric: Metric
@@ -32,45 +32,73 @@ class DifferenceSource(NamedTuple):
     whole: float
 
     def includes(self, source: IncidentSource) -> bool:
-        """Return whether a source of either design belongs to it."""
+        """Return whether a source of incidents, in either design, has this cause and target."""
         return source.cause == self.cause and self.target in ("", source.target)
 
     def describe(self, worse: str, better: str) -> str:
         """Say how much more one design has than another, and where that comes from."""
-        part, whole = map(self.metric.format, (self.part, self.whole))
-        amount = "all of it" if self.part >= self.whole or part == whole else f"{part} of it"
-        target = f" ({self.target})" if self.target else ""
+        part = self.metric.format(self.part)
+        whole = self.metric.format(self.whole)
+        explains_all = self.part >= self.whole or part == whole
+        amount = "all of it" if explains_all else f"{part} of it"
+
+        fault = cause_label(self.cause)
+        if self.target:
+            fault += f" ({self.target})"
+
         excess = f"{worse} has {whole} more {self.metric.name} a year than {better}"
-        return f"{excess}, {amount} from {cause_label(self.cause)}{target}"
+        return f"{excess}, {amount} from {fault}"
 
 
 def explain_differences(
     advice: Recommendation, years: Mapping[str, YearlyTotal]
 ) -> Iterator[tuple[str, str, DifferenceSource]]:
-    """Yield each design that is behind in a mean, its best rival there, and the main source."""
-    for name, year in years.items():
-        for metric in HARM if name != advice.design else ():
-            if rivals := [
-                other for other in years if metric in advice.decisive.get((other, name), ())
-            ]:
-                rival = min(rivals, key=lambda other: years[other].mean_of(HARM_OF[metric]))
-                yield name, rival, _find_main_source(metric, years[rival], year)
+    """Yield (design, best rival, main source of the difference) for each design that is beaten.
+
+    ``years`` has each design's annual estimate. Only the first harm in which a design is decisively
+    beaten is explained, and the recommended design is skipped.
+    """
+    for design, year in years.items():
+        if design == advice.design:
+            continue
+
+        for metric in HARM:
+            rival_means = {
+                rival: rival_year.mean_of(metric.harm)
+                for rival, rival_year in years.items()
+                if metric in advice.decisive.get((rival, design), ())
+            }
+            if rival_means:
+                best_rival = min(rival_means, key=lambda rival: rival_means[rival])
+                yield design, best_rival, _find_main_source(metric, years[best_rival], year)
                 break
 
 
 def _find_main_source(metric: Metric, better: YearlyTotal, worse: YearlyTotal) -> DifferenceSource:
     """Return the main source of the excess of ``worse`` in downtime, split brain or lost writes."""
-    by_cause, by_target = defaultdict[str, float](float), defaultdict[tuple[str, str], float](float)
+    excess_by_cause: dict[str, float] = defaultdict(float)
+    excess_by_target: dict[str, dict[str, float]] = defaultdict(lambda: defaultdict(float))
     for sign, year in ((-1, better), (1, worse)):
         for fault in year.faults:
-            amount = sign * fault.mean_of(HARM_OF[metric]) / metric.scale
-            by_cause[fault.source.cause] += amount
-            by_target[fault.source.cause, fault.source.target] += amount
-    cause = max(by_cause, key=by_cause.__getitem__)
-    whole, part = sum(by_cause.values()), by_cause[cause]
-    targets = {target: amount for (own, target), amount in by_target.items() if own == cause}
-    target = max(targets, key=targets.__getitem__)
+            amount = sign * fault.mean_of(metric.harm) / metric.scale
+            excess_by_cause[fault.source.cause] += amount
+            excess_by_target[fault.source.cause][fault.source.target] += amount
+    whole = sum(excess_by_cause.values())
+
+    main_cause = max(excess_by_cause, key=lambda cause: excess_by_cause[cause])
+    cause_excess = excess_by_cause[main_cause]
+
+    targets = excess_by_target[main_cause]
+    main_target = max(targets, key=lambda target: targets[target])
+    target_excess = targets[main_target]
+
+    explains_half = target_excess >= whole / 2
     # A target that has more than its whole cause may only have another name in the other design.
-    if whole / 2 <= targets[target] <= 1.5 * part:
-        return DifferenceSource(metric, cause, target, targets[target], whole)
-    return DifferenceSource(metric, cause, "", part, whole)
+    may_be_renamed = target_excess > 1.5 * cause_excess
+    if explains_half and not may_be_renamed:
+        return DifferenceSource(
+            metric=metric, cause=main_cause, target=main_target, part=target_excess, whole=whole
+        )
+    return DifferenceSource(
+        metric=metric, cause=main_cause, target="", part=cause_excess, whole=whole
+    )

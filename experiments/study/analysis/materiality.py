@@ -1,5 +1,7 @@
 """Whether a difference matters: between annual figures, and between the trials of one fault.
 
+A difference is *significant* if its confidence interval excludes 0, and *material* if it exceeds a
+`Margin`. A *harm* is downtime, split brain or lost writes, given by its `Metric.harm`.
 Commands only word the `Judgement`.
 """
 
@@ -9,7 +11,15 @@ from typing import TYPE_CHECKING, Final, Literal, NamedTuple
 
 from sengu.experiments.annual.estimate import HARM_OF
 from sengu.experiments.annual.harm import NEGLIGIBLE
-from sengu.experiments.results.metrics import DOWNTIME, HARM, WORST_YEAR, Metric
+from sengu.experiments.results.metrics import (
+    DOWNTIME,
+    HARM,
+    SPLIT_BRAIN,
+    SPLIT_BRAIN_RISK,
+    WORST_YEAR,
+    WRITES_LOST,
+    Metric,
+)
 
 if TYPE_CHECKING:
     from sengu.experiments.annual.estimate import YearlyTotal
@@ -20,11 +30,11 @@ Judgement = Literal["better", "worse", "small", "unknown"]
 MANY_WRITES: Final = 1000
 """Heuristic: the number of lost writes that is as serious as an outage of a minute."""
 
-WEIGHTS_S: Final = {"down_s": 1.0, "split_brain_s": 1.0, "writes_lost": 60 / MANY_WRITES}
+WEIGHTS_S: Final = {DOWNTIME.harm: 1.0, SPLIT_BRAIN.harm: 1.0, WRITES_LOST.harm: 60 / MANY_WRITES}
 """The seconds of downtime that one unit of each harm is worth."""
 
-NOTEWORTHY: Final = NEGLIGIBLE | {"writes_lost": 100.0}
-"""Heuristic: less of a harm a year gets no room on the first screen."""
+NOTEWORTHY: Final = NEGLIGIBLE | {WRITES_LOST.harm: 100.0}
+"""Heuristic: the smallest annual amount of each harm that the brief output mentions."""
 
 
 class Margin(NamedTuple):
@@ -39,40 +49,51 @@ class Margin(NamedTuple):
 
 
 ANNUAL_SHARE: Final = 0.05
-_ANNUAL: Final = {
-    metric: Margin(ANNUAL_SHARE, NEGLIGIBLE.get(harm, 0.01) / metric.scale)
-    for metric, harm in (HARM_OF | {WORST_YEAR: "down_s"}).items()
+"""Heuristic: the share of an annual figure that a material difference exceeds."""
+
+_ANNUAL_AMOUNTS: Final = {
+    DOWNTIME: NEGLIGIBLE[DOWNTIME.harm] / DOWNTIME.scale,
+    WORST_YEAR: NEGLIGIBLE[DOWNTIME.harm] / WORST_YEAR.scale,
+    SPLIT_BRAIN: NEGLIGIBLE[SPLIT_BRAIN.harm],
+    SPLIT_BRAIN_RISK: 0.01,
+    WRITES_LOST: NEGLIGIBLE[WRITES_LOST.harm],
 }
-FIRST_YEAR_S: Final = Margin(0.2, 30.0)
-"""Heuristic: the margins of annual figures in their metrics' units, and of a first year's."""
+"""Heuristic: the amount that a material annual difference exceeds, in the unit of its metric."""
 
-NOTABLE_S, NOTABLE_WRITES = Margin(0.1, 2.0), Margin(0.1, 1.0)
-LARGE_S, LARGE_WRITES = Margin(1 / 3, 15.0), Margin(1 / 3, 50.0)
-SERIOUS_WRITES: Final = Margin(0.5, MANY_WRITES)
-"""Heuristic: the margins of one fault's harm.
+FIRST_YEAR_S: Final = Margin(share=0.2, amount=30.0)
+"""Heuristic: the margin between the downtime of the first year and the annual mean."""
 
-A *notable* difference is reported when two designs are compared, a *large* one is a cost of a fix,
-and a *serious* one counts against that fix.
-"""
+NOTABLE_S: Final = Margin(share=0.1, amount=2.0)
+NOTABLE_WRITES: Final = Margin(share=0.1, amount=1.0)
+"""Heuristic: a difference in one fault's harm that is reported when two designs are compared."""
+
+LARGE_S: Final = Margin(share=1 / 3, amount=15.0)
+LARGE_WRITES: Final = Margin(share=1 / 3, amount=50.0)
+"""Heuristic: an increase in one fault's harm that is reported as a cost of a fix."""
+
+SERIOUS_WRITES: Final = Margin(share=0.5, amount=MANY_WRITES)
+"""Heuristic: an increase in one fault's lost writes that counts against a fix."""
 
 
 def weigh(metric: Metric, amount: float) -> float:
     """Return an amount of a harm as seconds of downtime; 0 for any other metric."""
     if metric not in HARM:
         return 0.0
-    return WEIGHTS_S[HARM_OF[metric]] * metric.scale * amount
+    return WEIGHTS_S[metric.harm] * metric.scale * amount
 
 
 def is_material(metric: Metric, difference: float, level: float) -> bool:
     """Return whether an annual difference is large enough to matter, given the larger mean."""
-    return _ANNUAL.get(metric, Margin(ANNUAL_SHARE, 0.0)).is_exceeded(difference, level)
+    margin = Margin(share=ANNUAL_SHARE, amount=_ANNUAL_AMOUNTS.get(metric, 0.0))
+    return margin.is_exceeded(difference, level)
 
 
 def judge_harm(harm: str, before: YearlyTotal, after: YearlyTotal) -> Judgement:
-    """Judge the reduction of one annual harm; any other time counts like downtime."""
+    """Judge how one annual harm changes from ``before`` to ``after``."""
     metric = _find_metric(harm)
     gain = after.reduction(harm, before).scaled(1 / metric.scale)
     level = max(before.mean_of(harm), after.mean_of(harm)) / metric.scale
+
     if not gain.is_significant:
         return "unknown"
     if not is_material(metric, gain.estimate, level):
@@ -82,14 +103,18 @@ def judge_harm(harm: str, before: YearlyTotal, after: YearlyTotal) -> Judgement:
 
 def may_gain(harm: str, before: YearlyTotal, after: YearlyTotal) -> bool:
     """Return whether the estimated reduction of a harm would matter, significant or not."""
-    metric, gain = _find_metric(harm), after.reduction(harm, before).estimate
-    return gain > 0 and is_material(
-        metric, gain / metric.scale, before.mean_of(harm) / metric.scale
-    )
+    metric = _find_metric(harm)
+    gain = after.reduction(harm, before).estimate / metric.scale
+    level = before.mean_of(harm) / metric.scale
+    return gain > 0 and is_material(metric, gain, level)
 
 
 def _find_metric(harm: str) -> Metric:
-    return next((metric for metric, name in HARM_OF.items() if name == harm), DOWNTIME)
+    """Return the metric whose margin applies to a harm; any other duration counts like downtime."""
+    for metric, metric_harm in HARM_OF.items():
+        if metric_harm == harm:
+            return metric
+    return DOWNTIME
 
 
 def judge_trials(before: float, after: float, margin: Margin) -> Judgement:

@@ -31,22 +31,28 @@ def render_metrics(
         title: the line above the table.
         names: the heading of the first column, followed by the name of each row.
     """
-    unseen = [m for m in metrics[1:] if not any(_is_seen(s, m) for s in summaries)]
+    unseen = [metric for metric in metrics[1:] if not _is_seen(metric, summaries)]
     columns = [metric for metric in metrics if metric not in unseen]
     headings = [_heading(summaries[0], metric) for metric in columns]
+
     notes = []
     if unseen:
-        notes.append(f"None seen: {join_words([_name(summaries[0], m) for m in unseen])}.")
+        unseen_names = [_name(summaries[0], metric) for metric in unseen]
+        notes.append(f"None seen: {join_words(unseen_names)}.")
 
     def build_rows(width: int) -> list[list[str]]:
-        return [[_cell(s, m, width) for m in columns] for s in summaries]
+        rows = []
+        for summary in summaries:
+            rows.append([_cell(summary, metric, width) for metric in columns])
+        return rows
 
     return fit_number_table(title, names, headings, build_rows, notes)
 
 
-def _is_seen(summary: DesignSummary, metric: Metric) -> bool:
-    value = summary.numbers.get(metric.number)
-    return value is not None and value.estimate > 0
+def _is_seen(metric: Metric, summaries: Sequence[DesignSummary]) -> bool:
+    """Return whether a metric is above 0 in any row."""
+    values = [summary.numbers.get(metric.number) for summary in summaries]
+    return any(value is not None and value.estimate > 0 for value in values)
 
 
 def _name(summary: DesignSummary, metric: Metric) -> str:
@@ -57,6 +63,7 @@ def _name(summary: DesignSummary, metric: Metric) -> str:
 
 def _heading(summary: DesignSummary, metric: Metric) -> str:
     if metric == SPLIT_BRAIN_RISK:
+        # Break the line before the part in brackets.
         return re.sub(r" (?=\()", "\n", summary.label_of(metric.number))
     if metric.number.endswith("_per_year"):
         return f"{metric.name}\na year"

@@ -57,6 +57,8 @@ class Standing:
         pairing_factor: the variance reduction of the difference due to pairing; None if the
             difference is constant.
         p_worse: the share of years in which the best design did strictly worse than this one.
+
+    The last three are None in a ranking by the annual model, which has no paired years.
     """
 
     design: str
@@ -99,11 +101,14 @@ def rankings(
     ``confidences`` overrides the 0.95 level of the differences. Raises ValueError if no replication
     was finished by all designs.
     """
+    profiles = dict.fromkeys(summary.profile for summary in estimates.summaries)
+
     results = []
-    for profile in dict.fromkeys(summary.profile for summary in estimates.summaries):
+    for profile in profiles:
         points = [summary.point for summary in estimates.summaries if summary.profile == profile]
         for metric in RANKED:
-            if (ranking := estimates.rank(points, metric, confidences.get(metric, 0.95))) is None:
+            ranking = estimates.rank(points, metric, confidences.get(metric, 0.95))
+            if ranking is None:
                 raise ValueError(f"no replication under {profile} completed for every design")
             results.append(ranking)
     return results
@@ -116,8 +121,11 @@ def paired_years(runs: pd.DataFrame, metric: Metric) -> dict[str, Floats] | None
     """
     designs = list(dict.fromkeys(runs["design"]))
     finished = runs[runs["status"] == "ok"]
-    values = finished.assign(value=finished[metric.column] * YEAR_S / finished["horizon_s"])
-    table = values.pivot(index="replication", columns="design", values="value").dropna()
+    per_year = finished[metric.column] * YEAR_S / finished["horizon_s"]
+    finished = finished.assign(value=per_year)
+
+    # A row with a gap is a replication that some design did not finish.
+    table = finished.pivot(index="replication", columns="design", values="value").dropna()
     if table.empty or len(table.columns) < len(designs):
         return None
     return {
@@ -132,8 +140,13 @@ def collect_means(
 
     ``values``, from `paired_years`, are the fallback for metrics that the ``summaries`` lack.
     """
-    summary_means = {summary.design: summary.numbers.get(metric.number) for summary in summaries}
-    return {name: mean or rare_event_mean(values[name]) for name, mean in summary_means.items()}
+    means = {}
+    for summary in summaries:
+        mean = summary.numbers.get(metric.number)
+        if mean is None:
+            mean = rare_event_mean(values[summary.design])
+        means[summary.design] = mean
+    return means
 
 
 def subtract_years(
@@ -149,19 +162,26 @@ def subtract_years(
     difference = difference_of_designs(
         values[first.design], values[second.design], mean_pair, confidence
     )
-    if paired := first.paired_excess.get((metric.number, second.design)):
-        difference = change_confidence(paired, confidence)
-    if difference.p_any_high is not None:
+
+    # A paired difference that the summary already has takes precedence.
+    summary_difference = first.paired_excess.get((metric.number, second.design))
+    if summary_difference:
+        difference = change_confidence(summary_difference, confidence)
+
+    never_differed = difference.p_any_high is not None
+    if never_differed:
         return difference
-    parts = first.by_cause(metric.number), second.by_cause(metric.number)
-    if first.unknown is None or second.unknown is None or not any(parts):
+
+    # Widen the interval by the uncertainty of the failure rates (``unknown``), if it is stated.
+    means_by_cause = first.by_cause(metric.number), second.by_cause(metric.number)
+    if first.unknown is None or second.unknown is None or not any(means_by_cause):
         return difference
-    # Only the downtime interval allows for undersampled causes.
-    first_unknown, second_unknown = (
-        unknown if metric in (DOWNTIME, CLASS_DOWN) else replace(unknown, unmet=())
-        for unknown in (first.unknown, second.unknown)
-    )
-    return add_rate_uncertainty_to_difference(difference, parts, (first_unknown, second_unknown))
+
+    uncertainties = first.unknown, second.unknown
+    if metric not in (DOWNTIME, CLASS_DOWN):
+        # Only the downtime interval allows for undersampled causes (``unmet``).
+        uncertainties = replace(first.unknown, unmet=()), replace(second.unknown, unmet=())
+    return add_rate_uncertainty_to_difference(difference, means_by_cause, uncertainties)
 
 
 def rank_years(
@@ -170,28 +190,48 @@ def rank_years(
     metric: Metric,
     confidence: float,
 ) -> Ranking:
-    """Rank designs by `paired_years`; their values and intervals come from the summaries."""
+    """Rank designs by their ``values`` from `paired_years`; ties are in alphabetical order.
+
+    The reported means and their intervals come from the summaries. If any of these was estimated
+    from single incidents, they also decide the order.
+    """
     means = collect_means(values, summaries, metric)
-    by_design = {summary.design: summary for summary in summaries}
-    by_incidents = any(mean.period == INCIDENT for mean in means.values())
+    summary_of = {summary.design: summary for summary in summaries}
+    is_from_incidents = any(mean.period == INCIDENT for mean in means.values())
 
     def mean_of(design: str) -> float:
-        return means[design].estimate if by_incidents else float(values[design].mean())
+        return means[design].estimate if is_from_incidents else float(values[design].mean())
 
-    first, *others = sorted(values, key=lambda design: (mean_of(design), design))
-    best = values[first]
-    standings = [Standing(first, 1, means[first], None, None)]
+    best, *others = sorted(values, key=lambda design: (mean_of(design), design))
+    runs = values[best].size
+
+    standings = [Standing(design=best, rank=1, value=means[best], difference=None, p_better=None)]
     for rank, design in enumerate(others, start=2):
-        difference = subtract_years(
-            values, (by_design[design], by_design[first]), metric, confidence
+        pair = summary_of[design], summary_of[best]
+        mean_excess = subtract_years(values, pair, metric, confidence)
+
+        excess_by_year = subtract_paired(values[design], values[best])
+        wins_of_best = int((excess_by_year > 0).sum())
+        losses_of_best = int((excess_by_year < 0).sum())
+
+        pairing_factor = None
+        if not is_from_incidents:
+            pairing_factor = _pairing_factor(values[design], values[best])
+
+        standings.append(
+            Standing(
+                design=design,
+                rank=rank,
+                value=means[design],
+                difference=mean_excess,
+                p_better=proportion(wins_of_best, runs),
+                pairing_factor=pairing_factor,
+                p_worse=proportion(losses_of_best, runs),
+            )
         )
-        differences = subtract_paired(values[design], best)
-        better, worse = (
-            proportion(int(wins.sum()), len(best)) for wins in (differences > 0, differences < 0)
-        )
-        factor = None if by_incidents else _pairing_factor(values[design], best)
-        standings.append(Standing(design, rank, means[design], difference, better, factor, worse))
-    return Ranking(summaries[0].profile, metric, best.size, tuple(standings))
+
+    profile = summaries[0].profile
+    return Ranking(profile=profile, metric=metric, runs=runs, standings=tuple(standings))
 
 
 def _pairing_factor(values: Floats, best: Floats) -> float | None:
@@ -213,11 +253,12 @@ def describe_ranking_changes(results: Sequence[Ranking]) -> list[str]:
     for metric in COMPARED:
         metric_rankings = [ranking for ranking in results if ranking.metric == metric]
         for first, second in combinations(metric_rankings, 2):
-            best, others_best = first.standings[0].design, second.standings[0].design
-            if _best_beats(first, others_best) and _best_beats(second, best):
+            first_best = first.standings[0].design
+            second_best = second.standings[0].design
+            if _best_beats(first, second_best) and _best_beats(second, first_best):
                 sentences.append(
-                    f"{metric.title}: {best} under {first.profile}, "
-                    f"{others_best} under {second.profile}"
+                    f"{metric.title}: {first_best} under {first.profile}, "
+                    f"{second_best} under {second.profile}"
                 )
     return sentences
 
