@@ -2,6 +2,9 @@
 
 A link between two cloud zones fails once in centuries, and an office line twice a year. The output
 therefore says which kind was assumed, and how to change it.
+
+A *profile* lists faults with their rates, and a fault's name in it is its *cause*. sengu ships one
+profile for each kind of site.
 """
 
 from __future__ import annotations
@@ -96,6 +99,8 @@ _SHORT_TARGETS: Final = {
     "busy-hosts": "each busy host",
 }
 
+_DAY_S: Final = 86_400
+
 _MISTAKES: Final = "mistakes"
 """The only shipped profile that includes operator mistakes."""
 
@@ -121,33 +126,41 @@ def infer_site_kind(design: DesignSpec) -> SiteKindGuess:
     """Return the declared kind of a design's sites, or infer it from their names or latency."""
     network = design.network
     if network.sites is not None:
-        return SiteKindGuess(network.sites, "", is_stated=True)
+        return SiteKindGuess(kind=network.sites, why="", is_stated=True)
+
+    # Ignore a witness site, which says nothing about the sites that store the data.
     data_sites = {
         design.hosts[program.host].site
         for program in design.programs()
         if program.system.stores_data
     }
-    # Ignore a witness site, which says nothing about the sites that store the data.
-    for site in sorted(data_sites if len(data_sites) > 1 else design.sites):
+    relevant_sites = data_sites if len(data_sites) > 1 else design.sites
+    for site in sorted(relevant_sites):
         for word in re.findall("[a-z]+", site.lower()):
             if word in _KIND_BY_WORD:
-                return SiteKindGuess(
-                    _KIND_BY_WORD[word], f"a site is called {site}", is_stated=True
-                )
-    if len(design.sites) > 1 and network.between_sites:
-        kind = "regions" if network.between_sites > _NEAR_NS else "zones"
-        delay_ms = network.between_sites / NS_PER_S * 1000
-        if network.between_sites == parse_duration(NETWORK["between-sites"]):
-            if _are_zones(design.sites):
-                return SiteKindGuess("zones", f"a site is called {design.sites[0]}", is_stated=True)
-            return SiteKindGuess(kind, f"a latency of {delay_ms:g} ms between sites is assumed")
-        return SiteKindGuess(kind, f"the sites are {delay_ms:g} ms apart")
-    return SiteKindGuess("zones", "")
+                why = f"a site is called {site}"
+                return SiteKindGuess(kind=_KIND_BY_WORD[word], why=why, is_stated=True)
+
+    latency_ns = network.between_sites
+    if len(design.sites) <= 1 or not latency_ns:
+        return SiteKindGuess(kind="zones", why="")
+
+    kind = "regions" if latency_ns > _NEAR_NS else "zones"
+    latency_ms = latency_ns / NS_PER_S * 1000
+    has_default_latency = latency_ns == parse_duration(NETWORK["between-sites"])
+    if not has_default_latency:
+        return SiteKindGuess(kind=kind, why=f"the sites are {latency_ms:g} ms apart")
+
+    if _are_zones(design.sites):
+        why = f"a site is called {design.sites[0]}"
+        return SiteKindGuess(kind="zones", why=why, is_stated=True)
+    return SiteKindGuess(kind=kind, why=f"a latency of {latency_ms:g} ms between sites is assumed")
 
 
 def _are_zones(sites: Sequence[str]) -> bool:
     """Return whether the names look like zones and differ only in the last character."""
-    return all(map(_ZONE.fullmatch, sites)) and len({site[:-1] for site in sites}) == 1
+    prefixes = {site[:-1] for site in sites}
+    return len(prefixes) == 1 and all(_ZONE.fullmatch(site) for site in sites)
 
 
 def describe_profile_guess(designs: Iterable[DesignSpec]) -> Iterator[str]:
@@ -155,13 +168,18 @@ def describe_profile_guess(designs: Iterable[DesignSpec]) -> Iterator[str]:
     design = max(designs, key=lambda design: len(design.sites))
     if design.network.sites is not None:
         return
+
     kind = infer_site_kind(design).kind
     if kind == "zones":
-        is_far = len(design.sites) > 1 and (design.network.between_sites or 0) > _NEAR_NS
-        other = "regions" if is_far else "rooms"
+        latency_ns = design.network.between_sites or 0
+        is_far = len(design.sites) > 1 and latency_ns > _NEAR_NS
+        alternative = "regions" if is_far else "rooms"
+    elif kind == "offices":
+        alternative = "rooms"
     else:
-        other = "rooms" if kind == "offices" else "zones"
-    hint = f"For {_SHORT_KINDS[other]}: --profile {KINDS[other].profile}."
+        alternative = "zones"
+
+    hint = f"For {_SHORT_KINDS[alternative]}: --profile {KINDS[alternative].profile}."
     yield f"Profile guessed for {_SHORT_KINDS[kind]}. {hint}"
 
 
@@ -178,15 +196,18 @@ def describe_profile_mismatch(design: DesignSpec, name: str, profile: ProfileSpe
 def describe_mistakes(profiles: Iterable[ProfileSpec], *, brief: bool = False) -> Iterator[str]:
     """Say that operator mistakes are excluded, unless a profile has the shipped ones."""
     causes = {cause for profile in profiles for cause in profile.faults}
-    holders = [list_shipped_profiles(cause) for cause in causes]
-    if not causes or any(_MISTAKES in names for names in holders):
+    shipped_in = {cause: list_shipped_profiles(cause) for cause in causes}
+    includes_mistakes = any(_MISTAKES in names for names in shipped_in.values())
+    if not causes or includes_mistakes:
         return
-    if all(holders) and brief:
-        yield "Operator mistakes are excluded."
-    elif all(holders):
-        yield f"Operator mistakes are excluded; --profile {_MISTAKES} estimates them separately."
-    else:
+
+    has_custom_cause = not all(shipped_in.values())
+    if has_custom_cause:
         yield "Operator mistakes are excluded, unless your profile lists them."
+    elif brief:
+        yield "Operator mistakes are excluded."
+    else:
+        yield f"Operator mistakes are excluded; --profile {_MISTAKES} estimates them separately."
 
 
 def merge_faults(points: Sequence[StudyPoint]) -> ProfileSpec | None:
@@ -196,31 +217,45 @@ def merge_faults(points: Sequence[StudyPoint]) -> ProfileSpec | None:
     """
     if not points:
         return None
-    entries = [entry for point in points for entry in point.profile.faults.items()]
-    faults = dict(entries)
-    varied = {cause for cause, fault in entries if fault.every != faults[cause].every}
-    shared = {cause: fault for cause, fault in faults.items() if cause not in varied}
-    return points[0].profile.model_copy(update={"faults": shared})
+
+    faults: dict[str, FaultSpec] = {}
+    varied = set()
+    for point in points:
+        for cause, fault in point.profile.faults.items():
+            if cause in faults and fault.every != faults[cause].every:
+                varied.add(cause)
+            faults[cause] = fault
+
+    constant = {cause: fault for cause, fault in faults.items() if cause not in varied}
+    return points[0].profile.model_copy(update={"faults": constant})
 
 
 def describe_frequency(cause: str, profile: ProfileSpec) -> str:
     """Describe a cause's targets and MTBF for a table: ``each host, 180 days (guess)``."""
     if planned := profile.planned.get(cause):
         return f"planned, {format_seconds(planned.every / NS_PER_S)}"
-    if (fault := profile.faults.get(cause)) is None:
+
+    fault = profile.faults.get(cause)
+    if fault is None:
         return ""
+
     if isinstance(fault.on, str):
         targets = _SHORT_TARGETS.get(fault.on, TARGET_LABELS[fault.on])
+    elif len(fault.on) == 1:
+        targets = fault.on[0]
     else:
-        targets = fault.on[0] if len(fault.on) == 1 else f"each of {len(fault.on)} targets"
+        targets = f"each of {len(fault.on)} targets"
     targets = _add_share(targets, fault)
     if fault.together:
         targets += " at once"
+
     if fault.every is None:
         text = f"{format_percent(fault.at_boot or 0.0)} of boots"
     else:
         text = f"{targets}, {format_seconds(fault.every.mean_s)}"
-    return f"{text} (guess)" if find_provenance(cause, fault).is_guess else text
+    if find_provenance(cause, fault).is_guess:
+        text += " (guess)"
+    return text
 
 
 def describe_rates(
@@ -232,18 +267,22 @@ def describe_rates(
     ``subject`` is the name of the design with these causes; it is needed only if other designs have
     a different main cause.
     """
-    sites, links = (
-        _describe_sites(infer_site_kind(design), name, profile),
-        _describe_links(design, profile),
-    )
-    if sites:
-        yield " ".join(filter(None, (sites, links)))
+    sites = _describe_sites(infer_site_kind(design), name, profile)
+    links = _describe_links(design, profile)
+    if sites and links:
+        yield f"{sites} {links[0].upper()}{links[1:]}"
+    elif sites:
+        yield sites
     elif links:
-        yield f"Under {name}: {links[0].lower()}{links[1:]}"
-    if main_cause := next(
-        filter(None, (_describe_main_cause(cause, name, profile) for cause in causes)), ""
-    ):
-        yield f"Main cause{f' for {subject}' if subject else ''}: {main_cause}"
+        yield f"Under {name}: {links}"
+
+    # The main cause is the largest one that has a rate.
+    label = f"Main cause for {subject}" if subject else "Main cause"
+    for cause in causes:
+        description = _describe_main_cause(cause, name, profile)
+        if description:
+            yield f"{label}: {description}"
+            return
 
 
 def describe_study_rates(stored: StudyResult) -> list[str]:
@@ -252,22 +291,31 @@ def describe_study_rates(stored: StudyResult) -> list[str]:
     With several designs, the sentences describe the sites of the design with the most sites, and
     the main cause of the design with the most downtime.
     """
-    if not (points := stored.points):
+    points = stored.points
+    if not points:
         return []
-    minutes: dict[str, dict[str, Counter[str]]] = {}
+
+    # Minutes of downtime a year, by profile, design and cause.
+    downtime_by_profile: dict[str, dict[str, Counter[str]]] = {}
     for summary in stored.estimates.summaries:
-        by_cause = summary.by_origin(DOWNTIME.number).items()
-        minutes.setdefault(summary.profile, {})[summary.design] = Counter(
-            {cause: value.estimate for cause, value in by_cause if value.estimate}
-        )
+        means = summary.by_origin(DOWNTIME.number)
+        minutes = {cause: mean.estimate for cause, mean in means.items() if mean.estimate}
+        downtime_by_design = downtime_by_profile.setdefault(summary.profile, {})
+        downtime_by_design[summary.design] = Counter(minutes)
+
     sentences: list[str] = []
-    for name, designs in minutes.items():
+    for name, downtime_by_design in downtime_by_profile.items():
         profile_points = [point for point in points if point.profile_name == name]
         widest = max(profile_points, key=lambda point: len(point.design.sites))
-        worst = max(designs, key=lambda design: designs[design].total())
-        main_causes = {causes.most_common(1)[0][0] for causes in designs.values() if causes}
-        ranked_causes = [cause for cause, _ in designs[worst].most_common()]
+
+        worst = max(downtime_by_design, key=lambda design: downtime_by_design[design].total())
+        ranked_causes = [cause for cause, _ in downtime_by_design[worst].most_common()]
+
+        main_causes: set[str] = set()
+        for by_cause in downtime_by_design.values():
+            main_causes.update(cause for cause, _ in by_cause.most_common(1))
         subject = worst if len(main_causes) > 1 else ""
+
         sentences += describe_rates(widest.design, name, widest.profile, ranked_causes, subject)
     return sentences
 
@@ -275,24 +323,37 @@ def describe_study_rates(stored: StudyResult) -> list[str]:
 def profile_site_kind(name: str, profile: ProfileSpec) -> Sites | None:
     """Return the kind of sites that a profile is for, judging by its name, title or base."""
     by_profile = {sites.profile: sites for sites in KINDS.values()}
+    if name in by_profile:
+        return by_profile[name]
+
     # A changed or renamed copy keeps its title.
-    copied = (other for other in by_profile if has_shipped_title(profile, other))
-    return by_profile.get(name) or by_profile.get(next(copied, profile.extends or ""))
+    for shipped_name, sites in by_profile.items():
+        if has_shipped_title(profile, shipped_name):
+            return sites
+
+    return by_profile.get(profile.extends or "")
 
 
 def describe_assumed_sites(design: DesignSpec, name: str, profile: ProfileSpec) -> str:
     """Describe the sites that a result assumes, without command-line hints."""
-    profile_kind, guess = profile_site_kind(name, profile), infer_site_kind(design)
-    sentences = [f"Its rates are for {profile_kind.words}."] if profile_kind else []
-    if profile_kind and guess.is_stated and KINDS[guess.kind] != profile_kind:
-        sentences.append(f"The sites of this design are {KINDS[guess.kind].words}.")
-    return " ".join(sentences)
+    profile_kind = profile_site_kind(name, profile)
+    if profile_kind is None:
+        return ""
+
+    text = f"Its rates are for {profile_kind.words}."
+    guess = infer_site_kind(design)
+    design_kind = KINDS[guess.kind]
+    if guess.is_stated and design_kind != profile_kind:
+        text += f" The sites of this design are {design_kind.words}."
+    return text
 
 
 def _describe_sites(guess: SiteKindGuess, name: str, profile: ProfileSpec) -> str:
     """Describe the sites that a shipped profile assumes, and suggest any better-fitting profile."""
-    if (profile_kind := profile_site_kind(name, profile)) is None:
+    profile_kind = profile_site_kind(name, profile)
+    if profile_kind is None:
         return ""
+
     rates = f"The failure rates are for {profile_kind.words} ({name})"
     design_kind = KINDS[guess.kind]
     if design_kind == profile_kind:
@@ -313,32 +374,43 @@ def _count_cuts(fault: FaultSpec, design: DesignSpec) -> Counter[str]:
     counts = Counter[str]()
     for ends in combinations(design.sites, 2):
         link = "-".join(ends)
-        names = {"cut": {link}, "partition": set(ends)}.get(fault.fault, set())
-        if matches := names & targets:
+        if fault.fault == "cut":
+            matches = targets & {link}
+        elif fault.fault == "partition":
+            matches = targets & set(ends)
+        else:
+            continue
+
+        if matches:
             counts[link] = 1 if fault.together else len(matches)
     return counts
 
 
 def _describe_links(design: DesignSpec, profile: ProfileSpec) -> str:
-    """Describe how often a link between sites fails, or return "" if there is only one site."""
-    pairs = [f"{first}-{second}" for first, second in combinations(design.sites, 2)]
-    rates_per_s, causes = dict.fromkeys(pairs, 0.0), Counter[str]()
+    """Say, in lower case, how often a link between sites fails; "" if there is only one site."""
+    links = [f"{first}-{second}" for first, second in combinations(design.sites, 2)]
+    rates_per_s = dict.fromkeys(links, 0.0)
+    cause_counts = Counter[str]()
     for fault in profile.faults.values():
-        if fault.every is not None:
-            for pair, count in _count_cuts(fault, design).items():
-                rates_per_s[pair] += count / fault.every.mean_s
-                causes[pair] += 1
-    if not pairs:
+        if fault.every is None:
+            continue
+        for link, cuts in _count_cuts(fault, design).items():
+            rates_per_s[link] += cuts / fault.every.mean_s
+            cause_counts[link] += 1
+    if not links:
         return ""
-    worst = max(pairs, key=lambda pair: rates_per_s[pair])
+
+    worst = max(links, key=lambda link: rates_per_s[link])
     if not rates_per_s[worst]:
-        return "No link between sites ever fails."
-    subject = (
-        "Each link between sites" if len({*rates_per_s.values()}) == 1 else f"The link {worst}"
-    )
-    # Without this, the total would seem to contradict the rate of the main cause.
-    causes_note = f", from {causes[worst]} causes combined" if causes[worst] > 1 else ""
-    return f"{subject} fails {format_frequency(1 / rates_per_s[worst])}{causes_note}."
+        return "no link between sites ever fails."
+
+    are_rates_equal = len(set(rates_per_s.values())) == 1
+    subject = "each link between sites" if are_rates_equal else f"the link {worst}"
+    frequency = format_frequency(1 / rates_per_s[worst])
+    if cause_counts[worst] > 1:
+        # Without this, the total would seem to contradict the rate of the main cause.
+        frequency += f", from {cause_counts[worst]} causes combined"
+    return f"{subject} fails {frequency}."
 
 
 def _describe_main_cause(cause: str, name: str, profile: ProfileSpec) -> str:
@@ -357,22 +429,29 @@ def suggest_own_rate(cause: str, name: str, profile: ProfileSpec) -> Iterator[st
     fault = profile.faults.get(cause)
     if fault is None or fault.every is None or name not in shipped("profile"):
         return
+
     original = load_shipped_profile(name).faults.get(cause)
     if original and original.every == fault.every:
-        mean_s = fault.every.mean_s
-        example = next((text for text, least_s in _EXAMPLE_MTBFS.items() if mean_s > least_s), "1h")
+        example = _choose_example_mtbf(fault.every.mean_s)
         yield f"To use your own rate: --set profile.{mtbf_path(cause, fault)}={example}"
+
+
+def _choose_example_mtbf(current_s: float) -> str:
+    """Return a round MTBF for the hint: less than half the current one, but at least an hour."""
+    if current_s > 730 * _DAY_S:
+        return "1y"
+    if current_s > 60 * _DAY_S:
+        return "30d"
+    if current_s > 2 * _DAY_S:
+        return "1d"
+    return "1h"
 
 
 def mtbf_path(cause: str, fault: FaultSpec) -> str:
     """Return the ``--set`` path of a fault's MTBF in a profile."""
-    return f"faults.{cause}.every{'' if isinstance(fault.every, Fixed) else '.mean'}"
-
-
-_DAY_S: Final = 86_400
-
-_EXAMPLE_MTBFS: Final = {"1y": 730 * _DAY_S, "30d": 60 * _DAY_S, "1d": 2 * _DAY_S}
-"""Example MTBFs for the hint, each with the current MTBF above which it is suggested."""
+    if isinstance(fault.every, Fixed):
+        return f"faults.{cause}.every"
+    return f"faults.{cause}.every.mean"
 
 
 def describe_targets(fault: FaultSpec) -> str:

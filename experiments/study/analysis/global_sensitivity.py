@@ -98,23 +98,32 @@ def analyse(
 
     Raises ValueError if fewer than `MIN_BLOCKS` blocks are complete, or all results are equal.
     """
-    block_size = len(ranges) + (1 if method == "morris" else 2)
+    # A block has one point for each parameter, and one (Morris) or two (Sobol) base points.
+    base_points = 1 if method == "morris" else 2
+    block_size = len(ranges) + base_points
     is_complete = np.isfinite(results).reshape(-1, block_size).all(axis=1)
     is_used = np.repeat(is_complete, block_size)
-    blocks, dropped = int(is_complete.sum()), int((~is_complete).sum())
+
+    blocks = int(is_complete.sum())
     if blocks < MIN_BLOCKS:
         raise ValueError(
             f"only {blocks} of {is_complete.size} samples have finished, which is too few"
         )
+
     values = results[is_used]
     variance = float(np.var(values))
     if variance == 0.0:
         raise ValueError(
             "all points gave equal results: no parameter matters, or there are too few years"
         )
-    noise = float(np.mean(errors[is_used] ** 2)) / variance
-    table = _compute_indices(method, ranges, points[is_used], values, seed)
-    return Indices(table, blocks, dropped, noise)
+
+    noise_variance = float(np.mean(errors[is_used] ** 2))
+    return Indices(
+        table=_compute_indices(method, ranges, points[is_used], values, seed),
+        blocks=blocks,
+        left_out=is_complete.size - blocks,
+        noise_share=noise_variance / variance,
+    )
 
 
 def _compute_indices(
@@ -134,10 +143,15 @@ def _compute_indices(
         # SALib treats 0 as no seed, which would make the bootstrap irreproducible.
         indices = sobol.analyze(problem, values, calc_second_order=False, seed=seed or _FOR_SEED_0)
         columns = ["S1", "S1_conf", "ST", "ST_conf"]
-    rows: dict[str, Any] = {"parameter": [span.path for span in ranges]}
-    rows |= {"low": [span.low for span in ranges], "high": [span.high for span in ranges]}
-    rows |= {name: np.asarray(indices[name], dtype=np.float64) for name in columns}
-    return pd.DataFrame(rows)
+
+    table: dict[str, Any] = {
+        "parameter": [span.path for span in ranges],
+        "low": [span.low for span in ranges],
+        "high": [span.high for span in ranges],
+    }
+    for name in columns:
+        table[name] = np.asarray(indices[name], dtype=np.float64)
+    return pd.DataFrame(table)
 
 
 def _salib_problem(ranges: Sequence[Range]) -> dict[str, Any]:

@@ -1,4 +1,8 @@
-"""Load balance: each instance's share of the requests, and its load after another one dies."""
+"""Load balance: each instance's share of the requests, and its load after another one dies.
+
+The shares can depend on the order of the lines in a hosts file, which some designs shuffle. All
+runs of one service life have the same shuffle, so they are not independent samples.
+"""
 
 from __future__ import annotations
 
@@ -32,7 +36,10 @@ if TYPE_CHECKING:
 
 _COLUMNS: Final = ("application", "backend", "share", "takeover_per_s", "overloaded_s")
 _WORLDS: Final = 8
-"""Heuristic: the worlds whose loads are compared. In one, a shuffled order may equal the sorted."""
+"""Heuristic: the number of replications that `has_uneven_loads` compares.
+
+One is too few, since a shuffled order may happen to equal the sorted one.
+"""
 
 _HEADINGS: Final = (
     "mean share of\neach instance",
@@ -69,11 +76,13 @@ def read_balances(result: StudyResult) -> list[Balance]:
     runs = result.load_runs
     if runs is None:
         return []
+
     directory = runs.stored.directory
     row_ranges = read_row_ranges(directory, "loads")
-    runs_per_shuffle = (
-        {} if _ignores_shuffles(runs.stored) else _count_runs_per_shuffle(runs.stored)
-    )
+    runs_per_shuffle: dict[str, int] = {}
+    if not _ignores_shuffles(runs.stored):
+        runs_per_shuffle = _count_runs_per_shuffle(runs.stored)
+
     balances: list[Balance] = []
     for summary in runs.summaries:
         if summary.point in row_ranges:
@@ -87,9 +96,11 @@ def describe_narrow_intervals(result: StudyResult) -> list[str]:
     stored = result.stored_years
     if stored is None or not _ignores_shuffles(stored):
         return []
+
     shuffled = _count_runs_per_shuffle(stored)
     if not shuffled:
         return []
+
     measured = read_row_ranges(stored.directory, "loads")
     names = list(dict.fromkeys(design for design, _ in measured if design in shuffled))
     if not names:
@@ -116,51 +127,79 @@ def _count_runs_per_shuffle(stored: StoredYears) -> dict[str, int]:
 def _summarise_load_balance(
     summary: DesignSummary, rows: Any, runs_per_shuffle: int | None
 ) -> Iterator[Balance]:
-    applications, backends = (np.array(rows[name].to_pylist()) for name in _COLUMNS[:2])
-    columns = [np.array(rows[name].to_pylist(), dtype=np.float64) for name in _COLUMNS[2:]]
+    """Yield the balance of each application, from one point's rows of the table ``loads``."""
+    applications = np.array(rows["application"].to_pylist())
+    backends = np.array(rows["backend"].to_pylist())
+    all_shares = np.array(rows["share"].to_pylist(), dtype=np.float64)
+    all_takeovers_per_s = np.array(rows["takeover_per_s"].to_pylist(), dtype=np.float64)
+    all_overloads_s = np.array(rows["overloaded_s"].to_pylist(), dtype=np.float64)
+
     for application in dict.fromkeys(applications.tolist()):
         is_application = applications == application
         instances = list(dict.fromkeys(backends[is_application].tolist()))
+
         # Every run has the same instances in the same order: shape (runs, instances).
-        shares, takeovers, overloads_s = (
-            column[is_application].reshape(-1, len(instances)) for column in columns
-        )
-        peaks = takeovers.max(axis=1)
-        overloads = overloads_s.sum(axis=1) / 60.0 * summary.runs / summary.years
-        busiest = 100.0 * shares.max(axis=1)
+        shape = (-1, len(instances))
+        shares = all_shares[is_application].reshape(shape)
+        takeovers_per_s = all_takeovers_per_s[is_application].reshape(shape)
+        overloads_s = all_overloads_s[is_application].reshape(shape)
+
+        # Each of these has one value per run.
+        busiest_percent = 100.0 * shares.max(axis=1)
+        peaks_per_s = takeovers_per_s.max(axis=1)
+        overload_min_per_year = overloads_s.sum(axis=1) / 60.0 * summary.runs / summary.years
+
+        has_takeover = peaks_per_s > 0
+        takeover_per_s = None
+        if has_takeover.any():
+            takeover_per_s = _mean_level(peaks_per_s[has_takeover], summary.period)
+
         balance = Balance(
-            summary.design,
-            summary.profile,
-            application,
-            dict(zip(instances, shares.mean(axis=0).tolist(), strict=True)),
-            _mean_level(busiest, summary.period, largest=100.0),
-            _mean_level(peaks[peaks > 0], summary.period) if (peaks > 0).any() else None,
-            _mean_level(overloads, summary.period),
+            design=summary.design,
+            profile=summary.profile,
+            application=application,
+            shares=dict(zip(instances, shares.mean(axis=0).tolist(), strict=True)),
+            busiest_percent=_mean_level(busiest_percent, summary.period, largest=100.0),
+            takeover_per_s=takeover_per_s,
+            overload_minutes=_mean_level(overload_min_per_year, summary.period),
         )
         if runs_per_shuffle:
-            balance = _allow_for_shuffles(balance, busiest, runs_per_shuffle)
+            balance = _allow_for_shuffles(balance, busiest_percent, runs_per_shuffle)
         yield balance
 
 
-def _allow_for_shuffles(balance: Balance, busiest: NDArray[np.float64], life_runs: int) -> Balance:
-    """Widen the busiest share, since the years of a service life have one order of hosts lines.
+def _allow_for_shuffles(
+    balance: Balance, busiest_by_run: NDArray[np.float64], runs_per_shuffle: int
+) -> Balance:
+    """Widen the interval of the busiest share, since consecutive runs have the same shuffle.
 
     A few shuffles can agree by chance, so the interval allows for an order that none of them had.
     """
-    shuffles = math.ceil(busiest.size / life_runs)
-    even = 100.0 / len(balance.shares)
-    share = widen_for_clustering(balance.busiest_percent, busiest, life_runs, (even, 100.0))
+    # The busiest instance has at least an even share, and at most all requests.
+    even_percent = 100.0 / len(balance.shares)
+    busiest = widen_for_clustering(
+        balance.busiest_percent, busiest_by_run, runs_per_shuffle, (even_percent, 100.0)
+    )
+    shuffles = math.ceil(busiest_by_run.size / runs_per_shuffle)
     if shuffles >= MIN_RELIABLE_EVENTS or len(balance.shares) == 1:
-        return replace(balance, busiest_percent=share)
+        return replace(balance, busiest_percent=busiest)
+
     # The Clopper-Pearson upper bound for an event that no shuffle had.
-    p_unseen = 1 - ((1 - share.confidence) / 2) ** (1 / shuffles)
-    value = share.estimate
-    low = min(share.low or value, value - p_unseen * (value - even))
-    high = max(share.high or value, value + p_unseen * (100.0 - value))
+    p_tail = (1 - busiest.confidence) / 2
+    p_unseen = 1 - p_tail ** (1 / shuffles)
+
+    # An unseen order could give either extreme.
+    estimate = busiest.estimate
+    low = min(busiest.low or estimate, estimate - p_unseen * (estimate - even_percent))
+    high = max(busiest.high or estimate, estimate + p_unseen * (100.0 - estimate))
+
+    takeover_per_s = balance.takeover_per_s
+    if takeover_per_s is not None:
+        takeover_per_s = replace(takeover_per_s, thin=True)
     return replace(
         balance,
-        busiest_percent=replace(share, low=low, high=high, thin=True),
-        takeover_per_s=balance.takeover_per_s and replace(balance.takeover_per_s, thin=True),
+        busiest_percent=replace(busiest, low=low, high=high, thin=True),
+        takeover_per_s=takeover_per_s,
         overload_minutes=replace(balance.overload_minutes, thin=True),
     )
 
@@ -170,34 +209,40 @@ def _mean_level(values: NDArray[np.float64], period: str, largest: float = math.
     interval = replace(mean(values, period=period), thin=False)
     if interval.low is None and len(values) > 1:
         return replace(interval, low=interval.estimate, high=interval.estimate)
-    return replace(interval, high=interval.high and min(interval.high, largest))
+    if interval.high:
+        return replace(interval, high=min(interval.high, largest))
+    return interval
 
 
 def has_uneven_loads(points: Sequence[StudyPoint], seed: int) -> bool:
     """Return whether the points spread their requests differently even without a fault."""
-
-    def read_shares(point: StudyPoint, replication: int) -> dict[str, float]:
-        kernel = Kernel(seed=seed, replication=replication)
-        world = build_world(point.design, point.profile, kernel, traced=False, driven=True)
-        world.kernel.settle()
-        loads = {app.process.path: app.load_per_s for app in world.instances if app.callers}
-        return {path: round(load / (sum(loads.values()) or 1.0), 2) for path, load in loads.items()}
-
     for replication in range(_WORLDS):
-        first, *others = (read_shares(point, replication) for point in points)
+        first, *others = [_measure_initial_shares(point, seed, replication) for point in points]
         if any(shares != first for shares in others):
             return True
-        if not first:
-            break
+        if not first:  # No application is called.
+            return False
     return False
+
+
+def _measure_initial_shares(point: StudyPoint, seed: int, replication: int) -> dict[str, float]:
+    """Return each called instance's share of the requests before any fault, rounded to 1 %."""
+    kernel = Kernel(seed=seed, replication=replication)
+    world = build_world(point.design, point.profile, kernel, traced=False, driven=True)
+    world.kernel.settle()
+
+    loads_per_s = {app.process.path: app.load_per_s for app in world.instances if app.callers}
+    total_per_s = sum(loads_per_s.values()) or 1.0
+    return {path: round(load / total_per_s, 2) for path, load in loads_per_s.items()}
 
 
 def is_load_notable(balances: Sequence[Balance]) -> bool:
     """Return whether an instance's share differs by 1 % between points, or any is overloaded."""
-    first: dict[str, Mapping[str, float]] = {}
+    first_shares: dict[str, Mapping[str, float]] = {}
     for balance in balances:
-        others = first.setdefault(balance.application, balance.shares)
-        gaps = (abs(share - others.get(name, 0.0)) for name, share in balance.shares.items())
+        # Each point is compared with the first that has the same application.
+        baseline = first_shares.setdefault(balance.application, balance.shares)
+        gaps = [abs(share - baseline.get(name, 0.0)) for name, share in balance.shares.items()]
         if max(gaps) >= 0.01 or balance.overload_minutes.estimate:
             return True
     return False
@@ -207,15 +252,22 @@ def render_balances(balances: Sequence[Balance], points: Sequence[StudyPoint]) -
     """Yield a table per application, with one row per point; ``points`` give the capacities."""
     designs = {(point.design_name, point.profile_name): point.design for point in points}
     several_profiles = len({balance.profile for balance in balances}) > 1
+
     for application in dict.fromkeys(balance.application for balance in balances):
         table = number_table(f"Load on the instances of {application}", _HEADINGS)
-        for balance in (item for item in balances if item.application == application):
+        for balance in balances:
+            if balance.application != application:
+                continue
+
+            name = balance.design.replace(", ", "\n")
+            if several_profiles:
+                name += f"\n{balance.profile}"
+
             design = designs.get((balance.design, balance.profile))
             capacity_per_s = design.applications[application].capacity if design else None
             overload = balance.overload_minutes
-            name = balance.design.replace(", ", "\n")
             table.add_row(
-                f"{name}\n{balance.profile}" if several_profiles else name,
+                name,
                 _shares_cell(balance.shares),
                 _level_cell(balance.busiest_percent, " %"),
                 _takeover_cell(balance.takeover_per_s, capacity_per_s),
@@ -225,9 +277,15 @@ def render_balances(balances: Sequence[Balance], points: Sequence[StudyPoint]) -
 
 
 def _shares_cell(shares: Mapping[str, float]) -> str:
-    parts = [f"{name.partition('@')[0]} {100 * share:.0f} %" for name, share in shares.items()]
-    starts = range(0, len(parts), _SHARES_PER_LINE)
-    return ",\n".join(", ".join(parts[start : start + _SHARES_PER_LINE]) for start in starts)
+    entries = []
+    for path, share in shares.items():
+        instance, _, _ = path.partition("@")
+        entries.append(f"{instance} {100 * share:.0f} %")
+
+    lines = []
+    for start in range(0, len(entries), _SHARES_PER_LINE):
+        lines.append(", ".join(entries[start : start + _SHARES_PER_LINE]))
+    return ",\n".join(lines)
 
 
 def _level_cell(level: Interval, unit: str) -> str:

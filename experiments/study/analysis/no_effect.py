@@ -5,7 +5,13 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import TYPE_CHECKING
 
-from sengu.experiments.results.metrics import ESTIMATED
+from sengu.experiments.results.metrics import (
+    ESTIMATED,
+    FAILOVERS_FALSE,
+    FAILOVERS_MISSED,
+    FAILOVERS_TRUE,
+    Metric,
+)
 from sengu.experiments.simulation.world.faults import resolve_targets
 from sengu.experiments.spec.catalogue import PROFILE_PREFIX
 from sengu.experiments.spec.json_schema import describe_key
@@ -27,8 +33,9 @@ def describe_ineffective(
     paths: Sequence[str],
     points: Sequence[StudyPoint],
 ) -> dict[str, str]:
-    """Return a note by each parameter that nothing reads, or whose values give identical results.
+    """Return a note for each swept parameter without effect, by the parameter's name.
 
+    A parameter has no effect if no program reads it, or if all its values give identical results.
     ``paths`` are the full keys, in the order in which they appear in the points' names.
     """
     evidence = "every run is identical for all values"
@@ -37,26 +44,39 @@ def describe_ineffective(
 
     notes = {}
     for name, path in zip(swept_values(summaries[0].design), paths, strict=False):
-        lines = group_into_lines(summaries, name)
-        unused = [find_unread_part(point.design, path) for point in points]
-        if all(unused) and (part := unused[0]):
+        unread_parts = [find_unread_part(point.design, path) for point in points]
+        part = unread_parts[0]
+        if part and all(unread_parts):
             notes[name] = f"Nothing reads {name}: {part.problem}. Write {part.instead}."
-        elif all(len(line) > 1 and _have_equal_results(estimates, line) for line in lines):
+            continue
+
+        # The points of a line differ only in this parameter.
+        lines = group_into_lines(summaries, name)
+        if all(len(line) > 1 and _have_equal_results(estimates, line) for line in lines):
             reason = _describe_reason(path, summaries, points[0])
             notes[name] = f"{name} has no effect here: {evidence}. {reason}".rstrip()
     return notes
 
 
 def _have_equal_results(estimates: AnnualEstimates, line: Sequence[DesignSummary]) -> bool:
+    """Return whether all points of a line have the same results."""
     first, *others = line
-    if not estimates.totals:
+    is_whole_years = not estimates.totals
+    if is_whole_years:
         numbers = [{**summary.numbers, **summary.unserved_minutes_by_cause} for summary in line]
         return bool(first.numbers) and all(other == numbers[0] for other in numbers)
-    gaps = (
-        estimates.difference(m, other.point, first.point) for other in others for m in ESTIMATED
-    )
+
     loads = {repr(summary.estimate(BUSIEST_SHARE.number)) for summary in line}
-    return len(loads) == 1 and all(gap and gap.p_any_high for gap in gaps)
+    if len(loads) > 1:
+        return False
+
+    for other in others:
+        for metric in ESTIMATED:
+            gap = estimates.difference(metric, other.point, first.point)
+            never_differed = gap is not None and gap.p_any_high
+            if not never_differed:
+                return False
+    return True
 
 
 def _describe_reason(path: str, summaries: Sequence[DesignSummary], point: StudyPoint) -> str:
@@ -69,12 +89,19 @@ def _describe_reason(path: str, summaries: Sequence[DesignSummary], point: Study
         role = describe_key(ProfileSpec, path.removeprefix(PROFILE_PREFIX))
     else:
         role = describe_key(DesignSpec, path)
-    reasons = [f"In the model: {role.removesuffix('.')}."] if role else []
-    seen = {
-        kind: any(summary.numbers[f"failovers_{kind}_per_year"].estimate for summary in summaries)
-        for kind in ("true", "false", "missed")
-    }
-    if point.design.stores and not (seen["true"] or seen["false"]):
-        missed = ", although some were needed; `sengu check` may show why" if seen["missed"] else ""
-        reasons.append(f"There was no failover{missed}.")
+
+    reasons = []
+    if role:
+        reasons.append(f"In the model: {role.removesuffix('.')}.")
+
+    has_failover = _is_seen(FAILOVERS_TRUE, summaries) or _is_seen(FAILOVERS_FALSE, summaries)
+    if point.design.stores and not has_failover:
+        sentence = "There was no failover"
+        if _is_seen(FAILOVERS_MISSED, summaries):
+            sentence += ", although some were needed; `sengu check` may show why"
+        reasons.append(f"{sentence}.")
     return " ".join(reasons)
+
+
+def _is_seen(metric: Metric, summaries: Sequence[DesignSummary]) -> bool:
+    return any(summary.numbers[metric.number].estimate for summary in summaries)

@@ -50,8 +50,12 @@ MEASURES: Final[dict[str, Metric]] = {
 
 def build_tornado_points(ranges: Sequence[Range]) -> list[tuple[str, list[str]]]:
     """Return the name and the overrides of each point; an end is named by its override."""
-    settings = (f"{span.path}={value}" for span in ranges for value in (span.low, span.high))
-    return [(BASELINE, []), *((setting, [setting]) for setting in settings)]
+    points: list[tuple[str, list[str]]] = [(BASELINE, [])]
+    for span in ranges:
+        for value in (span.low, span.high):
+            override = f"{span.path}={value}"
+            points.append((override, [override]))
+    return points
 
 
 class End(NamedTuple):
@@ -85,25 +89,40 @@ class Effect(NamedTuple):
 
 
 def effects(result: StudyResult, ranges: Sequence[Range], metric: str) -> list[Effect]:
-    """Return the effect of each range, largest first; ranges without a run are omitted."""
-    estimates, measure = result.estimates, MEASURES[metric]
+    """Return the effect of each range, largest first; ranges without a run are omitted.
+
+    ``metric`` is a key of `MEASURES`.
+    """
+    estimates = result.estimates
+    measure = MEASURES[metric]
     points = {summary.design: summary.point for summary in estimates.summaries}
-    if (base := estimates.estimate(points[BASELINE], measure)) is None:
+
+    baseline = points[BASELINE]
+    baseline_mean = estimates.estimate(baseline, measure)
+    if baseline_mean is None:
         return []
 
     def build_end(path: str, value: str) -> End | None:
-        if (point := points.get(f"{path}={value}")) is None:
+        point = points.get(f"{path}={value}")
+        if point is None:
             return None
+
         mean = estimates.estimate(point, measure)
-        more = estimates.difference(measure, point, points[BASELINE])
-        return End(value, mean, more) if mean and more else None
+        difference = estimates.difference(measure, point, baseline)
+        if mean is None or difference is None:
+            return None
+        return End(value=value, mean=mean, more=difference)
 
     results = []
     for span in ranges:
-        low, high = build_end(span.path, span.low), build_end(span.path, span.high)
+        low = build_end(span.path, span.low)
+        high = build_end(span.path, span.high)
         if low is not None and high is not None:
-            results.append(Effect(span.path, measure.number, base, low, high))
-    return sorted(results, key=lambda effect: -effect.width)
+            effect = Effect(
+                parameter=span.path, number=measure.number, base=baseline_mean, low=low, high=high
+            )
+            results.append(effect)
+    return sorted(results, key=lambda effect: effect.width, reverse=True)
 
 
 def effects_to_frame(results: Sequence[Effect]) -> pd.DataFrame:
@@ -117,8 +136,12 @@ def effects_to_frame(results: Sequence[Effect]) -> pd.DataFrame:
 
     rows = []
     for effect in results:
-        row: dict[str, object] = {"parameter": effect.parameter}
-        row |= {"low": effect.low.value, "high": effect.high.value, "metric": effect.number}
+        row: dict[str, object] = {
+            "parameter": effect.parameter,
+            "low": effect.low.value,
+            "high": effect.high.value,
+            "metric": effect.number,
+        }
         numbers = {
             "base": effect.base,
             "at_low": effect.low.mean,
@@ -127,7 +150,9 @@ def effects_to_frame(results: Sequence[Effect]) -> pd.DataFrame:
             "high_less_base": effect.high.more,
         }
         for name, value in numbers.items():
-            row |= {name: value.estimate, f"{name}_low": value.low, f"{name}_high": value.high}
+            row[name] = value.estimate
+            row[f"{name}_low"] = value.low
+            row[f"{name}_high"] = value.high
         rows.append(row)
     return pd.DataFrame(rows)
 
@@ -148,16 +173,18 @@ def load_effects(result: StudyResult) -> list[Effect]:
 
     if result.stored_years is None:
         raise ResultsError("this is not a sensitivity study with the one-at-a-time method")
+
     directory = result.stored_years.directory
     path = directory / SENSITIVITY
     if not path.is_file():
         raise ResultsError(f"{directory} is not a sensitivity study: there is no {SENSITIVITY}")
+
     names_by_number = {measure.number: word for word, measure in MEASURES.items()}
     names_by_number[CLASS_DOWN.number] = CLASS_DOWN.word
     try:
         table = pd.read_csv(path, dtype=str)
         ranges = [
-            Range(str(row["parameter"]), str(row["low"]), str(row["high"]), "")
+            Range(path=str(row["parameter"]), low=str(row["low"]), high=str(row["high"]), kind="")
             for row in table.to_dict("records")
         ]
         metric = names_by_number[str(table["metric"].iloc[0])] if ranges else "downtime"
