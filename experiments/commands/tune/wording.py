@@ -70,7 +70,8 @@ def describe_result(
 ) -> list[str]:
     """Describe the recommended values, their effect, and the fault rates at which they are best."""
     baseline, best = choices[CURRENT], choices.get(BEST, choices[CURRENT])
-    outage_sentence = f"When the {master_term}'s host dies, users wait {_describe_outage(best)}"
+    outage = _describe_outage(best)
+    outage_sentence = f"When the {master_term}'s host dies, users wait {outage}"
     has_split_brain = best.mean_of("split_brain_s") >= 1 or baseline.mean_of("split_brain_s") >= 1
     split_brain_clause = (
         f", {format_mean(best, 'split_brain_s')} of split brain" if has_split_brain else ""
@@ -88,7 +89,7 @@ def describe_result(
             *_describe_validity(unreachable),
         ]
     before = _describe_outage(baseline)
-    outage_change = "unchanged" if outage_sentence.endswith(f" {before}") else f"currently {before}"
+    outage_change = "unchanged" if outage == before else f"currently {before}"
     baseline_year = join_words(_format_yearly(baseline, has_split_brain=has_split_brain))
     return [
         f"Set {_describe_values(timeouts, best, baseline)}.",
