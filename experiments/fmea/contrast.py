@@ -150,14 +150,18 @@ def list_contrast_rows(
             named = _name_fault(death, _quote_names(designs))
             rows.append((_name_targets([named.clause], named.aliases), death.found))
 
-    return [(label_fault(clause, designs), found) for clause, found in rows]
+    return [(label_fault(clause, found, designs), found) for clause, found in rows]
 
 
-def label_fault(clause: str, designs: Designs) -> str:
+def label_fault(clause: str, outcomes: Sequence[FaultOutcome | None], designs: Designs) -> str:
     """Turn the clause of a fault into the label of a row: ``host a dies``."""
     first_word, _, _ = clause.partition(" ")
     subject = first_word.rstrip(",")
-    if any(subject in design.hosts for design in designs.values()):
+    is_host = any(subject in design.hosts for design in designs.values())
+
+    # The first word about a process may be a host's name too: "redis on a", "a backend of".
+    is_process = all(outcome.mode.fault.sort == "process" for outcome in outcomes if outcome)
+    if is_host and not is_process:
         return f"host {clause}"
     return clause.removeprefix("the ")
 

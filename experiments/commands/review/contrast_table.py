@@ -44,7 +44,7 @@ def build_contrast(review: Review) -> tuple[list[list[FaultCell]], list[str]]:
     for finding, found, _ in list_avoided_findings(review):
         if not any(finding.outcome is outcome for _, shown in rows for outcome in shown):
             clause = build_clause(finding.fault, specs[review.subject])
-            rows.append((label_fault(clause.text, specs), found))
+            rows.append((label_fault(clause.text, found, specs), found))
     table, explained, seen = [], set[int](), list[list[str]]()
     for fault, found in rows:
         cells = [*map(_summarise, found)]
