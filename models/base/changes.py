@@ -249,8 +249,8 @@ def _choose_voter_targets(
 ) -> dict[PlacedProgram, str]:
     """Return an existing host for each voter that must move, so that no site's loss is fatal.
 
-    If the sites are too few for that, one voter moves, and the majority may follow it. Voters in
-    pods stay, since a scheduler places them.
+    If the sites are too few for that, none moves: another site would become fatal. Voters in pods
+    stay, since a scheduler places them.
     """
     targets: dict[PlacedProgram, str] = {}
     hosts = [voter.host for voter in group]
@@ -262,7 +262,7 @@ def _choose_voter_targets(
         movable = [voter for voter in staying if design.hosts[voter.host].site == site]
         host = _choose_voter_host(design, group[0].system, hosts, site)
         if host is None or not movable:
-            return dict([*targets.items()][:1])
+            return {}
 
         voter = max(reversed(movable), key=lambda voter: hosts.count(voter.host))
         targets[voter] = host

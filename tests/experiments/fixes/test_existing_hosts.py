@@ -75,6 +75,14 @@ def test_no_host_gets_two_voters_of_one_group(text):
         assert max(Counter((each.system, each.host) for each in voters).values()) == 1, change.text
 
 
+def test_no_voter_moves_if_another_site_would_become_fatal():
+    """The move would displace a third site, which removes the error."""
+    text = (
+        "hosts: {x: [x1, x2], y: [y1, y2]}\nredis: {kv: [x1, y1]}\nsentinel: {kv: [x1, x2, y1]}\n"
+    )
+    assert not list_voter_moves(parse_design(text + "applications: {web: [x2, y2]}"))
+
+
 def test_data_stays_off_the_hosts_of_applications():
     """A database would be recommended for a web server."""
     text = "hosts: {x: [d1, d2], y: [d3], z: [web1, spare]}\ngalera: {db: [d1, d2, d3]}\n"
