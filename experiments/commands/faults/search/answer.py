@@ -36,6 +36,10 @@ SHOWN_CHAINS: Final = 3
 """Heuristic: the number of chains printed without ``--all``. Only the first gets a timeline."""
 
 
+DETAIL_INDENT: Final = 11
+"""The number of columns before the text of a chain's details, including a label such as "Fix:"."""
+
+
 class ChainFinding(NamedTuple):
     """A harmful chain and its analysis.
 
@@ -71,15 +75,22 @@ class FaultChains(Rows):
         profile: str,
         called: Sequence[str],
     ) -> None:
-        self.design, self.searched = design, search.searched.total()
-        self._search, self._findings, self._profile = search, findings, profile
-        self._goal, self._called = search.experiment.goal, called
+        self.design = design
+        self.searched = search.searched.total()
+        self._search = search
+        self._goal = search.experiment.goal
+        self._findings = findings
+        self._profile = profile
+        self._called = called
         self.chains = [self._row(finding) for finding in findings]
-        errors = {run.error: run for run in reversed(search.crashes)}
+
+        # Each distinct error is listed with the first chain that raised it.
+        runs_by_error = {run.error: run for run in reversed(search.crashes)}
         self.crashes = [
             {"faults": [*run.chain.texts], "error": run.error, "command": self._command(run.chain)}
-            for run in [*errors.values()][:MAX_CRASHES]
+            for run in list(runs_by_error.values())[:MAX_CRASHES]
         ]
+
         if findings:
             self.ending = ExitStatus(1)
         elif self.crashes:
@@ -112,14 +123,21 @@ class FaultChains(Rows):
 
         if not self._findings:
             raise NotDrawable("no chain was found, so there is nothing to draw")
+
         config = self._search.experiment.build_trial_config(self._findings[0].run.chain)
-        return draw_trial(
-            config, get_display_title(self.design), make_target(ax, size, subtitle, footnote, title)
-        )
+        target = make_target(ax, size, subtitle, footnote, title)
+        return draw_trial(config, get_display_title(self.design), target)
 
     def json(self) -> object:
         search = self._search
-        return {
+        near_miss = None
+        if search.near_miss is not None:
+            near_miss = {
+                "faults": list(search.near_miss.chain.texts),
+                "harm": round(search.near_miss.harm, 3),
+            }
+
+        document: dict[str, object] = {
             "design": self.design.name,
             "find": self._goal.name,
             "threshold": self._goal.limit,
@@ -131,15 +149,14 @@ class FaultChains(Rows):
                 str(length): count for length, count in sorted(search.searched.items())
             },
             "untried_single_faults": search.untried_single_count,
-            "near_miss": search.near_miss
-            and {
-                "faults": [*search.near_miss.chain.texts],
-                "harm": round(search.near_miss.harm, 3),
-            },
+            "near_miss": near_miss,
             "states": search.frontier.state_count,
             "crashed": len(search.crashes),
             "crashes": self.crashes,
-        } | ({"read_as": self.design.read_as} if self.design.read_as else {})
+        }
+        if self.design.read_as:
+            document["read_as"] = self.design.read_as
+        return document
 
     def parts(self) -> Iterable[str]:
         """Yield a one-sentence summary, then the first chains."""
@@ -150,41 +167,63 @@ class FaultChains(Rows):
         return self._parts(everything=True)
 
     def _parts(self, *, everything: bool) -> Iterator[str]:
-        name, harm, search = self.design.name, self._goal.text, self._search
-        scope = scope_text(search)
+        search = self._search
         if self._findings:
-            length = len(self._findings[0].run.chain.steps)
-            if length == 1:
-                yield f"{name}: a single fault can cause {harm}."
-            else:
-                yield f"{name}: the shortest chain found that causes {harm} has {length} faults."
-            listed = self._findings if everything else self._first_of_each_cause()[:SHOWN_CHAINS]
-            for index, finding in enumerate(listed):
-                details = self._details(finding, listed[:index], everything=everything)
-                yield Verbatim("\n   ".join([f"\n{index + 1}. {self._title(finding)}", *details]))
-            hidden = len(self._findings) - len(listed)
-            yield f"\nSearched {scope}." + f" --all shows {hidden} more." * bool(hidden)
+            yield from self._describe_findings(everything=everything)
         else:
-            yield f"{name}: searched for {harm}, and found none in {scope}."
-            yield (
-                f"The search reached {search.frontier.state_count:,} distinct states. This is "
-                "not a proof: a larger --budget or --depth may find a chain."
-            )
-            if (near := search.near_miss) is not None and near.harm >= 1:
-                amount = self._goal.amount_text(near.harm)
-                yield f"The worst chain below the --threshold is {near.chain.name}: {amount}."
-                yield Verbatim(f"   {self._command(near.chain)}")
-            if assumed := [*self._assumed_settings()]:
-                yield f"Settings that sengu assumed: {', '.join(assumed)}."
+            yield from self._describe_empty_search()
+
         if search.untried_single_count:
             untried = pluralise(search.untried_single_count, "single fault")
             yield f"The --budget left {untried} untried; these come before any longer chain."
+
         if self.crashes:
             failed = pluralise(len(search.crashes), "chain")
             yield f"\nThe simulator failed on {failed}, whose outcome is unknown:"
-            yield from (
-                Verbatim(f"   {crash['error']}\n   {crash['command']}") for crash in self.crashes
-            )
+            for crash in self.crashes:
+                yield Verbatim(f"   {crash['error']}\n   {crash['command']}")
+
+    def _describe_findings(self, *, everything: bool) -> Iterator[str]:
+        """Yield the length of the shortest chain, the numbered chains, and what was searched."""
+        name = self.design.name
+        harm = self._goal.text
+        length = len(self._findings[0].run.chain.steps)
+        if length == 1:
+            yield f"{name}: a single fault can cause {harm}."
+        else:
+            yield f"{name}: the shortest chain found that causes {harm} has {length} faults."
+
+        listed = self._findings if everything else self._first_of_each_cause()[:SHOWN_CHAINS]
+        for index, finding in enumerate(listed):
+            title = f"\n{index + 1}. {_format_title(finding.run, self._goal)}"
+            details = self._details(finding, earlier=listed[:index], everything=everything)
+            yield Verbatim("\n   ".join([title, *details]))
+
+        footer = f"\nSearched {scope_text(self._search)}."
+        hidden_count = len(self._findings) - len(listed)
+        if hidden_count:
+            footer += f" --all shows {hidden_count} more."
+        yield footer
+
+    def _describe_empty_search(self) -> Iterator[str]:
+        """Yield what was searched, the nearest miss, and the settings that were assumed."""
+        search = self._search
+        scope = scope_text(search)
+        yield f"{self.design.name}: searched for {self._goal.text}, and found none in {scope}."
+        yield (
+            f"The search reached {search.frontier.state_count:,} distinct states. This is "
+            "not a proof: a larger --budget or --depth may find a chain."
+        )
+
+        near_miss = search.near_miss
+        if near_miss is not None and near_miss.harm >= 1:
+            title = _format_title(near_miss, self._goal)
+            yield f"The worst chain below the --threshold is {title}."
+            yield Verbatim(f"   {self._command(near_miss.chain)}")
+
+        assumed = list(self._assumed_settings())
+        if assumed:
+            yield f"Settings that sengu assumed: {', '.join(assumed)}."
 
     def remarks(self) -> Iterable[str]:
         return self.design.remarks()
@@ -200,63 +239,66 @@ class FaultChains(Rows):
     def _assumed_settings(self) -> Iterator[str]:
         """Yield the assumed safety mechanisms; `remarks` reports the assumed times and rates."""
         for path, value, reason in self.design.assumptions:
-            if len(path) > 2 and path[-1] != "restart" and (isinstance(value, dict) or reason):
-                for leaf, written in leaves(path, value):
-                    yield f"{'.'.join(map(str, leaf))}={written}"
+            if len(path) <= 2 or path[-1] == "restart":
+                continue
+            if not isinstance(value, dict) and not reason:
+                continue
 
-    def _title(self, finding: ChainFinding) -> str:
-        return f"{finding.run.chain.name}: {self._goal.amount_text(finding.run.harm)}"
+            for leaf_path, leaf_value in leaves(path, value):
+                dotted_path = ".".join(str(key) for key in leaf_path)
+                yield f"{dotted_path}={leaf_value}"
 
     def _details(
         self, finding: ChainFinding, earlier: Sequence[ChainFinding], *, everything: bool
     ) -> Iterator[str]:
+        """Yield the lines below a chain's title; ``earlier`` are the chains printed above it."""
         in_full = everything or not earlier
         if in_full:
-            yield from (f"{event.at_s:>4} s  {event.text}" for event in build_story(finding.run))
+            for event in build_story(finding.run):
+                yield f"{event.at_s:>4} s  {event.text}"
         if finding.cause:
             yield f"Cause:  {finding.cause.text}"
+
         seeds = f"harmful with {finding.harmful_seeds} of {WORLDS} seeds"
         if finding.window is not None:
             yield f"Timing: the last fault {finding.window.text} after the one before; {seeds}"
         elif finding.harmful_seeds < WORLDS:
             yield f"Timing: {seeds}"
+
         if in_full or finding.rate.per_year:
             yield f"Rate:   {_rate_text(finding.rate, self._profile)}"
-        if (remedy := finding.remedy) is None:
+
+        earlier_remedies = [other.remedy for other in earlier]
+        if finding.remedy is None:
             yield "Fix:    none of the simulated changes removes or limits it"
-        elif remedy in (remedies := [other.remedy for other in earlier]):
-            yield f"Fix:    as for {remedies.index(remedy) + 1}"
+        elif finding.remedy in earlier_remedies:
+            yield f"Fix:    as for {earlier_remedies.index(finding.remedy) + 1}"
         else:
-            yield from _remedy_lines(remedy, self._goal, with_steps=everything)
+            yield from _remedy_lines(finding.remedy, self._goal, with_steps=everything)
+
         yield f"Replay: {self._command(finding.run.chain)}"
 
     def _row(self, finding: ChainFinding) -> dict[str, Any]:
-        run, harmful_seeds, window, rate, cause, remedy = finding
+        """Return a finding as plain values, for `chains` and JSON."""
+        run = finding.run
+        per_year = None
+        if finding.rate.per_year and not finding.rate.assumed:
+            per_year = _round_significant(finding.rate.per_year, digits=2)
+
         return {
-            "faults": [*run.chain.texts],
+            "faults": list(run.chain.texts),
             "until": format_as_seconds(self._search.experiment.until_ns(run.chain)),
             "seed": run.chain.seed,
             "command": self._command(run.chain),
             "harm": round(run.harm, 3),
             "mechanism": [f"{family}: {role}" for family, role in mechanism_of(run)],
-            "cause": cause.text,
+            "cause": finding.cause.text,
             "story": [f"{event.at_s} s: {event.text}" for event in build_story(run)],
-            "harmful_share": harmful_seeds / WORLDS,
-            "window_s": window and [*window],
-            "per_year": None if rate.assumed else float(f"{rate.per_year:.2g}") or None,
-            "faults_without_rate": [*rate.assumed],
-            "remedy": remedy
-            and {
-                "text": remedy.change.text,
-                "settings": [*remedy.change.settings],
-                "apply": [step.to_json() for step in remedy.steps],
-                "searched": remedy.searched,
-                "harm": round(remedy.harm, 3),
-                "remaining": remedy.remaining and [*remedy.remaining.chain.texts],
-                "crashed": remedy.crashed,
-                "costs": [*list_costs(remedy.change, remedy.regressions)],
-                "alternatives": [[*other.settings] for other in remedy.alternatives],
-            },
+            "harmful_share": finding.harmful_seeds / WORLDS,
+            "window_s": None if finding.window is None else list(finding.window),
+            "per_year": per_year,
+            "faults_without_rate": list(finding.rate.assumed),
+            "remedy": None if finding.remedy is None else _export_remedy(finding.remedy),
         }
 
     def _command(self, chain: Chain) -> str:
@@ -269,54 +311,100 @@ class FaultChains(Rows):
 def scope_text(search: ChainSearch) -> str:
     """Return what was searched, such as ``2,000 chains of up to 3 faults``."""
     total = search.searched.total()
-    return (
-        f"{total:,} chain{'s' * (total != 1)} of up to {pluralise(max(search.searched), 'fault')}"
-    )
+    noun = "chain" if total == 1 else "chains"
+    max_length = max(search.searched)
+    return f"{total:,} {noun} of up to {pluralise(max_length, 'fault')}"
 
 
 def replay_command(chain: Chain, until_ns: int, called: Sequence[str]) -> str:
     """Return the command that replays a chain; ``called`` has the arguments for the design."""
-    faults = (word for text in chain.texts for word in ("--fault", text))
-    seed = ("--seed", str(chain.seed)) if chain.seed else ()
-    return shlex.join(
-        ["sengu", "inject", *called, *faults, "--until", format_as_seconds(until_ns), *seed]
-    )
+    words = ["sengu", "inject", *called]
+    for text in chain.texts:
+        words += ["--fault", text]
+    words += ["--until", format_as_seconds(until_ns)]
+    if chain.seed:
+        words += ["--seed", str(chain.seed)]
+    return shlex.join(words)
+
+
+def _export_remedy(remedy: ChainRemedy) -> dict[str, Any]:
+    """Return a remedy as plain values."""
+    return {
+        "text": remedy.change.text,
+        "settings": list(remedy.change.settings),
+        "apply": [step.to_json() for step in remedy.steps],
+        "searched": remedy.searched,
+        "harm": round(remedy.harm, 3),
+        "remaining": None if remedy.remaining is None else list(remedy.remaining.chain.texts),
+        "crashed": remedy.crashed,
+        "costs": list(list_costs(remedy.change, remedy.regressions)),
+        "alternatives": [list(other.settings) for other in remedy.alternatives],
+    }
+
+
+def _format_title(run: Run, goal: Goal) -> str:
+    """Return a chain's name and its harm, such as ``isolate db1: 500 writes lost``."""
+    return f"{run.chain.name}: {goal.amount_text(run.harm)}"
 
 
 def _rate_text(rate: YearlyRate, profile: str) -> str:
-    if rate.per_year < 1e-6:
-        frequency = "less than once in a million years"
-    elif rate.per_year >= 0.95:
-        frequency = f"roughly {float(f'{rate.per_year:.1g}'):,.0f} a year"
-    else:
-        frequency = f"roughly once in {float(f'{max(1 / rate.per_year, 2):.1g}'):,.0f} years"
+    """Describe how often a chain occurs under a profile, or why that is unknown."""
+    frequency = _format_frequency(rate.per_year)
     if rate.assumed:
         missing = f"{profile} has no rate for {join_words(rate.assumed)}"
-        each = "each" if rate.assumed[1:] else "that"
-        return f"{missing}; if {each} occurs once a year, {frequency}" if rate.per_year else missing
+        if not rate.per_year:
+            return missing
+        subject = "each" if len(rate.assumed) > 1 else "that"
+        return f"{missing}; if {subject} occurs once a year, {frequency}"
+
     if not rate.per_year:
         return f"too rare to estimate: no harm in {rate.samples} samples from {profile}"
     return f"{frequency} under {profile} (order of magnitude, for independent faults)"
 
 
+def _format_frequency(per_year: float) -> str:
+    """Format an annual rate with one significant digit: ``roughly once in 300 years``."""
+    if per_year < 1e-6:
+        return "less than once in a million years"
+    if per_year >= 0.95:
+        return f"roughly {_round_significant(per_year, digits=1):,.0f} a year"
+
+    years = max(1 / per_year, 2)
+    return f"roughly once in {_round_significant(years, digits=1):,.0f} years"
+
+
+def _round_significant(number: float, digits: int) -> float:
+    return float(f"{number:.{digits}g}")
+
+
 def _remedy_lines(remedy: ChainRemedy, goal: Goal, *, with_steps: bool) -> Iterator[str]:
-    change, remaining = remedy.change, remedy.remaining
+    """Yield a fix, how to apply and simulate it, the harm that remains, and its cost."""
+    change = remedy.change
     yield f"Fix:    {change.text}"
-    steps = (step for step in remedy.steps if with_steps or step.is_risk)
-    yield from (f"        {line}" for line in format_steps(steps, WIDTH - 11))
+
+    steps = [step for step in remedy.steps if with_steps or step.is_risk]
+    for line in format_steps(steps, WIDTH - DETAIL_INDENT):
+        yield f"        {line}"
+
+    arguments = []
+    for setting in change.settings:
+        arguments += ["--set", setting]
     yield "        # to simulate it:"
-    yield "        " + shlex.join(
-        word for setting in change.settings for word in ("--set", setting)
-    )
+    yield f"        {shlex.join(arguments)}"
+
     if remedy.harm:
         yield f"        That only limits the harm: {goal.amount_text(remedy.harm)} at worst."
-    elif remaining is None:
+    elif remedy.remaining is None:
         yield f"        With it, a new search finds no such harm in {remedy.searched:,} chains."
     else:
-        yield f"        With it, another chain remains: {_summary(remaining, goal)}"
+        faults = "; ".join(remedy.remaining.chain.texts)
+        amount = goal.amount_text(remedy.remaining.harm)
+        yield f"        With it, another chain remains: {faults} ({amount})"
     if remedy.crashed:
         yield f"        With it, the simulator failed on {pluralise(remedy.crashed, 'chain')}."
-    if cost := summarise_costs(change, remedy.regressions):
+
+    cost = summarise_costs(change, remedy.regressions)
+    if cost:
         yield f"Cost:   {cost}"
     if change.note:
         yield f"Note:   {change.note}"
@@ -326,13 +414,12 @@ def describe_interrupted(search: ChainSearch, called: Sequence[str]) -> Iterator
     """Yield the harmful chains of an unfinished search, each with its replay command."""
     if not search.searched:
         return
-    experiment, count = search.experiment, pluralise(len(search.harmful_runs), "harmful chain")
+
+    count = pluralise(len(search.harmful_runs), "harmful chain")
     yield f"Interrupted after {scope_text(search)}, with {count}."
+
+    experiment = search.experiment
     for number, run in enumerate(search.harmful_runs, 1):
+        title = _format_title(run, experiment.goal)
         command = replay_command(run.chain, experiment.until_ns(run.chain), called)
-        harm = experiment.goal.amount_text(run.harm)
-        yield Verbatim(f"{number}. {run.chain.name}: {harm}\n   Replay: {command}")
-
-
-def _summary(run: Run, goal: Goal) -> str:
-    return f"{'; '.join(run.chain.texts)} ({goal.amount_text(run.harm)})"
+        yield Verbatim(f"{number}. {title}\n   Replay: {command}")

@@ -67,12 +67,14 @@ class ChainStep(NamedTuple):
     @property
     def text(self) -> str:
         """The fault in the syntax of ``sengu inject --fault``."""
-        kind, target, options, *_ = self.fault
-        word = "after" if kind == "restart" else "for"
-        duration = f"{word} {format_as_seconds(self.lasts_ns)}" if self.lasts_ns else ""
-        return " ".join(
-            filter(None, (kind, target, "at", format_as_seconds(self.at_ns), duration, options))
-        )
+        fault = self.fault
+        words = [fault.kind, fault.target, "at", format_as_seconds(self.at_ns)]
+        if self.lasts_ns:
+            preposition = "after" if fault.kind == "restart" else "for"
+            words += [preposition, format_as_seconds(self.lasts_ns)]
+        if fault.options:
+            words.append(fault.options)
+        return " ".join(words)
 
     def is_active(self, at_ns: int) -> bool:
         """Return whether the fault is in progress at ``at_ns``."""

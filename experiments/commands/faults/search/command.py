@@ -56,6 +56,10 @@ REMEDY_SHARE: Final = 10
 """Heuristic: the budget is divided by this for the search that verifies a remedy."""
 
 
+MIN_REMEDY_BUDGET: Final = 50
+"""The smallest number of chains for the search that verifies a remedy."""
+
+
 def find_chains(
     of: DesignLike,
     find: str,
@@ -72,37 +76,46 @@ def find_chains(
     """Search a design for chains that cause the given harm; see `sengu.faults` for arguments."""
     goal = _read_goal(find, threshold)
     depth = read_integer("depth", DEPTH if depth is None else depth, 1, MAX_DEPTH)
-    budget = None if budget is None else read_integer("budget", budget, 1, MAX_BUDGET)
-    for_design, for_profile = split_overrides(settings)
-    design = Design.of(of, for_design).require_service()
-    rates = choose_profile(design, profile, for_profile)
+    if budget is not None:
+        budget = read_integer("budget", budget, 1, MAX_BUDGET)
+
+    design_settings, profile_settings = split_overrides(settings)
+    design = Design.of(of, design_settings).require_service()
+    rates = choose_profile(design, profile, profile_settings)
+    called = design_arguments(design.word, design_settings)
+
     experiment = Experiment(design.spec, goal, read_integer("seed", seed))
     search = ChainSearch(experiment, FaultSpace(design.spec), depth, singles_first=True)
-    budget = budget or max(BUDGET, search.untried_single_count + BEYOND_SINGLES)
-    called = design_arguments(design.word, for_design)
+    if budget is None:
+        budget = max(BUDGET, search.untried_single_count + BEYOND_SINGLES)
+    remedy_budget = max(budget // REMEDY_SHARE, MIN_REMEDY_BUDGET)
+
     with (
-        _partial_result(search, called),
+        _print_chains_on_interrupt(search, called),
         show_progress(0) as progress,
         worker_map(read_workers(workers), dask) as map_over,
     ):
         search.run(budget, map_over, progress.make_counter(budget))
         if search.harmful_runs:
             print_status(f"analysing {pluralise(len(search.harmful_runs), 'harmful chain')}")
-        findings = search.experiment.map(
-            map_over, partial(_analyse, rates.spec), search.harmful_runs
-        )
+
+        analyse = partial(_analyse_run, rates.spec)
+        findings = search.experiment.map(map_over, analyse, search.harmful_runs)
+        # The analysis may shorten chains, so sort again: fewest faults, then most harm.
         findings.sort(key=lambda finding: (len(finding.run.chain.steps), -finding.run.harm))
+
         evaluator = FixEvaluator(design, map_over, seed=seed)
         findings = [_verify_cause(finding, experiment, evaluator) for finding in findings]
         runs = [finding.run for finding in findings]
-        remedies = find_remedies(evaluator, search, runs, max(budget // REMEDY_SHARE, 50), map_over)
+        remedies = find_remedies(evaluator, search, runs, remedy_budget, map_over)
     release_worlds()
+
     findings = [finding._replace(remedy=remedies.get(finding.run.chain)) for finding in findings]
     return FaultChains(design, search, findings, rates.name, called)
 
 
 @contextmanager
-def _partial_result(search: ChainSearch, called: Sequence[str]) -> Iterator[None]:
+def _print_chains_on_interrupt(search: ChainSearch, called: Sequence[str]) -> Iterator[None]:
     """Print the chains found so far if the ``with`` block is interrupted."""
     try:
         yield
@@ -118,36 +131,54 @@ def _verify_cause(
 
     def measure_harm(settings: tuple[str, ...]) -> float | None:
         design = evaluator.build(Scenario(settings))
-        run = design and experiment._replace(design=design).run(finding.run.chain)
-        return run.harm if run and not run.error else None
+        if design is None:
+            return None
+
+        run = experiment._replace(design=design).run(finding.run.chain)
+        return None if run.error else run.harm
 
     cause = verify_options(finding.cause, experiment.design, finding.run.harm, measure_harm)
     return finding._replace(cause=cause)
 
 
 def _read_goal(find: str, threshold: str | int | None) -> Goal:
-    goal = GOALS[read_choice("find", find, [*GOALS])]
+    """Return the goal that ``--find`` and ``--threshold`` select; raises ArgumentError."""
+    goal = GOALS[read_choice("find", find, list(GOALS))]
     if threshold is None:
         return goal
+
     if goal.name != "lost-writes":
-        least_ns = int(goal.name == "outage")
-        return goal.with_threshold(
-            to_seconds(read_duration("threshold", threshold, least_ns=least_ns))
-        )
+        least_ns = 1 if goal.name == "outage" else 0
+        threshold_ns = read_duration("threshold", threshold, least_ns=least_ns)
+        return goal.with_threshold(to_seconds(threshold_ns))
+
     if isinstance(threshold, str):
         if not (threshold.isdecimal() and len(threshold) < 16):
             raise ArgumentError("threshold", "expected a number of writes, such as 50")
         threshold = int(threshold)
+    writes = read_integer("threshold", threshold)
+
     # Writes are modelled as a fluid: a fraction is the probability that one was in flight.
-    return goal.with_threshold(max(read_integer("threshold", threshold), 0.01))
+    return goal.with_threshold(max(writes, 0.01))
 
 
-def _analyse(profile: ProfileSpec, experiment: Experiment, run: Run) -> ChainFinding:
+def _analyse_run(profile: ProfileSpec, experiment: Experiment, run: Run) -> ChainFinding:
+    """Minimise a harmful chain, and find its time window, its annual rate and its cause."""
+    shortened = drop_faults(experiment, shorten_faults(experiment, run))
+    shortened_seeds = experiment.count_harmful_seeds(shortened.chain)
+    harmful_seeds = experiment.count_harmful_seeds(run.chain)
+
     # The shorter faults are preferred, unless they make the harm depend more on chance.
-    runs = (drop_faults(experiment, shorten_faults(experiment, run)), run)
-    counts = [experiment.count_harmful_seeds(candidate.chain) for candidate in runs]
-    run = runs[counts.index(max(counts))]
+    if shortened_seeds >= harmful_seeds:
+        run = shortened
+        harmful_seeds = shortened_seeds
+
     window = find_window(experiment, run.chain)
-    lingers = window is not None and window.latest_s is None
-    rate = yearly_rate(experiment, profile, run.chain, lingers=lingers)
-    return ChainFinding(run, max(counts), window, rate, cause_of(experiment, run.chain))
+    is_unlimited = window is not None and window.latest_s is None
+    return ChainFinding(
+        run=run,
+        harmful_seeds=harmful_seeds,
+        window=window,
+        rate=yearly_rate(experiment, profile, run.chain, lingers=is_unlimited),
+        cause=cause_of(experiment, run.chain),
+    )

@@ -1,4 +1,8 @@
-"""Run chains against a design. Each trial starts from a checkpoint of the steady state."""
+"""Simulate chains of faults in a design, and measure their harm.
+
+A trial is one simulation of one chain. Each starts from a checkpoint of the steady state, so the
+simulated system (the world) is built only once for each seed.
+"""
 
 from __future__ import annotations
 
@@ -76,12 +80,14 @@ class Experiment(NamedTuple):
             raise  # the user's own script is wrong
         except Exception as error:
             _RUNNERS.clear()
-            kind = type(error).__name__
-            crash = Run(chain, 0.0, error=f"{kind}: {error}" if str(error) else kind)
+
+            error_type = type(error).__name__
+            message = f"{error_type}: {error}" if str(error) else error_type
+            crash = Run(chain, harm=0.0, error=message)
             if self.on_crash is not None:
                 self.on_crash(crash)
             return crash
-        return Run(chain, harm, phases)
+        return Run(chain, harm=harm, phases=phases)
 
     def is_harmful(self, run: Run) -> bool:
         """Return whether a run's harm exceeds the threshold."""
@@ -105,7 +111,10 @@ class Experiment(NamedTuple):
         """Apply a function to each item on the workers; results and crashes arrive in order."""
         starts = range(0, len(items), batch_size)
         batches = [items[start : start + batch_size] for start in starts]
+
+        # Workers return their crashes, so that `on_crash` is called in this process.
         run_batch = partial(_run_batch, self._replace(on_crash=None), work)
+
         results = []
         for batch_results, crashes in map_over(run_batch, batches):
             results += batch_results
@@ -116,8 +125,9 @@ class Experiment(NamedTuple):
 
 
 def _make_key(config: TrialConfig, goal: Goal) -> object:
-    design = hash_design(config.design)
-    return design, config.seed, config.faults, config.until_ns, name_function(goal.measure)
+    """Return the cache key of a trial."""
+    design_hash = hash_design(config.design)
+    return design_hash, config.seed, config.faults, config.until_ns, name_function(goal.measure)
 
 
 @cached(_make_key)
@@ -136,9 +146,11 @@ def release_worlds() -> None:
 def _run_batch(
     experiment: Experiment, work: Callable[[Experiment, T], R], items: Iterable[T]
 ) -> tuple[list[R], list[Run]]:
+    """Apply ``work`` to each item; return the results, and the runs in which a model crashed."""
     crashes: list[Run] = []
     experiment = experiment._replace(on_crash=crashes.append)
-    return [work(experiment, item) for item in items], crashes
+    results = [work(experiment, item) for item in items]
+    return results, crashes
 
 
 class _RunnerCache:
@@ -153,17 +165,18 @@ class _RunnerCache:
         if design is not self._design and design != self._design:
             self.clear()
         self._design = design
+
         if seed not in self._runners:
             recorder = StateRecorder()
-            self._runners[seed] = (
-                TrialRunner(TrialConfig(design, (), 0, seed), recorder.attach),
-                recorder,
-            )
+            without_faults = TrialConfig(design, faults=(), until_ns=0, seed=seed)
+            runner = TrialRunner(without_faults, recorder.attach)
+            self._runners[seed] = (runner, recorder)
         return self._runners[seed]
 
     def clear(self) -> None:
         """Drop all worlds."""
-        self._design, self._runners = None, {}
+        self._design = None
+        self._runners = {}
         collect_after_run()
 
 

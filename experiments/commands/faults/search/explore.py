@@ -27,8 +27,9 @@ from sengu.experiments.simulation.maps import MapInOrder
 MAX_MECHANISMS: Final = 5
 """Heuristic: the maximum number of chains in a result."""
 
-ROUND: Final = range(12, 4097)
-"""The range of round sizes.
+MIN_ROUND: Final = 12
+MAX_ROUND: Final = 4096
+"""The smallest and the largest number of chains in a round.
 
 Rounds grow with the search: early results guide it most, and large rounds keep many workers busy.
 """
@@ -39,8 +40,11 @@ BATCH: Final = 16
 MAX_DRAWS: Final = 20
 """Heuristic: the draws allowed per chain of a round before the space counts as exhausted."""
 
-ALL_WORLDS_WEIGHT: Final = 3
-"""Heuristic: a long single fault of at least this weight is tried with every seed."""
+MIN_PRIORITY: Final = 0.02
+"""Heuristic: below this priority, a single fault is tried only with the standard long duration."""
+
+ALL_SEEDS_PRIORITY: Final = 3
+"""Heuristic: a single fault of at least this priority is tried with every seed."""
 
 
 class ChainSearch:
@@ -69,13 +73,16 @@ class ChainSearch:
         """
         self.crashes: list[Run] = []
         self.experiment = experiment._replace(on_crash=self.crashes.append)
-        self.space, self.depth = space, depth
+        self.space = space
+        self.depth = depth
         self.searched = Counter[int]()
         self.frontier = Frontier(experiment, space)
         self.near_miss: Run | None = None
-        self._wanted, self._singles_first = wanted, singles_first
+
+        self._wanted = wanted
+        self._singles_first = singles_first
         self._harmful: list[Run] = []
-        self._planned = deque(_single_faults(space, experiment.seeds))
+        self._singles = deque(_plan_single_faults(space, experiment.seeds))
         self._tried: set[Chain] = set()
 
     @property
@@ -87,7 +94,7 @@ class ChainSearch:
     @property
     def untried_single_count(self) -> int:
         """The number of planned single faults that the budget did not reach."""
-        return sum(chain not in self._tried for chain in self._planned)
+        return sum(chain not in self._tried for chain in self._singles)
 
     def run(
         self,
@@ -102,20 +109,31 @@ class ChainSearch:
         return self
 
     def next_round(self, budget: int) -> list[Chain]:
-        """Choose the chains of a round."""
-        done, depth = self.searched.total(), self._useful_depth
-        size = min(max(done // 8, ROUND[0]), ROUND[-1], budget - done)
-        if self._singles_first and self._planned:
-            size, depth = min(size, len(self._planned)), 1
-        if not depth:
+        """Choose the chains of the next round; an empty list ends the search."""
+        searched = self.searched.total()
+        size = min(max(searched // 8, MIN_ROUND), MAX_ROUND, budget - searched)
+        depth = self._useful_depth
+        if self._singles_first and self._singles:
+            size = min(size, len(self._singles))
+            depth = 1
+        if depth == 0:
             return []
-        planned = size if depth == 1 or not done else size // 3
+
+        # Planned single faults fill the first round, and a third of a round with longer chains.
+        singles_quota = size if depth == 1 or searched == 0 else size // 3
+        ends_with_singles = depth == 1 and self.depth > 1
+
         chains: list[Chain] = []
         for _ in range(size * MAX_DRAWS):
-            is_planned = self._planned and (len(chains) < planned or not self.frontier.state_count)
-            if len(chains) == size or (depth < self.depth and depth == 1 and not self._planned):
+            if len(chains) == size or (ends_with_singles and not self._singles):
                 break
-            chain = self._planned.popleft() if is_planned else self.frontier.propose(depth)
+
+            chain: Chain | None
+            if self._singles and (len(chains) < singles_quota or self.frontier.state_count == 0):
+                chain = self._singles.popleft()
+            else:
+                chain = self.frontier.propose(depth)
+
             if chain is not None and chain not in self._tried:
                 self._tried.add(chain)
                 chains.append(chain)
@@ -123,24 +141,39 @@ class ChainSearch:
 
     def evaluate(self, chains: Sequence[Chain], map_over: MapInOrder = map) -> None:
         """Run a round, and record its harmful chains and new states."""
-        experiment, harmful = self.experiment, list[Run]()
+        experiment = self.experiment
+        new_harmful: list[Run] = []
         for run in experiment.map(map_over, Experiment.run, chains, BATCH):
             self.searched[len(run.chain.steps)] += 1
             if experiment.is_harmful(run):
-                if not any(subsumes(known, run) for known in (*self._harmful, *harmful)):
-                    harmful.append(run)
+                known_runs = (*self._harmful, *new_harmful)
+                if not any(subsumes(known, run) for known in known_runs):
+                    new_harmful.append(run)
             elif not run.error:
-                self.frontier.add(run)
-                if run.harm > (self.near_miss.harm if self.near_miss else 0.0):
-                    self.near_miss = run
-        for run in experiment.map(map_over, drop_faults, harmful):
-            if not any(subsumes(known, run) for known in self._harmful):
-                length = len(run.chain.steps)
-                self._harmful = [
-                    old
-                    for old in self._harmful
-                    if len(old.chain.steps) <= length or not subsumes(run, old)
-                ] + [run]
+                self._record_harmless(run)
+
+        for minimised in experiment.map(map_over, drop_faults, new_harmful):
+            self._record_harmful(minimised)
+
+    def _record_harmless(self, run: Run) -> None:
+        """Add a run's states to the frontier, and keep it if it is the nearest miss so far."""
+        self.frontier.add(run)
+
+        worst_so_far = self.near_miss.harm if self.near_miss else 0.0
+        if run.harm > worst_so_far:
+            self.near_miss = run
+
+    def _record_harmful(self, run: Run) -> None:
+        """Keep a run with a new mechanism, and drop the longer runs that it makes redundant."""
+        if any(subsumes(known, run) for known in self._harmful):
+            return
+
+        kept = []
+        for known in self._harmful:
+            is_longer = len(known.chain.steps) > len(run.chain.steps)
+            if not (is_longer and subsumes(run, known)):
+                kept.append(known)
+        self._harmful = [*kept, run]
 
     @property
     def _useful_depth(self) -> int:
@@ -149,32 +182,54 @@ class ChainSearch:
         Once enough harmful chains are known, only shorter chains can improve the result.
         """
         runs = self.harmful_runs
-        return len(runs[-1].chain.steps) - 1 if len(runs) == self._wanted else self.depth
+        if len(runs) < self._wanted:
+            return self.depth
+
+        longest = runs[-1].chain
+        return len(longest.steps) - 1
 
 
-def _single_faults(space: FaultSpace, seeds: Sequence[int]) -> Iterator[Chain]:
-    """Yield a chain for each distinct fault and duration, most promising first."""
-    distinct: dict[object, Candidate] = {}
+def _plan_single_faults(space: FaultSpace, seeds: Sequence[int]) -> Iterator[Chain]:
+    """Yield a chain for each distinct fault and duration, highest priority first."""
+    priorities = _prioritise_single_faults(space)
+    steps = sorted(priorities, key=lambda step: -priorities[step])
+
+    first_seeds = dict(zip(steps, cycle(seeds), strict=False))
+    for step, seed in first_seeds.items():
+        yield Chain((step,), seed)
+
+    # The harm may depend on an election, so the likeliest faults are tried with all seeds.
+    for step, first_seed in first_seeds.items():
+        if priorities[step] >= ALL_SEEDS_PRIORITY:
+            yield from (Chain((step,), seed) for seed in seeds if seed != first_seed)
+
+
+def _prioritise_single_faults(space: FaultSpace) -> dict[ChainStep, float]:
+    """Return the single faults to try, each with its weight times a factor for its duration."""
+    faults_by_signature: dict[object, Candidate] = {}
     for faults in space.candidates.values():
         for fault in faults:
-            distinct.setdefault(space.signature(fault), fault)
-    detection_ns = space.detection_ns
-    durations = {space.long_ns: 1.0, round_to_seconds(detection_ns / 3): 0.2}
-    durations |= {round_to_seconds(detection_ns * 1.2): 0.1, REPAIRED_NS: 0.02}
-    steps: dict[ChainStep, float] = {}
-    for fault in distinct.values():
+            faults_by_signature.setdefault(space.signature(fault), fault)
+
+    factors_by_duration = {
+        space.long_ns: 1.0,
+        round_to_seconds(space.detection_ns / 3): 0.2,  # ends before it is detected
+        round_to_seconds(space.detection_ns * 1.2): 0.1,  # ends just after it is detected
+        REPAIRED_NS: 0.02,
+    }
+
+    priorities: dict[ChainStep, float] = {}
+    for fault in faults_by_signature.values():
         weight = fault.weight
         if fault.target in space.design.sites:
             weight *= 2  # the hosts of a site fail together
         elif space.bystanders.intersection(fault.hosts):
             weight /= 10
-        for lasts_ns, share in durations.items():
-            if share == 1.0 or weight * share >= 0.02:
-                step = ChainStep(fault, BEGINS_NS, lasts_ns * fault.has_duration)
-                steps.setdefault(step, weight * share)
-    firsts = [*zip(sorted(steps, key=lambda step: -steps[step]), cycle(seeds), strict=False)]
-    yield from (Chain((step,), seed) for step, seed in firsts)
-    # The harm may depend on an election, so the likeliest faults are tried with all seeds.
-    for step, seed in firsts:
-        if steps[step] >= ALL_WORLDS_WEIGHT:
-            yield from (Chain((step,), other) for other in seeds if other != seed)
+
+        for duration_ns, factor in factors_by_duration.items():
+            priority = weight * factor
+            if factor == 1.0 or priority >= MIN_PRIORITY:
+                lasts_ns = duration_ns if fault.has_duration else 0
+                step = ChainStep(fault, at_ns=BEGINS_NS, lasts_ns=lasts_ns)
+                priorities.setdefault(step, priority)
+    return priorities

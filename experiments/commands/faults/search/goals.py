@@ -34,7 +34,10 @@ class Goal(NamedTuple):
     after_ns: int = AFTER_NS
 
     def with_threshold(self, threshold: float) -> Goal:
-        """Return the same goal with another threshold, in seconds or writes."""
+        """Return the same goal with another threshold, in seconds or writes.
+
+        For an outage, users set how long after the last repair it must continue.
+        """
         if self.name == "outage":
             return self._replace(after_ns=from_seconds(threshold))
         return self._replace(threshold=threshold)
@@ -82,26 +85,39 @@ def unrepaired_outage_s(trial: Trial) -> float:
     The result is 0 unless applications are still failing at the end of the trial, and the downtime
     covers more than half of the time since the last repair.
     """
-    repaired_ns = trial.start_ns + max(
-        (fault.at_ns + (fault.lasts_ns or 0) for fault in trial.config.faults), default=0
-    )
-    down_ns = sum(
-        end_ns - max(start_ns, repaired_ns)
-        for availability_class, start_ns, end_ns in trial.classes
-        if availability_class in ("down", "split-brain") and end_ns > repaired_ns
-    )
-    continues = (
-        trial.world.service.failing_applications and 2 * down_ns > trial.end_ns - repaired_ns
-    )
-    return to_seconds(down_ns) if continues else 0.0
+    if not trial.world.service.failing_applications:
+        return 0.0
+
+    fault_ends_ns = [fault.at_ns + (fault.lasts_ns or 0) for fault in trial.config.faults]
+    repaired_ns = trial.start_ns + max(fault_ends_ns, default=0)
+
+    down_ns = 0
+    for availability_class, start_ns, end_ns in trial.classes:
+        if availability_class in ("down", "split-brain") and end_ns > repaired_ns:
+            down_ns += end_ns - max(start_ns, repaired_ns)
+
+    is_mostly_down = 2 * down_ns > trial.end_ns - repaired_ns
+    return to_seconds(down_ns) if is_mostly_down else 0.0
 
 
 GOALS: Final = {
     goal.name: goal
     for goal in (
-        Goal("split-brain", split_brain_s, 10.0, "split brain", "split_brain_s"),
-        Goal("lost-writes", writes_lost, 50.0, "lost writes", "writes_lost"),
-        Goal("outage", unrepaired_outage_s, 0.0),
+        Goal(
+            name="split-brain",
+            measure=split_brain_s,
+            threshold=10.0,
+            kind="split brain",
+            remedied_as="split_brain_s",
+        ),
+        Goal(
+            name="lost-writes",
+            measure=writes_lost,
+            threshold=50.0,
+            kind="lost writes",
+            remedied_as="writes_lost",
+        ),
+        Goal(name="outage", measure=unrepaired_outage_s, threshold=0.0),
     )
 }
 """Heuristic: the thresholds ignore a brief overlap during a failover, and writes in flight."""
@@ -112,4 +128,5 @@ def severity(trial: Trial) -> float:
     return max(goal.measure(trial) / max(goal.threshold, 1.0) for goal in GOALS.values())
 
 
-ANY_HARM: Final = Goal("any", severity, 1.0)
+ANY_HARM: Final = Goal(name="any", measure=severity, threshold=1.0)
+"""The goal of a search for all of `GOALS` at once."""

@@ -3,14 +3,14 @@
 from __future__ import annotations
 
 import shlex
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from typing import TYPE_CHECKING, Final, NamedTuple
 
 from sengu.experiments.commands.faults.search.answer import replay_command, scope_text
 from sengu.experiments.commands.faults.search.chain import Chain
 from sengu.experiments.commands.faults.search.experiment import Experiment, release_worlds
 from sengu.experiments.commands.faults.search.explore import ChainSearch
-from sengu.experiments.commands.faults.search.goals import ANY_HARM, GOALS
+from sengu.experiments.commands.faults.search.goals import ANY_HARM, GOALS, Goal
 from sengu.experiments.commands.faults.search.space import FaultSpace
 from sengu.experiments.commands.faults.search.story import StoryEvent, build_story
 from sengu.experiments.fmea.consequences import simulate_consequences
@@ -59,46 +59,78 @@ def preview(design: DesignSpec, called: Sequence[str], seed: int = 0) -> Preview
     experiment = Experiment(design, ANY_HARM, seed)
     budget = max(1, BUDGET * HOSTS // max(HOSTS, len(design.hosts)))
     search = ChainSearch(experiment, FaultSpace(design), DEPTH).run(budget)
-    scope = f"a short search ({scope_text(search)})"
-    failed = f" The simulator failed on {len(search.crashes)} of them." if search.crashes else ""
+    scope = scope_text(search)
+
+    # Any chain of several faults ranks above a single fault.
     worst = max(
         search.harmful_runs, key=lambda run: (len(run.chain.steps) > 1, run.harm), default=None
     )
     if worst is None:
         harms_text = "split brain, lost writes or outage that outlasts the repair"
-        text = f"No {harms_text} in {scope}; this is not a proof."
-        story, find = [], "lost-writes"
+        text = f"No {harms_text} in a short search ({scope}); this is not a proof."
+        story = []
+        next_goal = GOALS["lost-writes"]
     else:
-        runs = {goal: experiment._replace(goal=goal).run(worst.chain) for goal in GOALS.values()}
-        harms = {goal: run.harm for goal, run in runs.items() if run.harm > goal.threshold}
-        amounts = ", ".join(goal.amount_text(amount) for goal, amount in harms.items())
-        span_ns = worst.chain.steps[-1].at_ns - worst.chain.steps[0].at_ns
-        within = f", within {format_seconds(to_seconds(span_ns))}" if span_ns else ""
-        text = f"Worst chain in {scope}: {worst.chain.name}{within} ({amounts})."
-        story, find = build_story(worst), next(iter(harms), GOALS["outage"]).name
+        harms = _measure_harms(worst.chain, experiment)
+        text = f"Worst chain in a short search ({scope}): {_describe_chain(worst.chain, harms)}."
+        story = build_story(worst)
+        next_goal = next(iter(harms), GOALS["outage"])
     release_worlds()
-    replayed = worst or next(iter(search.crashes), None)
-    replay = (
-        replay_command(replayed.chain, experiment.until_ns(replayed.chain), called)
-        if replayed
-        else ""
-    )
-    chain = worst and _analyse_chain(worst.chain, experiment)
+
+    if search.crashes:
+        text += f" The simulator failed on {len(search.crashes)} of them."
+
+    replayed = worst
+    if replayed is None and search.crashes:
+        replayed = search.crashes[0]
+    replay = ""
+    if replayed is not None:
+        replay = replay_command(replayed.chain, experiment.until_ns(replayed.chain), called)
+
     return Preview(
-        text + failed,
-        chain,
-        scope_text(search),
-        story,
-        replay,
-        shlex.join(["sengu", "faults", *called, "--find", find]),
+        text=text,
+        chain=None if worst is None else _analyse_chain(worst.chain, experiment),
+        scope=scope,
+        story=story,
+        replay=replay,
+        search=shlex.join(["sengu", "faults", *called, "--find", next_goal.name]),
     )
+
+
+def _measure_harms(chain: Chain, experiment: Experiment) -> dict[Goal, float]:
+    """Return the amount of each harm of a chain that exceeds its threshold."""
+    harms = {}
+    for goal in GOALS.values():
+        run = experiment._replace(goal=goal).run(chain)
+        if run.harm > goal.threshold:
+            harms[goal] = run.harm
+    return harms
+
+
+def _describe_chain(chain: Chain, harms: Mapping[Goal, float]) -> str:
+    """Return a chain's faults, the time from its first fault to its last, and its harms."""
+    text = chain.name
+    span_ns = chain.steps[-1].at_ns - chain.steps[0].at_ns
+    if span_ns:
+        text += f", within {format_seconds(to_seconds(span_ns))}"
+
+    amounts = ", ".join(goal.amount_text(amount) for goal, amount in harms.items())
+    return f"{text} ({amounts})"
 
 
 def _analyse_chain(chain: Chain, experiment: Experiment) -> Finding | None:
     """Simulate a chain once more to determine its consequences and their cause."""
-    design, config = experiment.design, experiment.build_trial_config(chain)
-    trials = (simulate_consequences(config, passes=True),)
-    until, several = format_duration(config.until_ns), len(design.stores) > 1
-    faults = (Fault.resolve(each.kind, each.target, list_targets(design)) for each in config.faults)
-    mode = FailureMode(tuple(faults), chain.texts, config.faults, passes=True)
-    return build_finding(FaultOutcome(mode, until, chain.seed, trials, several), design)
+    design = experiment.design
+    config = experiment.build_trial_config(chain)
+    consequences = simulate_consequences(config, passes=True)
+
+    targets = list_targets(design)
+    faults = [Fault.resolve(command.kind, command.target, targets) for command in config.faults]
+    outcome = FaultOutcome(
+        mode=FailureMode(tuple(faults), orders=chain.texts, script=config.faults, passes=True),
+        until=format_duration(config.until_ns),
+        first_seed=chain.seed,
+        trials=(consequences,),
+        several_stores=len(design.stores) > 1,
+    )
+    return build_finding(outcome, design)

@@ -63,7 +63,10 @@ class YearlyRate(NamedTuple):
 
 
 class _Source(NamedTuple):
-    """A fault of the profile on one target; without a distribution it lasts ``lasts_ns``."""
+    """A fault of the profile on one target, with its rate.
+
+    Its duration is drawn from ``duration`` or, without a distribution, is ``lasts_ns``.
+    """
 
     fault: Candidate
     per_year: float
@@ -82,62 +85,101 @@ def yearly_rate(
     exposed_ns = space.long_ns
     if lingers and profile.people:
         exposed_ns += from_seconds(profile.people.fix.mean_s)
-    sources = [*_sources(space, profile)]
-    similar = [
-        [source for source in sources if _is_similar(source.fault, step.fault, space)]
-        for step in chain.steps
-    ]
-    rate = _estimate(experiment, space, chain, similar, exposed_ns)
+
+    sources = list(_list_sources(space, profile))
+    sources_by_step = []
+    for step in chain.steps:
+        similar = [source for source in sources if _is_similar(source.fault, step.fault, space)]
+        sources_by_step.append(similar)
+
+    rate = _estimate_rate(experiment, space, chain, sources_by_step, exposed_ns)
     if rate.per_year:
         return rate
+
     # A similar fault may never do the same harm: a frozen host is not a frozen process.
+    # So assume that each fault which the profile lacks occurs once a year.
     assumed = []
-    for index, (fault, _, lasts_ns) in enumerate(chain.steps):
-        if not any(source.fault.is_same_except_target(fault) for source in similar[index]):
-            similar[index] = [_Source(fault, 1.0, lasts_ns=lasts_ns)]
+    for index, step in enumerate(chain.steps):
+        fault = step.fault
+        if not any(source.fault.is_same_except_target(fault) for source in sources_by_step[index]):
+            sources_by_step[index] = [_Source(fault, per_year=1.0, lasts_ns=step.lasts_ns)]
             assumed.append(f"{fault.kind} {fault.target} {fault.options}".rstrip())
-    if not assumed:
-        return rate
-    if len(chain.steps) > 1:
-        rate = _estimate(experiment, space, chain, similar, exposed_ns)
+
+    if assumed and len(chain.steps) > 1:
+        rate = _estimate_rate(experiment, space, chain, sources_by_step, exposed_ns)
     return rate._replace(assumed=tuple(assumed))
 
 
-def _estimate(
+def _estimate_rate(
     experiment: Experiment,
     space: FaultSpace,
     chain: Chain,
-    similar: Sequence[Sequence[_Source]],
+    sources_by_step: Sequence[Sequence[_Source]],
     exposed_ns: int,
 ) -> YearlyRate:
+    """Return the mean weight of the samples, in which a harmless sample counts as 0."""
+    if not all(sources_by_step):
+        return YearlyRate(per_year=0.0, samples=0)
+
     random = Streams(experiment.seed, 0).stream("search", "rate")
-    count, total, squares = 0, 0.0, 0.0
-    while all(similar) and count < MAX_SAMPLES * len(similar) * (1 if total else 0.5):
-        count += 1
-        steps, weight = _sample(chain, similar, space, exposed_ns, random)
-        run = experiment.run(Chain(steps, random.choice(experiment.seeds)))
-        if experiment.is_harmful(run) and drop_faults(experiment, run) is run:
-            total, squares = total + weight, squares + weight**2
-            if total**2 >= ENOUGH_HITS * squares:
-                break
-    return YearlyRate(total / max(count, 1), count)
+    max_samples = MAX_SAMPLES * len(sources_by_step)
+    samples = 0
+    weight_sum = 0.0
+    squared_weight_sum = 0.0
+    while samples < max_samples:
+        if weight_sum == 0 and samples >= max_samples / 2:
+            break
+
+        samples += 1
+        steps, weight = _draw_sample(chain, sources_by_step, space, exposed_ns, random)
+        run = experiment.run(Chain(steps, seed=random.choice(experiment.seeds)))
+        if not experiment.is_harmful(run):
+            continue
+        if drop_faults(experiment, run) is not run:
+            continue  # A shorter chain explains this harm.
+
+        weight_sum += weight
+        squared_weight_sum += weight**2
+        # The effective number of samples is (sum of weights)^2 / (sum of squared weights).
+        if weight_sum**2 >= ENOUGH_HITS * squared_weight_sum:
+            break
+    return YearlyRate(per_year=weight_sum / max(samples, 1), samples=samples)
 
 
-def _sources(space: FaultSpace, profile: ProfileSpec) -> Iterator[_Source]:
-    names = space.names
+def _list_sources(space: FaultSpace, profile: ProfileSpec) -> Iterator[_Source]:
+    """Yield each recurring fault of a profile on each of its targets."""
     for _, spec in sorted(profile.faults.items()):
         if spec.every is None:
             continue
-        for text in resolve_targets(spec, space.design):
-            target = resolve_target(spec.fault, text, names)
-            ends = () if target.sort == "store" else target.names
-            hosts = tuple(host for end in ends for host in names.hosts_of(end.rpartition("@")[2]))
-            program = names.program_of(text) if target.sort == "process" else ""
-            fault = Candidate(spec.fault, text, format_options(spec.options), hosts, program)
-            yield _Source(fault, to_seconds(YEAR_NS) / spec.every.mean_s, _duration(spec, profile))
+        for target_name in resolve_targets(spec, space.design):
+            yield _Source(
+                fault=_build_candidate(spec, target_name, space),
+                per_year=to_seconds(YEAR_NS) / spec.every.mean_s,
+                duration=_get_duration(spec, profile),
+            )
 
 
-def _duration(spec: FaultSpec, profile: ProfileSpec) -> Distribution | None:
+def _build_candidate(spec: FaultSpec, target_name: str, space: FaultSpace) -> Candidate:
+    """Return a profile's fault on one target, in the form that chains use."""
+    target = resolve_target(spec.fault, target_name, space.names)
+
+    hosts: list[str] = []
+    if target.sort != "store":
+        for name in target.names:
+            _, _, host_or_site = name.rpartition("@")
+            hosts += space.names.hosts_of(host_or_site)
+
+    return Candidate(
+        kind=spec.fault,
+        target=target_name,
+        options=format_options(spec.options),
+        hosts=tuple(hosts),
+        program=space.names.program_of(target_name) if target.sort == "process" else "",
+    )
+
+
+def _get_duration(spec: FaultSpec, profile: ProfileSpec) -> Distribution | None:
+    """Return the distribution of a fault's duration: the time to repair it, if operators do."""
     if spec.repaired_by and profile.people:
         return spec.fix or profile.people.fix
     return spec.lasts
@@ -151,63 +193,88 @@ def _is_similar(source: Candidate, fault: Candidate, space: FaultSpace) -> bool:
         return source.target == fault.target
     if source.program and fault.program and source.program != fault.program:
         return False
+
     roles = {space.roles[host] for host in fault.hosts}
     return any(space.roles[host] in roles for host in source.hosts)
 
 
-def _sample(
+def _draw_sample(
     chain: Chain,
-    similar: Sequence[Sequence[_Source]],
+    sources_by_step: Sequence[Sequence[_Source]],
     space: FaultSpace,
     exposed_ns: int,
     random: Stream,
 ) -> tuple[tuple[ChainStep, ...], float]:
-    """Draw a sequence of faults similar to ``chain``; also return its weight in events a year."""
+    """Draw a sequence of faults similar to ``chain``; also return its weight in events a year.
+
+    ``exposed_ns`` is how long the design needs to recover after a repair.
+    """
     steps: list[ChainStep] = []
     weight = 1.0
-    for index, (model, sources) in enumerate(zip(chain.steps, similar, strict=True)):
+    for index, (original, sources) in enumerate(zip(chain.steps, sources_by_step, strict=True)):
+        # One source is drawn uniformly, and represents all of them.
         source = random.choice(sources)
         weight *= len(sources) * source.per_year
-        if steps:
-            # Until all earlier faults are repaired, and the design has had time to recover.
-            gap_ns = model.at_ns - chain.steps[index - 1].at_ns
-            span_ns = max(step.end_ns for step in steps) + exposed_ns - steps[-1].at_ns
-            span_ns = max(span_ns, NEAR * gap_ns)
-            share, ratio = _draw_near(random, gap_ns / span_ns)
-            at_ns = steps[-1].at_ns + _round_to_tick(share * span_ns)
-            weight *= ratio * span_ns / YEAR_NS
-        else:
+
+        if index == 0:
             at_ns = BEGINS_NS + _round_to_tick(random.uniform() * space.long_ns)
-        lasts_ns = source.lasts_ns
-        if (duration := source.duration) is not None:
-            share, ratio = _draw_tail(random, 1 - duration.cdf(to_seconds(model.lasts_ns)))
-            lasts_ns = _round_to_tick(min(duration.quantile(1 - share) * NS_PER_S, LONGEST_NS))
-            weight *= ratio
-        steps.append(ChainStep(source.fault, at_ns, lasts_ns))
+        else:
+            # The window is open until all earlier faults are repaired and the design has recovered.
+            previous_ns = steps[-1].at_ns
+            recovered_ns = max(step.end_ns for step in steps) + exposed_ns
+            original_gap_ns = original.at_ns - chain.steps[index - 1].at_ns
+            window_ns = max(recovered_ns - previous_ns, NEAR * original_gap_ns)
+
+            position, likelihood_ratio = _draw_near(random, original_gap_ns / window_ns)
+            at_ns = previous_ns + _round_to_tick(position * window_ns)
+            # The annual rate times the window in years is the probability of this coincidence.
+            weight *= likelihood_ratio * window_ns / YEAR_NS
+
+        if source.duration is None:
+            lasts_ns = source.lasts_ns
+        else:
+            original_tail = 1 - source.duration.cdf(to_seconds(original.lasts_ns))
+            tail, likelihood_ratio = _draw_tail(random, original_tail)
+            lasts_s = source.duration.quantile(1 - tail)
+            lasts_ns = _round_to_tick(min(lasts_s * NS_PER_S, LONGEST_NS))
+            weight *= likelihood_ratio
+
+        steps.append(ChainStep(source.fault, at_ns=at_ns, lasts_ns=lasts_ns))
     return tuple(steps), weight
 
 
 def _draw_near(random: Stream, centre: float) -> tuple[float, float]:
     """Draw a number between 0 and 1; return it and its likelihood ratio.
 
-    Half of the draws are near ``centre``, and the others are uniform.
+    Half of the draws are near ``centre``, and the others are uniform. The likelihood ratio is the
+    uniform density, 1, divided by the density of this mixture.
     """
-    low, high, share = centre / NEAR, max(centre * NEAR, RAREST), random.uniform()
+    low = centre / NEAR
+    high = max(centre * NEAR, RAREST)
+
+    value = random.uniform()
     if random.uniform() < 0.5:
-        share = low + (high - low) * share
-    return share, 1 / (0.5 + 0.5 * (low <= share <= high) / (high - low))
+        value = low + (high - low) * value
+
+    near_density = 1 / (high - low) if low <= value <= high else 0.0
+    return value, 1 / (0.5 + 0.5 * near_density)
 
 
-def _draw_tail(random: Stream, tail: float) -> tuple[float, float]:
-    """Draw a tail probability; return it and its likelihood ratio.
+def _draw_tail(random: Stream, original_tail: float) -> tuple[float, float]:
+    """Draw the probability that a fault lasts even longer; return it and its likelihood ratio.
 
     The shortest harmful duration is unknown, and may be rare. So half of the draws are log-uniform,
-    down to a tenth of the ``tail`` beyond the chain's own duration.
+    down to a tenth of ``original_tail``, which is that probability for the chain's own duration.
+    The other draws are uniform.
     """
-    low, share = max(tail / 10, RAREST), max(random.uniform(), RAREST)
+    low = max(original_tail / 10, RAREST)
+
+    tail = max(random.uniform(), RAREST)
     if random.uniform() < 0.5:
-        share = low**share
-    return share, 1 / (0.5 + 0.5 * (share >= low) / (share * -log(low)))
+        tail = low**tail
+
+    log_uniform_density = 1 / (tail * -log(low)) if tail >= low else 0.0
+    return tail, 1 / (0.5 + 0.5 * log_uniform_density)
 
 
 def _round_to_tick(time_ns: float) -> int:

@@ -6,7 +6,7 @@ The candidates and their costs come from ``fmea``, as for every other command.
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
-from functools import partial
+from functools import cache, partial
 from itertools import cycle, islice, pairwise
 from math import inf
 from typing import Final, NamedTuple
@@ -37,6 +37,10 @@ LIMITED: Final = 1 / 3
 """Heuristic: a change limits a chain if at most this share of the harm remains."""
 
 
+NO_HELP: Final = inf
+"""The harm that is recorded for a change that neither removes nor limits a chain."""
+
+
 class ChainRemedy(NamedTuple):
     """A change that removes or limits a chain.
 
@@ -62,10 +66,15 @@ class ChainRemedy(NamedTuple):
     steps: tuple[instructions.Step, ...] = ()
 
     @property
+    def serious_count(self) -> int:
+        """The number of serious regressions."""
+        return sum(regression.is_serious for regression in self.regressions)
+
+    @property
     def sort_key(self) -> tuple[bool, int, float]:
-        """A sort key that prefers a complete fix, and then one with few serious regressions."""
-        serious = sum(regression.is_serious for regression in self.regressions)
-        return bool(self.harm), serious, self.harm
+        """A sort key: complete fixes first, then few serious regressions, then the least harm."""
+        leaves_harm = self.harm != 0
+        return leaves_harm, self.serious_count, self.harm
 
 
 def find_remedies(
@@ -80,64 +89,70 @@ def find_remedies(
     Each remedy is verified by a new search of at most ``budget`` chains.
     """
     experiment = search.experiment
+
+    @cache
+    def search_again(change: ProposedChange) -> ChainSearch:
+        design = evaluator.build(Scenario(change.settings))
+        assert design is not None
+        space = FaultSpace(design, search.space.variants)
+        new_search = ChainSearch(experiment._replace(design=design), space, search.depth)
+        return new_search.run(budget, map_over)
+
     remedies: dict[Chain, ChainRemedy] = {}
-    searches: dict[ProposedChange, ChainSearch] = {}
-    for run, changes in zip(runs, _screen(evaluator, experiment, runs, map_over), strict=True):
-        evaluated = []
-        for remedy in islice(
-            _evaluate(evaluator, experiment, run, changes), evaluator.budget.evaluated
-        ):
-            evaluated.append(remedy)
-            if not any(remedy.sort_key):
-                break
-        if not evaluated:
+    changes_by_run = _screen_changes(evaluator, experiment, runs, map_over)
+    for run, changes in zip(runs, changes_by_run, strict=True):
+        ranked = _rank_remedies(evaluator, experiment, run, changes)
+        if not ranked:
             continue
-        best, *others = sorted(evaluated, key=lambda remedy: remedy.sort_key)
-        if best.change not in searches:
-            design = evaluator.build(Scenario(best.change.settings))
-            assert design is not None
-            space = FaultSpace(design, search.space.variants)
-            changed = experiment._replace(design=design)
-            searches[best.change] = ChainSearch(changed, space, search.depth).run(budget, map_over)
-        verification = searches[best.change]
+
+        best, *others = ranked
+        alternatives = [
+            other.change for other in others if other.harm == best.harm and other.serious_count == 0
+        ]
+
+        verification = search_again(best.change)
+        still_harmful = verification.harmful_runs
         remedies[run.chain] = best._replace(
             steps=evaluator.list_steps(best.change),
             searched=verification.searched.total(),
-            remaining=next(iter(verification.harmful_runs), None),
+            remaining=still_harmful[0] if still_harmful else None,
             crashed=len(verification.crashes),
-            alternatives=tuple(
-                other.change
-                for other in others
-                if other.harm == best.harm and not other.sort_key[1]
-            ),
+            alternatives=tuple(alternatives),
         )
     return remedies
 
 
-def _screen(
+def _screen_changes(
     evaluator: FixEvaluator, experiment: Experiment, runs: Sequence[Run], map_over: MapInOrder
 ) -> Iterator[list[ProposedChange]]:
     """Yield, for each run, the changes that help with its original timing, best first."""
     if not runs:
         return
+
     guesses = guessed_fixes(experiment.design)
+    candidates = candidate_fixes(experiment.design, [experiment.goal.remedied_as])
+
+    # Skip changes that are invalid, change nothing, or give the same design as an earlier one.
     designs: dict[ProposedChange, DesignSpec] = {}
-    for change in (*candidate_fixes(experiment.design, [experiment.goal.remedied_as]), *guesses):
+    for change in (*candidates, *guesses):
         design = evaluator.build(Scenario(change.settings))
         if design is not None and design not in (experiment.design, *designs.values()):
             designs[change] = design
-    screened = experiment.map(map_over, partial(_run_each, runs), [*designs.values()])
-    harms = dict(zip(designs, screened, strict=True))
 
-    def rank(index: int, change: ProposedChange) -> tuple[object, ...]:
+    harms_by_design = experiment.map(map_over, partial(_run_each, runs), list(designs.values()))
+    harms_by_change = dict(zip(designs, harms_by_design, strict=True))
+
+    def rank(run_index: int, change: ProposedChange) -> tuple[float, bool, bool, int]:
+        harms = harms_by_change[change]
+        is_guess = change in guesses
         needs_host = any(setting.startswith("hosts.") for setting in change.settings)
         # Of equally good changes, prefer the one that helps against most chains.
-        return harms[change][index], change in guesses, needs_host, harms[change].count(inf)
+        unhelped_count = harms.count(NO_HELP)
+        return harms[run_index], is_guess, needs_host, unhelped_count
 
     for index in range(len(runs)):
-        yield sorted(
-            (change for change in harms if harms[change][index] < inf), key=partial(rank, index)
-        )
+        helpful = [change for change, harms in harms_by_change.items() if harms[index] < NO_HELP]
+        yield sorted(helpful, key=partial(rank, index))
 
 
 def _run_each(runs: Sequence[Run], experiment: Experiment, design: DesignSpec) -> list[float]:
@@ -145,60 +160,95 @@ def _run_each(runs: Sequence[Run], experiment: Experiment, design: DesignSpec) -
     return [_worst_harm(experiment, design, run, [run.chain]) for run in runs]
 
 
-def _evaluate(
+def _rank_remedies(
+    evaluator: FixEvaluator, experiment: Experiment, run: Run, changes: Sequence[ProposedChange]
+) -> list[ChainRemedy]:
+    """Evaluate changes until one is ideal or the budget ends; return the remedies, best first."""
+    unevaluated = _evaluate_changes(evaluator, experiment, run, changes)
+    remedies = []
+    for remedy in islice(unevaluated, evaluator.budget.evaluated):
+        remedies.append(remedy)
+        is_ideal = remedy.harm == 0 and remedy.serious_count == 0
+        if is_ideal:
+            break
+    return sorted(remedies, key=lambda remedy: remedy.sort_key)
+
+
+def _evaluate_changes(
     evaluator: FixEvaluator, experiment: Experiment, run: Run, changes: Sequence[ProposedChange]
 ) -> Iterator[ChainRemedy]:
     """Yield a remedy for each change that keeps redundancy and helps at all timings of a chain."""
+    # The original timing is tried with every seed, and each other timing with one.
+    variations = [run.chain._replace(seed=seed) for seed in experiment.seeds]
     random = Streams(experiment.seed, 0).stream("search", "retiming")
-    timings = [run.chain] * len(experiment.seeds)
-    timings += [_retime(run.chain, random) for _ in range(RETIMINGS)]
-    chains = [
-        timing._replace(seed=seed)
-        for timing, seed in zip(timings, cycle(experiment.seeds), strict=False)
-    ]
+    for seed in islice(cycle(experiment.seeds), RETIMINGS):
+        variations.append(_retime(run.chain, random)._replace(seed=seed))
 
-    def measure_harm(change: ProposedChange, candidates: Sequence[Chain]) -> float:
+    def measure_harm(change: ProposedChange, chains: Sequence[Chain]) -> float:
         design = evaluator.build(Scenario(change.settings))
-        return inf if design is None else _worst_harm(experiment, design, run, candidates)
+        if design is None:
+            return NO_HELP
+        return _worst_harm(experiment, design, run, chains)
+
+    def still_helps(change: ProposedChange) -> bool:
+        return measure_harm(change, [run.chain]) < NO_HELP
 
     for change in changes:
-        safe = preserve_redundancy(
-            evaluator, change, lambda combined: measure_harm(combined, [run.chain]) < inf
-        )
-        if safe is not None and (harm := measure_harm(safe, chains)) < inf:
-            yield ChainRemedy(safe, harm, tuple(evaluator.regressions(safe)))
+        safe_change = preserve_redundancy(evaluator, change, still_helps)
+        if safe_change is None:
+            continue
+
+        harm = measure_harm(safe_change, variations)
+        if harm < NO_HELP:
+            regressions = tuple(evaluator.regressions(safe_change))
+            yield ChainRemedy(change=safe_change, harm=harm, regressions=regressions)
 
 
 def _worst_harm(
     experiment: Experiment, design: DesignSpec, run: Run, chains: Sequence[Chain]
 ) -> float:
-    """Return the worst harm that ``chains`` cause in a changed design.
+    """Return the worst harm that ``chains``, variations of ``run``, cause in a changed design.
 
-    The result is 0 if the harm stays below the threshold, and infinite if the change does not help.
+    The result is 0 if the harm stays below the threshold, or `NO_HELP` if too much of it remains.
     """
     changed = Experiment(design, experiment.goal, experiment.seed)
-    worst, limit = 0.0, max(changed.goal.threshold, LIMITED * run.harm)
-    for timing in chains:
+    max_harm = max(experiment.goal.threshold, LIMITED * run.harm)
+
+    worst = 0.0
+    for chain in chains:
         try:
-            rerun = changed.run(timing)
+            rerun = changed.run(chain)
         except ValueError:
-            return inf  # The change only moves a process that the chain targets.
-        if rerun.error or rerun.harm > limit or rerun.phases[0].state.service == "down":
-            return inf
-        worst = max(worst, rerun.harm * changed.is_harmful(rerun))
+            return NO_HELP  # The change only moves a process that the chain targets.
+        if rerun.error or rerun.harm > max_harm:
+            return NO_HELP
+
+        steady_state = rerun.phases[0].state
+        if steady_state.service == "down":
+            return NO_HELP  # The changed design is down even before the first fault.
+
+        if changed.is_harmful(rerun):
+            worst = max(worst, rerun.harm)
     return worst
 
 
 def _retime(chain: Chain, random: Stream) -> Chain:
     """Return the chain with its faults and repairs in the same order, but at other times."""
-    times_ns = sorted({time_ns for step in chain.steps for time_ns in (step.at_ns, step.end_ns)})
-    moved = {times_ns[0]: times_ns[0]}
+    starts_ns = {step.at_ns for step in chain.steps}
+    ends_ns = {step.end_ns for step in chain.steps}
+    times_ns = sorted(starts_ns | ends_ns)
+
+    # The first time stays, and each gap is scaled by a log-uniform factor.
     low, high = STRETCH
+    new_times_ns = {times_ns[0]: times_ns[0]}
     for before_ns, after_ns in pairwise(times_ns):
         factor = low * (high / low) ** random.uniform()
-        moved[after_ns] = moved[before_ns] + round_to_seconds(factor * (after_ns - before_ns))
-    steps = (
-        ChainStep(step.fault, moved[step.at_ns], moved[step.end_ns] - moved[step.at_ns])
-        for step in chain.steps
-    )
+        gap_ns = round_to_seconds(factor * (after_ns - before_ns))
+        new_times_ns[after_ns] = new_times_ns[before_ns] + gap_ns
+
+    steps = []
+    for step in chain.steps:
+        at_ns = new_times_ns[step.at_ns]
+        end_ns = new_times_ns[step.end_ns]
+        steps.append(ChainStep(step.fault, at_ns=at_ns, lasts_ns=end_ns - at_ns))
     return Chain(tuple(steps), chain.seed)

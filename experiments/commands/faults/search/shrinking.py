@@ -1,4 +1,8 @@
-"""Minimise a harmful chain, and identify its mechanism."""
+"""Minimise a harmful chain, and identify its mechanism.
+
+A mechanism describes a chain without host names or times, such as "a network fault of the master,
+and a stop of a replica". The search uses it to report only one of many similar chains.
+"""
 
 from __future__ import annotations
 
@@ -7,6 +11,8 @@ from typing import Final, NamedTuple
 
 from sengu.experiments.commands.faults.search.chain import (
     FAMILY_OF,
+    Candidate,
+    Chain,
     ChainStep,
     Family,
     round_to_seconds,
@@ -22,6 +28,7 @@ SAME_HARM: Final = 0.8
 """Heuristic: a fault is shortened only while this share of the harm remains."""
 
 MAX_HALVINGS: Final = 3
+"""The maximum number of times that the duration of one fault is halved."""
 
 
 class Cause(NamedTuple):
@@ -36,8 +43,9 @@ Mechanism = tuple[Cause, ...]
 
 
 def mechanism_of(run: Run) -> Mechanism:
-    """Return the mechanism of a chain."""
-    return tuple(sorted(_cause(step, state_before(run, step)) for step in run.chain.steps))
+    """Return the family of each fault of a run, with the role of its target."""
+    causes = [_classify_fault(step.fault, state_before(run, step)) for step in run.chain.steps]
+    return tuple(sorted(causes))
 
 
 def subsumes(known: Run, run: Run) -> bool:
@@ -47,39 +55,60 @@ def subsumes(known: Run, run: Run) -> bool:
 
 
 def _is_far_worse(run: Run, other: Run) -> bool:
-    """Return whether a run does far more harm than another, allowing for its length."""
-    length_ns, other_ns = (
-        max(chain.end_ns - chain.steps[0].at_ns, SHORTEST_LONG_NS)
-        for chain in (run.chain, other.chain)
-    )
-    return run.harm > FAR_WORSE * other.harm * max(1.0, length_ns / other_ns)
+    """Return whether a run does far more harm than another.
+
+    If its faults span more time, it must do proportionally more harm.
+    """
+    span_ratio = _span_ns(run.chain) / _span_ns(other.chain)
+    return run.harm > FAR_WORSE * other.harm * max(1.0, span_ratio)
+
+
+def _span_ns(chain: Chain) -> int:
+    """Return the time from the first fault to the last repair, but at least `SHORTEST_LONG_NS`."""
+    return max(chain.end_ns - chain.steps[0].at_ns, SHORTEST_LONG_NS)
 
 
 def state_before(run: Run, step: ChainStep) -> State:
     """Return the state just before a fault begins."""
-    return [phase for phase in run.phases if phase.start_ns < step.at_ns][-1].state
+    earlier_phases = [phase for phase in run.phases if phase.start_ns < step.at_ns]
+    return earlier_phases[-1].state
 
 
-def _cause(step: ChainStep, state: State) -> Cause:
-    fault = step.fault
-    servers = [server for server in state.servers if server.host in fault.hosts]
-    others = [server for server in state.servers if server not in servers]
+def _classify_fault(fault: Candidate, state: State) -> Cause:
+    """Return a fault's family, and its target's role: master, replica, a program, or other."""
+    family = FAMILY_OF[fault.kind]
+    affected = [server for server in state.servers if server.host in fault.hosts]
+    unaffected = [server for server in state.servers if server not in affected]
+
+    targets_server = any(server.address == fault.target for server in affected)
+    if fault.program and not targets_server:
+        return Cause(family, role=fault.program)
+    if not affected:
+        return Cause(family, role="other")
+    if any(server.is_master for server in affected):
+        return Cause(family, role="master")
+
     # Partitioning all replicas from the other hosts is equivalent to partitioning the master.
-    leaves_master = fault.kind == "partition" and all(server.is_master for server in others)
-    role = "master" if leaves_master or any(server.is_master for server in servers) else "replica"
-    if fault.program and all(server.address != fault.target for server in servers):
-        role = fault.program
-    elif not servers:
-        role = "other"
-    return Cause(FAMILY_OF[fault.kind], role)
+    if fault.kind == "partition" and all(server.is_master for server in unaffected):
+        return Cause(family, role="master")
+    return Cause(family, role="replica")
 
 
 def drop_faults(experiment: Experiment, run: Run) -> Run:
-    """Return a harmful run from which no fault can be dropped without losing most of the harm."""
-    start_ns = run.chain.steps[0].at_ns
-    for index in range(len(run.chain.steps) if len(run.chain.steps) > 1 else 0):
-        chain = run.chain.with_step(index)
-        shorter = experiment.run(chain.shifted(start_ns - chain.steps[0].at_ns))
+    """Return a harmful run from which no fault can be dropped without losing most of the harm.
+
+    The result is ``run`` itself if all its faults are needed.
+    """
+    steps = run.chain.steps
+    if len(steps) == 1:
+        return run
+
+    for index in range(len(steps)):
+        remaining = run.chain.with_step(index)
+        # The shorter chain starts at the same time, even if the first fault was dropped.
+        remaining = remaining.shifted(steps[0].at_ns - remaining.steps[0].at_ns)
+
+        shorter = experiment.run(remaining)
         if experiment.is_harmful(shorter) and not _is_far_worse(run, shorter):
             return drop_faults(experiment, shorter)
     return run
@@ -87,15 +116,16 @@ def drop_faults(experiment: Experiment, run: Run) -> Run:
 
 def shorten_faults(experiment: Experiment, run: Run) -> Run:
     """Halve the duration of each fault for as long as the harm stays about the same."""
-    enough = SAME_HARM * run.harm
+    min_harm = SAME_HARM * run.harm
     for index in reversed(range(len(run.chain.steps))):
         for _ in range(MAX_HALVINGS):
             step = run.chain.steps[index]
-            half = step._replace(lasts_ns=round_to_seconds(step.lasts_ns / 2))
-            if half.lasts_ns >= step.lasts_ns:
-                break
-            shorter = experiment.run(run.chain.with_step(index, half))
-            if not experiment.is_harmful(shorter) or shorter.harm < enough:
+            halved = step._replace(lasts_ns=round_to_seconds(step.lasts_ns / 2))
+            if halved.lasts_ns >= step.lasts_ns:
+                break  # Rounding gives at least 1 s.
+
+            shorter = experiment.run(run.chain.with_step(index, halved))
+            if not experiment.is_harmful(shorter) or shorter.harm < min_harm:
                 break
             run = shorter
     return run

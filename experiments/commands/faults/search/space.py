@@ -11,6 +11,7 @@ from sengu.experiments.commands.faults.search.chain import Candidate, round_to_s
 from sengu.experiments.fmea.failure_modes import REPAIRED_NS
 from sengu.experiments.simulation.trials.trial import no_faults
 from sengu.experiments.simulation.world.building import build_world
+from sengu.experiments.simulation.world.world import World
 from sengu.experiments.spec.symmetry import host_roles
 from sengu.models.assembly.design.design import DesignSpec
 from sengu.models.assembly.faults.kinds import resolve_target
@@ -21,7 +22,7 @@ from sengu.sim.engine import Kernel
 
 
 class FaultVariant(NamedTuple):
-    """A fault kind on one type of target, and its weight in the search."""
+    """A fault kind on one type of target (``sort``), and how often the search tries it."""
 
     kind: str
     sort: TargetType
@@ -83,6 +84,17 @@ SHORTEST_LONG_NS: Final = 90 * NS_PER_S
 """Heuristic: a long fault outlasts timeouts of a minute, such as ``wal_sender_timeout``."""
 
 
+DEFAULT_DETECTION_NS: Final = 10 * NS_PER_S
+"""The detection time that is assumed for a design without a failure detector."""
+
+
+class _Target(NamedTuple):
+    """The target of a fault as ``sengu inject`` names it, and the hosts that it affects."""
+
+    name: str
+    hosts: tuple[str, ...]
+
+
 class FaultSpace:
     """The faults that a search may use.
 
@@ -98,82 +110,150 @@ class FaultSpace:
 
     def __init__(self, design: DesignSpec, variants: tuple[FaultVariant, ...] = VARIANTS) -> None:
         world = build_world(design, no_faults(), Kernel(), traced=False)
-        self.design, self.variants = design, variants
-        self.names, self._network = world.targets.names, world.network
-        # An elected master is not named in the design, but its host has a different role.
-        servers = (server for store in world.stores.values() for server in store.servers.values())
-        masters = {server.process.host.name for server in servers if server.is_master}
-        roles = host_roles(design)
-        self.roles = {host: 2 * role + (host in masters) for host, role in roles.items()}
+        self.design = design
+        self.variants = variants
+        self.names = world.targets.names
+        self._network = world.network
+
+        self.roles = _assign_roles(design, world)
         self._hosts = _representatives(design, self.roles)
-        detections_ns = (manager.detection_ns for manager in world.managers.values())
-        self.detection_ns = round_to_seconds(max(detections_ns, default=0) or 10 * NS_PER_S)
+        self.bystanders = _find_bystanders(design, world)
+
+        detections_ns = [manager.detection_ns for manager in world.managers.values()]
+        slowest_ns = max(detections_ns, default=0)
+        self.detection_ns = round_to_seconds(slowest_ns or DEFAULT_DETECTION_NS)
         self.long_ns = min(max(3 * self.detection_ns, SHORTEST_LONG_NS), REPAIRED_NS)
-        timers_ns = (self.detection_ns, *design_timeouts_ns(design))
-        self.timers_ns = sorted({ns for ns in timers_ns if NS_PER_S <= ns <= self.long_ns})
-        fronts = {"applications", *world.frontends} if design.stores else set()
-        self.bystanders = design.hosts.keys() - {
-            program.host
-            for program in design.programs()
-            if program.text and program.place[0] not in fronts
-        }
-        by_variant = {variant: tuple(self._candidates(variant)) for variant in variants}
-        self.candidates = {variant: faults for variant, faults in by_variant.items() if faults}
+
+        timers_ns = {self.detection_ns, *design_timeouts_ns(design)}
+        self.timers_ns = sorted(ns for ns in timers_ns if NS_PER_S <= ns <= self.long_ns)
+
+        self.candidates: dict[FaultVariant, tuple[Candidate, ...]] = {}
+        for variant in variants:
+            faults = tuple(self._list_candidates(variant))
+            if faults:
+                self.candidates[variant] = faults
 
     def signature(self, fault: Candidate) -> tuple[object, ...]:
         """Return a key that is equal for the same fault on interchangeable hosts."""
         roles = [self.roles[host] for host in fault.hosts]
+        # The order of the hosts matters only for a fault that has a direction.
         if fault.options != "one-way":
             roles.sort()
-        sites = len({self.names.site_of[host] for host in fault.hosts})
-        return fault.kind, fault.options, fault.program, sites, *roles
 
-    def _candidates(self, variant: FaultVariant) -> Iterator[Candidate]:
-        for target, hosts in self._targets(variant):
+        site_count = len({self.names.site_of[host] for host in fault.hosts})
+        return fault.kind, fault.options, fault.program, site_count, *roles
+
+    def _list_candidates(self, variant: FaultVariant) -> Iterator[Candidate]:
+        """Yield the variant's fault on each target that it applies to."""
+        for target in self._list_targets(variant):
             try:
-                resolved = resolve_target(variant.kind, target, self.names)
+                resolved = resolve_target(variant.kind, target.name, self.names)
             except ValueError:
                 continue  # invalid for this target: only a pod can be evicted, for example
-            if resolved.sort == variant.sort:
-                program = self.names.program_of(target) if resolved.sort == "process" else ""
-                yield Candidate(
-                    variant.kind, target, variant.options, hosts, program, variant.weight
-                )
+            if resolved.sort != variant.sort:
+                continue
 
-    def _targets(self, variant: FaultVariant) -> list[tuple[str, tuple[str, ...]]]:
-        """Return the targets of the variant's target type, each with its hosts."""
-        names, hosts = self.names, self._hosts
-        sites = [(site, names.hosts_of(site)) for site in self.design.sites]
-        sites = [(site, members) for site, members in sites if len(members) > 1]
+            program = self.names.program_of(target.name) if resolved.sort == "process" else ""
+            yield Candidate(
+                kind=variant.kind,
+                target=target.name,
+                options=variant.options,
+                hosts=target.hosts,
+                program=program,
+                weight=variant.weight,
+            )
+
+    def _list_targets(self, variant: FaultVariant) -> list[_Target]:
+        """Return the targets of the variant's target type."""
         match variant.sort:
             case "host":
-                return [(host, (host,)) for host in hosts]
+                return [_Target(host, hosts=(host,)) for host in self._hosts]
             case "site":
-                return sites
+                return self._list_sites()
             case "store":
-                return [(store, ()) for store in names.stores]
+                return [_Target(store, hosts=()) for store in self.names.stores]
             case "process":
-                placed = ((name, name.rpartition("@")[2]) for name in names.processes)
-                return [(name, (host,)) for name, host in placed if host in hosts]
+                return self._list_processes()
             case "pair":
-                pairs = combinations(sorted(hosts, key=self.bystanders.__contains__), 2)
-                connected = (pair for pair in pairs if pair[1] in self._network.find_peers(pair[0]))
-                links = [*islice(connected, MAX_TARGETS)]
-                links += [link[::-1] for link in links if variant.options == "one-way"]
-                return [("-".join(link), link) for link in links]
+                return self._list_links(is_one_way=variant.options == "one-way")
             case "group":
-                sizes = range(2, len(hosts) // 2 + 1)
-                groups = chain.from_iterable(combinations(hosts, size) for size in sizes)
-                named = {members: site for site, members in sites}
-                distinct = dict.fromkeys([*named, *islice(groups, MAX_TARGETS)])
-                return [(named.get(group) or ",".join(group), group) for group in distinct]
+                return self._list_partitions()
+
+    def _list_sites(self) -> list[_Target]:
+        """Return the sites that have more than one host."""
+        sites = [_Target(site, self.names.hosts_of(site)) for site in self.design.sites]
+        return [site for site in sites if len(site.hosts) > 1]
+
+    def _list_processes(self) -> list[_Target]:
+        """Return the processes on the representative hosts."""
+        processes = []
+        for name in self.names.processes:
+            _, _, host = name.rpartition("@")
+            if host in self._hosts:
+                processes.append(_Target(name, hosts=(host,)))
+        return processes
+
+    def _list_links(self, *, is_one_way: bool) -> list[_Target]:
+        """Return the links between peers; a one-way link is listed in both directions."""
+        bystanders_last = sorted(self._hosts, key=lambda host: host in self.bystanders)
+        connected = (
+            (first, second)
+            for first, second in combinations(bystanders_last, 2)
+            if second in self._network.find_peers(first)
+        )
+        links = list(islice(connected, MAX_TARGETS))
+
+        if is_one_way:
+            links += [(second, first) for first, second in links]
+        return [_Target("-".join(link), hosts=link) for link in links]
+
+    def _list_partitions(self) -> list[_Target]:
+        """Return the groups that a partition can cut off: sites, then 2 to half of the hosts."""
+        names_by_group = {site.hosts: site.name for site in self._list_sites()}
+
+        sizes = range(2, len(self._hosts) // 2 + 1)
+        groups = chain.from_iterable(combinations(self._hosts, size) for size in sizes)
+        for group in islice(groups, MAX_TARGETS):
+            names_by_group.setdefault(group, ",".join(group))
+        return [_Target(name, hosts=group) for group, name in names_by_group.items()]
+
+
+def _assign_roles(design: DesignSpec, world: World) -> dict[str, int]:
+    """Return a number for each host, which is equal for interchangeable hosts."""
+    master_hosts = set()
+    for store in world.stores.values():
+        for server in store.servers.values():
+            if server.is_master:
+                master_hosts.add(server.process.host.name)
+
+    # An elected master is not named in the design, but its host has a different role.
+    # Each role of the design is therefore split in two, with the odd number for masters.
+    roles = {}
+    for host, role in host_roles(design).items():
+        roles[host] = 2 * role + 1 if host in master_hosts else 2 * role
+    return roles
+
+
+def _find_bystanders(design: DesignSpec, world: World) -> set[str]:
+    """Return the hosts that run only applications and proxies."""
+    client_sections = {"applications", *world.frontends} if design.stores else set()
+    backend_hosts = {
+        program.host
+        for program in design.programs()
+        if program.text and program.place[0] not in client_sections
+    }
+    return design.hosts.keys() - backend_hosts
 
 
 def _representatives(design: DesignSpec, roles: dict[str, int]) -> list[str]:
     """Symmetry reduction: return a few hosts of each role, and their replicas."""
-    twins = defaultdict[int, list[str]](list)
+    hosts_by_role: dict[int, list[str]] = defaultdict(list)
     for host in design.hosts:
-        twins[roles[host]].append(host)
-    chosen = {host for hosts in twins.values() for host in hosts[:MAX_TWINS]}
+        hosts_by_role[roles[host]].append(host)
+
+    chosen: set[str] = set()
+    for hosts in hosts_by_role.values():
+        chosen.update(hosts[:MAX_TWINS])
+
     replicas = {program.host for program in design.programs() if program.copies in chosen}
     return sorted(chosen | replicas)

@@ -79,53 +79,65 @@ class StateRecorder:
         self.phases = []
 
         def record(state: State) -> None:
-            stale = (
-                address for store in world.stores.values() for address in _list_stale_servers(store)
-            )
-            self.phases.append(Phase(world.kernel.now - trial.start_ns, state, tuple(stale)))
+            stale: list[str] = []
+            for store in world.stores.values():
+                stale += _list_stale_servers(store)
 
-        unknown = State((), (), "good", -1)
+            start_ns = world.kernel.now - trial.start_ns
+            self.phases.append(Phase(start_ns=start_ns, state=state, stale=tuple(stale)))
+
+        # No real state equals this one, so the first reading is recorded as a change.
+        unknown = State(servers=(), control=(), service="good", active_faults=-1)
         Watch(world.kernel, "search/state", lambda: _read_state(world), record, initial=unknown)
 
 
 def _read_state(world: World) -> State:
-    servers = (server for store in world.stores.values() for server in _servers(store))
-    stages = (
+    """Return the current abstract state of a world."""
+    servers: list[ServerState] = []
+    for store in world.stores.values():
+        servers += _read_servers(store)
+
+    failover_stages = [
         manager.current_stage
         for manager in world.managers.values()
         if not manager.store.writable_masters
-    )
-    clusters = (lane.read() for lane in world.cluster_lanes)
+    ]
+    cluster_states = [lane.read() for lane in world.cluster_lanes]
+
     return State(
-        tuple(servers), (*stages, *clusters), world.service.availability_class, world.board.active
+        servers=tuple(servers),
+        control=(*failover_stages, *cluster_states),
+        service=world.service.availability_class,
+        active_faults=world.board.active,
     )
 
 
-def _servers(store: Store) -> list[ServerState]:
+def _read_servers(store: Store) -> list[ServerState]:
+    """Return the current state of each server of a data store."""
     masters = store.writable_masters
     in_sync = [replica for master in masters for replica in store.in_sync_replicas(master)]
+
     return [
         ServerState(
-            server.address,
-            server.process.host.name,
-            server.process.halt_label or server.display_state,
-            server.process.running,
-            server.is_master,
-            server in masters,
-            server in in_sync,
+            address=server.address,
+            host=server.process.host.name,
+            status=server.process.halt_label or server.display_state,
+            running=server.process.running,
+            is_master=server.is_master,
+            accepts=server in masters,
+            in_sync=server in in_sync,
         )
         for server in store.servers.values()
     ]
 
 
 def _list_stale_servers(store: Store) -> list[str]:
+    """Return the addresses of servers that lack more than `STALE_WRITES` of another's writes."""
     servers = store.servers.values()
-    return [
-        server.address
-        for server in servers
-        if any(
-            store.count_exclusive_writes(other, [server]) > STALE_WRITES
-            for other in servers
-            if other is not server
-        )
-    ]
+    stale = []
+    for server in servers:
+        others = (other for other in servers if other is not server)
+        missing_counts = (store.count_exclusive_writes(other, [server]) for other in others)
+        if any(count > STALE_WRITES for count in missing_counts):
+            stale.append(server.address)
+    return stale

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
-from itertools import groupby, pairwise, takewhile
+from itertools import groupby, pairwise
 from typing import Final, NamedTuple
 
 from sengu.experiments.commands.faults.search.chain import Chain, ChainStep
@@ -27,6 +27,13 @@ class StoryEvent(NamedTuple):
     text: str
 
 
+class _Event(NamedTuple):
+    """An event at its exact time, before those of the same second are merged."""
+
+    at_ns: int
+    text: str
+
+
 class _Reaction(NamedTuple):
     """A change in the state of the servers.
 
@@ -45,35 +52,28 @@ class _Reaction(NamedTuple):
 
 def build_story(run: Run) -> list[StoryEvent]:
     """Return the events of a run in chronological order, merging those in the same second."""
-    events = [event for step in run.chain.steps for event in _fault_events(run, step)]
+    events: list[_Event] = []
+    for step in run.chain.steps:
+        events += _fault_events(run, step)
 
-    reactions: list[_Reaction] = []
-    for before, after in pairwise(_last_phases(run.phases)):
-        for reaction in _find_reactions(before, after):
-            # A replica can fall behind again and again; only the first time is reported.
-            is_repeated = any(earlier.text == reaction.text for earlier in reactions)
-            if not (reaction.is_lag and is_repeated):
-                reactions.append(reaction)
+    for reaction in _abridge(_list_reactions(run.phases)):
+        events.append(_Event(reaction.at_ns, reaction.text))
 
-    if len(reactions) > MAX_EVENTS:
-        middle = reactions[MAX_EVENTS - 2 : -1]
-        harmful = [reaction for reaction in middle if reaction.shows_harm][:2]
-        omitted = _Reaction(middle[0].at_ns, f"({len(middle) - len(harmful)} more changes)")
-        reactions[MAX_EVENTS - 2 : -1] = [omitted, *harmful]
+    outage_start_ns = _find_final_outage(run.phases)
+    if outage_start_ns is not None:
+        events.append(_Event(outage_start_ns, "users are down from here on"))
 
-    events += [(reaction.at_ns, reaction.text) for reaction in reactions]
-    events += _lasting_outage(run.phases)
-    ordered = sorted(events, key=lambda event: event[0])
-    return [
-        StoryEvent(at_s, "; ".join(text for _, text in together))
-        for at_s, together in groupby(ordered, key=lambda event: event[0] // NS_PER_S)
-    ]
+    events.sort(key=lambda event: event.at_ns)
+    story = []
+    for at_s, same_second in groupby(events, key=lambda event: event.at_ns // NS_PER_S):
+        story.append(StoryEvent(at_s, "; ".join(event.text for event in same_second)))
+    return story
 
 
 def cause_of(experiment: Experiment, chain: Chain) -> Cause:
     """Simulate a chain once more, and return the cause of its harm.
 
-    The options that it suspects have not been verified yet.
+    The cause may blame settings that do not affect the harm; `verify_options` removes those.
     """
     recorders: list[CauseRecorder] = []
     config = experiment.build_trial_config(chain)
@@ -81,31 +81,68 @@ def cause_of(experiment: Experiment, chain: Chain) -> Cause:
     return recorders[0].causes(trial).get(experiment.goal.kind, NO_CAUSE)
 
 
-def _fault_events(run: Run, step: ChainStep) -> Iterator[tuple[int, str]]:
+def _fault_events(run: Run, step: ChainStep) -> Iterator[_Event]:
+    """Yield the start of a fault, and its end if it has a duration."""
     fault = step.fault
     name = f"{fault.kind} {fault.target}"
+    text = f"{name} {fault.options}".rstrip()
+
     masters = [server for server in state_before(run, step).servers if server.accepts]
-    roles = {}
     if len(masters) == 1:
-        roles = {masters[0].host: " (the master's host)", masters[0].address: " (the master)"}
-    yield step.at_ns, f"{name} {fault.options}".rstrip() + roles.get(fault.target, "")
+        (master,) = masters
+        if fault.target == master.address:
+            text += " (the master)"
+        elif fault.target == master.host:
+            text += " (the master's host)"
+
+    yield _Event(step.at_ns, text)
     if step.lasts_ns:
-        yield step.end_ns, f"{name} ends"
+        yield _Event(step.end_ns, f"{name} ends")
 
 
-def _lasting_outage(phases: tuple[Phase, ...]) -> list[tuple[int, str]]:
-    """Return the start of an outage that outlasts the trial, if there is one."""
-    down = [*takewhile(lambda phase: phase.state.service == "down", reversed(phases))]
-    return [(phase.start_ns, "users are down from here on") for phase in down[-1:]]
+def _find_final_outage(phases: tuple[Phase, ...]) -> int | None:
+    """Return the start time of an outage that outlasts the trial, if there is one."""
+    start_ns = None
+    for phase in reversed(phases):
+        if phase.state.service != "down":
+            break
+        start_ns = phase.start_ns
+    return start_ns
+
+
+def _list_reactions(phases: tuple[Phase, ...]) -> list[_Reaction]:
+    """Return the reactions of the servers during a trial, in chronological order."""
+    reactions: list[_Reaction] = []
+    for before, after in pairwise(_last_phases(phases)):
+        for reaction in _find_reactions(before, after):
+            # A replica can fall behind again and again; only the first time is reported.
+            is_repeated = any(earlier.text == reaction.text for earlier in reactions)
+            if not (reaction.is_lag and is_repeated):
+                reactions.append(reaction)
+    return reactions
+
+
+def _abridge(reactions: list[_Reaction]) -> list[_Reaction]:
+    """Shorten a long list to its first reactions, up to two that show the harm, and the last."""
+    if len(reactions) <= MAX_EVENTS:
+        return reactions
+
+    beginning = reactions[: MAX_EVENTS - 2]
+    middle = reactions[MAX_EVENTS - 2 : -1]
+    harmful = [reaction for reaction in middle if reaction.shows_harm][:2]
+    omitted = _Reaction(middle[0].at_ns, f"({len(middle) - len(harmful)} more changes)")
+    return [*beginning, omitted, *harmful, reactions[-1]]
 
 
 def _last_phases(phases: tuple[Phase, ...]) -> list[Phase]:
     """Return the last phase of each instant, since one reaction takes several kernel steps."""
-    return [[*same][-1] for _, same in groupby(phases, key=lambda phase: phase.start_ns)]
+    last_by_time = {phase.start_ns: phase for phase in phases}
+    return list(last_by_time.values())
 
 
 def _find_reactions(before: Phase, after: Phase) -> Iterator[_Reaction]:
-    pairs = [*zip(before.state.servers, after.state.servers, strict=True)]
+    """Yield what the servers did between two consecutive phases."""
+    pairs = list(zip(before.state.servers, after.state.servers, strict=True))
     for old, new in pairs:
         if new.accepts and not old.accepts:
             yield _describe_promotion(new, after)
@@ -113,6 +150,7 @@ def _find_reactions(before: Phase, after: Phase) -> Iterator[_Reaction]:
             yield _Reaction(after.start_ns, f"{new.address} stops accepting writes")
         elif new.running and old.status == "down":
             yield _Reaction(after.start_ns, f"{new.address} starts again")
+
     if after.state.writers:
         behind = [
             new.address

@@ -33,26 +33,46 @@ class Window(NamedTuple):
 
 
 def find_window(experiment: Experiment, chain: Chain) -> Window | None:
-    """Find the window around the chain's timing by bisection; return None for a single fault."""
+    """Return how early and how late the last fault can begin, and still do harm.
+
+    The result is None for a single fault.
+    """
     last = len(chain.steps) - 1
-    if not last:
+    if last == 0:
         return None
+
     gap_ns = chain.steps[last].at_ns - chain.steps[last - 1].at_ns
-    tick_ns = TICK_NS if gap_ns % NS_PER_S else NS_PER_S
+    is_whole_seconds = gap_ns % NS_PER_S == 0
+    tick_ns = NS_PER_S if is_whole_seconds else TICK_NS
 
     def is_harmful_shift(ticks: int) -> bool:
-        return experiment.causes_harm(chain.shifted(ticks * tick_ns, last))
+        return experiment.causes_harm(chain.shifted(ticks * tick_ns, first=last))
 
-    earlier = _find_extent(lambda ticks: is_harmful_shift(-ticks), gap_ns // tick_ns)
-    later = _find_extent(is_harmful_shift, LATEST_NS // tick_ns)
-    latest_s = None if later == LATEST_NS // tick_ns else to_seconds(gap_ns + later * tick_ns)
-    return Window(to_seconds(gap_ns - earlier * tick_ns), latest_s)
+    ticks_earlier = _find_extent(lambda ticks: is_harmful_shift(-ticks), gap_ns // tick_ns)
+    earliest_s = to_seconds(gap_ns - ticks_earlier * tick_ns)
+
+    max_ticks_later = LATEST_NS // tick_ns
+    ticks_later = _find_extent(is_harmful_shift, max_ticks_later)
+    if ticks_later == max_ticks_later:
+        return Window(earliest_s, latest_s=None)
+    return Window(earliest_s, latest_s=to_seconds(gap_ns + ticks_later * tick_ns))
 
 
 def _find_extent(predicate: Callable[[int], bool], limit: int) -> int:
-    """Return how far from 0 ``predicate`` stays true, up to ``limit``, by exponential search."""
-    good, bad = 0, limit + 1
-    while bad - good > 1:
-        probe = min(3 * good + 1, limit) if bad > limit else (good + bad) // 2
-        good, bad = (probe, bad) if predicate(probe) else (good, probe)
-    return good
+    """Return how far from 0 ``predicate`` stays true, up to ``limit``.
+
+    The probes grow exponentially until one is false; bisection then finds the boundary.
+    """
+    last_true = 0
+    first_false = limit + 1
+    while first_false - last_true > 1:
+        if first_false > limit:
+            probe = min(3 * last_true + 1, limit)
+        else:
+            probe = (last_true + first_false) // 2
+
+        if predicate(probe):
+            last_true = probe
+        else:
+            first_false = probe
+    return last_true
