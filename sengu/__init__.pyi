@@ -21,9 +21,9 @@ from sengu.experiments.commands.explain.answer import Explanation as Explanation
 from sengu.experiments.commands.explain.question import explain as explain
 from sengu.experiments.commands.faults.answer import FaultChanges as FaultChanges
 from sengu.experiments.commands.faults.answer import Faults as Faults
-from sengu.experiments.commands.faults.answer import YearlyFaults as YearlyFaults
 from sengu.experiments.commands.faults.question import faults as faults
 from sengu.experiments.commands.faults.search.answer import FaultChains as FaultChains
+from sengu.experiments.commands.faults.yearly import YearlyFaults as YearlyFaults
 from sengu.experiments.commands.improve.answer import Improvements as Improvements
 from sengu.experiments.commands.improve.question import improve as improve
 from sengu.experiments.commands.incidents.listing import IncidentError as IncidentError

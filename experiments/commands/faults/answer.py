@@ -1,4 +1,8 @@
-"""The results of `sengu.faults`: the FMEA table, changes to it, and the annual cost by fault."""
+"""The results of `sengu.faults`: the FMEA table of a design, and how a change affects it.
+
+The FMEA (failure mode and effects analysis) table has a row for each fault, with its consequences
+over several simulated trials. A gate is a run with ``--max-down``, whose exit code a CI job checks.
+"""
 
 from __future__ import annotations
 
@@ -7,33 +11,33 @@ from contextlib import contextmanager
 from functools import cached_property
 from typing import TYPE_CHECKING, Any, NamedTuple
 
-from sengu.experiments.annual.estimate import YearlyFault, YearlyTotal
-from sengu.experiments.annual.summary import summarise_stores
-from sengu.experiments.api.annual_results import AnnualResults, PointNumbers
-from sengu.experiments.api.annual_table import remark_on_year, yearly_row, yearly_table
+from sengu.experiments.annual.estimate import YearlyTotal
 from sengu.experiments.api.answer import ExitStatus, Rows
 from sengu.experiments.api.argument_types import DesignLike, ProfileLike
 from sengu.experiments.api.arguments import read_duration, read_integer, read_workers
 from sengu.experiments.api.design_input import choose_profile
-from sengu.experiments.api.designs import Design, Profile, list_arguments
+from sengu.experiments.api.designs import Design
 from sengu.experiments.api.display import Verbatim, format_paragraph
-from sengu.experiments.api.latent_faults import describe_latent_faults
-from sengu.experiments.api.planning import StudyRequest, build_study
 from sengu.experiments.api.progress import (
     emit,
     is_command_line,
-    print_status,
     show_annual_progress,
     show_progress,
 )
-from sengu.experiments.api.year_table import read_year, year_table
 from sengu.experiments.fixes.causes import find_causes
 from sengu.experiments.fixes.export import export_fixes, export_steps
 from sengu.experiments.fixes.plan import Plan, attach_fixes, plan_changes
 from sengu.experiments.fixes.proposals import format_command
 from sengu.experiments.fixes.report import format_changes
 from sengu.experiments.fmea.analysis import Analysis, analyse, estimate_baseline, find_weaknesses
-from sengu.experiments.fmea.changes import OUTAGE, Change, change_headline, find_changes
+from sengu.experiments.fmea.changes import (
+    BETTER,
+    OUTAGE,
+    WORSE,
+    Change,
+    change_headline,
+    find_changes,
+)
 from sengu.experiments.fmea.clauses import affects_only, hosts_of_masters
 from sengu.experiments.fmea.contrast import contrast_designs
 from sengu.experiments.fmea.evaluator import FixEvaluator
@@ -70,21 +74,14 @@ from sengu.experiments.fmea.table import (
 )
 from sengu.experiments.fmea.weaknesses import list_weaknesses
 from sengu.experiments.fmea.wording import headline
-from sengu.experiments.results.estimates import uptime_numbers
-from sengu.experiments.results.metrics import DOWNTIME, SPLIT_BRAIN_RISK, WRITES_LOST
-from sengu.experiments.spec.catalogue import split_overrides
 from sengu.experiments.spec.phrases import join_first, join_words
-from sengu.experiments.study.analysis.assumed_rates import describe_mistakes, describe_profile_guess
+from sengu.experiments.study.analysis.assumed_rates import describe_profile_guess
 from sengu.experiments.study.analysis.sweep import label
-from sengu.experiments.study.annual_study import estimate_year
-from sengu.experiments.study.frequent_faults import describe_frequent_faults
 from sengu.experiments.study.size_limit import refuse_large_design
-from sengu.experiments.study.worker_map import worker_map
 from sengu.models.base.aliases import aliases, unlisted
 from sengu.sim.clock import NS_PER_S
 
 if TYPE_CHECKING:
-    import pandas as pd
     from matplotlib.axes import Axes
     from rich.table import Table
 
@@ -110,7 +107,13 @@ MAX_COMMANDS = 3
 class TableOptions(NamedTuple):
     """The arguments of `analyse_design` on which the findings of a table depend.
 
-    ``exempt`` are the fault kinds that neither fail a gate nor count in a comparison.
+    Attributes:
+        lasts_ns: the time to repair each fault.
+        profile: the failure rates by which findings are ranked.
+        is_gate: whether the table is only checked against a limit, and needs no annual estimate.
+        workers: the number of worker processes.
+        exempt: the fault kinds that neither fail a gate nor count in a comparison.
+        no_fixes: whether to skip the search for changes.
     """
 
     lasts_ns: int = REPAIRED_NS
@@ -141,45 +144,61 @@ def analyse_design(
     ``called`` lists the command-line arguments that select the design, including any ``--set``.
     ``profile`` replaces the design's default profile. A CI gate makes no annual estimate.
     """
-    outcomes_so_far, lasts_ns = list[FaultOutcome](), read_duration("lasts", lasts)
+    lasts_ns = read_duration("lasts", lasts)
     design.require_service()
     if trials is None:
         trials = TRIALS_OF_PAIRS if pairs else TRIALS
     trials = read_integer("trials", trials, 1, MOST_TRIALS)
     profile = profile or choose_profile(design, None).spec
-    single = possible_faults(design.spec, lasts_ns, profile)
-    double = possible_pairs(design.spec, lasts_ns) if pairs else ()
-    master_host_faults = {*map(lose_host, hosts_of_masters(design.spec))}
-    with _keep_partial_table(outcomes_so_far), show_progress(0) as progress:
+
+    single_modes = possible_faults(design.spec, lasts_ns, profile)
+    pair_modes = possible_pairs(design.spec, lasts_ns) if pairs else ()
+
+    # The loss of a master's host is simulated first.
+    master_host_faults = {lose_host(host) for host in hosts_of_masters(design.spec)}
+    masters_first = sorted(single_modes, key=lambda mode: mode.fault not in master_host_faults)
+    modes = (*masters_first, *pair_modes)
+
+    outcomes_so_far: list[FaultOutcome] = []
+    with _print_table_on_interrupt(outcomes_so_far), show_progress(0) as progress:
         if not pairs:
             progress.show(lambda: partial_table(outcomes_so_far))
         outcomes = survey_faults(
             design.spec,
-            (*sorted(single, key=lambda mode: mode.fault not in master_host_faults), *double),
+            modes,
             trials=trials,
             seed=read_integer("seed", seed),
             workers=read_workers(workers),
             dask=dask,
-            on_progress=progress.make_counter(trials * (len(single) + len(double))),
+            on_progress=progress.make_counter(trials * len(modes)),
             on_outcome=outcomes_so_far.append,
         )
+
     if pairs:
-        alone = [outcome for outcome in outcomes if len(outcome.parts) == 1]
-        outcomes = select_compounding_pairs(
-            (pair for pair in outcomes if len(pair.parts) > 1), alone
-        )
-    tried = len(double) or len(single)
-    options = TableOptions(lasts_ns, profile, is_gate, read_workers(workers), exempt, no_fixes)
+        single_outcomes = [outcome for outcome in outcomes if len(outcome.parts) == 1]
+        pair_outcomes = [outcome for outcome in outcomes if len(outcome.parts) > 1]
+        outcomes = select_compounding_pairs(pair_outcomes, single_outcomes)
+
+    tried = len(pair_modes) if pair_modes else len(single_modes)
+    options = TableOptions(
+        lasts_ns=lasts_ns,
+        profile=profile,
+        is_gate=is_gate,
+        workers=read_workers(workers),
+        exempt=exempt,
+        no_fixes=no_fixes,
+    )
     return Faults(design, outcomes, called or [design.name], tried, options=options)
 
 
 @contextmanager
-def _keep_partial_table(outcomes: Sequence[FaultOutcome]) -> Iterator[None]:
+def _print_table_on_interrupt(outcomes: Sequence[FaultOutcome]) -> Iterator[None]:
     """Print the worst faults so far if the ``with`` block is interrupted."""
     try:
         yield
     except KeyboardInterrupt:
-        if table := partial_table(outcomes):
+        table = partial_table(outcomes)
+        if table:
             emit(table)
         raise
 
@@ -192,27 +211,39 @@ def tabulate_faults(
     max_down: str | None,
     **options: Any,
 ) -> Faults | FaultChanges:
-    """Return the FMEA table of a design, or how it differs from the table of ``against``."""
+    """Return the FMEA table of a design, or how it differs from the table of ``against``.
+
+    ``options`` are passed to `analyse_design`.
+    """
     limit_s = None if max_down is None else read_duration("max_down", max_down) / NS_PER_S
-    now, before = Design.of(of, settings), None if against is None else Design.of(against)
-    called = design_arguments(now.word, settings)
-    # Both tables need the same rows.
-    rates = choose_profile(now, profile).spec
-    asked = {spec.fault for spec in rates.faults.values()} if profile else set()
-    options |= {"profile": rates, "is_gate": limit_s is not None, "exempt": {*PROFILE_ONLY} - asked}
-    if before is None:
+    is_gate = limit_s is not None
+    design = Design.of(of, settings)
+    old_design = None if against is None else Design.of(against)
+    called = design_arguments(design.word, settings)
+
+    # Both tables need the same rows, so they share the profile.
+    rates = choose_profile(design, profile).spec
+    # A fault kind that the user's own profile names is never exempt.
+    requested_kinds = {spec.fault for spec in rates.faults.values()} if profile else set()
+    exempt = set(PROFILE_ONLY) - requested_kinds
+    options |= {"profile": rates, "is_gate": is_gate, "exempt": exempt}
+
+    result: Faults | FaultChanges
+    if old_design is None:
         # A gate, pairs and the rows in Python need no annual estimate.
-        if is_command_line() and limit_s is None and not options["pairs"]:
-            refuse_large_design(now.name, now.spec)
-        result: Faults | FaultChanges = analyse_design(now, called=called, **options)
+        if is_command_line() and not is_gate and not options["pairs"]:
+            refuse_large_design(design.name, design.spec)
+        result = analyse_design(design, called=called, **options)
     else:
-        if before.name == now.name and settings:
-            now = now.named(f"{now.name}, {label(settings)}")
-        after = analyse_design(now, called=called, **options)
-        result = after.against(analyse_design(before, called=[before.word], **options))
+        if old_design.name == design.name and settings:
+            design = design.named(f"{design.name}, {label(settings)}")
+        new_table = analyse_design(design, called=called, **options)
+        old_table = analyse_design(old_design, called=[old_design.word], **options)
+        result = new_table.against(old_table)
+
     if limit_s is not None:
-        exempt = {STOP_ALL, *PROFILE_ONLY} - asked
-        result.ending = _check_limit(result, limit_s, str(max_down), exempt)
+        exempt_from_limit = {STOP_ALL, *PROFILE_ONLY} - requested_kinds
+        result.ending = _check_limit(result, limit_s, str(max_down), exempt_from_limit)
     return result
 
 
@@ -224,17 +255,26 @@ def _check_limit(
     Fault kinds in ``exempt`` do not count. No design serves its users while all its servers are
     stopped on purpose, for example.
     """
+    # Each harm is a template for a sentence, or empty if the fault is within the limit.
+    harm_by_fault: dict[str, str] = {}
     if isinstance(result, Faults):
-        harms = [(each.fault, each, OUTAGE) for each in result.outcomes if each.exceeds(limit_s)]
+        for outcome in result.outcomes:
+            if outcome.exceeds(limit_s) and outcome.mode.fault.kind not in exempt:
+                harm_by_fault[outcome.fault] = OUTAGE
     else:
-        harms = [(each.fault, each.now, each.exceeds(limit_s)) for each in result.worse if each.now]
-    violations = {
-        fault: harm for fault, outcome, harm in harms if outcome.mode.fault.kind not in exempt
-    }
-    reasons = []
-    for kind in filter(None, dict.fromkeys(violations.values())):
-        faults = [fault for fault, harm in violations.items() if harm == kind]
-        reasons.append(f"{kind.format(limit=limit)} after {join_first(faults)}")
+        for change in result.worse:
+            if change.now is not None and change.now.mode.fault.kind not in exempt:
+                harm_by_fault[change.fault] = change.exceeds(limit_s)
+
+    faults_by_harm: dict[str, list[str]] = {}
+    for fault, harm in harm_by_fault.items():
+        if harm:
+            faults_by_harm.setdefault(harm, []).append(fault)
+
+    reasons = [
+        f"{harm.format(limit=limit)} after {join_first(faults)}"
+        for harm, faults in faults_by_harm.items()
+    ]
     return ExitStatus(1 if reasons else 0, tuple(reasons))
 
 
@@ -257,96 +297,6 @@ def single_faults(
             dask=execution.dask,
             on_progress=progress.make_counter(len(possible) * trials),
         )
-
-
-def estimate_yearly_faults(
-    of: DesignLike,
-    profile: ProfileLike,
-    settings: Sequence[str],
-    seed: int,
-    workers: int,
-    dask: str | None,
-) -> YearlyFaults:
-    """Estimate the annual cost of each fault of a profile."""
-    for_design, for_profile = split_overrides(settings)
-    design, rates = Design.of(of, for_design), Profile.of(profile, for_profile)
-    refuse_large_design(design.name, design.spec)
-    design.require_service()
-    first, processes = read_integer("seed", seed), read_workers(workers)
-    (point,) = build_study(
-        design, rates, StudyRequest(years=1)
-    ).points  # reports faults that do not fit
-    for warning in describe_frequent_faults(point):
-        print_status(f"note: {warning}")
-    with show_annual_progress() as progress, worker_map(processes, dask) as map_over:
-        year = estimate_year(
-            design.spec, rates.spec, first, on_progress=progress, map_over=map_over
-        )
-    return YearlyFaults(design, rates, year)
-
-
-@aliases(found="outcomes")
-class YearlyFaults(Rows, AnnualResults):
-    """The annual cost of each fault: its rate times the mean harm of one incident.
-
-    Attributes:
-        design, profile: the design and its failure rates.
-        outcomes: the faults, in descending order of downtime.
-        year: the total over all faults.
-        rows: ``outcomes`` as plain values, with a 95 % confidence interval for each mean.
-    """
-
-    def __init__(
-        self, chosen: Design, profile: Profile, found: YearlyTotal | Sequence[YearlyFault]
-    ) -> None:
-        self.design, self.profile = chosen, profile
-        self.year = found if isinstance(found, YearlyTotal) else YearlyTotal(tuple(found))
-        self.outcomes = self.year.faults
-
-    @property
-    def rows(self) -> list[dict[str, Any]]:
-        return [yearly_row(self.year, fault) for fault in self.outcomes]
-
-    @property
-    def frame(self) -> pd.DataFrame:
-        """The rows; downtime_min_per_year is each fault's part of the printed downtime."""
-        minutes = [fault.mean_of("down_s") / 60 for fault in self.outcomes]
-        frame = super().frame.assign(downtime_min_per_year=minutes)
-        rows = self.rows
-        for end in ("low", "high"):
-            bounds = [row[f"unserved_s_per_year_{end}"] / 60 for row in rows]
-            frame[f"downtime_min_per_year_{end}"] = bounds
-        return frame
-
-    def _list_points(self) -> list[PointNumbers]:
-        downtime = self.year.interval_of("down_s").scaled(1 / 60)
-        numbers = {
-            DOWNTIME.number: downtime,
-            SPLIT_BRAIN_RISK.number: self.year.risk(),
-            WRITES_LOST.number: self.year.interval_of("writes_lost"),
-        }
-        numbers |= uptime_numbers(downtime)
-        stores = summarise_stores(self.year)
-        return [PointNumbers(self.design.name, self.profile.name, numbers, stores)]
-
-    def parts(self) -> Iterable[Table | str]:
-        """Yield the most harmful faults, and the totals."""
-        yield yearly_table(self.year, f"Annual cost of each fault of {self.design.name}")
-        yield year_table(self.profile.name, {self.design.name: read_year(self.year)})
-        yield from remark_on_year(self.year)
-        arguments = list_arguments(self.design, self.profile)
-        yield from describe_latent_faults(self.design.spec, self.profile.spec, arguments)
-        yield from describe_mistakes([self.profile.spec])
-
-    def everything(self) -> Iterable[Table | str]:
-        """Return the output of ``--all``, which is the same as the default output."""
-        return self.printed()
-
-    def remarks(self) -> Iterable[str]:
-        return self.design.remarks()
-
-    def __repr__(self) -> str:
-        return f"<{len(self.outcomes)} faults of {self.design.name} under {self.profile.name}>"
 
 
 @aliases(found="outcomes")
@@ -377,9 +327,10 @@ class Faults(Rows):
     ) -> None:
         self.design = chosen
         self.tried = tried
-        self._assumed = chosen.spec.assumed_hosts | {*assumed}
         self.outcomes = tuple(found)
-        self._called, self._options = called, options or TableOptions(lasts_ns)
+        self._assumed_hosts = chosen.spec.assumed_hosts | set(assumed)
+        self._called = called
+        self._options = options or TableOptions(lasts_ns=lasts_ns)
 
     @cached_property
     def rows(self) -> list[dict[str, Any]]:
@@ -391,10 +342,13 @@ class Faults(Rows):
     @property
     def findings(self) -> list[Finding]:
         """The findings, ranked by annual cost under the default profile; three include fixes."""
-        return [*self._fixed, *self._analysis.findings[len(self._fixed) :]]
+        with_fixes = self._findings_with_fixes
+        without_fixes = self._analysis.findings[len(with_fixes) :]
+        return [*with_fixes, *without_fixes]
 
     @cached_property
     def _year(self) -> YearlyTotal | None:
+        """The annual estimate of the unchanged design; None for a gate."""
         if self._options.is_gate:
             return None
         with show_annual_progress() as progress:
@@ -402,16 +356,18 @@ class Faults(Rows):
 
     @cached_property
     def _analysis(self) -> Analysis:
-        evaluator, outcomes = self._evaluator, self.outcomes
+        """The verdict on the design, and its findings."""
+        evaluator = self._evaluator
         if self._has_pairs:
-            weaknesses = list_weaknesses(self.design.spec, evaluator.profile, outcomes)
-            return analyse(evaluator, outcomes, weaknesses, None)
-        with self._evaluator.use_workers(self._options.workers):
-            weaknesses = find_weaknesses(evaluator, outcomes)
-            return find_causes(evaluator, outcomes, weaknesses, self._year)
+            weaknesses = list_weaknesses(self.design.spec, evaluator.profile, self.outcomes)
+            return analyse(evaluator, self.outcomes, weaknesses, None)
+
+        with evaluator.use_workers(self._options.workers):
+            weaknesses = find_weaknesses(evaluator, self.outcomes)
+            return find_causes(evaluator, self.outcomes, weaknesses, self._year)
 
     @cached_property
-    def _fixed(self) -> list[Finding]:
+    def _findings_with_fixes(self) -> list[Finding]:
         """The findings for which changes were tried."""
         plan = self._plan
         with self._evaluator.use_workers(self._options.workers):
@@ -419,20 +375,25 @@ class Faults(Rows):
 
     @cached_property
     def _plan(self) -> Plan:
+        """The recommended changes; empty for pairs, and with ``--no-fixes``."""
         if self._has_pairs or self._options.no_fixes:
             return Plan()
+
         findings = self._analysis.findings
         with self._evaluator.use_workers(self._options.workers):
             return plan_changes(self._evaluator, findings, self._year)
 
     def _change_parts(self, *, everything: bool) -> Iterable[Table | str]:
-        line = format_command(self._plan, self.design, self._called)
-        return format_changes(self._plan, line, everything=everything)
+        """Return the recommended changes as text, with the command that simulates them."""
+        command_line = format_command(self._plan, self.design, self._called)
+        return format_changes(self._plan, command_line, everything=everything)
 
     @cached_property
     def _evaluator(self) -> FixEvaluator:
-        lasts_ns, profile, *_ = self._options
-        return FixEvaluator(self.design, map, self.outcomes, lasts_ns=lasts_ns, profile=profile)
+        options = self._options
+        return FixEvaluator(
+            self.design, map, self.outcomes, lasts_ns=options.lasts_ns, profile=options.profile
+        )
 
     def json(self) -> object:
         """Return the rows, each with its ``fixes`` and ``steps``.
@@ -440,10 +401,11 @@ class Faults(Rows):
         ``fixes`` are those of the findings that include the fault. Each recommended change is
         among the ``steps`` of its example's row, or else of the first row.
         """
-        fixes = export_fixes(self._plan, self._fixed)
+        fixes = export_fixes(self._plan, self._findings_with_fixes)
         faults = [row["fault"] for row in self.rows]
         with self._evaluator.use_workers(self._options.workers):
             steps = export_steps(self._evaluator, self._plan, faults)
+
         return [
             row | {"fixes": fixes[row["fault"]], "steps": steps[row["fault"]]} for row in self.rows
         ]
@@ -456,26 +418,34 @@ class Faults(Rows):
     @property
     def commands(self) -> list[str]:
         """The command that replays the worst trial of each row of the table."""
-        groups = (group for outcomes in self._by_origin for group in group_equal_outcomes(outcomes))
+        on_stated_hosts, on_assumed_hosts = self._split_by_assumed_hosts()
+        groups = [*group_equal_outcomes(on_stated_hosts), *group_equal_outcomes(on_assumed_hosts)]
         return [command(group[0], self._called) for group in groups]
 
     @property
     def _compared(self) -> list[FaultOutcome]:
         """The outcomes that `against` compares; scripts fail if one of them becomes worse."""
-        return [each for each in self.outcomes if each.mode.fault.kind not in self._options.exempt]
+        exempt = self._options.exempt
+        return [outcome for outcome in self.outcomes if outcome.mode.fault.kind not in exempt]
 
     @property
     def _has_pairs(self) -> bool:
+        """Whether pairs of faults were tried; only then does `outcomes` omit some of them."""
         return self.tried != len(self.outcomes)
 
-    @property
-    def _by_origin(self) -> tuple[list[FaultOutcome], list[FaultOutcome]]:
-        """The harmful faults in two lists; the second has those that affect only assumed hosts."""
-        stated, assumed = list[FaultOutcome](), list[FaultOutcome]()
+    def _split_by_assumed_hosts(self) -> tuple[list[FaultOutcome], list[FaultOutcome]]:
+        """Return the harmful faults in two lists; the second affects only assumed hosts.
+
+        An assumed host is one that sengu added, and that the user's files do not mention.
+        """
+        on_stated_hosts = []
+        on_assumed_hosts = []
         for outcome in self.harmful:
-            is_assumed = affects_only(outcome, self._assumed, self.design.spec)
-            (assumed if is_assumed else stated).append(outcome)
-        return stated, assumed
+            if affects_only(outcome, self._assumed_hosts, self.design.spec):
+                on_assumed_hosts.append(outcome)
+            else:
+                on_stated_hosts.append(outcome)
+        return on_stated_hosts, on_assumed_hosts
 
     def figure(
         self,
@@ -493,9 +463,9 @@ class Faults(Rows):
         from sengu.experiments.commands.faults.figure import plot_faults
         from sengu.experiments.figures.picture import make_target, to_picture
 
-        place = make_target(ax, size, subtitle, footnote, title)
-        axes = place.axes()
-        plot_faults(self.harmful, axes, design=self.design.name, grow=place.is_resizable)
+        target = make_target(ax, size, subtitle, footnote, title)
+        axes = target.axes()
+        plot_faults(self.harmful, axes, design=self.design.name, grow=target.is_resizable)
         return to_picture(axes, axes.get_title(loc="left"))
 
     def against(self, before: Faults) -> FaultChanges:
@@ -504,85 +474,117 @@ class Faults(Rows):
 
     def parts(self) -> Iterable[Table | str]:
         """Yield the verdict, the sources, the first findings, the worst faults and the changes."""
-        if not self._has_pairs:
-            yield from self._finding_parts(everything=False)
-        elif self.outcomes:
-            yield f"{headline(self.outcomes, self.design.name)}."
-        if groups := self._select_rows():
-            count, noun = sum(map(len, groups)), "pairs" if self._has_pairs else "faults"
-            yield short_table(
-                groups, f"\nThe worst {count} of {self.tried} {noun} (--all has more)"
-            )
         if self._has_pairs:
+            if self.outcomes:
+                yield f"{headline(self.outcomes, self.design.name)}."
+            yield from self._worst_rows_parts("pairs")
             yield self._describe_harmless()
         else:
+            yield from self._finding_parts(everything=False)
+            yield from self._worst_rows_parts("faults")
             yield from self._change_parts(everything=False)
 
-    def _select_rows(self) -> list[list[FaultOutcome]]:
-        """Group the faults by outcome and return the worst groups.
+    def _worst_rows_parts(self, noun: str) -> Iterable[Table | str]:
+        """Yield the table of the worst rows, unless there are none."""
+        groups = self._select_rows()
+        if groups:
+            count = sum(len(group) for group in groups)
+            title = f"\nThe worst {count} of {self.tried} {noun} (--all has more)"
+            yield short_table(groups, title)
 
-        Groups that contain a printed finding are selected first.
+    def _select_rows(self) -> list[list[FaultOutcome]]:
+        """Return up to `MAX_ROWS` groups of faults with equal outcomes, worst first.
+
+        Groups that contain the fault of a printed finding are selected first.
         """
-        outcomes = self._by_origin[0] or self.harmful
-        groups = group_equal_outcomes(sort_worst_first(filter(harms_of, outcomes)))
-        findings = [] if self._has_pairs else self._analysis.findings[:SHOWN]
-        printed = {finding.fault for finding in findings}
-        rows = sorted(
-            groups, key=lambda group: printed.isdisjoint(each.mode.fault for each in group)
-        )
-        return [group for group in groups if group in rows[:MAX_ROWS]]
+        on_stated_hosts, on_assumed_hosts = self._split_by_assumed_hosts()
+        outcomes = on_stated_hosts or on_assumed_hosts
+        with_harm = [outcome for outcome in outcomes if harms_of(outcome)]
+        groups = group_equal_outcomes(sort_worst_first(with_harm))
+
+        printed_findings = [] if self._has_pairs else self._analysis.findings[:SHOWN]
+        printed_faults = {finding.fault for finding in printed_findings}
+        preferred = []
+        others = []
+        for group in groups:
+            if any(outcome.mode.fault in printed_faults for outcome in group):
+                preferred.append(group)
+            else:
+                others.append(group)
+
+        selected = [*preferred, *others][:MAX_ROWS]
+        return [group for group in groups if group in selected]
 
     def _finding_parts(self, *, everything: bool) -> Iterable[Table | str]:
+        """Yield the verdict, the sources of the annual harm, and the findings."""
         verdict, findings = self._analysis
         yield verdict.text
         yield from verdict.table.parts()
         yield from describe_safeguards(self._evaluator)
         yield ""
+
         if self._year:
             profile = choose_profile(self.design, None)
             yield from describe_profile_guess([self.design.spec])
             yield f"An average year under {profile.name}, without operator mistakes:"
             shown = select_shown(findings, everything=everything)
             yield from format_sources(self._year, profile.spec, shown)
+
         yield from format_findings(
             findings, self._called, is_rated=bool(self._year), everything=everything
         )
 
     def table_parts(self) -> Iterable[Table | str]:
         """Yield the full table of harmful faults, and the number of harmless ones."""
-        stated, assumed = self._by_origin
         if self.harmful:
-            # If only assumed hosts have harmful faults, their table is enough.
-            title = f"\n{headline(stated or assumed, self.design.name)}."
-            yield fault_table(stated, title) if stated else title
-            if assumed:
-                hosts = join_words(sorted(self._assumed))
-                yield fault_table(assumed, f"\nAssumed hosts, not mentioned in any file: {hosts}.")
-            if masters := hosts_of_masters(self.design.spec):
-                subject = f"{masters[min(masters)]} is" if len(masters) == 1 else "masters are"
-                yield f"Before each fault, the {subject} on {join_words(sorted(masters))}."
+            yield from self._harmful_parts()
         yield self._describe_harmless()
 
+    def _harmful_parts(self) -> Iterable[Table | str]:
+        """Yield the tables of harmful faults, and where the masters are before each fault."""
+        on_stated_hosts, on_assumed_hosts = self._split_by_assumed_hosts()
+        if on_stated_hosts:
+            yield fault_table(on_stated_hosts, f"\n{headline(on_stated_hosts, self.design.name)}.")
+        else:
+            # If only assumed hosts have harmful faults, their table is enough.
+            yield f"\n{headline(on_assumed_hosts, self.design.name)}."
+
+        if on_assumed_hosts:
+            hosts = join_words(sorted(self._assumed_hosts))
+            title = f"\nAssumed hosts, not mentioned in any file: {hosts}."
+            yield fault_table(on_assumed_hosts, title)
+
+        # Each system has its own term for a master.
+        terms_by_host = hosts_of_masters(self.design.spec)
+        master_hosts = sorted(terms_by_host)
+        if len(master_hosts) == 1:
+            (host,) = master_hosts
+            yield f"Before each fault, the {terms_by_host[host]} is on {host}."
+        elif master_hosts:
+            yield f"Before each fault, the masters are on {join_words(master_hosts)}."
+
     def _describe_harmless(self) -> str:
-        count = f"{self.tried - len(self.harmful)} {'other ' if self.harmful else ''}"
+        """Return a sentence that counts the faults or pairs that are not in the table."""
+        count = self.tried - len(self.harmful)
+        quantity = f"{count} other" if self.harmful else str(count)
         if not self._has_pairs:
-            return f"{count}faults do no harm."
+            return f"{quantity} faults do no harm."
         return (
-            f"{count}pairs of faults do no more harm than each fault alone. Short faults, and "
+            f"{quantity} pairs of faults do no more harm than each fault alone. Short faults, and "
             "faults during a failover, were not tried; use --find to search for them."
         )
 
     def printed(self) -> Iterable[Table | str]:
         yield from self.parts()
-        if (
-            not self._has_pairs
-            and (findings := self._analysis.findings)
-            and findings[0].reason
-            and not findings[0].is_pair
-        ):
-            yield Verbatim(f"Replay 1: {finding_command(findings[0], self._called)}")
-        elif self._has_pairs and self.outcomes:
-            yield Verbatim(f"Replay: {command(self.outcomes[0], self._called)}")
+
+        if self._has_pairs:
+            if self.outcomes:
+                yield Verbatim(f"Replay: {command(self.outcomes[0], self._called)}")
+        elif self._analysis.findings:
+            first = self._analysis.findings[0]
+            # A finding has a reason only if the trials of its fault show the harm.
+            if first.reason and not first.is_pair:
+                yield Verbatim(f"Replay 1: {finding_command(first, self._called)}")
 
     def everything(self) -> Iterable[Table | str]:
         """Yield the output of ``--all``: every finding, the lines of the fixes, the full table."""
@@ -610,10 +612,14 @@ class FaultChanges(Rows):
     """
 
     def __init__(self, now: Faults, before: Faults) -> None:
-        self.now, self.before = now, before
-        changed = find_changes(*((each.design.spec, each._compared) for each in (before, now)))
-        self.worse: list[Change] = [change for change in changed if change.direction > 0]
-        self.better: list[Change] = [change for change in changed if change.direction < 0]
+        self.now = now
+        self.before = before
+
+        changes = find_changes(
+            before=(before.design.spec, before._compared), now=(now.design.spec, now._compared)
+        )
+        self.worse: list[Change] = [change for change in changes if change.direction == WORSE]
+        self.better: list[Change] = [change for change in changes if change.direction == BETTER]
 
     @property
     def commands(self) -> list[str]:
@@ -629,18 +635,20 @@ class FaultChanges(Rows):
         others better. The old values have the prefix ``before_``. If a fault does not exist in one
         design, that design's values are omitted.
         """
-        new = {row["fault"]: row for row in self.now.rows}
-        old = {row["fault"]: row for row in self.before.rows}
-        return [
-            {"fault": change.fault, "change": direction, "mixed": change.mixed}
-            | (new[change.now.fault] if change.now else {})
-            | {
-                f"before_{key}": value
-                for key, value in (old[change.before.fault] if change.before else {}).items()
-            }
-            for direction, group in (("worse", self.worse), ("better", self.better))
-            for change in group
-        ]
+        new_rows = {row["fault"]: row for row in self.now.rows}
+        old_rows = {row["fault"]: row for row in self.before.rows}
+
+        rows = []
+        for direction, changes in (("worse", self.worse), ("better", self.better)):
+            for change in changes:
+                row = {"fault": change.fault, "change": direction, "mixed": change.mixed}
+                if change.now is not None:
+                    row.update(new_rows[change.now.fault])
+                if change.before is not None:
+                    for key, value in old_rows[change.before.fault].items():
+                        row[f"before_{key}"] = value
+                rows.append(row)
+        return rows
 
     def figure(
         self,
@@ -667,29 +675,33 @@ class FaultChanges(Rows):
     def parts(self) -> Iterable[Table | str]:
         """Yield a headline, then separate tables of the worse, mixed and better faults."""
         yield from format_paragraph(self._describe_contrast())
-        names = self.now.design.name, self.before.design.name
-        yield f"{change_headline([*self.worse, *self.better], *names)}."
+
+        changes = [*self.worse, *self.better]
+        yield f"{change_headline(changes, self.now.design.name, self.before.design.name)}."
+
         mixed = [change for change in self.worse if change.mixed]
         unprotected = [change for change in self.worse if change.only_after]
         worse = [change for change in self.worse if not (change.mixed or change.only_after)]
-        for title, group in (
-            ("\nworse", worse),
-            ("\nmixed: something is worse, something better", mixed),
-            ("\nas harmful as before, but an operator must act before the next fault", unprotected),
-            ("\nbetter", self.better),
-        ):
+        groups_by_title = {
+            "worse": worse,
+            "mixed: something is worse, something better": mixed,
+            "as harmful as before, but an operator must act before the next fault": unprotected,
+            "better": self.better,
+        }
+        for title, group in groups_by_title.items():
             if group:
-                yield change_table(group, title)
+                yield change_table(group, f"\n{title}")
 
     def _describe_contrast(self) -> list[str]:
         """Return sentences on the single faults whose results differ most."""
-        tables = {table.design.name: table for table in (self.before, self.now)}
-        if len(tables) < 2 or any(table.tried != len(table.outcomes) for table in tables.values()):
+        tables = (self.before, self.now)
+        have_same_name = self.before.design.name == self.now.design.name
+        if have_same_name or any(table._has_pairs for table in tables):
             return []
-        designs = {name: table.design.spec for name, table in tables.items()}
-        sentences = contrast_designs(
-            designs, {name: table.outcomes for name, table in tables.items()}
-        )
+
+        designs = {table.design.name: table.design.spec for table in tables}
+        outcomes = {table.design.name: table.outcomes for table in tables}
+        sentences = contrast_designs(designs, outcomes)
         return [sentence.text for sentence in sentences if sentence.differ]
 
     def __repr__(self) -> str:
@@ -698,7 +710,9 @@ class FaultChanges(Rows):
 
 def _list_commands(commands: Sequence[str]) -> Iterable[str]:
     """Yield the first replay commands, ready to copy."""
-    if commands:
-        more = " (--json has a command for each row)" if len(commands) > MAX_COMMANDS else ""
-        lines = "\n".join(commands[:MAX_COMMANDS])
-        yield Verbatim(f"\nTo see a timeline for each of the first rows{more}, run:\n\n{lines}")
+    if not commands:
+        return
+
+    hint = " (--json has a command for each row)" if len(commands) > MAX_COMMANDS else ""
+    lines = "\n".join(commands[:MAX_COMMANDS])
+    yield Verbatim(f"\nTo see a timeline for each of the first rows{hint}, run:\n\n{lines}")

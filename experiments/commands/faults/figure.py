@@ -22,11 +22,11 @@ from sengu.experiments.fmea.consequences import LONG_S
 from sengu.experiments.fmea.survey import FaultOutcome
 from sengu.experiments.fmea.table import group_equal_outcomes, group_name
 from sengu.experiments.fmea.wording import (
+    NO_TIME,
     PERSON,
     REPAIR,
     SOME_TIME,
     FaultRow,
-    OutageDuration,
     fault_row,
     headline,
 )
@@ -59,6 +59,10 @@ class TableCell(NamedTuple):
         return text_colour(self.colour)
 
 
+EMPTY_CELL: Final = TableCell("", WHITE)
+UNPROTECTED_CELL: Final = TableCell("unprotected", AT_RISK)
+
+
 def plot_faults(
     outcomes: Sequence[FaultOutcome], ax: Axes, *, design: str, grow: bool = False
 ) -> Axes:
@@ -77,55 +81,87 @@ def plot_faults(
     if not groups:
         raise NotDrawable(f"no fault of {design} does harm")
     drawn = groups[:MAX_ROWS]
+
     with figure_style(em(ax)):
-        ax.set_xlim(0, len(HEADS))
-        ax.set_ylim(len(drawn), 0)
-        ax.set_yticks([row + 0.5 for row in range(len(drawn))], [_label(group) for group in drawn])
-        ax.tick_params(length=0, labeltop=True, labelbottom=False)
-        ax.set_xticks([column + 0.5 for column in range(len(HEADS))], HEADS, weight="bold")
-        for side in ax.spines.values():
-            side.set_visible(False)
+        _set_up_grid(ax, row_labels=[_label(group) for group in drawn])
         for row, group in enumerate(drawn):
             for column, cell in enumerate(list_cells(group[0])):
                 _draw_cell(ax, row, column, cell)
+
         summary = headline(outcomes, design)
         title = choose_title(summary, "The harm of each fault")
-        set_heading(ax, title, "" if title == summary else summary)
-        set_footnote(ax, _footnote(drawn, len(groups) - len(drawn)))
+        subtitle = "" if title == summary else summary
+        set_heading(ax, title, subtitle)
+        set_footnote(ax, _footnote(drawn, omitted_count=len(groups) - len(drawn)))
+
         if grow:
             ensure_height(ax, ROW_EMS * len(drawn), exactly=True)
     return ax
 
 
+def _set_up_grid(ax: Axes, row_labels: Sequence[str]) -> None:
+    """Make the axes a table in which each cell is a unit square, with the first row on top."""
+    ax.set_xlim(0, len(HEADS))
+    ax.set_ylim(len(row_labels), 0)
+
+    row_centres = [row + 0.5 for row in range(len(row_labels))]
+    column_centres = [column + 0.5 for column in range(len(HEADS))]
+    ax.set_yticks(row_centres, row_labels)
+    ax.tick_params(length=0, labeltop=True, labelbottom=False)
+    ax.set_xticks(column_centres, HEADS, weight="bold")
+
+    for spine in ax.spines.values():
+        spine.set_visible(False)
+
+
 def list_cells(outcome: FaultOutcome) -> tuple[TableCell, ...]:
     """Return the cells of a fault, in the order of `HEADS`."""
     row = fault_row(outcome)
-    varies = row.down.text != row.worst.text and row.worst.ends == SOME_TIME
-    split = _duration_cell(row.two_masters, suffix=row.stores_suffix)
-    loss_colour = LOST_WRITES if row.writes_lost >= MANY_WRITES else AT_RISK
     return (
-        _duration_cell(row.worst, "up to " if varies else "", row.share_suffix),
-        split._replace(colour=SPLIT_BRAIN) if split.text else split,
-        TableCell(row.lost_writes_cell, loss_colour if row.lost_writes_cell else WHITE),
+        _downtime_cell(row),
+        _split_brain_cell(row),
+        _lost_writes_cell(row),
         _recovery_cell(row),
     )
 
 
-def _duration_cell(duration: OutageDuration, prefix: str = "", suffix: str = "") -> TableCell:
-    if not duration.ends:
-        return TableCell("", WHITE)
-    if duration.ends == PERSON:
-        return TableCell(duration.text + suffix, DOWN)
-    is_long = duration.ends == REPAIR or duration.seconds >= LONG_S
-    return TableCell(prefix + duration.text + suffix, DEGRADED if is_long else AT_RISK)
+def _downtime_cell(row: FaultRow) -> TableCell:
+    """Return the downtime of the worst trial; "up to" marks that the median trial differs."""
+    worst = row.worst
+    if worst.ends == NO_TIME:
+        return EMPTY_CELL
+
+    text = worst.text + row.share_suffix
+    if worst.ends == SOME_TIME and row.down.text != worst.text:
+        text = f"up to {text}"
+
+    if worst.ends == PERSON:
+        return TableCell(text, DOWN)
+    is_long = worst.ends == REPAIR or worst.seconds >= LONG_S
+    return TableCell(text, DEGRADED if is_long else AT_RISK)
+
+
+def _split_brain_cell(row: FaultRow) -> TableCell:
+    if row.two_masters.ends == NO_TIME:
+        return EMPTY_CELL
+    return TableCell(row.two_masters.text + row.stores_suffix, SPLIT_BRAIN)
+
+
+def _lost_writes_cell(row: FaultRow) -> TableCell:
+    if not row.lost_writes_cell:
+        return EMPTY_CELL
+    colour = LOST_WRITES if row.writes_lost >= MANY_WRITES else AT_RISK
+    return TableCell(row.lost_writes_cell, colour)
 
 
 def _recovery_cell(row: FaultRow) -> TableCell:
     if row.returns == "by a person":
         return TableCell("an operator must act", DOWN)
     if row.unprotected:
-        return TableCell("unprotected", AT_RISK)
-    return TableCell("" if row.returns == "never gone" else "recovered", WHITE)
+        return UNPROTECTED_CELL
+    if row.returns == "never gone":
+        return EMPTY_CELL
+    return TableCell("recovered", WHITE)
 
 
 def _draw_cell(ax: Axes, row: int, column: int, cell: TableCell) -> None:
@@ -133,18 +169,29 @@ def _draw_cell(ax: Axes, row: int, column: int, cell: TableCell) -> None:
 
     box = Rectangle((column + 0.01, row + 0.04), 0.98, 0.92, facecolor=cell.colour, linewidth=0)
     ax.add_patch(box)
-    ax.text(column + 0.5, row + 0.5, cell.text, ha="center", va="center", color=cell.foreground,
-            fontsize="small")  # fmt: skip
+    ax.text(
+        column + 0.5,
+        row + 0.5,
+        cell.text,
+        ha="center",
+        va="center",
+        color=cell.foreground,
+        fontsize="small",
+    )
 
 
 def _label(group: Sequence[FaultOutcome]) -> str:
+    """Return the label of a row of faults with equal outcomes."""
     name = group_name(group)
-    fits = len(name) <= LONGEST_NAME or len(group) == 1
-    return name if fits else f"{group[0].fault} and {len(group) - 1} more"
+    if len(name) <= LONGEST_NAME or len(group) == 1:
+        return name
+    return f"{group[0].fault} and {len(group) - 1} more"
 
 
-def _footnote(drawn: Sequence[Sequence[FaultOutcome]], left_out: int) -> str:
+def _footnote(drawn: Sequence[Sequence[FaultOutcome]], omitted_count: int) -> str:
     note = "Each row shows the worst of several trials."
-    if any(cell.text == "unprotected" for group in drawn for cell in list_cells(group[0])):
+    if any(UNPROTECTED_CELL in list_cells(group[0]) for group in drawn):
         note += " Unprotected: until an operator acts, the system may not survive another failure."
-    return f"{note} {left_out} less harmful rows are omitted." if left_out else note
+    if omitted_count:
+        note += f" {omitted_count} less harmful rows are omitted."
+    return note

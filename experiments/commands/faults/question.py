@@ -10,8 +10,9 @@ from sengu.experiments.api.question import FileOption, ViewOption, question
 
 if TYPE_CHECKING:
     from sengu.experiments.api.argument_types import DesignLike, ProfileLike
-    from sengu.experiments.commands.faults.answer import FaultChanges, Faults, YearlyFaults
+    from sengu.experiments.commands.faults.answer import FaultChanges, Faults
     from sengu.experiments.commands.faults.search.answer import FaultChains
+    from sengu.experiments.commands.faults.yearly import YearlyFaults
 
 LASTS = "30min"
 
@@ -158,19 +159,29 @@ def faults(
 
     Raises SpecError for an invalid design, and ValueError for any other invalid argument.
     """
-    from sengu.experiments.commands.faults.answer import estimate_yearly_faults, tabulate_faults
+    from sengu.experiments.commands.faults.answer import tabulate_faults
     from sengu.experiments.commands.faults.search.command import find_chains
+    from sengu.experiments.commands.faults.yearly import estimate_yearly_faults
 
-    table_options: dict[str, Any] = {"pairs": pairs, "lasts": lasts, "trials": trials}
     run_options: dict[str, Any] = {"seed": seed, "workers": workers, "dask": dask}
-    scope: dict[str, Any] = {"depth": depth, "budget": budget, "threshold": threshold}
-    table_options |= {"against": against, "max_down": max_down, "no_fixes": no_fixes}
-    _check_combination(find, profile, scope, table_options)
+    search_options: dict[str, Any] = {"depth": depth, "budget": budget, "threshold": threshold}
+    table_options: dict[str, Any] = {
+        "pairs": pairs,
+        "lasts": lasts,
+        "trials": trials,
+        "against": against,
+        "max_down": max_down,
+        "no_fixes": no_fixes,
+    }
+    _check_combination(find, profile, search_options, table_options)
+
     if find is not None:
-        return find_chains(design, find, profile=profile, settings=settings, **scope, **run_options)
-    if profile is None or max_down is not None:
-        return tabulate_faults(design, settings, profile, **table_options, **run_options)
-    return estimate_yearly_faults(design, profile, settings, seed, workers, dask)
+        return find_chains(
+            design, find, profile=profile, settings=settings, **search_options, **run_options
+        )
+    if profile is not None and max_down is None:
+        return estimate_yearly_faults(design, profile, settings, **run_options)
+    return tabulate_faults(design, settings, profile, **table_options, **run_options)
 
 
 def _check_combination(
@@ -185,7 +196,15 @@ def _check_combination(
     for name, value in search_options.items():
         if value is not None and find is None:
             raise ArgumentError(name, "requires --find")
-    is_annual = profile is not None and table_options["max_down"] is None
+
+    if find is not None:
+        mode = "find"
+    elif profile is not None and table_options["max_down"] is None:
+        mode = "profile"
+    else:
+        return  # The FMEA table uses all of its options.
+
     for name, value in table_options.items():
-        if value not in (None, False, LASTS) and (find is not None or is_annual):
-            raise make_conflict_error("profile" if find is None else "find", name)
+        is_default = value in (None, False, LASTS)
+        if not is_default:
+            raise make_conflict_error(mode, name)
