@@ -568,9 +568,11 @@ class Faults(Rows):
         count = self.tried - len(self.harmful)
         quantity = f"{count} other" if self.harmful else str(count)
         if not self._has_pairs:
-            return f"{quantity} faults do no harm."
+            return f"{quantity} {'fault does' if count == 1 else 'faults do'} no harm."
+
+        subject = "pair of faults does" if count == 1 else "pairs of faults do"
         return (
-            f"{quantity} pairs of faults do no more harm than each fault alone. Short faults, and "
+            f"{quantity} {subject} no more harm than each fault alone. Short faults, and "
             "faults during a failover, were not tried; use --find to search for them."
         )
 
