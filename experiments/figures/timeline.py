@@ -18,24 +18,20 @@ from sengu.experiments.figures.labels import (
     ensure_height,
     set_footnote,
     set_heading,
-    space_px,
-    text_width_px,
 )
 from sengu.experiments.figures.picture import NotDrawable, Picture, PlotTarget, to_picture
 from sengu.experiments.figures.size import SMALL, em, figure_dpi, is_print
 from sengu.experiments.figures.style import figure_style, state_style
-from sengu.experiments.figures.timeline_breaks import BREAK_NOTE, break_axis
-from sengu.experiments.figures.timeline_layout import (
-    HARM_KINDS,
-    USERS_KIND,
+from sengu.experiments.figures.timeline_bars import draw_lane_bars
+from sengu.experiments.figures.timeline_breaks import BREAK_NOTE, break_axis, find_breaks
+from sengu.experiments.figures.timeline_layout import USERS_KIND, Lane, Span, StateBar, select_lanes
+from sengu.experiments.figures.timeline_marks import (
     Label,
     Mark,
-    Span,
     classify_marks,
-    find_breaks,
+    draw_marks,
     merge_repeats,
     place_labels,
-    select_lanes,
 )
 from sengu.experiments.results.formatting import format_elapsed, short_number
 from sengu.experiments.results.metrics import LONG_SPLIT_BRAIN_S
@@ -51,41 +47,31 @@ if TYPE_CHECKING:
 
 MAX_ROWS: Final = 8
 
-_UNITS: Final = ((2 * 86_400, 86_400, "days"), (3 * 3600, 3600, "h"), (600, 60, "min"), (0, 1, "s"))
-"""The axis units, as (minimum span of the timeline in seconds, seconds per unit, name)."""
-
 _LINE_EMS: Final = 1.3 * SMALL
-_LANE_LINES: Final = 1.5
+"""The height of a line of labels, which is the unit of the y-axis."""
+
+_MIN_LANE_LINES: Final = 1.5
 _MAX_LANE_LINES: Final = 3.2
 """The minimum and maximum height of a bar and its gap, in lines of labels."""
+
 _MAX_LEVELS: Final = 9
 """The maximum number of label lines above a bar; a Sentinel failover logs nine events."""
 
-_BACKGROUND: Final = {"facecolor": palette.WHITE, "edgecolor": "none", "pad": 0}
-"""The box behind a label, which keeps it legible on a hatched band."""
 
-_HARMFUL_STATES: Final = ("down", "split-brain", "degraded")
-_STATE_LABELS: Final = {
-    "good": "served",
-    "unprotected": "served, unprotected",
-    "split-brain": "split brain",
-    "none": "",
-    "cut": "partitioned",
-    "slave": "replica",
-    "standby": "replica",
-}
-
-
-_Bar = tuple[str, float, float]
-
-
-class _Lane(NamedTuple):
-    """A lane with its bars as (state, start, end) and its marks, in the unit of the axis."""
+class _TimeUnit(NamedTuple):
+    """A unit of the time axis, and the shortest timeline that uses it."""
 
     name: str
-    kind: str
-    bars: list[_Bar]
-    marks: list[Mark]
+    seconds: int
+    min_span_s: int
+
+
+_UNITS: Final = (
+    _TimeUnit("days", seconds=86_400, min_span_s=2 * 86_400),
+    _TimeUnit("h", seconds=3600, min_span_s=3 * 3600),
+    _TimeUnit("min", seconds=60, min_span_s=600),
+    _TimeUnit("s", seconds=1, min_span_s=0),
+)
 
 
 def plot_timeline(
@@ -119,33 +105,42 @@ def plot_timeline(
     """
     if intervals.empty:
         raise NotDrawable("no intervals to draw")
-    if unknown := sorted(set(marks["lane"]) - set(intervals["lane"])):
-        raise NotDrawable(f"marks on lanes without intervals: {', '.join(unknown)}")
-    start_s, end_s = float(intervals["start_s"].min()), float(intervals["end_s"].max())
-    origin_s = start_s if origin_s is None else origin_s
-    unit_s, unit = next((size, name) for min_s, size, name in _UNITS if end_s - start_s >= min_s)
+    unknown_lanes = sorted(set(marks["lane"]) - set(intervals["lane"]))
+    if unknown_lanes:
+        raise NotDrawable(f"marks on lanes without intervals: {', '.join(unknown_lanes)}")
+
+    start_s = float(intervals["start_s"].min())
+    end_s = float(intervals["end_s"].max())
+    if origin_s is None:
+        origin_s = start_s
+    unit = next(unit for unit in _UNITS if end_s - start_s >= unit.min_span_s)
+
     marks = merge_repeats(classify_marks(marks))
     lanes = [
-        _build_lane(name, intervals, marks, origin_s, unit_s)
+        _build_lane(name, intervals, marks, origin_s, unit.seconds)
         for name in select_lanes(intervals, marks, rows, named)
     ]
     names = ["users" if lane.kind == USERS_KIND else lane.name for lane in lanes]
+    hidden_lanes = intervals["lane"].nunique() - len(lanes)
+
     with figure_style(em(ax)):
-        ax.set_xlabel(f"time since the fault, {unit}")
-        ax.set_xlim((start_s - origin_s) / unit_s, (end_s - origin_s) / unit_s)
+        ax.set_xlabel(f"time since the fault, {unit.name}")
+        ax.set_xlim((start_s - origin_s) / unit.seconds, (end_s - origin_s) / unit.seconds)
         ax.spines["left"].set_visible(False)
         ax.tick_params(axis="y", length=0, pad=8, labelsize=em(ax))
         ax.grid(True, axis="x")
-        ax.set_yticks(range(len(lanes)), names)
-        bands = _shorten_axis(ax, lanes, unit_s) if shorten else []
+        ax.set_yticks(range(len(lanes)), names)  # The layout needs the width of the names.
+        bands = _shorten_axis(ax, lanes, unit.seconds) if shorten else []
+
         set_heading(ax, title, subtitle)
         _add_legend(ax, lanes)
-        hidden_lanes = intervals["lane"].nunique() - len(lanes)
         _add_footnote(ax, hidden_lanes, has_breaks=bool(bands), has_marks=not marks.empty)
         if grow:
             ensure_height(ax, _min_height_ems(lanes))
         apply_layout(ax)
-        ax.set_yticks(_draw_lanes(ax, lanes, bands, unit_s), names)
+
+        middles = _draw_lanes(ax, lanes, bands, unit.seconds)
+        ax.set_yticks(middles, names)
     return ax
 
 
@@ -162,164 +157,125 @@ def _add_footnote(ax: Axes, hidden_lanes: int, *, has_breaks: bool, has_marks: b
 
 def _build_lane(
     name: str, intervals: pd.DataFrame, marks: pd.DataFrame, origin_s: float, unit_s: float
-) -> _Lane:
-    rows, lane_marks = intervals[intervals["lane"] == name], marks[marks["lane"] == name]
-    starts, ends = ((rows[column] - origin_s) / unit_s for column in ("start_s", "end_s"))
-    times = (lane_marks["time_s"] - origin_s) / unit_s
-    bars = [*zip(rows["state"], starts, ends, strict=True)]
-    events = zip(times, lane_marks["label"], lane_marks["is_loss"], strict=True)
-    return _Lane(name, str(rows["kind"].iloc[0]), bars, [Mark(*event) for event in events])
+) -> Lane:
+    """Collect the bars and marks of one lane, with their times in the unit of the axis."""
+
+    def to_axis(time_s: float) -> float:
+        return (time_s - origin_s) / unit_s
+
+    interval_rows = intervals[intervals["lane"] == name].to_dict("records")
+    bars = [
+        StateBar(state=row["state"], start=to_axis(row["start_s"]), end=to_axis(row["end_s"]))
+        for row in interval_rows
+    ]
+
+    mark_rows = marks[marks["lane"] == name].to_dict("records")
+    lane_marks = [
+        Mark(time=to_axis(row["time_s"]), text=row["label"], is_loss=row["is_loss"])
+        for row in mark_rows
+    ]
+    return Lane(name=name, kind=str(interval_rows[0]["kind"]), bars=bars, marks=lane_marks)
 
 
-def _harm_bars(lane: _Lane) -> list[_Bar]:
-    return [bar for bar in lane.bars if lane.kind in HARM_KINDS and bar[0] in _HARMFUL_STATES]
-
-
-def _shorten_axis(ax: Axes, lanes: Sequence[_Lane], unit_s: float) -> list[Span]:
+def _shorten_axis(ax: Axes, lanes: Sequence[Lane], unit_s: float) -> list[Span]:
     """Omit long intervals without events from the x-axis, and return the bands that mark them."""
-    harms = [(start, end) for lane in lanes for _, start, end in _harm_bars(lane)]
-    times = [time for lane in lanes for _, *edges in lane.bars for time in edges]
-    times = sorted({0.0, *times, *(mark.time for lane in lanes for mark in lane.marks)})
+    event_times = {0.0}
+    harms = []
+    for lane in lanes:
+        event_times.update(mark.time for mark in lane.marks)
+        for bar in lane.bars:
+            event_times.update((bar.start, bar.end))
+            if lane.is_harmful(bar):
+                harms.append((bar.start, bar.end))
+
+    times = sorted(event_times)
     breaks = find_breaks(times, harms)
-    after_breaks = [next(time for time in times if time >= end) for _, end in breaks]
-    ticks = [time for time in (0.0, *after_breaks, *chain(*harms)) if time < times[-1]]
-    if bands := break_axis(ax, breaks, ticks, unit_s):
-        ax.set_xlabel("time since the fault")
+
+    # Ticks mark the fault, the first event after each break, and the ends of each harm.
+    ticks = [0.0]
+    for _, break_end in breaks:
+        ticks.append(min(time for time in times if time >= break_end))
+    ticks.extend(chain(*harms))
+    ticks = [tick for tick in ticks if tick < times[-1]]
+
+    bands = break_axis(ax, breaks, ticks, unit_s)
+    if bands:
+        ax.set_xlabel("time since the fault")  # Each tick now has its own unit.
     return bands
 
 
 def _draw_lanes(
-    ax: Axes, lanes: Sequence[_Lane], bands: Sequence[Span], unit_s: float
+    ax: Axes, lanes: Sequence[Lane], bands: Sequence[Span], unit_s: float
 ) -> list[float]:
     """Draw the lanes with as many lines of labels as fit; return the y position of each bar.
 
     The y-axis counts lines of labels from the top.
     """
-    height = ax.bbox.height * 72 / figure_dpi(ax) / (_LINE_EMS * em(ax))
-    ax.set_ylim(height, 0)
+    height_points = ax.bbox.height * 72 / figure_dpi(ax)
+    total_lines = height_points / (_LINE_EMS * em(ax))
+    ax.set_ylim(total_lines, 0)
+
+    # Allow fewer and fewer lines of labels, until enough height is left for the bars.
+    note_lines = sum(_count_lines_below(lane) for lane in lanes)
     for levels in range(_MAX_LEVELS, -1, -1):
-        labels = [place_labels(lane.marks, ax, levels) for lane in lanes]
-        lines = [
-            max((label.level + 1 for label in lane_labels), default=0) for lane_labels in labels
-        ]
-        # One line below the users' and the split-brain lane is reserved for labels of short
-        # outages.
-        lane_lines = (height - sum(lines) - _count_harm_lanes(lanes)) / len(lanes)
-        if lane_lines >= _LANE_LINES - 1e-6:
+        labels_by_lane = [place_labels(lane.marks, ax, levels) for lane in lanes]
+        label_lines = sum(_count_lines_above(labels) for labels in labels_by_lane)
+        lane_lines = (total_lines - label_lines - note_lines) / len(lanes)
+        if lane_lines >= _MIN_LANE_LINES - 1e-6:
             break
     thickness = 0.8 * min(lane_lines, _MAX_LANE_LINES)
-    middles, y = [], 0.0
-    for lane, lane_labels, lines_above in zip(lanes, labels, lines, strict=True):
-        middles.append(y + lines_above + lane_lines / 2)
-        _draw_bars(ax, lane, bands, middles[-1], thickness, unit_s)
-        _draw_marks(ax, lane_labels, middles[-1] - thickness / 2)
-        y += lines_above + lane_lines + (lane.kind in HARM_KINDS)
+
+    middles = []
+    top = 0.0
+    for lane, labels in zip(lanes, labels_by_lane, strict=True):
+        lines_above = _count_lines_above(labels)
+        middle = top + lines_above + lane_lines / 2
+        draw_lane_bars(ax, lane, bands, middle=middle, thickness=thickness, unit_s=unit_s)
+        draw_marks(ax, labels, bar_top=middle - thickness / 2)
+
+        middles.append(middle)
+        top += lines_above + lane_lines + _count_lines_below(lane)
     return middles
 
 
-def _min_height_ems(lanes: Sequence[_Lane]) -> float:
-    lines = sum(_LANE_LINES + bool(lane.marks) for lane in lanes)
-    return _LINE_EMS * (_count_harm_lanes(lanes) + lines)
+def _count_lines_above(labels: Sequence[Label]) -> int:
+    return max((label.level + 1 for label in labels), default=0)
 
 
-def _count_harm_lanes(lanes: Sequence[_Lane]) -> int:
-    return sum(lane.kind in HARM_KINDS for lane in lanes)
+def _count_lines_below(lane: Lane) -> int:
+    """Return the lines that are reserved below a lane, for the labels of short outages."""
+    return 1 if lane.shows_impact else 0
 
 
-def _draw_bars(
-    ax: Axes, lane: _Lane, bands: Sequence[Span], middle: float, thickness: float, unit_s: float
-) -> None:
-    """Draw a lane's bars, labelled with their state and, for an outage, its duration."""
-    outages = _harm_bars(lane)
-    labelled, unlabelled = set[str](), dict[str, list[Span]]()
-    for bar in lane.bars:
-        state, start, end = bar
-        left_px, right_px = _widest_part_px(ax, (start, end), bands)
-        style, width_px = state_style(lane.kind, state), right_px - left_px
-        hatch = style.hatch if is_print(ax) else ""
-        # An outline in its own colour keeps a bar of a fraction of a pixel visible.
-        is_narrow = width_px < space_px(ax)
-        ax.barh(middle, end - start, thickness, left=start, color=style.face, hatch=hatch or None,
-                edgecolor=style.face if is_narrow else style.hatch_colour,
-                linewidth=1.2 * is_narrow, zorder=1 + is_narrow + (bar in outages),
-                gid=f"{lane.name}/{state}")  # fmt: skip
-        text, weight = _STATE_LABELS.get(state, state), "bold" if bar in outages else "normal"
-        if bar in outages:
-            text += f" {format_elapsed((end - start) * unit_s)}"
-        if text_width_px(text, ax, weight=weight) + 2 * space_px(ax) <= width_px:
-            background = (
-                {"facecolor": style.face, "edgecolor": "none", "pad": 0.5} if hatch else None
-            )
-            centre = ax.transData.inverted().transform((left_px + width_px / 2, 0))[0]
-            ax.text(centre, middle, text, ha="center", va="center_baseline", zorder=4,
-                    fontsize="small", weight=weight, color=style.text, bbox=background)  # fmt: skip
-            labelled.add(state)
-        elif bar in outages:
-            unlabelled.setdefault(state, []).append((start, end))
-    totals = [
-        (
-            spans[0][0],
-            "also " * (state in labelled) + _describe_total(state, spans, unit_s),
-            state_style(lane.kind, state).face,
-        )
-        for state, spans in unlabelled.items()
-    ]
-    _label_below(ax, totals, middle + thickness / 2 + 0.15)
+def _min_height_ems(lanes: Sequence[Lane]) -> float:
+    """Return the height of the thinnest bars, with one line of labels above those with marks."""
+    lines = 0.0
+    for lane in lanes:
+        lines_above = 1 if lane.marks else 0
+        lines += lines_above + _MIN_LANE_LINES + _count_lines_below(lane)
+    return _LINE_EMS * lines
 
 
-def _widest_part_px(ax: Axes, bar: Span, bands: Sequence[Span]) -> Span:
-    """Return the pixel range of the longest part of a bar that is visible between the bands."""
-    left, right = ax.get_xlim()
-    start, end = max(bar[0], left), min(bar[1], right)
-    edges = [start, *(edge for edge in chain(*bands) if start < edge < end), end]
-    start, end = max(zip(edges[::2], edges[1::2], strict=True), key=lambda part: part[1] - part[0])
-    left_px, right_px = ax.transData.transform([(start, 0), (end, 0)])[:, 0]
-    return left_px, right_px
-
-
-def _describe_total(state: str, spans: Sequence[Span], unit_s: float) -> str:
-    """Describe the outages that are too narrow for their own labels."""
-    total = format_elapsed(sum(end - start for start, end in spans) * unit_s)
-    count = f" in {len(spans)} intervals" * (len(spans) > 1)
-    return f"{_STATE_LABELS.get(state, state)} {total}{count}"
-
-
-def _label_below(ax: Axes, labels: Sequence[tuple[float, str, str]], y: float) -> None:
-    """Draw the (time, text, colour) labels on one line, shifting them so that none overlap."""
-    right_px = ax.bbox.x1 + 2 * space_px(ax)
-    widths_px = [text_width_px(text, ax, weight="bold") + 2 * space_px(ax) for _, text, _ in labels]
-    x_px = ax.bbox.x0
-    for number, (time, text, colour) in enumerate(labels):
-        preferred_px = ax.transData.transform((time, y))[0]
-        x_px = max(x_px, min(preferred_px, right_px - sum(widths_px[number:])))
-        x = ax.transData.inverted().transform((x_px, 0))[0]
-        ax.text(x, y, text, va="top", fontsize="small", weight="bold", color=colour,
-                bbox=_BACKGROUND)  # fmt: skip
-        x_px += widths_px[number]
-
-
-def _draw_marks(ax: Axes, labels: Sequence[Label], bar_top: float) -> None:
-    for label in labels:
-        colour, y = palette.LOST_WRITES if label.is_loss else palette.INK, bar_top - label.level
-        ax.plot([label.time] * 2, [bar_top, y - 0.7], color=colour, linewidth=1.0)
-        ax.annotate(label.text, (label.time, y), xytext=(-3 if label.is_flipped else 3, 1),
-                    textcoords="offset points", ha="right" if label.is_flipped else "left",
-                    va="bottom", fontsize="small", color=colour, in_layout=False,
-                    bbox=_BACKGROUND)  # fmt: skip
-
-
-def _add_legend(ax: Axes, lanes: Sequence[_Lane]) -> None:
+def _add_legend(ax: Axes, lanes: Sequence[Lane]) -> None:
     """Add a legend of the state colours that appear in the figure."""
     from matplotlib.patches import Patch
 
-    styles = [state_style(lane.kind, state) for lane in lanes for state, _, _ in lane.bars]
-    by_fill = {style.face: style for style in styles}
-    handles = [
-        Patch(facecolor=fill, edgecolor=style.hatch_colour, linewidth=0,
-              hatch=style.hatch if is_print(ax) else None, label=meaning.replace("-", " "))
-        for meaning, fill in palette.STATE_COLOURS.items()
-        if (style := by_fill.get(fill))
-    ]  # fmt: skip
+    styles = [state_style(lane.kind, bar.state) for lane in lanes for bar in lane.bars]
+    styles_by_fill = {style.face: style for style in styles}
+
+    handles = []
+    for meaning, fill in palette.STATE_COLOURS.items():
+        if fill not in styles_by_fill:
+            continue
+        style = styles_by_fill[fill]
+        handle = Patch(
+            facecolor=fill,
+            edgecolor=style.hatch_colour,
+            linewidth=0,
+            hatch=style.hatch if is_print(ax) else None,
+            label=meaning.replace("-", " "),
+        )
+        handles.append(handle)
     add_legend_below(ax, handles, columns=len(handles))
 
 
@@ -333,10 +289,18 @@ def draw_timeline(
     shorten: bool = False,
 ) -> Axes:
     """Draw a `Timeline` on the axes of ``target``; see `plot_timeline` for the options."""
-    return plot_timeline(timeline.intervals, timeline.marks, target.axes(), title=title,
-                         origin_s=timeline.origin_s, subtitle=subtitle, rows=rows,
-                         grow=target.is_resizable, shorten=shorten,
-                         named=timeline.named)  # fmt: skip
+    return plot_timeline(
+        timeline.intervals,
+        timeline.marks,
+        target.axes(),
+        origin_s=timeline.origin_s,
+        title=title,
+        subtitle=subtitle,
+        rows=rows,
+        grow=target.is_resizable,
+        shorten=shorten,
+        named=timeline.named,
+    )
 
 
 def harm_title(down_s: float, split_brain_s: float, writes_lost: float) -> str:
@@ -344,14 +308,19 @@ def harm_title(down_s: float, split_brain_s: float, writes_lost: float) -> str:
 
     A short split brain that loses no writes is omitted; it still appears in its lane.
     """
-    is_harmful = split_brain_s > (0 if writes_lost >= 1 else LONG_SPLIT_BRAIN_S)
-    lost = short_number(writes_lost, 2 if writes_lost >= 10 else 1)
-    harms = {
-        f"users down for {format_elapsed(down_s)}": down_s > 0,
-        f"split brain for {format_elapsed(split_brain_s)}": is_harmful,
-        f"{lost} write{'s' * (writes_lost >= 1.5)} lost": writes_lost >= 1,
-    }
-    return join_words([harm for harm, occurs in harms.items() if occurs]) or "no impact on users"
+    loses_writes = writes_lost >= 1
+    negligible_split_s = 0 if loses_writes else LONG_SPLIT_BRAIN_S
+
+    harms = []
+    if down_s > 0:
+        harms.append(f"users down for {format_elapsed(down_s)}")
+    if split_brain_s > negligible_split_s:
+        harms.append(f"split brain for {format_elapsed(split_brain_s)}")
+    if loses_writes:
+        digits = 2 if writes_lost >= 10 else 1
+        noun = "writes" if writes_lost >= 1.5 else "write"
+        harms.append(f"{short_number(writes_lost, digits)} {noun} lost")
+    return join_words(harms) or "no impact on users"
 
 
 def draw_trial(
@@ -359,20 +328,25 @@ def draw_trial(
 ) -> Picture:
     """Run a trial and draw its timeline, titled with its impact and its faults."""
     trial, timeline = record_timeline(config)
-    seconds, lost = trial.class_seconds(), sum(harm.lost for harm in harm_of(trial))
-    title = capitalise_first(harm_title(trial.unserved_s, seconds.get("split-brain", 0.0), lost))
+
+    split_brain_s = trial.class_seconds().get("split-brain", 0.0)
+    writes_lost = sum(harm.lost for harm in harm_of(trial))
+    title = capitalise_first(harm_title(trial.unserved_s, split_brain_s, writes_lost))
     if trial.world.service.availability_class in ("down", "split-brain"):
         title += "; not recovered when the trial ends"
-    from_fault = replace(timeline, origin_s=to_seconds(trial.fault_ns))
     subtitle = f"{design_title}: {_describe_faults(config)}"
+
+    from_fault = replace(timeline, origin_s=to_seconds(trial.fault_ns))
     ax = draw_timeline(from_fault, target, title=title, subtitle=subtitle, rows=rows, shorten=True)
     return to_picture(ax, subtitle)
 
 
 def _describe_faults(config: TrialConfig) -> str:
     """Describe the faults of a trial, in the syntax of ``--fault``."""
-    return "; ".join(
-        f"{fault.kind} {fault.target} at {format_duration(fault.at_ns)}"
-        + (f" for {format_duration(fault.lasts_ns)}" if fault.lasts_ns else "")
-        for fault in config.faults
-    )
+    descriptions = []
+    for fault in config.faults:
+        text = f"{fault.kind} {fault.target} at {format_duration(fault.at_ns)}"
+        if fault.lasts_ns:
+            text += f" for {format_duration(fault.lasts_ns)}"
+        descriptions.append(text)
+    return "; ".join(descriptions)

@@ -1,177 +1,186 @@
-"""Layout of a timeline: which lanes are shown, and where the labels of their marks go."""
+"""The lanes of a timeline, and which of them are shown if there is not room for all."""
 
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Iterable, Sequence
-from itertools import pairwise
+from collections.abc import Sequence
 from typing import TYPE_CHECKING, Final, NamedTuple
 
-from sengu.experiments.figures.labels import space_px, text_width_px
 from sengu.experiments.simulation.timeline.states import STATES
 from sengu.models.base.system import HEALTHY_STYLES
 
 if TYPE_CHECKING:
     import pandas as pd
-    from matplotlib.axes import Axes
+
+    from sengu.experiments.figures.timeline_marks import Mark
 
 USERS_KIND: Final = "class"
 HARM_KINDS: Final = (USERS_KIND, "split-brain")
-"""The lane kinds that are always shown, on top and in this order."""
+"""The kinds of the lanes that show the impact. They are always shown, on top and in this order."""
 
 Span = tuple[float, float]
 """The start and end of an interval, in the unit of the axis."""
 
-_SHORT_SHARE: Final = 0.1
-"""The time axis gets breaks only if outages and split brains cover less than this share of it."""
-_MAX_BREAKS: Final = 5
+_HARMFUL_STATES: Final = ("down", "split-brain", "degraded")
 
 _SERVER_KINDS: Final = ("process", "postgresql", "galera", "group-replication")
-_DECISIVE_KINDS: Final = ("monitor", "consul", "etcd", "kubernetes")
+_COORDINATOR_KINDS: Final = ("monitor", "consul", "etcd", "kubernetes")
 """The kinds whose one lane is a whole service, without which there is no failover."""
 _ELECTION_S: Final = 60.0
 """Heuristic: such a service may be unavailable for this long in an election or a restart."""
 _MAX_SERVERS: Final = 6
 """The number of data servers that get priority, because their lanes show which one was master."""
-_MAX_REPEATS: Final = 4
-"""A mark that occurs more often than this in one lane is drawn once, with its count."""
+
+# The lanes with the lowest ranks are shown.
+_MASTER_RANK: Final = -1
+_EXPLANATORY_RANK: Final = 0
+_SERVER_RANK: Final = 1
 
 
-class Mark(NamedTuple):
-    """A log event on a lane. ``is_loss`` is true if it reports lost writes."""
+class StateBar(NamedTuple):
+    """An interval that a lane spends in one state, in the unit of the axis."""
 
-    time: float
-    text: str
-    is_loss: bool = False
+    state: str
+    start: float
+    end: float
 
 
-class Label(NamedTuple):
-    """The position of a mark's label: its time, its line above the bar, and its alignment."""
+class Lane(NamedTuple):
+    """A row of the timeline: the states of the users, a host or a program, and its log events."""
 
-    time: float
-    text: str
-    level: int
-    is_flipped: bool
-    is_loss: bool
+    name: str
+    kind: str
+    bars: list[StateBar]
+    marks: list[Mark]
+
+    @property
+    def shows_impact(self) -> bool:
+        """Whether this is the lane of the users or of the split brain."""
+        return self.kind in HARM_KINDS
+
+    def is_harmful(self, bar: StateBar) -> bool:
+        """Return whether one of its bars is an outage, degraded service or a split brain."""
+        return self.shows_impact and bar.state in _HARMFUL_STATES
+
+
+class _Candidate(NamedTuple):
+    """The facts that decide whether a lane is shown.
+
+    Attributes:
+        is_quiet: whether it adds no information.
+        was_master: whether it is a data server that was master at some time, and is not quiet.
+        blocked_failover: whether it is a coordinator that failed for longer than an election.
+    """
+
+    name: str
+    kind: str
+    unhealthy_s: float
+    mark_count: int
+    is_quiet: bool
+    was_master: bool
+    blocked_failover: bool
 
 
 def select_lanes(
     intervals: pd.DataFrame, marks: pd.DataFrame, limit: int, named: Sequence[str] = ()
 ) -> list[str]:
-    """Select the ``limit`` most informative lanes: users first, the others in their given order.
+    """Return the names of the ``limit`` most informative lanes, from top to bottom.
 
-    The ``named`` lanes have priority, and old and new masters. Then come the first faulty host,
-    the lane with the most marks, a failed lane of `_DECISIVE_KINDS`, and the other data servers.
-    The other lane kinds are served round-robin, starting with those unhealthy the longest.
+    The lanes of the impact are chosen first, then the ``named`` ones, then the others by rank
+    (see `_rank_lanes`). Below the impact, the chosen lanes keep their order in ``intervals``.
     """
+    candidates = _list_candidates(intervals, marks)
+    ranks = _rank_lanes(candidates)
+
+    # From the top: the users, the split brain, and all other lanes.
+    tiers = {}
+    for lane in candidates:
+        shows_impact = lane.kind in HARM_KINDS
+        tiers[lane.name] = HARM_KINDS.index(lane.kind) if shows_impact else len(HARM_KINDS)
+
+    by_priority = sorted(ranks, key=lambda name: (tiers[name], name not in named, ranks[name]))
+    selected = by_priority[:limit]
+
+    in_given_order = [lane.name for lane in candidates if lane.name in selected]
+    return sorted(in_given_order, key=lambda name: tiers[name])
+
+
+def _list_candidates(intervals: pd.DataFrame, marks: pd.DataFrame) -> list[_Candidate]:
+    """Summarise each lane, in the order of ``intervals``."""
     mark_counts = Counter(marks["lane"])
-    dead_hosts = intervals["lane"][(intervals["kind"] == "host") & (intervals["state"] == "down")]
-    on_dead_host = tuple(f"@{lane.removeprefix('host ')}" for lane in dead_hosts)
-    lanes = []
-    masters = set()
-    decisive = set()
-    for name, rows in intervals.groupby("lane", sort=False):
+    is_host_down = (intervals["kind"] == "host") & (intervals["state"] == "down")
+    dead_hosts = [lane.removeprefix("host ") for lane in intervals["lane"][is_host_down]]
+
+    candidates = []
+    for key, rows in intervals.groupby("lane", sort=False):
+        name = str(key)
         kind = str(rows["kind"].iloc[0])
+        is_server = kind in _SERVER_KINDS
+
         styles = rows["state"].map(dict(STATES.get(kind, {})))
         lengths_s = rows["end_s"] - rows["start_s"]
         unhealthy_s = float(lengths_s[~styles.isin(HEALTHY_STYLES)].sum())
         failed_s = float(lengths_s[styles.isin(("failed", "frozen"))].sum())
-        is_quiet = rows["state"].nunique() == 1 and not unhealthy_s and not mark_counts[name]
+        has_led = bool(styles.isin(("leading", "doubled")).any())
+
+        is_uneventful = rows["state"].nunique() == 1 and not unhealthy_s and not mark_counts[name]
         # A monitor or client that dies with its host adds no information.
-        is_quiet |= kind not in _SERVER_KINDS and str(name).endswith(on_dead_host)
-        if kind in _SERVER_KINDS and not is_quiet and styles.isin(("leading", "doubled")).any():
-            masters.add(name)
-        if kind in _DECISIVE_KINDS and failed_s > _ELECTION_S:
-            decisive.add(name)
-        lanes.append((is_quiet, -unhealthy_s, -mark_counts[name], kind, str(name)))
-    # Consul logs each member that fails, which says little about the failover.
-    monitors = (name for *_, kind, name in lanes if kind not in (*HARM_KINDS, "consul"))
-    busiest = max(filter(mark_counts.get, monitors), key=mark_counts.__getitem__, default="")
-    decisive.add(busiest)
-    kind_counts: Counter[str] = Counter()
-    rank = {}
-    for is_quiet, *_, kind, name in sorted(lanes, key=lambda lane: lane[:3]):
-        kind_counts[kind] += 1
-        if kind in HARM_KINDS:
-            rank[name] = HARM_KINDS.index(kind) - 3
-        elif name in masters:
-            rank[name] = -1
-        elif kind in _SERVER_KINDS and kind_counts[kind] <= _MAX_SERVERS:
-            rank[name] = 1
-        elif name in decisive or (kind == "host" and kind_counts[kind] == 1 and not is_quiet):
-            rank[name] = 0
-        else:
-            rank[name] = 1 + kind_counts[kind] + len(lanes) * is_quiet
-    ordered = sorted(rank, key=lambda name: (min(rank[name], -1), name not in named, rank[name]))
-    selected = ordered[:limit]
-    return sorted(
-        (name for *_, name in lanes if name in selected), key=lambda name: min(rank[name], -1)
+        is_on_dead_host = any(name.endswith(f"@{host}") for host in dead_hosts)
+        is_quiet = is_uneventful or (is_on_dead_host and not is_server)
+
+        candidate = _Candidate(
+            name=name,
+            kind=kind,
+            unhealthy_s=unhealthy_s,
+            mark_count=mark_counts[name],
+            is_quiet=is_quiet,
+            was_master=is_server and has_led and not is_quiet,
+            blocked_failover=kind in _COORDINATOR_KINDS and failed_s > _ELECTION_S,
+        )
+        candidates.append(candidate)
+    return candidates
+
+
+def _rank_lanes(candidates: Sequence[_Candidate]) -> dict[str, int]:
+    """Return the rank of each lane by name, with the most eventful lane first.
+
+    From the lowest rank to the highest:
+
+    1. Old and new masters.
+    2. Lanes that explain the incident: the first faulty host, the lane with the most marks, and a
+       coordinator that blocked the failover.
+    3. The other data servers.
+    4. The remaining lanes, taking one of each kind in turn.
+    5. The quiet ones of those.
+    """
+    busiest = _find_busiest(candidates)
+    most_eventful_first = sorted(
+        candidates, key=lambda lane: (lane.is_quiet, -lane.unhealthy_s, -lane.mark_count)
     )
 
+    ranks = {}
+    kind_counts: Counter[str] = Counter()
+    for lane in most_eventful_first:
+        kind_counts[lane.kind] += 1
+        turn = kind_counts[lane.kind]
+        is_first_faulty_host = lane.kind == "host" and turn == 1 and not lane.is_quiet
 
-def find_breaks(times: Iterable[float], harms: Sequence[Span]) -> list[Span]:
-    """Return the intervals to omit from the time axis, so that short outages remain legible.
-
-    Only long gaps between two of the ``times`` are omitted, and never a part of the ``harms``
-    (outages and split brains). A margin remains at each end of a gap, except at the axis limits.
-    """
-    edges = sorted({*times})
-    harm = sum(end - start for start, end in harms)
-    if not 0 < harm < _SHORT_SHARE * (edges[-1] - edges[0]):
-        return []
-    gaps = [gap for gap in pairwise(edges) if not any(a < gap[1] and gap[0] < b for a, b in harms)]
-    lengths = sorted((end - start for start, end in gaps), reverse=True)
-    longest_shown = max([2 * harm, *lengths[_MAX_BREAKS:]])
-    margin = longest_shown / 4
-    return [
-        (start + margin * (start > edges[0]), end - margin * (end < edges[-1]))
-        for start, end in gaps
-        if end - start > 1.01 * longest_shown
-    ]
+        if lane.was_master:
+            ranks[lane.name] = _MASTER_RANK
+        elif lane.kind in _SERVER_KINDS and turn <= _MAX_SERVERS:
+            ranks[lane.name] = _SERVER_RANK
+        elif is_first_faulty_host or lane is busiest or lane.blocked_failover:
+            ranks[lane.name] = _EXPLANATORY_RANK
+        elif not lane.is_quiet:
+            ranks[lane.name] = _SERVER_RANK + turn
+        else:
+            ranks[lane.name] = _SERVER_RANK + len(candidates) + turn
+    return ranks
 
 
-def classify_marks(marks: pd.DataFrame) -> pd.DataFrame:
-    """Return a copy with the column is_loss, which is true for a mark such as "5 writes lost".
-
-    The public table of marks has only the label to go by, so call this before `merge_repeats`.
-    """
-    labels = marks["label"].astype(str)
-    return marks.assign(is_loss=[label.endswith(" lost") and "write" in label for label in labels])
-
-
-def merge_repeats(marks: pd.DataFrame) -> pd.DataFrame:
-    """Collapse a mark that recurs often in one lane into its first occurrence and a count."""
-    if marks.empty:
-        return marks
-    ordered = marks.sort_values("time_s", kind="stable")
-    groups = ordered.groupby(["lane", "label"], sort=False)
-    count = groups["time_s"].transform("size")
-    is_frequent = count > _MAX_REPEATS
-    label = ordered["label"].astype(str)
-    label_with_count = label + ", " + count.astype(str) + " times"
-    return ordered.assign(label=label.where(~is_frequent, label_with_count))[
-        ~is_frequent | (groups.cumcount() == 0)
-    ]
-
-
-def place_labels(marks: Sequence[Mark], ax: Axes, levels: int) -> list[Label]:
-    """Assign each mark to the lowest free line, using at most ``levels`` lines.
-
-    Marks that do not fit are omitted. The last mark is placed first, so a stack reads downwards in
-    chronological order, and the outcome of a burst of events is never omitted. A label is drawn to
-    the right of its tick, or to the left at the right edge. No tick crosses a label.
-    """
-    placed = []
-    starts_px = [float("inf")] * levels
-    covered: list[tuple[float, float]] = []
-    for time, text, is_loss in sorted(marks, key=lambda mark: mark.time)[::-1]:
-        x = float(ax.transData.transform((time, 0))[0])
-        width = text_width_px(text, ax) + 2 * space_px(ax)
-        is_flipped = x + width > ax.bbox.x1
-        left, right = (x - width, x) if is_flipped else (x, x + width)
-        level = max((line + 1 for line, start in enumerate(starts_px) if start < right), default=0)
-        if level < levels and not any(low < x < high for low, high in covered):
-            starts_px[level] = left
-            covered.append((left, right))
-            placed.append(Label(time, text, level, is_flipped, is_loss))
-    return placed
+def _find_busiest(candidates: Sequence[_Candidate]) -> _Candidate | None:
+    """Return the host or program with the most marks; None if none has any."""
+    # Consul logs each member that fails, which says little about the failover.
+    ignored_kinds = (*HARM_KINDS, "consul")
+    marked = [lane for lane in candidates if lane.mark_count and lane.kind not in ignored_kinds]
+    return max(marked, key=lambda lane: lane.mark_count, default=None)

@@ -17,7 +17,8 @@ from sengu.experiments.figures import palette
 from sengu.experiments.figures.picture import new_figure
 from sengu.experiments.figures.style import STATE_STYLES
 from sengu.experiments.figures.timeline import plot_timeline
-from sengu.experiments.figures.timeline_layout import Mark, place_labels, select_lanes
+from sengu.experiments.figures.timeline_layout import select_lanes
+from sengu.experiments.figures.timeline_marks import Mark, place_labels
 
 NO_MARKS = pd.DataFrame({"lane": [], "time_s": [], "label": []})
 FAILOVER = (

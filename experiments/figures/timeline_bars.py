@@ -1,0 +1,183 @@
+"""The bars of one lane of a timeline, labelled with their state."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from itertools import chain
+from typing import TYPE_CHECKING, Final, NamedTuple
+
+from sengu.experiments.figures.labels import space_px, text_width_px
+from sengu.experiments.figures.size import is_print
+from sengu.experiments.figures.style import state_style
+from sengu.experiments.figures.timeline_layout import Lane, Span, StateBar
+from sengu.experiments.figures.timeline_marks import LABEL_BACKGROUND
+from sengu.experiments.results.formatting import format_elapsed
+
+if TYPE_CHECKING:
+    from matplotlib.axes import Axes
+
+_STATE_LABELS: Final = {
+    "good": "served",
+    "unprotected": "served, unprotected",
+    "split-brain": "split brain",
+    "none": "",
+    "cut": "partitioned",
+    "slave": "replica",
+    "standby": "replica",
+}
+"""The states that a bar does not call by their own names."""
+
+
+class _Note(NamedTuple):
+    """A text below a lane, and the time at which it should start."""
+
+    time: float
+    text: str
+    colour: str
+
+
+def draw_lane_bars(
+    ax: Axes, lane: Lane, bands: Sequence[Span], *, middle: float, thickness: float, unit_s: float
+) -> None:
+    """Draw a lane's bars, labelled with their state and, for a harmful one, its duration.
+
+    Harmful bars that are too narrow for a label are summed up below the lane, so that the labels
+    add up to the total.
+
+    Args:
+        ax: the axes, in their final layout.
+        lane: the lane to draw.
+        bands: the breaks in the time axis, which labels avoid.
+        middle, thickness: the position and the height of the bars on the y-axis.
+        unit_s: the unit of the time axis, in seconds.
+    """
+    labelled_states = set()
+    unlabelled_by_state: dict[str, list[StateBar]] = {}
+    for bar in lane.bars:
+        left_px, right_px = _widest_part_px(ax, bar, bands)
+        width_px = right_px - left_px
+        _draw_bar(ax, lane, bar, middle, thickness, is_narrow=width_px < space_px(ax))
+
+        text = _name_state(bar.state)
+        weight = "normal"
+        if lane.is_harmful(bar):
+            text += f" {format_elapsed((bar.end - bar.start) * unit_s)}"
+            weight = "bold"
+
+        if text_width_px(text, ax, weight=weight) + 2 * space_px(ax) <= width_px:
+            centre = ax.transData.inverted().transform((left_px + width_px / 2, 0))[0]
+            _label_bar(ax, lane, bar, (centre, middle), text, weight)
+            labelled_states.add(bar.state)
+        elif lane.is_harmful(bar):
+            unlabelled_by_state.setdefault(bar.state, []).append(bar)
+
+    notes = []
+    for state, bars in unlabelled_by_state.items():
+        total = _describe_total(state, bars, unit_s)
+        text = f"also {total}" if state in labelled_states else total
+        notes.append(_Note(bars[0].start, text, state_style(lane.kind, state).face))
+    _draw_notes(ax, notes, middle + thickness / 2 + 0.15)
+
+
+def _name_state(state: str) -> str:
+    return _STATE_LABELS.get(state, state)
+
+
+def _widest_part_px(ax: Axes, bar: StateBar, bands: Sequence[Span]) -> Span:
+    """Return the pixel range of the longest part of a bar that is visible between the bands."""
+    axis_start, axis_end = ax.get_xlim()
+    start = max(bar.start, axis_start)
+    end = min(bar.end, axis_end)
+
+    # The edges alternate between the start and the end of a visible part.
+    band_edges = [edge for edge in chain(*bands) if start < edge < end]
+    edges = [start, *band_edges, end]
+    parts = zip(edges[::2], edges[1::2], strict=True)
+    part_start, part_end = max(parts, key=lambda part: part[1] - part[0])
+
+    left_px, right_px = ax.transData.transform([(part_start, 0), (part_end, 0)])[:, 0]
+    return left_px, right_px
+
+
+def _draw_bar(
+    ax: Axes, lane: Lane, bar: StateBar, middle: float, thickness: float, *, is_narrow: bool
+) -> None:
+    style = state_style(lane.kind, bar.state)
+    hatch = style.hatch if is_print(ax) else ""
+
+    # Narrow and harmful bars are drawn over their neighbours.
+    zorder = 1
+    if is_narrow:
+        zorder += 1
+    if lane.is_harmful(bar):
+        zorder += 1
+
+    ax.barh(
+        middle,
+        bar.end - bar.start,
+        thickness,
+        left=bar.start,
+        color=style.face,
+        hatch=hatch or None,
+        # An outline in its own colour keeps a bar of a fraction of a pixel visible.
+        edgecolor=style.face if is_narrow else style.hatch_colour,
+        linewidth=1.2 if is_narrow else 0.0,
+        zorder=zorder,
+        gid=f"{lane.name}/{bar.state}",
+    )
+
+
+def _label_bar(
+    ax: Axes, lane: Lane, bar: StateBar, centre: tuple[float, float], text: str, weight: str
+) -> None:
+    style = state_style(lane.kind, bar.state)
+    background = None
+    if style.hatch and is_print(ax):
+        background = {"facecolor": style.face, "edgecolor": "none", "pad": 0.5}
+
+    ax.text(
+        *centre,
+        text,
+        ha="center",
+        va="center_baseline",
+        zorder=4,
+        fontsize="small",
+        weight=weight,
+        color=style.text,
+        bbox=background,
+    )
+
+
+def _describe_total(state: str, bars: Sequence[StateBar], unit_s: float) -> str:
+    """Describe the bars of one state together: ``down 2.0 s in 2 intervals``."""
+    total_s = sum(bar.end - bar.start for bar in bars) * unit_s
+    text = f"{_name_state(state)} {format_elapsed(total_s)}"
+    if len(bars) > 1:
+        text += f" in {len(bars)} intervals"
+    return text
+
+
+def _draw_notes(ax: Axes, notes: Sequence[_Note], y: float) -> None:
+    """Draw the notes on one line, each as near to its time as it can be without overlap."""
+    gap_px = 2 * space_px(ax)
+    widths_px = [text_width_px(note.text, ax, weight="bold") + gap_px for note in notes]
+    line_end_px = ax.bbox.x1 + gap_px
+
+    earliest_px = ax.bbox.x0
+    for index, note in enumerate(notes):
+        preferred_px = ax.transData.transform((note.time, y))[0]
+        latest_px = line_end_px - sum(widths_px[index:])  # The remaining notes must fit too.
+        x_px = max(earliest_px, min(preferred_px, latest_px))
+
+        x = ax.transData.inverted().transform((x_px, 0))[0]
+        ax.text(
+            x,
+            y,
+            note.text,
+            va="top",
+            fontsize="small",
+            weight="bold",
+            color=note.colour,
+            bbox=LABEL_BACKGROUND,
+        )
+        earliest_px = x_px + widths_px[index]
