@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import math
 from collections.abc import Collection, Mapping, Sequence
 from typing import TYPE_CHECKING, Final, NamedTuple
 
@@ -19,22 +18,24 @@ from sengu.experiments.figures.labels import (
     wrap_name,
 )
 from sengu.experiments.figures.metrics_table import collect_intervals
-from sengu.experiments.figures.palette import MUTED, WHITE
+from sengu.experiments.figures.palette import WHITE
 from sengu.experiments.figures.panel_unit import PanelUnit
+from sengu.experiments.figures.pareto_labels import MarkerLabelPlacer
 from sengu.experiments.figures.picture import NotDrawable
 from sengu.experiments.figures.size import em, is_narrow
 from sengu.experiments.figures.style import figure_style, series_style
-from sengu.experiments.results.metrics import DOWNTIME, SPLIT_BRAIN
+from sengu.experiments.results.metrics import DOWNTIME, SPLIT_BRAIN, Metric
 from sengu.experiments.spec.phrases import join_words
 
 if TYPE_CHECKING:
     from matplotlib.axes import Axes
     from matplotlib.axis import Axis
-    from matplotlib.text import Annotation
-    from matplotlib.transforms import Bbox
 
     from sengu.experiments.figures.point_names import NamedPoint
     from sengu.experiments.results.statistics.interval import Interval
+
+PARETO_METRICS: Final = (DOWNTIME, SPLIT_BRAIN)
+"""The metrics on the x-axis and on the y-axis."""
 
 CLIP_FACTOR: Final = 30.0
 """Bounds are clipped at this multiple of the largest estimate, or they would dominate the axis."""
@@ -52,20 +53,48 @@ MAX_NAMED: Final = 6
 """The maximum number of designs labelled by name; with more designs, the markers are numbered."""
 
 
-class DesignPoint(NamedTuple):
-    """A design in the plot: its host count, and (estimate, low, high) for both metrics.
+class Coordinate(NamedTuple):
+    """A design's estimate on one axis, with the bounds of its 95 % CI if they are known.
 
-    Bounds may be None. A metric that was never observed has the estimate 0 and an upper bound.
-    ``is_dominated`` is true if another design significantly dominates this one. ``means`` are
-    the two metrics as they are written.
+    A metric that was never observed has the estimate 0.
+    """
+
+    estimate: float
+    low: float | None
+    high: float | None
+
+
+class DesignPoint(NamedTuple):
+    """A design in the plot.
+
+    Attributes:
+        is_dominated: whether another design significantly dominates this one.
+        means: the estimates of `PARETO_METRICS`, for its label.
     """
 
     name: str
     hosts: int
-    downtime: tuple[float, float | None, float | None]
-    split_brain: tuple[float, float | None, float | None]
+    downtime: Coordinate
+    split_brain: Coordinate
     is_dominated: bool = False
     means: Sequence[Interval] = ()
+
+
+class _LogAxis(NamedTuple):
+    """The limits and the unit of a logarithmic axis, and whether a design has 0 on it."""
+
+    low: float
+    high: float
+    unit: PanelUnit
+    has_zero: bool
+
+    def locate(self, estimate: float) -> float:
+        """Return the position of an estimate; zero is placed just inside the lower limit."""
+        return estimate or self.low * _ZERO_POSITION
+
+    def locate_bounds(self, coordinate: Coordinate) -> list[float]:
+        """Return the ends of an error bar; a bound that is missing or 0 lies beyond the limits."""
+        return [coordinate.low or self.low / 2, coordinate.high or 2 * self.high]
 
 
 def plot_pareto(
@@ -93,57 +122,32 @@ def plot_pareto(
         NotDrawable: if a design is missing from ``hosts``.
     """
     designs = build_design_points(points, hosts, dominated)
+    x_axis = _fit_axis(DOWNTIME, [design.downtime for design in designs])
+    y_axis = _fit_axis(SPLIT_BRAIN, [design.split_brain for design in designs])
+
     with figure_style(em(ax)):
         ax.set_xscale("log")
         ax.set_yscale("log")
-        limits = [_limits([getattr(design, axis) for design in designs]) for axis in AXES]
-        ax.set_xlim(*limits[0])
-        ax.set_ylim(*limits[1])
-        for number, design in enumerate(designs):
-            _draw_error_bars(
-                ax,
-                design,
-                "." if is_numbered(designs, ax) else MARKERS[number % len(MARKERS)],
-                limits,
-                series_style(number)[0],
-            )
-        units = [
-            PanelUnit.fit(metric, (getattr(design, name)[0] for design in designs))
-            for name, metric in zip(AXES, PARETO_METRICS, strict=True)
-        ]
-        for axis, name, unit in zip((ax.xaxis, ax.yaxis), AXES, units, strict=True):
-            axis.set_label_text(unit.heading)
-            _set_ticks(axis, unit, any(getattr(design, name)[0] == 0 for design in designs))
+        ax.set_xlim(x_axis.low, x_axis.high)
+        ax.set_ylim(y_axis.low, y_axis.high)
+
+        for index, design in enumerate(designs):
+            marker = "." if _is_numbered(designs, ax) else MARKERS[index % len(MARKERS)]
+            colour, _ = series_style(index)
+            _draw_design(ax, design, x_axis, y_axis, marker=marker, colour=colour)
+
+        _label_axis(ax.xaxis, x_axis)
+        _label_axis(ax.yaxis, y_axis)
         ax.grid(True)
+
         set_heading(ax, title, sample.condition)
         if is_narrow(ax):
-            add_legend_below(ax, ax.get_legend_handles_labels()[0])
-        set_footnote(ax, f"{_footnote(designs, ax)} {sample.size}".strip())
+            handles, _ = ax.get_legend_handles_labels()
+            add_legend_below(ax, handles)
+        set_footnote(ax, f"{_compose_footnote(designs, ax)} {sample.size}".strip())
         if not is_narrow(ax):
-            _label_markers(ax, designs, limits, units)
+            _label_markers(ax, designs, x_axis, y_axis)
     return ax
-
-
-def _set_ticks(axis: Axis, unit: PanelUnit, has_unseen: bool) -> None:
-    """Label a logarithmic axis; the position of zero estimates gets the tick "none"."""
-    low, high = axis.get_view_interval()
-    factor = unit.amounts.factor
-    lowest = low * _ZERO_GAP / 2 if has_unseen else low
-    numbers = log_tick_values(factor * lowest, factor * high, None)
-    labels = {number / factor: format_tick(number) for number in numbers}
-    if has_unseen:
-        labels[low * _ZERO_POSITION] = "none"
-    axis.set_ticks([], minor=True)
-    axis.set_ticks([*labels], [*labels.values()])
-
-
-def is_numbered(designs: Sequence[DesignPoint], ax: Axes) -> bool:
-    """Return whether the markers are numbered; narrow figures use a legend instead."""
-    return len(designs) > MAX_NAMED and not is_narrow(ax)
-
-
-PARETO_METRICS: Final = (DOWNTIME, SPLIT_BRAIN)
-AXES: Final = ("downtime", "split_brain")
 
 
 def build_design_points(
@@ -152,135 +156,149 @@ def build_design_points(
     dominated: Collection[tuple[str, str]],
 ) -> list[DesignPoint]:
     """Return each design's host count and metrics, and whether it is dominated."""
-    if unknown := sorted({point.summary.design for point in points} - set(hosts)):
+    unknown = sorted({point.summary.design for point in points} - set(hosts))
+    if unknown:
         raise NotDrawable(f"the number of hosts is unknown for {join_words(unknown)}")
+
     designs = []
     for point in points:
         summary = point.summary
-        means = [collect_intervals([summary], metric.number)[0] for metric in PARETO_METRICS]
-        downtime, split_brain = (
-            (mean.estimate, None, None) if mean.needed else (mean.estimate, mean.low, mean.high)
-            for mean in means
-        )
+        downtime = collect_intervals([summary], DOWNTIME.number)[0]
+        split_brain = collect_intervals([summary], SPLIT_BRAIN.number)[0]
         design = DesignPoint(
             name=point.label(),
             hosts=hosts[summary.design],
-            downtime=downtime,
-            split_brain=split_brain,
+            downtime=_to_coordinate(downtime),
+            split_brain=_to_coordinate(split_brain),
             is_dominated=summary.point in dominated,
-            means=means,
+            means=[downtime, split_brain],
         )
         designs.append(design)
     return designs
 
 
-def _limits(harms: Sequence[tuple[float, float | None, float | None]]) -> tuple[float, float]:
-    """Return the limits of a logarithmic axis, with space below the data for zero estimates."""
-    observed = [harm[0] for harm in harms if harm[0] > 0]
-    if not observed:
-        return 0.01, 100.0
-    lows = [low for estimate, low, _ in harms if estimate > 0 and low]
-    highs = [
-        min(high, CLIP_FACTOR * max(observed)) for estimate, _, high in harms if estimate and high
-    ]
-    smallest, largest = min([*observed, *lows]), max([*observed, *highs])
-    smallest = max(smallest, min(observed) / CLIP_FACTOR)
-    has_zero = any(estimate == 0 for estimate, _, _ in harms)
-    return smallest / (_ZERO_GAP if has_zero else 1.6), largest * 1.8
+def _to_coordinate(mean: Interval) -> Coordinate:
+    if mean.needed:  # The sample is too small for bounds.
+        return Coordinate(mean.estimate, low=None, high=None)
+    return Coordinate(mean.estimate, low=mean.low, high=mean.high)
 
 
-def _draw_error_bars(
-    ax: Axes, design: DesignPoint, marker: str, limits: Sequence[tuple[float, float]], colour: str
+def _fit_axis(metric: Metric, coordinates: Sequence[Coordinate]) -> _LogAxis:
+    """Return an axis that spans the estimates and their clipped bounds, with room for zero."""
+    unit = PanelUnit.fit(metric, (coordinate.estimate for coordinate in coordinates))
+    has_zero = any(coordinate.estimate == 0 for coordinate in coordinates)
+    estimates = [coordinate.estimate for coordinate in coordinates if coordinate.estimate > 0]
+    if not estimates:
+        return _LogAxis(low=0.01, high=100.0, unit=unit, has_zero=has_zero)
+
+    lows = [low for estimate, low, _ in coordinates if estimate > 0 and low]
+    smallest = min(estimates + lows)
+    smallest = max(smallest, min(estimates) / CLIP_FACTOR)
+
+    highs = [high for estimate, _, high in coordinates if estimate and high]
+    largest = max(estimates + highs)
+    largest = min(largest, CLIP_FACTOR * max(estimates))
+
+    room_below = _ZERO_GAP if has_zero else 1.6
+    return _LogAxis(low=smallest / room_below, high=largest * 1.8, unit=unit, has_zero=has_zero)
+
+
+def _label_axis(axis: Axis, scale: _LogAxis) -> None:
+    """Set the label and the ticks of an axis; the position of zero gets the tick "none"."""
+    axis.set_label_text(scale.unit.heading)
+
+    low, high = axis.get_view_interval()
+    lowest_tick = low * _ZERO_GAP / 2 if scale.has_zero else low
+    factor = scale.unit.amounts.factor
+    numbers = log_tick_values(factor * lowest_tick, factor * high, None)
+
+    labels = {number / factor: format_tick(number) for number in numbers}
+    if scale.has_zero:
+        labels[low * _ZERO_POSITION] = "none"
+    axis.set_ticks([], minor=True)
+    axis.set_ticks(list(labels), list(labels.values()))
+
+
+def _is_numbered(designs: Sequence[DesignPoint], ax: Axes) -> bool:
+    """Return whether the markers are numbered; narrow figures use a legend instead."""
+    return len(designs) > MAX_NAMED and not is_narrow(ax)
+
+
+def _locate(design: DesignPoint, x_axis: _LogAxis, y_axis: _LogAxis) -> tuple[float, float]:
+    return x_axis.locate(design.downtime.estimate), y_axis.locate(design.split_brain.estimate)
+
+
+def _draw_design(
+    ax: Axes, design: DesignPoint, x_axis: _LogAxis, y_axis: _LogAxis, *, marker: str, colour: str
 ) -> None:
-    position = marker_position(design, limits)
-    for number, axis in enumerate(AXES):
-        estimate, low, high = getattr(design, axis)
-        ends = [low or limits[number][0] / 2, high or 2 * limits[number][1]]
-        if estimate == 0:
-            continue
-        line = [tuple(end if n == number else position[n] for n in (0, 1)) for end in ends]
-        ax.plot([x for x, _ in line], [y for _, y in line], color=colour, linewidth=1.6,
-                linestyle="--" if design.is_dominated else "-", alpha=0.8, zorder=2,
-                gid=f"{design.name}/{axis}")  # fmt: skip
-        for x, y in line:
-            mark_clipped(ax, x, y, colour)
-    ax.plot(*position, marker, markersize=em(ax), color=WHITE if design.is_dominated else colour,
-            markeredgecolor=colour, markeredgewidth=2.2, zorder=4, gid=design.name,
-            label=f"{design.name}, {design.hosts} hosts")  # fmt: skip
+    """Draw a design's marker, with an error bar for each metric that was observed."""
+    x, y = _locate(design, x_axis, y_axis)
 
+    def draw_error_bar(name: str, xs: Sequence[float], ys: Sequence[float]) -> None:
+        ax.plot(
+            xs,
+            ys,
+            color=colour,
+            linewidth=1.6,
+            linestyle="--" if design.is_dominated else "-",
+            alpha=0.8,
+            zorder=2,
+            gid=f"{design.name}/{name}",
+        )
+        for end_x, end_y in zip(xs, ys, strict=True):
+            mark_clipped(ax, end_x, end_y, colour)
 
-def marker_position(
-    design: DesignPoint, limits: Sequence[tuple[float, float]]
-) -> tuple[float, float]:
-    """Return the position of a design's marker; a zero estimate is placed just inside the edge."""
-    x, y = (
-        getattr(design, axis)[0] or limits[number][0] * _ZERO_POSITION
-        for number, axis in enumerate(AXES)
+    if design.downtime.estimate != 0:
+        draw_error_bar("downtime", x_axis.locate_bounds(design.downtime), [y, y])
+    if design.split_brain.estimate != 0:
+        draw_error_bar("split_brain", [x, x], y_axis.locate_bounds(design.split_brain))
+
+    ax.plot(
+        x,
+        y,
+        marker,
+        markersize=em(ax),
+        color=WHITE if design.is_dominated else colour,
+        markeredgecolor=colour,
+        markeredgewidth=2.2,
+        zorder=4,
+        gid=design.name,
+        label=f"{design.name}, {design.hosts} hosts",
     )
-    return x, y
 
 
 def _label_markers(
-    ax: Axes,
-    designs: Sequence[DesignPoint],
-    limits: Sequence[tuple[float, float]],
-    units: Sequence[PanelUnit],
+    ax: Axes, designs: Sequence[DesignPoint], x_axis: _LogAxis, y_axis: _LogAxis
 ) -> None:
     """Label each marker in free space; with many designs, use numbers and a key on the right."""
-    has_key = is_numbered(designs, ax)
-    if has_key:
+    is_numbered = _is_numbered(designs, ax)
+    if is_numbered:
         _add_key(ax, designs)
     apply_layout(ax)
-    markers = [_marker_box(ax, marker_position(design, limits)) for design in designs]
-    error_bars = [
-        line.get_window_extent() for line in ax.get_lines() if line.get_marker() == "None"
-    ]
-    occupied = [*markers]
-    for number, design in enumerate(designs):
-        position, own = marker_position(design, limits), markers[number]
-        text = str(number + 1) if has_key else _describe(ax, design, units, len(designs))
-        label = ax.annotate(text, position, (0, 0), textcoords="offset points", linespacing=1.15,
-                            zorder=5, fontsize="medium" if len(designs) <= _MAX_LARGE else "small",
-                            color=series_style(number)[0], in_layout=False)  # fmt: skip
-        others = [marker for marker in markers if marker is not own]
-        faults = {}
-        for offset in _OFFSETS:
-            box = _move_label(label, offset)
-            faults[offset] = (
-                not _is_inside(box, ax),
-                box.padded(3).count_overlaps(occupied),
-                any(_distance(box, marker) < _distance(box, own) for marker in others),
-                box.count_overlaps(error_bars),
-            )
-            if not any(faults[offset]):
-                break
-        offset = min(faults, key=faults.__getitem__)
-        occupied.append(box := _move_label(label, offset))
-        is_ambiguous = any(_distance(box, marker) <= _distance(box, own) for marker in others)
-        if is_ambiguous or max(map(abs, offset)) > LEADER_POINTS:
-            line = {"arrowstyle": "-", "color": MUTED, "linewidth": 0.8}
-            ax.annotate("", position, xytext=offset, textcoords="offset points", arrowprops=line)
+
+    is_large = len(designs) <= _MAX_LARGE
+    placer = MarkerLabelPlacer(ax, [_locate(design, x_axis, y_axis) for design in designs])
+    for index, design in enumerate(designs):
+        if is_numbered:
+            text = str(index + 1)
+        else:
+            text = _describe_design(ax, design, x_axis.unit, y_axis.unit, names_metrics=is_large)
+        colour, _ = series_style(index)
+        placer.label_marker(index, text, colour=colour, size="medium" if is_large else "small")
 
 
-def _describe(ax: Axes, design: DesignPoint, units: Sequence[PanelUnit], count: int) -> str:
-    """Return the label of one of ``count`` markers: the design, its hosts, and its two values."""
-    downtime, split_brain = (u.estimate(mean) for u, mean in zip(units, design.means, strict=True))
+def _describe_design(
+    ax: Axes, design: DesignPoint, x_unit: PanelUnit, y_unit: PanelUnit, *, names_metrics: bool
+) -> str:
+    """Return the label of a marker: the design, its hosts, and its two values."""
     heading = wrap_name(f"{design.name}, {design.hosts}\N{NO-BREAK SPACE}hosts", ax, 40)
-    if count > _MAX_LARGE:
-        return f"{heading}\n{downtime}; {split_brain}"
-    return f"{heading}\ndowntime {downtime}\nsplit brain {split_brain}"
 
-
-def _move_label(label: Annotation, offset: tuple[float, float]) -> Bbox:
-    """Place a label so that it extends away from its marker, and return its box."""
-    label.set(position=offset, ha="left" if offset[0] > 0 else "right",
-              va="bottom" if offset[1] > 0 else "top")  # fmt: skip
-    return label.get_window_extent()
-
-
-def _distance(label: Bbox, marker: Bbox) -> float:
-    """Return the distance between the centres of a label and a marker."""
-    return math.dist(label.get_points().mean(axis=0), marker.get_points().mean(axis=0))
+    mean_downtime, mean_split_brain = design.means
+    downtime = x_unit.estimate(mean_downtime)
+    split_brain = y_unit.estimate(mean_split_brain)
+    if names_metrics:
+        return f"{heading}\ndowntime {downtime}\nsplit brain {split_brain}"
+    return f"{heading}\n{downtime}; {split_brain}"
 
 
 def _add_key(ax: Axes, designs: Sequence[DesignPoint]) -> None:
@@ -289,49 +307,26 @@ def _add_key(ax: Axes, designs: Sequence[DesignPoint]) -> None:
         f"{number} {wrap_name(design.name, ax, 30)}, {design.hosts} hosts"
         for number, design in enumerate(designs, start=1)
     ]
-    ax.annotate("\n".join(lines), (1, 1), xycoords="axes fraction", xytext=(12, 0),
-                textcoords="offset points", va="top", fontsize="small", linespacing=1.35,
-                annotation_clip=False)  # fmt: skip
-
-
-_OFFSETS: Final = tuple(
-    sorted(
-        (
-            (sign * side, up)
-            for up in (8.0, -8.0, 40.0, -40.0, 75.0, -75.0, 110.0, -110.0, 145.0, -145.0)
-            for side in (12.0, 40.0, 90.0)
-            for sign in (1, -1)
-        ),
-        key=lambda offset: abs(offset[0]) + abs(offset[1]),
+    ax.annotate(
+        "\n".join(lines),
+        (1, 1),
+        xycoords="axes fraction",
+        xytext=(12, 0),
+        textcoords="offset points",
+        va="top",
+        fontsize="small",
+        linespacing=1.35,
+        annotation_clip=False,
     )
-)
-LEADER_POINTS: Final = 20.0
-"""The distance from its marker beyond which a label gets a leader line."""
 
 
-def _is_inside(box: Bbox, ax: Axes) -> bool:
-    area = ax.bbox
-    return bool(area.x0 <= box.x0 and box.x1 <= area.x1 and area.y0 <= box.y0 and box.y1 <= area.y1)
-
-
-def _marker_box(ax: Axes, position: tuple[float, float]) -> Bbox:
-    from matplotlib.transforms import Bbox
-
-    x, y = ax.transData.transform(position)
-    return Bbox([[x - 12, y - 12], [x + 12, y + 12]])
-
-
-def _footnote(designs: Sequence[DesignPoint], ax: Axes) -> str:
-    notes = {
-        "Lower left is better. Lines: 95 % CI.": True,
-        "Hollow: another design is significantly better.": any(
-            design.is_dominated for design in designs
-        ),
-        "None: not seen, but not ruled out.": any(
-            0 in (design.downtime[0], design.split_brain[0]) for design in designs
-        ),
-        "Arrow: the interval extends beyond the axis.": any(
-            line.get_gid() == "clipped" for line in ax.lines
-        ),
-    }
-    return " ".join(note for note, applies in notes.items() if applies)
+def _compose_footnote(designs: Sequence[DesignPoint], ax: Axes) -> str:
+    """Explain the symbols that the figure uses."""
+    notes = ["Lower left is better. Lines: 95 % CI."]
+    if any(design.is_dominated for design in designs):
+        notes.append("Hollow: another design is significantly better.")
+    if any(0 in (design.downtime.estimate, design.split_brain.estimate) for design in designs):
+        notes.append("None: not seen, but not ruled out.")
+    if any(line.get_gid() == "clipped" for line in ax.lines):
+        notes.append("Arrow: the interval extends beyond the axis.")
+    return " ".join(notes)
