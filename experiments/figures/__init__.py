@@ -18,6 +18,10 @@ differences, dns_names and load. These modules are shared:
     metrics_table    the metrics of summaries, as a data frame
     plot_options     the selection and the labels of a plot
     stored_study     reading the selected part of a study from disk
-    timeline_layout  which lanes a timeline shows, and where labels go
+    waterfall_title  the title of a waterfall
+    pareto_labels    where the labels of a Pareto plot go
+    timeline_layout  the lanes of a timeline, and which of them are shown
+    timeline_bars    the bars of a lane, with their labels
+    timeline_marks   the log events above a lane, and where their labels go
     timeline_breaks  the bands that mark omitted time in a timeline
 """

@@ -1,4 +1,8 @@
-"""A harm by cause or stage: a waterfall for one design, stacked bars for several."""
+"""A harm by cause or stage: a waterfall for one design, stacked bars for several.
+
+A *part* is the harm of one cause or one stage, and its *key* is that in `Breakdown.parts`. The
+small parts are drawn together, as the *rest*.
+"""
 
 from __future__ import annotations
 
@@ -12,7 +16,6 @@ from sengu.experiments.figures.labels import (
     SampleText,
     add_legend_below,
     apply_layout,
-    choose_title,
     ensure_height,
     fit_xlim_to_labels,
     set_footnote,
@@ -25,11 +28,10 @@ from sengu.experiments.figures.panel_unit import ROUGH_NOTE, PanelUnit
 from sengu.experiments.figures.picture import NotDrawable
 from sengu.experiments.figures.size import SMALL, em, em_px
 from sengu.experiments.figures.style import figure_style, harm_colour
+from sengu.experiments.figures.waterfall_title import compose_waterfall_title, name_part, sum_parts
 from sengu.experiments.results import wording
-from sengu.experiments.results.formatting import format_percent
 from sengu.experiments.results.metrics import DOWNTIME, Metric
 from sengu.experiments.results.wrapping import wrap
-from sengu.experiments.spec.phrases import capitalise_first, join_words
 
 if TYPE_CHECKING:
     from matplotlib.axes import Axes
@@ -57,9 +59,6 @@ _UNNAMED_TINT: Final = 0.45
 _MIN_STACKED_SHARE: Final = 0.05
 """Heuristic: a part of a stacked bar has at least this share of the longest bar."""
 
-_CONTRAST_FACTOR: Final = 2.0
-"""Heuristic: a title contrasts two designs in a part that differs by this factor."""
-
 _ROW_EMS: Final = 3.4
 _MAX_BAR_EMS: Final = 7.0
 """The least height of a stacked bar with its gap, and the greatest height of the bar."""
@@ -78,11 +77,12 @@ class _Segment(NamedTuple):
     number: str
 
 
-class _Title(NamedTuple):
-    """A title, and the keys of the parts that it names."""
+class _Total(NamedTuple):
+    """The end of a stacked bar, and the texts of its estimate and its confidence interval."""
 
-    text: str
-    keys: Sequence[str] = ()
+    end: float
+    label: str
+    bounds: str
 
 
 class _Fill(NamedTuple):
@@ -116,58 +116,56 @@ def plot_waterfall(
     breakdowns = {point.name: breakdown for point, breakdown in points}
     if not any(breakdown.parts for breakdown in breakdowns.values()):
         raise NotDrawable(f"no {metric.name} by {by} to draw")
-    unit = PanelUnit.fit(metric, (each.total.estimate for each in breakdowns.values()))
+
+    unit = PanelUnit.fit(metric, (breakdown.total.estimate for breakdown in breakdowns.values()))
     keys = _select_parts(breakdowns, by)
-    rest = f"other {by}s"
-    title = _compose_title(breakdowns, keys, unit, by)
-    by_emphasis = sorted(keys, key=lambda key: key not in title.keys)
+    title = compose_waterfall_title(breakdowns, keys, metric, by)
+
+    title_keys_first = sorted(keys, key=lambda key: key not in title.keys)
     if by == "cause":
-        keys = by_emphasis  # Bars are easiest to compare where they start together.
-    stacks = {name: _stack(each, keys, rest, unit) for name, each in breakdowns.items()}
+        keys = title_keys_first  # Bars are easiest to compare where they start together.
+    rest = f"other {by}s"
+    stacks = {name: _stack(breakdown, keys, rest, unit) for name, breakdown in breakdowns.items()}
 
     with figure_style(em(ax)):
         if len(breakdowns) == 1:
-            ((name, breakdown),) = breakdowns.items()
-            rows = _list_steps(stacks[name], breakdown, rest, unit, title.keys or keys)
+            (name,) = breakdowns
+            stressed = title.keys or keys
+            rows = _list_steps(stacks[name], breakdowns[name], rest, unit, stressed)
+            footnote = _compose_footnote(breakdowns, keys, "Thin line and small text", sample)
+
             set_up_bar_axes(ax, rows, unit.heading)
             set_heading(ax, title.text, f"Design: {name}. {sample.condition}".strip())
-            set_footnote(
-                ax, _compose_footnote(breakdowns, keys, "Thin line and small text", sample)
-            )
+            set_footnote(ax, footnote)
             draw_bars(ax, rows, grow=grow)
         else:
             set_up_bar_axes(ax, [point.label() for point, _ in points], unit.heading)
             set_heading(ax, title.text, sample.condition)
-            fills = _choose_fills(ax, by_emphasis, rest, metric)
+
+            fills = _choose_fills(ax, title_keys_first, rest, metric)
             footnote = _compose_footnote(breakdowns, keys, "Below each total", sample)
             _draw_stacks(ax, stacks, breakdowns, fills, unit, footnote, grow=grow)
     return ax
 
 
-def _name_part(key: str) -> str:
-    return wording.STAGES.get(key) or wording.cause_label(key)
-
-
-def _sum_parts(breakdown: Breakdown) -> float:
-    return sum(part.mean for part in breakdown.parts.values())
-
-
 def _select_parts(breakdowns: Mapping[str, Breakdown], by: By) -> list[str]:
     """Return the keys of the largest parts of any design, in drawing order."""
-    largest_total = max(map(_sum_parts, breakdowns.values()))
+    largest_total = max(map(sum_parts, breakdowns.values()))
     shares: dict[str, float] = {}
     for breakdown in breakdowns.values():
         for key, part in breakdown.parts.items():
             shares[key] = max(shares.get(key, 0.0), part.mean / largest_total)
     ranked = sorted(shares, key=lambda key: -shares[key])
 
-    if len(breakdowns) == 1:
-        limit, least = _MAX_STEPS, _MIN_STEP_SHARE
-    else:
-        limit, least = len(_TINTS), _MIN_STACKED_SHARE
-    selected = [key for key in ranked[:limit] if shares[key] >= least] or ranked[:limit]
-    if len(ranked) == len(selected) + 1 <= limit:
-        selected = ranked  # A single remaining part has a name.
+    is_single = len(breakdowns) == 1
+    limit = _MAX_STEPS if is_single else len(_TINTS)
+    min_share = _MIN_STEP_SHARE if is_single else _MIN_STACKED_SHARE
+
+    selected = [key for key in ranked[:limit] if shares[key] >= min_share]
+    if not selected:
+        selected = ranked[:limit]
+    if len(ranked) == len(selected) + 1 and len(ranked) <= limit:
+        selected = ranked  # A single remaining part is better named than called "other".
 
     if by == "cause":
         return selected
@@ -178,8 +176,9 @@ def _select_parts(breakdowns: Mapping[str, Breakdown], by: By) -> list[str]:
 def _stack(breakdown: Breakdown, keys: Sequence[str], rest: str, unit: PanelUnit) -> list[_Segment]:
     """Return a design's segments, whose labels add up to its total."""
     parts = breakdown.parts
-    groups = {_name_part(key): [parts[key]] for key in keys if key in parts}
-    if small := [part for key, part in parts.items() if key not in keys]:
+    groups = {name_part(key): [parts[key]] for key in keys if key in parts}
+    small = [part for key, part in parts.items() if key not in keys]
+    if small:
         groups[rest] = small
     lengths = [sum(part.mean for part in group) for group in groups.values()]
 
@@ -195,13 +194,20 @@ def _stack(breakdown: Breakdown, keys: Sequence[str], rest: str, unit: PanelUnit
 
 
 def _compose_footnote(
-    breakdowns: Mapping[str, Breakdown], keys: Sequence[str], interval: str, sample: SampleText
+    breakdowns: Mapping[str, Breakdown], keys: Sequence[str], ci_place: str, sample: SampleText
 ) -> str:
-    notes = [f"{interval}: 95 % CI."]
-    drawn = [each.parts[key] for each in breakdowns.values() for key in keys if key in each.parts]
-    if any(part.is_rough for part in drawn) or any(e.total.thin for e in breakdowns.values()):
+    """Say where the confidence intervals are, explain "about" if it occurs, and add the sample."""
+    notes = [f"{ci_place}: 95 % CI."]
+    if any(_has_rough_value(breakdown, keys) for breakdown in breakdowns.values()):
         notes.append(ROUGH_NOTE)
-    return " ".join([*notes, sample.size]).strip()
+    notes.append(sample.size)
+    return " ".join(notes).strip()
+
+
+def _has_rough_value(breakdown: Breakdown, keys: Sequence[str]) -> bool:
+    """Return whether the total or a drawn part is based on few events."""
+    drawn = [breakdown.parts[key] for key in keys if key in breakdown.parts]
+    return bool(breakdown.total.thin) or any(part.is_rough for part in drawn)
 
 
 # One design ---------------------------------------------------------------------------------------
@@ -215,12 +221,14 @@ def _list_steps(
     stressed: Sequence[str],
 ) -> dict[str, list[Bar]]:
     """Return a row for each segment, and one for the total. The ``stressed`` keys stand out."""
+    stressed_names = [name_part(key) for key in stressed]
+
     rows = {}
     for segment in segments:
         colour = harm_colour(unit.metric.number)
         if segment.name == rest:
             colour = BASELINE
-        elif segment.name not in map(_name_part, stressed):
+        elif segment.name not in stressed_names:
             colour = tint(colour, _UNNAMED_TINT)
         rows[segment.name] = [Bar(segment.start, segment.length, segment.label, colour)]
 
@@ -243,7 +251,7 @@ def _choose_fills(ax: Axes, keys: Sequence[str], rest: str, metric: Metric) -> d
         colour = tint(harm_colour(metric.number), _TINTS[number])
         if key == "split-brain":
             colour = SPLIT_BRAIN
-        fills[_name_part(key)] = _Fill(colour, choose_hatch(ax, number))
+        fills[name_part(key)] = _Fill(colour, choose_hatch(ax, number))
     return fills | {rest: _Fill(BASELINE, None)}
 
 
@@ -258,12 +266,15 @@ def _draw_stacks(
     grow: bool,
 ) -> None:
     """Draw a stacked bar for each design, and a legend if a segment has no room for its name."""
-    totals = [breakdown.total for breakdown in breakdowns.values()]
-    labels = [(unit.estimate(total), unit.bounds(total)) for total in totals]
-    ends = [total.estimate for total in totals]
+    totals = {}
+    for design, breakdown in breakdowns.items():
+        total = breakdown.total
+        totals[design] = _Total(total.estimate, unit.estimate(total), unit.bounds(total))
+
+    ends = [total.end for total in totals.values()]
     widths_px = [
-        max(text_width_px(value, ax, 1.2, "bold"), text_width_px(bounds, ax))
-        for value, bounds in labels
+        max(text_width_px(total.label, ax, 1.2, "bold"), text_width_px(total.bounds, ax))
+        for total in totals.values()
     ]
     ax.set_xlim(0, fit_xlim_to_labels(ends, widths_px, ax))
 
@@ -272,6 +283,7 @@ def _draw_stacks(
         drawn = {segment.name for segment in segments}
         _add_legend(ax, {name: fill for name, fill in fills.items() if name in drawn})
     set_footnote(ax, footnote)
+
     if grow:
         name_lines = max(label.get_text().count("\n") + 1 for label in ax.get_yticklabels())
         ensure_height(ax, max(_ROW_EMS, 1.4 * name_lines) * len(stacks))
@@ -282,11 +294,19 @@ def _draw_stacks(
     for row, (design, stack) in enumerate(stacks.items()):
         for segment in stack:
             fill = fills[segment.name]
-            ax.barh(row, segment.length, bar_ems / row_ems, left=segment.start, color=fill.colour,
-                    hatch=fill.hatch, edgecolor=WHITE, linewidth=1,
-                    gid=f"{segment.name}/{design}")  # fmt: skip
+            ax.barh(
+                row,
+                segment.length,
+                bar_ems / row_ems,
+                left=segment.start,
+                color=fill.colour,
+                hatch=fill.hatch,
+                edgecolor=WHITE,
+                linewidth=1,
+                gid=f"{segment.name}/{design}",
+            )
             _label_segment(ax, segment, row, fill, bar_ems)
-        _label_total(ax, *labels[row], (ends[row], row))
+        _label_total(ax, totals[design], row)
 
 
 def _add_legend(ax: Axes, fills: Mapping[str, _Fill]) -> None:
@@ -316,114 +336,51 @@ def _fit_name(ax: Axes, segment: _Segment, max_lines: int, size: float = SMALL) 
 def _label_segment(ax: Axes, segment: _Segment, row: int, fill: _Fill, bar_ems: float) -> None:
     """Write a segment's name and value into it, or as much of that as fits."""
     for size in (1.0, SMALL):
-        name = _fit_name(ax, segment, int(bar_ems / (1.25 * size)) - 1, size)
+        lines_in_bar = int(bar_ems / (1.25 * size))
+        name_lines = _fit_name(ax, segment, lines_in_bar - 1, size)  # The value takes one line.
         values = [
             text for text in (segment.label, segment.number) if _fits(ax, text, segment, size)
         ]
-        if name and values:
+        if name_lines and values:
             break
     if not values:
         return
 
     background = {"facecolor": fill.colour, "linewidth": 0, "pad": 1} if fill.hatch else None
-    ax.text(segment.start + segment.length / 2, row, "\n".join([*name, values[0]]), ha="center",
-            va="center", fontsize=size * em(ax), color=text_colour(fill.colour), bbox=background,
-            in_layout=False)  # fmt: skip
+    ax.text(
+        segment.start + segment.length / 2,
+        row,
+        "\n".join([*name_lines, values[0]]),
+        ha="center",
+        va="center",
+        fontsize=size * em(ax),
+        color=text_colour(fill.colour),
+        bbox=background,
+        in_layout=False,
+    )
 
 
-def _label_total(ax: Axes, value: str, bounds: str, end: tuple[float, float]) -> None:
+def _label_total(ax: Axes, total: _Total, row: int) -> None:
+    """Write the total at the end of its bar, with its confidence interval below it."""
     gap = 0.5 * em(ax)
-    ax.annotate(value, end, (gap, 0), textcoords="offset points", va="bottom", color=INK,
-                weight="bold", fontsize="large", in_layout=False)  # fmt: skip
-    ax.annotate(bounds, end, (gap, -0.2 * em(ax)), textcoords="offset points", va="top",
-                color=SECONDARY_TEXT, fontsize="small", in_layout=False)  # fmt: skip
-
-
-# The title ----------------------------------------------------------------------------------------
-
-
-def _compose_title(
-    breakdowns: Mapping[str, Breakdown], keys: Sequence[str], unit: PanelUnit, by: By
-) -> _Title:
-    """Name the part in which the designs differ most, or else the largest part of the worst one."""
-    metric = unit.metric
-    if len(breakdowns) == 1:
-        (breakdown,) = breakdowns.values()
-        titles = [_state_share(breakdown, metric, "")]
-    else:
-        worst = max(breakdowns, key=lambda name: _sum_parts(breakdowns[name]))
-        titles = [
-            _state_common_part(breakdowns, keys, metric),
-            *_state_contrast(breakdowns, keys, unit),
-            _state_share(breakdowns[worst], metric, f" of “{worst}”"),
-        ]
-    titles.append(_Title(f"{capitalise_first(metric.name)} by {by}"))
-
-    by_text = {title.text: title for title in titles}
-    return by_text[choose_title(*by_text)]
-
-
-def _state_share(breakdown: Breakdown, metric: Metric, owner: str) -> _Title:
-    """Give the share of the largest part, or of the largest two if neither clearly leads."""
-    parts = breakdown.parts
-    ranked = sorted(parts, key=lambda key: -parts[key].mean)
-    named = ranked[:1] if parts[ranked[0]].is_largest else ranked[:2]
-    ratio = sum(parts[key].mean for key in named) / _sum_parts(breakdown)
-
-    share = format_percent(ratio)
-    if ratio > 0.99:
-        share = "All" if len(named) == len(parts) else "Nearly all"
-    if breakdown.total.needed or any(parts[key].is_rough for key in named):
-        share = f"In this sample, {share.lower()}"
-    return _blame(share, metric, owner, named)
-
-
-def _state_common_part(
-    breakdowns: Mapping[str, Breakdown], keys: Sequence[str], metric: Metric
-) -> _Title:
-    """Name the part that makes up most of each design's harm, with a similar amount; or ""."""
-    for key in keys:
-        parts = [
-            each.parts[key]
-            for each in breakdowns.values()
-            if key in each.parts and each.parts[key].mean > _sum_parts(each) / 2
-        ]
-        means = [part.mean for part in parts]
-        if len(parts) == len(breakdowns) and max(means) < _CONTRAST_FACTOR * min(means):
-            scope = "In each case" if all(part.is_largest for part in parts) else "In this sample"
-            return _blame(f"{scope}, most", metric, "", [key])
-    return _Title("")
-
-
-def _blame(share: str, metric: Metric, owner: str, keys: Sequence[str]) -> _Title:
-    verb = "is" if metric.unit else "are"
-    causes = join_words([_name_part(key) for key in keys])
-    return _Title(f"{share} of the {metric.name}{owner} {verb} due to {causes}", keys)
-
-
-def _state_contrast(
-    breakdowns: Mapping[str, Breakdown], keys: Sequence[str], unit: PanelUnit
-) -> list[_Title]:
-    """Return ever shorter claims on the part in which two designs differ most, if by much."""
-
-    def read(name: str, key: str) -> float:
-        part = breakdowns[name].parts.get(key)
-        return part.mean if part else 0.0
-
-    gaps = {
-        (key, most, least): read(most, key) - read(least, key)
-        for key in keys
-        for most in breakdowns
-        for least in breakdowns
-    }
-    key, most, least = max(gaps, key=gaps.__getitem__)
-    if read(most, key) <= _CONTRAST_FACTOR * read(least, key):
-        return []
-    if breakdowns[most].parts[key].is_rough or breakdowns[most].total.needed:
-        return []
-
-    claim = f"“{most}” has far more {unit.metric.name} from {_name_part(key)}"
-    titles = [_Title(f"{claim} than “{least}”", [key])]
-    if len(breakdowns) == 2:
-        titles.append(_Title(claim, [key]))
-    return titles
+    ax.annotate(
+        total.label,
+        (total.end, row),
+        (gap, 0),
+        textcoords="offset points",
+        va="bottom",
+        color=INK,
+        weight="bold",
+        fontsize="large",
+        in_layout=False,
+    )
+    ax.annotate(
+        total.bounds,
+        (total.end, row),
+        (gap, -0.2 * em(ax)),
+        textcoords="offset points",
+        va="top",
+        color=SECONDARY_TEXT,
+        fontsize="small",
+        in_layout=False,
+    )
