@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Final
+from typing import TYPE_CHECKING, Final, NamedTuple
 
 import numpy as np
 from numpy.typing import NDArray
@@ -37,6 +37,16 @@ _MAX_RATIO: Final = 1e4
 """The maximum ratio that the logarithmic part of an axis spans; below it, the axis is linear."""
 
 
+class _YearGroup(NamedTuple):
+    """The years above, below or on the diagonal, and how they are drawn."""
+
+    name: str
+    label: str
+    selected: NDArray[np.bool_]
+    colour: str
+    marker: str
+
+
 def plot_paired(
     runs: pd.DataFrame, ax: Axes, verdict: Verdict, *, first: str = "", seed: int | None = None
 ) -> Axes:
@@ -56,38 +66,59 @@ def plot_paired(
     Raises:
         NotDrawable: if the designs have no finished year in common, or there are several profiles.
     """
-    metric, first = verdict.metric, first or verdict.other
+    metric = verdict.metric
+    first = first or verdict.other
     second = verdict.other if first == verdict.best else verdict.best
     ys, xs = read_paired_values(runs, first, second, metric)
-    excess = subtract_paired(ys, xs)
-    period, designs = infer_period_name(runs), list(dict.fromkeys(runs["design"]))
-    groups = [
-        (first, f"{first} has more", excess > 0, series_style(designs.index(first))[0], "^"),
-        (second, f"{second} has more", excess < 0, series_style(designs.index(second))[0], "v"),
-        ("equal", "equal", excess == 0, MUTED, "o"),
-    ]
-    values = np.concatenate([xs, ys])
+    groups = _group_years(runs, first, second, excess=subtract_paired(ys, xs))
+
+    period = infer_period_name(runs)
     unit = PanelUnit.fit(metric, [float(xs.mean()), float(ys.mean())])
     sample = describe_sample([xs.size], period, list(runs["profile"]), seed)
+
     with figure_style(em(ax)):
-        for name, label, selected, colour, marker in groups:
-            if count := np.count_nonzero(selected):
-                ax.plot(xs[selected], ys[selected], marker, color=colour, alpha=0.7, gid=name,
-                        markersize=0.6 * em(ax), clip_on=False,
-                        label=f"{label}: {count:,} of {xs.size:,} {period}s")  # fmt: skip
-        _set_axes(ax, values, unit)
+        for group in groups:
+            count = np.count_nonzero(group.selected)
+            if not count:
+                continue
+            ax.plot(
+                xs[group.selected],
+                ys[group.selected],
+                group.marker,
+                color=group.colour,
+                alpha=0.7,
+                gid=group.name,
+                markersize=0.6 * em(ax),
+                clip_on=False,
+                label=f"{group.label}: {count:,} of {xs.size:,} {period}s",
+            )
+
+        _set_axes(ax, np.concatenate([xs, ys]), unit)
         amount = unit.add_unit(f"{metric.name} in a {period}")
         ax.set_xlabel(f"{second}: {amount}")
         ax.set_ylabel(f"{first}: {amount}")
-        set_heading(
-            ax,
-            _compose_title(verdict),
-            f"{_compare_means(verdict, unit)} {sample.condition}".strip(),
-        )
-        add_legend_below(ax, ax.get_legend_handles_labels()[0], columns=3)
+
+        title = _compose_title(verdict)
+        subtitle = f"{_compare_means(verdict, unit)} {sample.condition}".strip()
+        set_heading(ax, title, subtitle)
+
+        handles, _ = ax.get_legend_handles_labels()
+        add_legend_below(ax, handles, columns=3)
         note = f"Each point is one {period}, with the same faults for both designs."
         set_footnote(ax, f"{note} Dashed: no difference. {sample.size}")
     return ax
+
+
+def _group_years(runs: pd.DataFrame, first: str, second: str, excess: Floats) -> list[_YearGroup]:
+    """Group the years by the sign of ``excess``, the first design's value minus the second's."""
+    designs = list(dict.fromkeys(runs["design"]))
+    first_colour, _ = series_style(designs.index(first))
+    second_colour, _ = series_style(designs.index(second))
+    return [
+        _YearGroup(first, f"{first} has more", excess > 0, colour=first_colour, marker="^"),
+        _YearGroup(second, f"{second} has more", excess < 0, colour=second_colour, marker="v"),
+        _YearGroup("equal", "equal", excess == 0, colour=MUTED, marker="o"),
+    ]
 
 
 def _compose_title(verdict: Verdict) -> str:
@@ -125,6 +156,7 @@ def read_paired_values(
     selected = runs[runs["design"].isin([first, second])]
     if selected["profile"].nunique() > 1:
         raise NotDrawable("a paired comparison needs one profile; choose one with --profile")
+
     years = paired_years(selected, metric)
     if years is None or len(years) < 2:
         raise NotDrawable(f"{first} and {second} have no finished year in common")
@@ -137,16 +169,19 @@ def _set_axes(ax: Axes, values: Floats, unit: PanelUnit) -> None:
     high = 1.5 * float(positive.max())
     low = max(float(positive.min()) / 1.5, high / _MAX_RATIO)
     has_zero = bool((values < low).any())
+    limits = (0.0 if has_zero else low, high)
+
     factor = unit.amounts.factor
     numbers = log_tick_values(factor * low, factor * high, None, limit=7)
     if has_zero:
         numbers.insert(0, 0.0)
-    limits = 0.0 if has_zero else low, high
+
     ax.set_xscale("symlog", linthresh=low, linscale=0.5)
     ax.set_yscale("symlog", linthresh=low, linscale=0.5)
     for axis in (ax.xaxis, ax.yaxis):
         unit.label_ticks(axis, numbers)
     ax.minorticks_off()
     ax.set(xlim=limits, ylim=limits)
+
     ax.plot(limits, limits, color=INK, linestyle="--", linewidth=1.0, gid="diagonal")
     ax.grid(True)

@@ -11,17 +11,21 @@ from sengu.experiments.spec.phrases import capitalise_first
 from sengu.experiments.study.analysis.sweep import find_swept_paths, parse_numeric_values
 from sengu.models.assembly.systems import SYSTEMS
 
-_OF_FAULT: Final = re.compile(r"([^.]+)\.(every|mtbf|lasts|mttr)(?:\.(\w+))?")
+_FAULT_SETTING: Final = re.compile(r"([^.]+)\.(every|mtbf|lasts|mttr)(?:\.(\w+))?")
+"""A fault, the key of its rate or its duration, and optionally a parameter of that distribution."""
+
+_RECONNECT: Final = "clients reconnect after a read-only error"
+_SWITCHOVER_INTERVAL: Final = "time between switchovers"
 
 _PHRASES: Final = {
-    "leaves-on-read-only": "clients reconnect after a read-only error",
+    "leaves-on-read-only": _RECONNECT,
     "consul-template.order": "order of the /etc/hosts lines",
-    "swaps.every": "time between switchovers",
+    "swaps.every": _SWITCHOVER_INTERVAL,
     "people.crew": "number of operators",
 }
 """Whole names for the paths with these endings, whose keys mean little on their own."""
 
-_CLIENTS: Final = {"yes": "clients reconnect", "no": "clients stay on the old master"}
+_RECONNECT_LABELS: Final = {"yes": "clients reconnect", "no": "clients stay on the old master"}
 
 _KEYS: Final = {"pings": "ping count", "ping-wait": "ping wait", "http-check": "HTTP check"}
 
@@ -34,27 +38,41 @@ def name_in_words(path: str) -> str:
     for ending, phrase in _PHRASES.items():
         if f".{path}".endswith(f".{ending}"):
             return phrase
+
     path = path.removeprefix("profile.").removeprefix("faults.").removesuffix(".mean")
-    if match := _OF_FAULT.fullmatch(path):
+    match = _FAULT_SETTING.fullmatch(path)
+    if match:
         fault, key, parameter = match.groups()
-        if key in ("lasts", "mttr"):
-            return f"duration of {cause_label(fault)}" + f" ({parameter})" * bool(parameter)
-        if parameter:
-            return f"{parameter} of the {fault} distribution"
-        return f"MTBF of {cause_label(fault)}"
+        return _name_fault_setting(fault, key, parameter)
+
     block, *keys = path.split(".")
     programs = {system.name: system.evidence.program for system in SYSTEMS if system.evidence}
     if block in programs and keys:
-        groups = 2 if keys[0] == "services" else 1
-        block, keys = programs[block], keys[groups:] or keys
+        block = programs[block]
+        # Omit the name of the group or service: "shop" in sentinel.shop.quorum.
+        omitted = 2 if keys[0] == "services" else 1
+        if len(keys) > omitted:
+            keys = keys[omitted:]
     return " ".join(_KEYS.get(word, word) for word in (block, *keys))
+
+
+def _name_fault_setting(fault: str, key: str, parameter: str | None) -> str:
+    if key in ("lasts", "mttr"):
+        duration = f"duration of {cause_label(fault)}"
+        return f"{duration} ({parameter})" if parameter else duration
+    if parameter:
+        return f"{parameter} of the {fault} distribution"
+    return f"MTBF of {cause_label(fault)}"
 
 
 def name_distinctly(paths: Iterable[str]) -> list[str]:
     """Name several settings; those that would share a name are spelled out in full."""
-    pairs = [(path, name_in_words(path)) for path in paths]
-    names = [name for _, name in pairs]
-    return [name if names.count(name) == 1 else path.replace(".", " ") for path, name in pairs]
+    paths = list(paths)
+    names = [name_in_words(path) for path in paths]
+    return [
+        name if names.count(name) == 1 else path.replace(".", " ")
+        for path, name in zip(paths, names, strict=True)
+    ]
 
 
 def name_swept(document: Mapping[str, Any], keys: Iterable[str]) -> dict[str, str]:
@@ -65,33 +83,35 @@ def name_swept(document: Mapping[str, Any], keys: Iterable[str]) -> dict[str, st
 
 def list_subjects(name: str, old: str, new: str) -> list[str]:
     """Return ever shorter ways to name a setting's new value, as the subject of a sentence."""
-    if not new[:1].isdigit():
-        noun = name.partition(" of ")[0]
+    noun, has_owner, owner = name.partition(" of ")
+    is_number = new[:1].isdigit()
+    if not is_number:
         return [f"Setting {as_noun(name)} to {new}", capitalise_first(f"{as_noun(noun)} “{new}”")]
-    if name == _PHRASES["swaps.every"]:
+    if name == _SWITCHOVER_INTERVAL:
         return [f"Switching every {new}"]
 
     plain = f"{name} {new}"
-    noun, of, owner = name.partition(" of ")
     if name in _PHRASES.values():
         plain = capitalise_first(plain)
-    elif of:
+    elif has_owner:
         plain = capitalise_first(f"{noun} {new} of {owner}")
 
     numbers = parse_numeric_values([old, new])
     if numbers is None or name.endswith("version"):
         return [plain]
-    verb = "Increasing" if numbers[1] > numbers[0] else "Reducing"
+
+    old_number, new_number = numbers
+    verb = "Increasing" if new_number > old_number else "Reducing"
     return [f"{verb} {as_noun(name)} to {new}", plain]
 
 
 def describe_value(name: str, value: str) -> str:
     """Name a setting's value as the label of a line: ``Sentinel version: 7.0``."""
-    if name == _PHRASES["leaves-on-read-only"] and value in _CLIENTS:
-        return _CLIENTS[value]
+    if name == _RECONNECT and value in _RECONNECT_LABELS:
+        return _RECONNECT_LABELS[value]
     return f"{name}: {value}"
 
 
 def as_noun(name: str) -> str:
     """Return a setting's name as it stands within a sentence."""
-    return f"“{name}”" if name == _PHRASES["leaves-on-read-only"] else f"the {name}"
+    return f"“{name}”" if name == _RECONNECT else f"the {name}"

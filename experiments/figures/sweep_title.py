@@ -2,6 +2,11 @@
 
 It renders a `SweepRecord`. A claim must hold on every line of the figure; if there is no such
 claim, or it is too long, the title only describes the figure.
+
+The terms are those of `sweep_record`. On a *line*, one parameter varies and the others are
+constant. A *pair* is the step from a line's reference value to another value, and a *shift* is the
+change of one metric in that step. A shift is *clear* if it is significant and large enough to
+matter.
 """
 
 from __future__ import annotations
@@ -56,14 +61,17 @@ class SweepTitle(NamedTuple):
 
 
 class _Claim(NamedTuple):
-    """The step between two values, with the shifts that it has on every line.
+    """A step between two values of a parameter, which a title may describe.
 
-    ``pairs`` are that step on each line; ``pair`` is the first, with only the common shifts.
+    Attributes:
+        line: the line on which the step was found.
+        pair: the step on that line, with only the shifts that are drawn and common to all lines.
+        parallel_pairs: the same step on each line of the parameter, with all its shifts.
     """
 
     line: SweepLine
     pair: PointPair
-    pairs: Sequence[PointPair]
+    parallel_pairs: Sequence[PointPair]
 
 
 def compose_title(
@@ -80,15 +88,18 @@ def render_title(
 
     A claim about the parameter on the ``axis`` takes precedence.
     """
-    main_lines = sorted(record.main_lines, key=lambda line: line.parameter != axis)
-    for line in main_lines:
+    axis_first = sorted(record.main_lines, key=lambda line: line.parameter != axis)
+    for line in axis_first:
         claim = _find_claim(record, line, metrics)
         if claim is None:
             continue
-        if text := _choose_fitting(_list_wordings(claim, words[line.parameter])):
-            points = {point.name for pair in claim.pairs for point in (pair.start, pair.end)}
-            condition = _describe_condition(record, claim, metrics, words)
-            return SweepTitle(text=text, condition=condition, points=frozenset(points))
+        text = _choose_fitting(_list_wordings(claim, words[line.parameter]))
+        if not text:
+            continue
+
+        points = {point.name for pair in claim.parallel_pairs for point in (pair.start, pair.end)}
+        condition = _describe_condition(record, claim, metrics, words)
+        return SweepTitle(text=text, condition=condition, points=frozenset(points))
 
     names = [axis] if axis else record.parameters
     wordings = _list_descriptions(record, metrics, words, names)
@@ -96,6 +107,7 @@ def render_title(
 
 
 def _choose_fitting(wordings: Iterator[str]) -> str:
+    """Return the first wording that fits on one line, or "" if none does."""
     return next((text for text in wordings if count_columns(text) <= TITLE_COLUMNS), "")
 
 
@@ -106,6 +118,7 @@ def _find_claim(record: SweepRecord, line: SweepLine, metrics: Sequence[Metric])
     """Return the step to the best value if it changes a drawn harm, or else the largest step."""
     claims = [_generalise(record, line, pair, metrics) for pair in line.pairs]
     visible = [claim for claim in claims if claim.pair.clear]
+
     for claim in visible:
         shows_harm = any(shift.metric.total in FOUR_HARMS for shift in claim.pair.clear)
         if shows_harm and line.best is not None and claim.pair.end is line.best.points[0]:
@@ -124,13 +137,14 @@ def _generalise(
         drawn.append(FAILOVER_OUTAGE)  # The figure labels such a point.
     elif any(other.start.stays_down or other.end.stays_down for other in pairs):
         drawn = [metric for metric in drawn if metric != FAILOVER_OUTAGE]
-    common = {
-        metric: pair.shifts[metric]
-        for metric in drawn
-        if metric in pair.shifts
-        if all(other.direction_of(metric) == pair.direction_of(metric) for other in pairs)
-    }
-    return _Claim(line=line, pair=replace(pair, shifts=common), pairs=pairs)
+
+    common = {}
+    for metric in drawn:
+        direction = pair.direction_of(metric)
+        lines_agree = all(other.direction_of(metric) == direction for other in pairs)
+        if lines_agree and metric in pair.shifts:
+            common[metric] = pair.shifts[metric]
+    return _Claim(line=line, pair=replace(pair, shifts=common), parallel_pairs=pairs)
 
 
 def _list_wordings(claim: _Claim, name: str) -> Iterator[str]:
@@ -139,6 +153,7 @@ def _list_wordings(claim: _Claim, name: str) -> Iterator[str]:
     value = line.value_of(claim.pair.end)
     subjects = list_subjects(name, line.value_of(line.reference), value)
     predicates = list(_list_predicates(claim))
+
     for predicate, subject in product(predicates, subjects):
         yield f"{subject} {predicate}"
     for predicate in predicates:
@@ -146,6 +161,7 @@ def _list_wordings(claim: _Claim, name: str) -> Iterator[str]:
 
 
 def _list_predicates(claim: _Claim) -> Iterator[str]:
+    """Yield ever shorter ways to say what a step does: ``cuts downtime by 40 %``."""
     pair = claim.pair
     lower = _rank([shift for shift in pair.clear if shift.direction == "lower"])
     higher = _rank([shift for shift in pair.clear if shift.direction == "higher"])
@@ -168,8 +184,10 @@ def _list_predicates(claim: _Claim) -> Iterator[str]:
     main, *others = lower or higher
     if others:
         yield f"{verb} {_name(main.metric)} and {_name(others[0].metric)}"
-    if len(claim.pairs) == 1 and (ratio := _describe_ratio(pair, main.metric)):
-        yield f"{verb} {_name(main.metric)} {ratio}"
+    if len(claim.parallel_pairs) == 1:
+        ratio = _describe_ratio(pair, main.metric)
+        if ratio:
+            yield f"{verb} {_name(main.metric)} {ratio}"
     yield f"{verb} {_name(main.metric)}"
 
 
@@ -204,7 +222,9 @@ def _describe_ratio(pair: PointPair, metric: Metric) -> str:
         return f"{about}{short_number(high / low, digits)}-fold"
 
     percent = 100 * (high - low) / before.estimate
-    return f"by {about}{short_number(percent, digits if percent < 95 else 2)} %"
+    if percent >= 95:
+        digits = 2  # One digit would round to 100 %.
+    return f"by {about}{short_number(percent, digits)} %"
 
 
 def _is_wide(value: Interval) -> bool:
@@ -219,7 +239,7 @@ def _describe_condition(
     """Name the value that a claim compares with, and the main thing that the claim omits."""
     remark = (
         _describe_dependence(record, claim, metrics, words)
-        or _describe_other_side(claim)
+        or _describe_trade_off(claim)
         or _describe_lost_failover(record, claim)
         or _describe_tie(claim)
     )
@@ -237,6 +257,7 @@ def _describe_dependence(
     """Describe a drawn effect that differs between the lines, on two lines that disagree."""
     parallel = record.list_parallel(claim.line, claim.pair)
     for metric in metrics:
+        # The first line on which the metric is higher, lower or unclear.
         by_direction: dict[str, tuple[SweepLine, PointPair]] = {}
         for line, pair in parallel:
             by_direction.setdefault(pair.direction_of(metric), (line, pair))
@@ -255,20 +276,22 @@ def _describe_dependence(
 def _describe_on_line(
     record: SweepRecord, line: SweepLine, pair: PointPair, metric: Metric, words: Mapping[str, str]
 ) -> str:
+    """Describe the shift of a metric on one line, and say which line that is."""
     effect = "no clear change"
     if pair.direction_of(metric) != "unclear":
         shift = pair.shifts[metric]
         levels = describe_shift(record, pair, shift, is_named=False)
         effect = f"{'up' if shift.direction == 'higher' else 'down'} {levels}"
 
-    if line.conditions.items() <= record.current.items():
+    is_current_line = line.conditions.items() <= record.current.items()
+    if is_current_line:
         return f"{effect} today"
     labels = [describe_value(words[name], value) for name, value in line.conditions.items()]
     return f"{effect} ({', '.join(labels)})"
 
 
-def _describe_other_side(claim: _Claim) -> str:
-    """Name the harms that are not drawn, and move against a title with only one side."""
+def _describe_trade_off(claim: _Claim) -> str:
+    """If a title has only gains or only costs, name the harms that move the other way."""
     if claim.pair.gains and claim.pair.costs:
         return ""
 
@@ -276,22 +299,26 @@ def _describe_other_side(claim: _Claim) -> str:
     opposite = [
         name_briefly(metric)
         for metric in FOUR_HARMS
-        if all(pair.direction_of(metric) == direction for pair in claim.pairs)
+        if all(pair.direction_of(metric) == direction for pair in claim.parallel_pairs)
     ]
     verb = "raises" if claim.pair.gains else "cuts"
     return f"But it {verb} {join_words(opposite)}." if opposite else ""
 
 
 def _describe_lost_failover(record: SweepRecord, claim: _Claim) -> str:
-    if not all(pair.loses_failover for pair in claim.pairs):
+    if not all(pair.loses_failover for pair in claim.parallel_pairs):
         return ""
     return f"If host {record.dead_host} dies, no failover completes within {FAILOVER_LIMIT}."
 
 
 def _describe_tie(claim: _Claim) -> str:
+    """If the claim's value is one of several best ones, name the others."""
     line = claim.line
+    if not line.best or len(claim.parallel_pairs) != 1:
+        return ""
+
     end = claim.pair.end
-    best = line.best.points if line.best and len(claim.pairs) == 1 else ()
+    best = line.best.points
     if end not in best or line.reference in best or len(best) < 2:
         return ""
 
@@ -307,17 +334,22 @@ def _list_descriptions(
     record: SweepRecord, metrics: Sequence[Metric], words: Mapping[str, str], names: Sequence[str]
 ) -> Iterator[str]:
     """Yield ever shorter titles that bound the effect, or only describe the figure."""
+    first = metrics[0]
     pairs = [pair for name in names for line in record.lines[name] for pair in line.pairs]
     is_flat = all(pair.direction_of(metric) == "unclear" for pair in pairs for metric in metrics)
-    share = bound_share(pairs, metrics[0])
+    share = bound_share(pairs, first)
     is_narrow = share is not None and share <= _MAX_BOUND_SHARE
-    bound = format_bound(pairs, metrics[0]) if is_flat and is_narrow else ""
+    is_percentage = "%" in first.unit or first.total == SPLIT_BRAIN_RISK
 
-    first = capitalise_first(name_briefly(metrics[0]))
+    bound = ""
+    if is_flat and is_narrow and not is_percentage:
+        bound = format_bound(pairs, first)
+
     drawn = capitalise_first(join_words([name_briefly(metric) for metric in metrics]))
-    for parameters in ([words[name] for name in names], names):
-        if bound and "%" not in metrics[0].unit and metrics[0].total != SPLIT_BRAIN_RISK:
+    names_in_words = [words[name] for name in names]
+    for parameters in (names_in_words, names):
+        if bound:
             varied = join_words([as_noun(parameter) for parameter in parameters], "or")
-            yield f"{first} changes by {bound} with {varied}"
+            yield f"{capitalise_first(name_briefly(first))} changes by {bound} with {varied}"
         yield f"{drawn} by {join_words(parameters)}"
     yield drawn

@@ -2,8 +2,9 @@
 
 from __future__ import annotations
 
+import math
 from collections.abc import Hashable, Mapping
-from typing import TYPE_CHECKING, Final
+from typing import TYPE_CHECKING, Final, NamedTuple
 
 import numpy as np
 
@@ -39,6 +40,19 @@ ROW_EMS: Final = 3.6
 COLUMNS: Final = ("parameter", "low", "high", "at_low", "at_high", "base", "metric")
 """The required columns: the parameter, its two values, and the metric at each and at baseline."""
 
+_ENDS: Final = ("low", "high")
+"""The two values of a parameter. A column such as at_low_high is the upper bound of at_low."""
+
+
+class _EffectSize(NamedTuple):
+    """The bounds of the absolute change that a parameter causes, at 95 % confidence.
+
+    ``at_least`` is 0 if the change is not significant.
+    """
+
+    at_least: float
+    at_most: float
+
 
 def plot_tornado(
     sensitivity: pd.DataFrame, ax: Axes, *, sample: SampleText = NO_SAMPLE, grow: bool = False
@@ -64,31 +78,30 @@ def plot_tornado(
         raise NotDrawable(f"the sensitivity table lacks the columns {', '.join(missing)}")
     if sensitivity.empty:
         raise NotDrawable("no parameter was varied")
+
     table = sort_by_width(sensitivity)
     top_rows = table.head(MAX_BARS)
-    metric = next(each for each in ESTIMATED if each.number == table["metric"].iloc[0])
+    metric = next(metric for metric in ESTIMATED if metric.number == table["metric"].iloc[0])
     base = float(table["base"].iloc[0])
     unit = PanelUnit.fit(metric, [base, *table["at_low"], *table["at_high"]])
+
     with figure_style(em(ax)):
         _set_limits(ax, top_rows, base)
         for row, effect in enumerate(top_rows.to_dict("records")):
-            for end in ("low", "high"):
+            for end in _ENDS:
                 _draw_bar(ax, row, base, effect, end, unit)
-        ax.axvline(base, color="black", linewidth=1.6, gid="base")
-        ax.annotate(f"baseline: {unit.text(base)}", (base, 1), xytext=(0, 4),
-                    xycoords=("data", "axes fraction"), textcoords="offset points", ha="center",
-                    va="bottom", fontsize="small")  # fmt: skip
-        ax.set_yticks(
-            range(len(top_rows)),
-            [wrap_name(name, ax, 34) for name in name_distinctly(top_rows["parameter"])],
-        )
+        _draw_baseline(ax, base, unit)
+
+        names = [wrap_name(name, ax, 34) for name in name_distinctly(top_rows["parameter"])]
+        ax.set_yticks(range(len(top_rows)), names)
         ax.set_ylim(len(top_rows) - 0.4, -0.6)
         ax.tick_params(axis="y", length=0, labelsize=em(ax))
         ax.spines["left"].set_visible(False)
         ax.set(ylabel=unit.heading, xticks=[])
         ax.spines["bottom"].set_visible(False)
+
         set_heading(ax, tornado_title(table, unit), sample.condition)
-        set_footnote(ax, f"{_footnote(table)} {sample.size}".strip())
+        set_footnote(ax, f"{_compose_footnote(table)} {sample.size}".strip())
         if grow:
             ensure_height(ax, ROW_EMS * len(top_rows))
         _make_room_for_labels(ax)
@@ -104,24 +117,56 @@ def sort_by_width(sensitivity: pd.DataFrame) -> pd.DataFrame:
 
 
 def _set_limits(ax: Axes, top_rows: pd.DataFrame, base: float) -> None:
-    names = [f"at_{end}{bound}" for end in ("low", "high") for bound in ("", "_low", "_high")]
-    bounds = top_rows[[name for name in names if name in top_rows.columns]].to_numpy(dtype=float)
-    low, high = min(base, float(np.nanmin(bounds))), max(base, float(np.nanmax(bounds)))
-    margin = 0.02 * (high - low or abs(base) or 1.0)
+    """Fit the x-axis to the baseline, the bars and their confidence intervals."""
+    wanted = ("at_low", "at_low_low", "at_low_high", "at_high", "at_high_low", "at_high_high")
+    columns = [column for column in wanted if column in top_rows.columns]
+    values = top_rows[columns].to_numpy(dtype=float)
+    low = min(base, float(np.nanmin(values)))
+    high = max(base, float(np.nanmax(values)))
+
+    span = high - low
+    if span == 0:
+        span = abs(base) or 1.0
+    margin = 0.02 * span
     ax.set_xlim(low - margin, high + margin)
 
 
 def _make_room_for_labels(ax: Axes) -> None:
     """Widen the x-axis by the width of the longest label on each side."""
     apply_layout(ax)
-    shares = {"left": 0.0, "right": 0.0}
-    for label in ax.texts:
-        if (side := label.get_horizontalalignment()) in shares and label.get_gid() == "value":
-            width_px = label.get_window_extent().width + 2 * space_px(ax)
-            shares[side] = min(0.4, max(shares[side], width_px / ax.bbox.width))
+
+    # A label on the left of its bar is aligned to the right, and vice versa.
+    left_share = _measure_labels(ax, alignment="right")
+    right_share = _measure_labels(ax, alignment="left")
+
     low, high = ax.get_xlim()
-    span = (high - low) / (1 - sum(shares.values()))
-    ax.set_xlim(low - shares["right"] * span, high + shares["left"] * span)
+    new_span = (high - low) / (1 - (left_share + right_share))
+    ax.set_xlim(low - left_share * new_span, high + right_share * new_span)
+
+
+def _measure_labels(ax: Axes, alignment: str) -> float:
+    """Return the width of the longest value with this alignment, as a limited share of the axes."""
+    widths_px = [
+        label.get_window_extent().width + 2 * space_px(ax)
+        for label in ax.texts
+        if label.get_gid() == "value" and label.get_horizontalalignment() == alignment
+    ]
+    share: float = max(widths_px, default=0.0) / ax.bbox.width
+    return min(0.4, share)
+
+
+def _draw_baseline(ax: Axes, base: float, unit: PanelUnit) -> None:
+    ax.axvline(base, color="black", linewidth=1.6, gid="base")
+    ax.annotate(
+        f"baseline: {unit.text(base)}",
+        (base, 1),
+        xytext=(0, 4),
+        xycoords=("data", "axes fraction"),
+        textcoords="offset points",
+        ha="center",
+        va="bottom",
+        fontsize="small",
+    )
 
 
 def _draw_bar(
@@ -131,72 +176,86 @@ def _draw_bar(
     value = float(str(effect[f"at_{end}"]))
     middle = row + (-0.22 if end == "low" else 0.18)
     colour = harm_colour(str(effect["metric"])) if value > base else BASELINE
-    ax.barh(
-        middle,
-        value - base,
-        BAR_HEIGHT,
-        left=base,
-        color=colour,
-        gid=f"{effect['parameter']}/{end}",
-    )
-    is_left = value < base or (value == base and end == "low")
-    bounds = [effect.get(f"at_{end}_{bound}") for bound in ("low", "high")]
-    if all(isinstance(bound, float) and bound == bound for bound in bounds):  # noqa: PLR0124
-        ends = [float(str(bound)) for bound in bounds]
+    gid = f"{effect['parameter']}/{end}"
+    ax.barh(middle, value - base, BAR_HEIGHT, left=base, color=colour, gid=gid)
+
+    bounds = [effect.get(f"at_{end}_low"), effect.get(f"at_{end}_high")]
+    known = [bound for bound in bounds if isinstance(bound, float) and not math.isnan(bound)]
+    if len(known) == 2:
         y = middle + BAR_HEIGHT / 2 + 0.045
-        ax.plot(ends, [y, y], color=INK, linewidth=0.1 * em(ax),
-                gid=f"{effect['parameter']}/{end}/interval")  # fmt: skip
+        ax.plot(known, [y, y], color=INK, linewidth=0.1 * em(ax), gid=f"{gid}/interval")
+
+    is_left = value < base or (value == base and end == "low")
     gap = (-0.5 if is_left else 0.5) * em(ax)
-    ax.annotate(f"{unit.text(value)} at {effect[end]}", (value, middle), xytext=(gap, 0),
-                textcoords="offset points", ha="right" if is_left else "left", va="center",
-                in_layout=False, gid="value")  # fmt: skip
+    ax.annotate(
+        f"{unit.text(value)} at {effect[end]}",
+        (value, middle),
+        xytext=(gap, 0),
+        textcoords="offset points",
+        ha="right" if is_left else "left",
+        va="center",
+        in_layout=False,
+        gid="value",
+    )
 
 
 def tornado_title(table: pd.DataFrame, unit: PanelUnit) -> str:
-    """Return a title that names the most important significant parameter and its effect."""
-    effects = {
-        str(record["parameter"]): _effect_bounds(record)
-        for record in table.to_dict("records")
-        if "low_less_base" in table.columns
-    }
-    name = name_briefly(unit.metric)
-    description = f"{capitalise_first(name)} at the low and high value of each parameter"
-    if not effects:
+    """Return a title that names the most important significant parameter and its effect.
+
+    The ``table`` must be sorted by `sort_by_width`.
+    """
+    metric = name_briefly(unit.metric)
+    description = f"{capitalise_first(metric)} at the low and high value of each parameter"
+    if table.empty or "low_less_base" not in table.columns:
         return description
+
     # The widest bar may be noise, so name the widest significant one.
-    first = next((parameter for parameter, (least, _) in effects.items() if least), "")
-    others = [parameter for parameter in effects if parameter != first]
-    if not first:
-        return f"No parameter has a clear effect on {name} in this sample"
-    row = table[table["parameter"] == first].iloc[0]
+    sizes = {str(row["parameter"]): _bound_effect(row) for row in table.to_dict("records")}
+    significant = [parameter for parameter, size in sizes.items() if size.at_least > 0]
+    if not significant:
+        return f"No parameter has a clear effect on {metric} in this sample"
+    widest = significant[0]
+    others = [parameter for parameter in sizes if parameter != widest]
+
+    row = table[table["parameter"] == widest].iloc[0]
     means = [float(row[column]) for column in ("at_low", "at_high", "base")]
     span = f"{unit.range(min(means), max(means))} a year"
-    parameter = name_distinctly([first, *others])[0]
-    if others and all(effects[other][1] < effects[first][0] for other in others):
-        claim = f"{parameter} matters most"
-        return choose_title(f"{claim}: {name} goes from {span}", f"{claim} for {name}", description)
-    return choose_title(f"{parameter} moves {name} from {span}", description)
+    name = name_distinctly([widest, *others])[0]
 
-
-def _effect_bounds(record: Mapping[Hashable, object]) -> tuple[float, float]:
-    """Return the bounds of a parameter's effect; an insignificant effect has lower bound 0."""
-    lower, upper = 0.0, 0.0
-    for end in ("low", "high"):
-        bounds = np.array(
-            [record[f"{end}_less_base_{side}"] for side in ("low", "high")], dtype=float
+    exceeds_others = all(sizes[other].at_most < sizes[widest].at_least for other in others)
+    if others and exceeds_others:
+        claim = f"{name} matters most"
+        return choose_title(
+            f"{claim}: {metric} goes from {span}", f"{claim} for {metric}", description
         )
+    return choose_title(f"{name} moves {metric} from {span}", description)
+
+
+def _bound_effect(effect: Mapping[Hashable, object]) -> _EffectSize:
+    """Return the bounds of the larger of a parameter's two differences from the baseline."""
+    at_least = 0.0
+    at_most = 0.0
+    for end in _ENDS:
+        cells = [effect[f"{end}_less_base_low"], effect[f"{end}_less_base_high"]]
+        bounds = np.array(cells, dtype=float)
         if not np.isfinite(bounds).all():
             # A difference that is zero in every year has no bounds.
             continue
-        sizes = sorted(map(abs, bounds))
-        lower = max(lower, sizes[0] if bounds[0] > 0 or bounds[1] < 0 else 0.0)
-        upper = max(upper, sizes[1])
-    return lower, upper
+
+        low, high = bounds
+        is_significant = low > 0 or high < 0
+        if is_significant:
+            at_least = max(at_least, min(abs(low), abs(high)))
+        at_most = max(at_most, abs(low), abs(high))
+    return _EffectSize(at_least=at_least, at_most=at_most)
 
 
-def _footnote(table: pd.DataFrame) -> str:
+def _compose_footnote(table: pd.DataFrame) -> str:
+    notes = ["Each bar changes one parameter; grey marks an improvement."]
+    if "at_low_low" in table.columns:
+        notes.append("Thin lines: 95 % CI.")
+
     omitted = len(table) - MAX_BARS
-    omitted_note = f" {omitted} parameters with smaller effects are omitted." if omitted > 0 else ""
-    interval_note = " Thin lines: 95 % CI." if "at_low_low" in table.columns else ""
-    note = "Each bar changes one parameter; grey marks an improvement."
-    return f"{note}{interval_note}{omitted_note}"
+    if omitted > 0:
+        notes.append(f"{omitted} parameters with smaller effects are omitted.")
+    return " ".join(notes)
