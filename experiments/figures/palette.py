@@ -59,13 +59,15 @@ STATE_COLOURS: Final = {
 def text_colour(fill: str) -> str:
     """Return `WHITE` or `INK`, whichever is legible on a fill such as ``#0072B2``."""
     red, green, blue = bytes.fromhex(fill.removeprefix("#"))
-    return WHITE if 0.3 * red + 0.59 * green + 0.11 * blue < 128 else INK
+    brightness = 0.3 * red + 0.59 * green + 0.11 * blue
+    return WHITE if brightness < 128 else INK
 
 
 def tint(colour: str, strength: float) -> str:
     """Mix a colour with white; a ``strength`` of 1 leaves it unchanged."""
     channels = bytes.fromhex(colour.removeprefix("#"))
-    return "#" + bytes(round(255 - strength * (255 - value)) for value in channels).hex().upper()
+    mixed = bytes(round(255 - strength * (255 - value)) for value in channels)
+    return f"#{mixed.hex().upper()}"
 
 
 def css_variables() -> str:

@@ -67,6 +67,7 @@ class PanelUnit(NamedTuple):
         return short_number(number, self._count_digits(number))
 
     def _count_digits(self, number: float) -> int:
+        """Return the number of significant digits with which a number is written."""
         return 3 if self.metric.unit_s and abs(number) >= 100 else 2
 
     def text(self, value: float) -> str:
@@ -109,15 +110,19 @@ class PanelUnit(NamedTuple):
         total = sum(parts) * self.amounts.factor
         if total <= 0:
             return list(parts)
+
+        # The value of the total's last written digit, in the panel's unit and in the metric's.
         last_digit = 10.0 ** (floor(log10(total)) + 1 - self._count_digits(total))
         step = last_digit / self.amounts.factor
 
-        steps = [floor(part / step) for part in parts]
-        missing = round(total / last_digit) - sum(steps)
-        by_remainder = sorted(range(len(parts)), key=lambda n: steps[n] - parts[n] / step)
-        for index in by_remainder[:missing]:
-            steps[index] += 1
-        return [count * step for count in steps]
+        # Round all parts down, then round up those that have lost the most.
+        counts = [floor(part / step) for part in parts]
+        remainders = [part / step - count for part, count in zip(parts, counts, strict=True)]
+        missing = round(total / last_digit) - sum(counts)
+        largest_first = sorted(range(len(parts)), key=lambda index: -remainders[index])
+        for index in largest_first[:missing]:
+            counts[index] += 1
+        return [count * step for count in counts]
 
     def set_ticks(self, axis: Axis) -> None:
         """Put ticks at round numbers of this unit, within the current limits of an axis."""

@@ -93,14 +93,19 @@ class PlotTarget:
         from sengu.experiments.figures.layout_engine import SpanningTitleLayout
 
         if self.ax is None:
-            return attach_captions(new_figure(self.size)[1], self.captions)
+            _, ax = new_figure(self.size)
+            return attach_captions(ax, self.captions)
+
         join_panels(self.ax)
         figure = self.ax.get_figure(root=True)
-        if figure is not None and figure.get_layout_engine() is None:
-            figure.set_layout_engine(SpanningTitleLayout())
-        for other in figure.axes if figure else ():
-            for axis in (other.xaxis, other.yaxis):
-                axis.get_major_ticks(1)  # Create the first tick in the caller's style.
+        if figure is not None:
+            if figure.get_layout_engine() is None:
+                figure.set_layout_engine(SpanningTitleLayout())
+            for other in figure.axes:
+                # Create the first ticks in the caller's style.
+                other.xaxis.get_major_ticks(1)
+                other.yaxis.get_major_ticks(1)
+
         with figure_style(em(self.ax)):
             self.ax.clear()
             _set_ticks(self.ax)
@@ -117,8 +122,11 @@ def save(fig: Figure, path: Path | str) -> Path:
     Raises:
         ValueError: for any other suffix.
     """
+    from sengu.experiments.results.atomic_write import atomic_write
+
     target = Path(path)
     suffix = target.suffix.lower().lstrip(".")
+
     # Omit dates and versions, so that files are reproducible.
     metadata: dict[str, dict[str, None]] = {
         "png": {"Software": None},
@@ -127,7 +135,6 @@ def save(fig: Figure, path: Path | str) -> Path:
     }
     if suffix not in metadata:
         raise ValueError(f"{target}: figures are saved as .png, .svg or .pdf")
-    from sengu.experiments.results.atomic_write import atomic_write
 
     target.parent.mkdir(parents=True, exist_ok=True)
     use_system_fonts(fig)
@@ -175,21 +182,11 @@ class Picture(Exclusive):
 
     def png(self, dpi: float = 80) -> bytes:
         """Return the figure as a reproducible PNG with a reduced palette."""
-        from PIL import Image
-
-        original, reduced = BytesIO(), BytesIO()
+        png = BytesIO()
         use_system_fonts(self.figure)
         with _style_context(self.figure):
-            self.figure.savefig(original, format="png", dpi=dpi, metadata={"Software": None})
-        with Image.open(original) as image:
-            # Median cut would merge a colour that covers few pixels into its neighbour.
-            indexed = image.convert("RGB").quantize(PNG_COLOURS, Image.Quantize.FASTOCTREE)
-            # The octree averages each colour, which would tint the white background.
-            colours, start = indexed.getpalette() or [], 3 * cast("int", indexed.getpixel((0, 0)))
-            colours[start : start + 3] = image.convert("RGB").crop((0, 0, 1, 1)).tobytes()
-            indexed.putpalette(colours)
-            indexed.save(reduced, format="png", optimize=True)
-        return reduced.getvalue()
+            self.figure.savefig(png, format="png", dpi=dpi, metadata={"Software": None})
+        return _reduce_palette(png)
 
     def _repr_png_(self) -> tuple[bytes, dict[str, str]] | None:
         """Return the PNG and its alternative text for Jupyter.
@@ -203,6 +200,28 @@ class Picture(Exclusive):
 
     def __repr__(self) -> str:
         return f"<picture of {self.about}>"
+
+
+def _reduce_palette(png: BytesIO) -> bytes:
+    """Return the same PNG with at most `PNG_COLOURS` colours."""
+    from PIL import Image
+
+    with Image.open(png) as image:
+        original = image.convert("RGB")
+
+    # Median cut would merge a colour that covers few pixels into its neighbour.
+    indexed = original.quantize(PNG_COLOURS, Image.Quantize.FASTOCTREE)
+
+    # The octree averages each colour, which would tint the white background. Restore that entry
+    # of the palette, three bytes, from the corner pixel.
+    palette = indexed.getpalette() or []
+    start = 3 * cast("int", indexed.getpixel((0, 0)))
+    palette[start : start + 3] = original.crop((0, 0, 1, 1)).tobytes()
+    indexed.putpalette(palette)
+
+    reduced = BytesIO()
+    indexed.save(reduced, format="png", optimize=True)
+    return reduced.getvalue()
 
 
 def to_picture(ax: Axes, about: str) -> Picture:

@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING, Final, Literal, NamedTuple
 import numpy as np
 
 from sengu.experiments.figures.labels import wrap_text
-from sengu.experiments.figures.size import SMALL, em, figure_dpi
+from sengu.experiments.figures.size import SMALL, em, em_px
 
 if TYPE_CHECKING:
     from matplotlib.axes import Axes
@@ -55,7 +55,7 @@ class LabelPlacer:
 
     def __init__(self, ax: Axes) -> None:
         self._ax = ax
-        self._em_px = em(ax) * figure_dpi(ax) / 72
+        self._em_px = em_px(ax)
         self._curves = [line for line in ax.lines if line.get_gid() == "curve"]
         self._taken: list[Bbox] = []
         self._values: list[tuple[str, np.ndarray]] = []
@@ -108,11 +108,13 @@ class LabelPlacer:
         return None
 
     def _list_line_places(self, line: Line2D) -> Iterator[tuple[int, _Side]]:
+        """Yield the places of a line's label, nearest first: the index of a point, and a side."""
         indices = range(len(_to_pixels(line)))
         for distance, index in product(_LINE_DISTANCES_EMS, indices):
-            for right_ems, horizontal in ((-0.4, "left"), (0.4, "right")):
-                yield index, _Side(right_ems, distance, horizontal, "bottom")  # type: ignore[arg-type]
-                yield index, _Side(right_ems, -distance, horizontal, "top")  # type: ignore[arg-type]
+            yield index, _Side(-0.4, distance, "left", "bottom")
+            yield index, _Side(-0.4, -distance, "left", "top")
+            yield index, _Side(0.4, distance, "right", "bottom")
+            yield index, _Side(0.4, -distance, "right", "top")
 
     def _is_nearest(self, line: Line2D, index: int, box: Bbox) -> bool:
         """Return whether a label is clearly nearer to its own line than to any other."""
@@ -128,6 +130,7 @@ class LabelPlacer:
         return True
 
     def _is_free(self, box: Bbox, *, may_cross: bool) -> bool:
+        """Return whether a label fits here; with ``may_cross``, it may cover lines and bars."""
         panel = self._ax.bbox
         right = box.x1 - _OVERHANG_EMS * self._em_px
         is_inside = panel.contains(box.x0, box.y0) and panel.contains(max(box.x0, right), box.y1)

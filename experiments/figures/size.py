@@ -57,6 +57,7 @@ def parse_size(size: str | tuple[float, float]) -> Size:
     """
     if isinstance(size, str) and size in SIZES:
         return SIZES[size]
+
     match = _MILLIMETRES.fullmatch(size.strip()) if isinstance(size, str) else None
     sides = [float(side) * MM for side in match.groups()] if match else size
     try:
@@ -67,6 +68,7 @@ def parse_size(size: str | tuple[float, float]) -> Size:
             f"expected {known}, WIDTHxHEIGHTmm such as 160x90mm, or (width, height) in inches; "
             f"got {str(size)[:60]!r}"
         ) from None
+
     if not all(MIN_MM * MM <= side <= MAX_MM * MM for side in (width, height)):
         raise ValueError(
             f"width and height must be between {MIN_MM:g} and {MAX_MM:g} mm; "
@@ -86,7 +88,8 @@ def choose_dpi(width_inches: float) -> float:
 
 
 def _interpolate(width_inches: float, document: float, slide: float) -> float:
-    return float(np.interp(width_inches, (DOCUMENT[0], SLIDE[0]), (document, slide)))
+    widths = (DOCUMENT.width_inches, SLIDE.width_inches)
+    return float(np.interp(width_inches, widths, (document, slide)))
 
 
 def cell_bbox(ax: Axes) -> Bbox:
@@ -94,9 +97,11 @@ def cell_bbox(ax: Axes) -> Bbox:
     from matplotlib.transforms import Bbox
 
     # Inside a subfigure, this is the subfigure's bounding box.
-    bounds, spec = ax.get_figure(root=False).bbox, ax.get_subplotspec()  # type: ignore[union-attr]
+    bounds = ax.get_figure(root=False).bbox  # type: ignore[union-attr]
+    spec = ax.get_subplotspec()
     if spec is None:
         return Bbox(bounds.get_points())
+
     spec = spec.get_topmost_subplotspec()
     ratios = np.asarray(spec.get_gridspec().get_width_ratios())
     edges_px = bounds.width * np.cumsum([0, *ratios]) / np.sum(ratios)
@@ -134,4 +139,5 @@ def is_slide(ax: Axes) -> bool:
 
 def is_narrow(ax: Axes) -> bool:
     """Return whether the axes are narrower than `NARROW_EMS`."""
-    return float(cell_bbox(ax).width) * 72 / figure_dpi(ax) < NARROW_EMS * em(ax)
+    width_points = float(cell_bbox(ax).width) * 72 / figure_dpi(ax)
+    return width_points < NARROW_EMS * em(ax)

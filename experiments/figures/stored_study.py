@@ -30,15 +30,20 @@ class StoredStudy:
         self.result = result
         self.choice = choice
         self.document = result.document
-        points = self.document["points"]
-        self._require_known("design", choice.designs, [str(point["design"]) for point in points])
-        chosen = () if choice.profile is None else (choice.profile,)
-        self._require_known("profile", chosen, [str(point["profile"]) for point in points])
 
-    def _require_known(self, kind: str, chosen: Sequence[str], available: Sequence[str]) -> None:
+        self._require_known("design", choice.designs)
+        if choice.profile is not None:
+            self._require_known("profile", [choice.profile])
+
+    def _list_names(self, kind: str) -> list[str]:
+        """Return the distinct names of the study's points; ``kind`` is "design" or "profile"."""
+        return list(dict.fromkeys(str(point[kind]) for point in self.document["points"]))
+
+    def _require_known(self, kind: str, chosen: Sequence[str]) -> None:
+        available = self._list_names(kind)
         for name in chosen:
             if name not in available:
-                listed = ", ".join(dict.fromkeys(available))
+                listed = ", ".join(available)
                 place = f"{self.directory}: " if self.result.has_years else ""
                 raise NotDrawable(f"{place}no {kind} '{name[:60]}'; available: {listed}")
 
@@ -98,13 +103,12 @@ class StoredStudy:
     @property
     def selected_summaries(self) -> list[DesignSummary]:
         """The summaries of the selected designs under the selected profile."""
-        choice = self.choice
-        return [
-            summary
-            for summary in self.summaries
-            if (not choice.designs or summary.design in choice.designs)
-            and choice.profile in (None, summary.profile)
-        ]
+        summaries = list(self.summaries)
+        if self.choice.designs:
+            summaries = [summary for summary in summaries if summary.design in self.choice.designs]
+        if self.choice.profile is not None:
+            summaries = [summary for summary in summaries if summary.profile == self.choice.profile]
+        return summaries
 
     @property
     def stopping(self) -> Stopping | None:
@@ -114,15 +118,17 @@ class StoredStudy:
     @property
     def finished_summaries(self) -> list[DesignSummary]:
         """The selected summaries that have finished runs, in the order of the selection."""
-        order = self.choice.designs
         finished = [summary for summary in self.selected_summaries if summary.numbers]
         if not finished:
             raise NotDrawable(f"{self.directory}: no selected run finished")
-        return sorted(finished, key=lambda summary: order.index(summary.design) if order else 0)
+
+        if self.choice.designs:
+            finished.sort(key=lambda summary: self.choice.designs.index(summary.design))
+        return finished
 
     def require_single_profile(self) -> None:
         """Raise NotDrawable if there are several profiles, and none is selected."""
-        names = list(dict.fromkeys(str(point["profile"]) for point in self.document["points"]))
+        names = self._list_names("profile")
         if self.choice.profile is None and len(names) > 1:
             raise NotDrawable(f"the study has several profiles; choose {' or '.join(names)}")
 
@@ -131,8 +137,9 @@ def describe_subject(result: StudyResult) -> str:
     """Return the title of a sweep's design and its changes, for a subtitle; it may be empty."""
     if result.context.caption:
         return f"Design: {result.context.caption}"
-    title, *others = {spec.get("title") for spec in result.document["designs"].values()}
-    return f"Design: {title}" if title and not others else ""
+
+    title, *other_titles = {spec.get("title") for spec in result.document["designs"].values()}
+    return f"Design: {title}" if title and not other_titles else ""
 
 
 def count_hosts(document: Mapping[str, Any]) -> dict[str, int]:

@@ -92,8 +92,14 @@ STATE_STYLES: dict[str, dict[str, Style]] = {
 LineStyle = str | tuple[int, tuple[int, ...]]
 
 _LINES: Final[tuple[LineStyle, ...]] = (
-    *("-", "--", "-.", ":"),
-    *((0, (8, 2, 1, 2, 1, 2)), (0, (12, 3)), (0, (1, 3)), (0, (5, 1, 1, 1))),
+    "-",
+    "--",
+    "-.",
+    ":",
+    (0, (8, 2, 1, 2, 1, 2)),
+    (0, (12, 3)),
+    (0, (1, 3)),
+    (0, (5, 1, 1, 1)),
 )
 
 
@@ -105,8 +111,10 @@ def series_style(number: int) -> tuple[str, LineStyle]:
 
 def harm_colour(metric: str) -> str:
     """Return a metric's colour, which is neutral unless the metric measures user impact."""
-    colours = (colour for word, colour in palette.HARM_COLOURS.items() if word in metric)
-    return next(colours, palette.INK)
+    for word, colour in palette.HARM_COLOURS.items():
+        if word in metric:
+            return colour
+    return palette.INK
 
 
 def state_style(kind: str, state: str) -> Style:
