@@ -8,7 +8,6 @@ from __future__ import annotations
 
 from collections import defaultdict
 from collections.abc import Collection, Iterable, Iterator, Sequence
-from functools import reduce
 from typing import TYPE_CHECKING
 
 from sengu.experiments.fixes.options import list_option_blocks
@@ -28,18 +27,15 @@ def proposed_changes(design: DesignSpec, *, only_for_errors: bool = False) -> li
 
     With ``only_for_errors``, return instead those that are reserved for errors of `sengu check`.
     """
-    used = {program.system for program in design.programs()}
-    return _filter_supported(
-        design,
-        (
-            change
-            for system in SYSTEMS
-            if system in used
-            for propose in system.changes
-            for change in propose(design, system)
-            if change.is_only_for_errors == only_for_errors
-        ),
-    )
+    used_systems = {program.system for program in design.programs()}
+    changes: list[ProposedChange] = []
+    for system in SYSTEMS:
+        if system in used_systems:
+            for propose in system.changes:
+                changes.extend(propose(design, system))
+
+    wanted = [change for change in changes if change.is_only_for_errors == only_for_errors]
+    return _filter_supported(design, wanted)
 
 
 def candidate_fixes(design: DesignSpec, harms: Sequence[Harm]) -> list[ProposedChange]:
@@ -50,9 +46,13 @@ def candidate_fixes(design: DesignSpec, harms: Sequence[Harm]) -> list[ProposedC
     """
     proposed = [change for change in proposed_changes(design) if change.against != "hosts"]
     proposed.sort(key=lambda change: (measure_change(change), adds_second_site(design, change)))
-    changes = [change for harm in harms for change in proposed if change.against == harm]
+
+    changes: list[ProposedChange] = []
+    for harm in harms:
+        changes += [change for change in proposed if change.against == harm]
     changes += _list_option_changes(design)
     changes.sort(key=lambda change: change.changes_topology)
+
     # A proposal describes its change better than the same option does.
     by_settings = {change.settings: change for change in proposed}
     changes = [by_settings.get(change.settings, change) for change in changes]
@@ -62,39 +62,46 @@ def candidate_fixes(design: DesignSpec, harms: Sequence[Harm]) -> list[ProposedC
 def _list_option_changes(design: DesignSpec) -> list[ProposedChange]:
     """Return the defaults, the safeguards and the timers, except those with a price."""
     blocks = list_option_blocks(design)
-    changes = [
-        *(change for block in blocks for change in block.propose(block.list_defaults())),
-        *(change for block in blocks for change in block.propose(block.spec.safeguards)),
-        *(change for block in blocks for change in block.propose(block.list_timers())),
-    ]
+    changes: list[ProposedChange] = []
+    for block in blocks:
+        changes += block.propose(block.list_defaults())
+    for block in blocks:
+        changes += block.propose(block.spec.safeguards)
+    for block in blocks:
+        changes += block.propose(block.list_timers())
     return [change for change in changes if not change.price]
 
 
 def guessed_fixes(design: DesignSpec) -> list[ProposedChange]:
     """Return last-resort changes that toggle a boolean option. Those that add risk come last."""
     preferred = {change.settings for change in candidate_fixes(design, ())}
-    guesses = (
-        change
-        for block in list_option_blocks(design)
-        for change in block.propose((*block.list_defaults(), *block.list_toggles()))
-        if change.settings not in preferred
-    )
-    return _filter_supported(design, sorted(guesses, key=lambda change: bool(change.price)))
+
+    guesses = []
+    for block in list_option_blocks(design):
+        choices = (*block.list_defaults(), *block.list_toggles())
+        for change in block.propose(choices):
+            if change.settings not in preferred:
+                guesses.append(change)
+
+    guesses.sort(key=lambda change: bool(change.price))
+    return _filter_supported(design, guesses)
 
 
 def select_involved(
     design: DesignSpec, changes: Iterable[ProposedChange], involved: Collection[str]
 ) -> list[ProposedChange]:
     """Drop the changes that concern only data stores which took no part in an incident."""
-    others = {
-        store
-        for store in design.stores
-        if involved and not {store, *design.parts_of(store)}.intersection(involved)
-    }
-    unrelated = tuple(
-        path for path, store in _map_paths_to_stores(design).items() if store in others
-    )
-    return [change for change in changes if not change.settings[-1].startswith(unrelated)]
+    if not involved:
+        return list(changes)
+
+    other_stores = set()
+    for store in design.stores:
+        if {store, *design.parts_of(store)}.isdisjoint(involved):
+            other_stores.add(store)
+
+    store_of_path = _map_paths_to_stores(design)
+    other_paths = tuple(path for path, store in store_of_path.items() if store in other_stores)
+    return [change for change in changes if not change.settings[-1].startswith(other_paths)]
 
 
 def list_stores_of(design: DesignSpec, setting: str) -> tuple[str, ...]:
@@ -121,33 +128,43 @@ def add_joint_changes(changes: Sequence[ProposedChange]) -> Iterator[ProposedCha
 
     Users wait for every service that they need, so the fix of only one client may gain nothing.
     """
-    alike = defaultdict[object, dict[str, "ProposedChange"]](dict)
+    # For each option of a section, collect the first change of each block.
+    by_option = defaultdict[object, dict[str, "ProposedChange"]](dict)
     for change in changes:
         if change.changes_topology:
             continue
-        first = change.overrides[0]
-        alike[first.keys[0], first.key].setdefault(first.path, change)
-    groups = ([*group.values()] for group in alike.values())
-    joint = {group[0]: join_compatible(group) for group in groups}
+        override = change.overrides[0]
+        section = override.keys[0]
+        by_option[section, override.key].setdefault(override.path, change)
+
+    # A combined change follows the first of its parts.
+    joint_after = {}
+    for by_path in by_option.values():
+        parts = list(by_path.values())
+        joint_after[parts[0]] = join_compatible(parts)
+
     for change in changes:
-        yield from dict.fromkeys((change, joint.get(change, change)))
+        yield change
+        joint = joint_after.get(change, change)
+        if joint != change:
+            yield joint
 
 
 def join_compatible(changes: Sequence[ProposedChange]) -> ProposedChange:
-    """Merge some changes into one, except those that contradict an earlier one."""
-
-    def join(first: ProposedChange, second: ProposedChange) -> ProposedChange:
-        own = tuple(setting for setting in second.settings if setting not in first.settings)
-        is_compatible = own and are_disjoint(first, second._replace(settings=own))
-        return combine(first, second) if is_compatible else first
-
-    return reduce(join, changes)
+    """Merge one or more changes into one, except those that contradict an earlier one."""
+    joined, *others = changes
+    for change in others:
+        added = tuple(setting for setting in change.settings if setting not in joined.settings)
+        if added and are_disjoint(joined, change._replace(settings=added)):
+            joined = combine(joined, change)
+    return joined
 
 
 def are_disjoint(first: ProposedChange, second: ProposedChange) -> bool:
     """Return whether two changes set different keys, apart from a new host that both use."""
-    shared = {*map(read_path, first.settings)} & {*map(read_path, second.settings)}
-    return all(path.startswith("hosts.new-") for path in shared)
+    first_paths = {read_path(setting) for setting in first.settings}
+    second_paths = {read_path(setting) for setting in second.settings}
+    return all(path.startswith("hosts.new-") for path in first_paths & second_paths)
 
 
 def undoes(change: ProposedChange, earlier: Iterable[str]) -> bool:
@@ -185,7 +202,9 @@ def _flatten(keys: tuple[str, ...], value: object) -> Iterator[tuple[tuple[str, 
 
 def may_mitigate(change: ProposedChange, fault: Fault) -> bool:
     """Return whether a change is meant for all faults, or for the target of this one."""
-    return not change.struck or not {fault.target, *fault.names}.isdisjoint(change.struck)
+    if not change.struck:
+        return True
+    return any(name in change.struck for name in (fault.target, *fault.names))
 
 
 def measure_change(change: ProposedChange) -> tuple[int, bool, int]:
@@ -202,16 +221,24 @@ def _filter_supported(
     design: DesignSpec, changes: Iterable[ProposedChange]
 ) -> list[ProposedChange]:
     """Drop duplicates, and changes to options that the design's versions do not have."""
-    missing = {
-        f"{'.'.join(map(str, place))}.{option}"
-        for place, _, block in design.blocks()
-        for system in SYSTEMS
-        if system.name == place[0]
-        for option, release in system.option_releases.items()
-        if not release.applies_to(str(getattr(block, "version", "")))
-    }
+    unsupported = _list_unsupported_options(design)
     distinct: dict[tuple[str, ...], ProposedChange] = {}
     for change in changes:
-        if missing.isdisjoint(override.path for override in change.overrides):
+        if unsupported.isdisjoint(override.path for override in change.overrides):
             distinct.setdefault(change.settings, change)
-    return [*distinct.values()]
+    return list(distinct.values())
+
+
+def _list_unsupported_options(design: DesignSpec) -> set[str]:
+    """Return the paths of the options that the versions of a design's programs do not have."""
+    paths = set()
+    for place, _, block in design.blocks():
+        block_path = ".".join(str(key) for key in place)
+        version = str(getattr(block, "version", ""))
+        for system in SYSTEMS:
+            if system.name != place[0]:
+                continue
+            for option, release in system.option_releases.items():
+                if not release.applies_to(version):
+                    paths.add(f"{block_path}.{option}")
+    return paths

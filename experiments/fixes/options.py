@@ -72,15 +72,21 @@ class OptionBlock(NamedTuple):
 
         Timers count if they are tunable, or if the design overrides them.
         """
-        for name in filter(self._is_duration, self.fields):
-            value_ns, default = getattr(self.spec, name), type(self.spec).model_fields[name].default
+        for name in self.fields:
+            if not self._is_duration(name):
+                continue
+
+            value_ns = getattr(self.spec, name)
+            default = type(self.spec).model_fields[name].default
             if name in self.spec.tunable:
                 low_ns, high_ns = map(parse_duration, self.spec.tunable[name])
                 usual_ns = min(max(SHORT_TIMER_NS, low_ns), high_ns)
             elif value_ns != default:
-                low_ns, usual_ns = 0, default if isinstance(default, int) else SHORT_TIMER_NS
+                low_ns = 0
+                usual_ns = default if isinstance(default, int) else SHORT_TIMER_NS
             else:
                 continue
+
             if 0 < value_ns < low_ns:
                 yield {file_key(name): format_duration(2 * low_ns)}
             elif value_ns and value_ns >= 2 * usual_ns:
@@ -96,6 +102,7 @@ class OptionBlock(NamedTuple):
         name = {file_key(name): name for name in fields}.get(key)
         if name is None or key == "lookup":  # A lookup changes together with the resolver.
             return ""
+
         value = getattr(self.spec, name)
         field = fields[name]
         is_default = value == field.default or (field.is_required() and isinstance(value, str))
@@ -109,18 +116,26 @@ class OptionBlock(NamedTuple):
         if value is None:
             # A block is absent; the default of any other option depends on the version.
             kinds = get_args(type(self.spec).model_fields[name].annotation)
-            return f"no {key}" if any(hasattr(kind, "model_fields") for kind in kinds) else key
+            is_block = any(hasattr(kind, "model_fields") for kind in kinds)
+            return f"no {key}" if is_block else key
         if not isinstance(value, int | str) or value in _MODELLED_SCRIPTS:
             return ""
-        parent = f"{self.path.rpartition('.')[2]}." if key in ("min", "max") else ""
-        return f"{parent}{key}: {self._format(name)}"
+
+        if key in ("min", "max"):
+            _, _, block_name = self.path.rpartition(".")
+            key = f"{block_name}.{key}"
+        return f"{key}: {self._format(name)}"
 
     def _describe_change(self, options: Options) -> str:
         """Return the sentence for some options, in the real program's names and units."""
-        renderer = find_renderer(self.path.partition(".")[0])
+        section, _, _ = self.path.partition(".")
+        renderer = find_renderer(section)
         values = {key: _SWITCHES.get(str(value), value) for key, value in options.items()}
-        words = join_words([renderer.phrase(*option, self.version) for option in values.items()])
-        if all(key in renderer.flags and not value for key, value in values.items()):
+        phrases = [renderer.phrase(key, value, self.version) for key, value in values.items()]
+        words = join_words(phrases)
+
+        only_clears_flags = all(key in renderer.flags and not on for key, on in values.items())
+        if only_clears_flags:
             return f"Remove {words} from {self.path}"
         return f"Set {words} in {self.path}"
 
@@ -130,9 +145,10 @@ class OptionBlock(NamedTuple):
 
     def _is_duration(self, name: str) -> bool:
         """Return whether a field is a duration: an integer that is written with a unit."""
-        return isinstance(getattr(self.spec, name), int) and isinstance(
-            self.spec.model_dump(mode="json", include={name}).get(name), str
-        )
+        if not isinstance(getattr(self.spec, name), int):
+            return False
+        serialised = self.spec.model_dump(mode="json", include={name}).get(name)
+        return isinstance(serialised, str)
 
     def _is_plain(self, name: str) -> bool:
         """Return whether a field is a boolean, a count or an enum."""
@@ -153,19 +169,27 @@ class OptionBlock(NamedTuple):
 @cache_per_design
 def list_option_blocks(design: DesignSpec) -> list[OptionBlock]:
     """Return the blocks of a design's programs."""
-    facts: dict[str, set[str]] = {}
+    # Facts are the keys that an operator cannot choose.
+    facts_by_section: dict[str, set[str]] = {}
     for program in design.programs():
-        facts.setdefault(file_key(str(program.place[0])), {"version"}).update(program.system.facts)
-    return [
-        OptionBlock(
-            ".".join(path),
-            block,
-            _list_options(path, block, facts[path[0]]),
-            str(getattr(block, "version", "")),
-        )
-        for path, block in iter_blocks(design)
-        if path and path[0] in facts and path[0] in PACKAGES
-    ]
+        section = file_key(str(program.place[0]))
+        facts = facts_by_section.setdefault(section, {"version"})
+        facts.update(program.system.facts)
+
+    blocks = []
+    for path, spec in iter_blocks(design):
+        if not path:
+            continue
+        section = path[0]
+        if section in facts_by_section and section in PACKAGES:
+            block = OptionBlock(
+                path=".".join(path),
+                spec=spec,
+                fields=_list_options(path, spec, facts_by_section[section]),
+                version=str(getattr(spec, "version", "")),
+            )
+            blocks.append(block)
+    return blocks
 
 
 def describe_option(design: DesignSpec, setting: str, *, overridden: bool) -> str:
@@ -177,6 +201,8 @@ def describe_option(design: DesignSpec, setting: str, *, overridden: bool) -> st
     for block in list_option_blocks(design):
         if block.path == path:
             return block.describe(key, overridden=overridden)
+
+        # The setting may instead be one entry of an option that has a number for each host.
         by_host = getattr(block.spec, option.replace("-", "_"), None)
         if block.path == parent and isinstance(by_host, dict) and type(by_host.get(key)) is int:
             return f"{option}.{key}: {by_host[key]}"
@@ -184,8 +210,11 @@ def describe_option(design: DesignSpec, setting: str, *, overridden: bool) -> st
 
 
 def _list_options(path: tuple[str, ...], block: StrictModel, facts: set[str]) -> tuple[str, ...]:
-    names = type(block).model_fields if facts.isdisjoint(path[2:]) else ()
-    return tuple(name for name in names if file_key(name) not in facts)
+    """Return the fields that an operator can choose; none if the block lies inside a fact."""
+    nested_keys = path[2:]
+    if not facts.isdisjoint(nested_keys):
+        return ()
+    return tuple(name for name in type(block).model_fields if file_key(name) not in facts)
 
 
 def _format_value(value: object) -> str:

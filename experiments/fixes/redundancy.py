@@ -1,4 +1,8 @@
-"""Extend a change that would add a single point of failure, such as by another replica."""
+"""Extend a change that would add a single point of failure, such as by another replica.
+
+The loss of a host or site is *fatal* if the outage that follows is not brief. A *restorer* is a
+second change that makes such a loss survivable again.
+"""
 
 from __future__ import annotations
 
@@ -11,6 +15,7 @@ from sengu.experiments.fixes.candidates import adds_second_site, may_mitigate, p
 from sengu.experiments.fmea.evaluator import BASELINE, FixEvaluator, Scenario
 from sengu.experiments.fmea.fault import Fault
 from sengu.experiments.fmea.wording import fault_row
+from sengu.experiments.results.metrics import DOWNTIME
 from sengu.models.base.changes import combine
 
 if TYPE_CHECKING:
@@ -31,15 +36,17 @@ def preserve_redundancy(
     The result is the change itself, or the change combined with one that restores redundancy
     and still ``helps``. Returns None if there is neither.
     """
-    fatal_sites: dict[ProposedChange, int] = {}
+    fatal_site_counts: dict[ProposedChange, int] = {}
     for variant in list_redundant_variants(evaluator, change, helps):
         if variant == change:
             return change
-        fatal = find_new_fatal_losses(evaluator, variant, evaluator.design.spec.sites)
-        if not fatal:
+        fatal_losses = find_new_fatal_losses(evaluator, variant, evaluator.design.spec.sites)
+        if not fatal_losses:
             return variant
-        fatal_sites[variant] = len(fatal)
-    return min(fatal_sites, key=fatal_sites.__getitem__, default=None)
+        fatal_site_counts[variant] = len(fatal_losses)
+
+    # Every variant makes the loss of some site fatal, so take the one with the fewest.
+    return min(fatal_site_counts, key=lambda variant: fatal_site_counts[variant], default=None)
 
 
 def list_redundant_variants(
@@ -47,23 +54,25 @@ def list_redundant_variants(
     change: ProposedChange,
     helps: Callable[[ProposedChange], bool] = lambda change: True,
 ) -> Iterator[ProposedChange]:
-    """Yield a change if it makes the loss of no host fatal, or else its extensions that do not."""
-    changed = evaluator.build(Scenario(change.settings))
-    if changed is None:
+    """Yield the change if no host becomes a single point of failure; else its safe extensions."""
+    changed_design = evaluator.build(Scenario(change.settings))
+    if changed_design is None:
         return
-    spec = evaluator.design.spec
-    hosts = {program.host for program in spec.programs() if program.place[0] != "applications"}
-    if not (fatal := find_new_fatal_losses(evaluator, change, hosts)):
+
+    programs = evaluator.design.spec.programs()
+    hosts = {program.host for program in programs if program.place[0] != "applications"}
+    fatal_losses = find_new_fatal_losses(evaluator, change, hosts)
+    if not fatal_losses:
         yield change
         return
-    for restorer in islice(_propose_restorers(changed, fatal), MAX_RESTORERS):
-        both = combine(change, restorer)
-        if (
-            helps(both)
-            and evaluator.build(Scenario(both.settings))
-            and not find_new_fatal_losses(evaluator, both, [each.target for each in fatal])
-        ):
-            yield both
+
+    critical_hosts = [loss.target for loss in fatal_losses]
+    for restorer in islice(_propose_restorers(changed_design, fatal_losses), MAX_RESTORERS):
+        extended = combine(change, restorer)
+        if not helps(extended) or not evaluator.build(Scenario(extended.settings)):
+            continue
+        if not find_new_fatal_losses(evaluator, extended, critical_hosts):
+            yield extended
 
 
 def find_new_fatal_losses(
@@ -72,19 +81,23 @@ def find_new_fatal_losses(
     """Return the losses of some targets that only the changed design does not survive."""
     table = evaluator.faults(BASELINE).items()
     losses = [mode for fault, mode in table if fault.is_loss and fault.target in targets]
-    screened = evaluator.replay(Scenario(change.settings), losses, evaluator.seeds[:1])
-    fatal = [mode for mode, after in screened.items() if not fault_row(after).worst.is_brief]
-    return [
-        mode.fault
-        for mode, before in evaluator.replay(BASELINE, fatal).items()
-        if fault_row(before).down.is_brief
-    ]
+
+    after = evaluator.replay(Scenario(change.settings), losses, evaluator.seeds[:1])
+    fatal = [mode for mode, outcome in after.items() if not fault_row(outcome).worst.is_brief]
+
+    before = evaluator.replay(BASELINE, fatal)
+    return [mode.fault for mode, outcome in before.items() if fault_row(outcome).down.is_brief]
 
 
 def _propose_restorers(design: DesignSpec, losses: Sequence[Fault]) -> Iterator[ProposedChange]:
     """Yield the changes that may mitigate all ``losses``, the most specific first."""
-    changes = [change for change in proposed_changes(design) if change.against == "down_s"]
+    changes = [change for change in proposed_changes(design) if change.against == DOWNTIME.harm]
     changes.sort(key=partial(adds_second_site, design))
-    specific = (change for change in changes if change.struck)
-    yield from (each for each in specific if all(may_mitigate(each, loss) for loss in losses))
-    yield from (change for change in changes if not change.struck)
+
+    # `struck` lists the targets that a change is meant for; a general change has none.
+    for change in changes:
+        if change.struck and all(may_mitigate(change, loss) for loss in losses):
+            yield change
+    for change in changes:
+        if not change.struck:
+            yield change

@@ -1,6 +1,9 @@
 """A third site for everything that decides a failover: majorities, and single failover managers.
 
 Users need all their data stores and the naming service, so moving only one may gain nothing.
+
+A *monitor* is a failover manager that runs on a single host. A new site *gets a vote* if a voter
+there ends a majority at one site. A *witness* is an existing host that can move there to vote.
 """
 
 from __future__ import annotations
@@ -41,13 +44,19 @@ def give_votes(evaluator: FixEvaluator, changes: Sequence[ProposedChange]) -> li
     A site without a vote can gain more as a first step, but the design ends worse. A replica
     follows the voter only if a later safeguard needs it; see ``redundancy.py``.
     """
-    plans = (plan_third_site(evaluator, site) for site in evaluator.design.spec.sites)
-    joint = [*dict.fromkeys(filter(None, plans))]
-    moves = [move for move in joint or changes if _gains_vote(evaluator, move)]
-    if not moves:
-        return [*changes, *joint]
-    local = [change for change in changes if not change.adds_site]
-    return [*local, *moves]
+    joint_moves = []
+    for site in evaluator.design.spec.sites:
+        joint_move = plan_third_site(evaluator, site)
+        if joint_move and joint_move not in joint_moves:
+            joint_moves.append(joint_move)
+
+    candidates = joint_moves or changes
+    with_vote = [change for change in candidates if _gains_vote(evaluator, change)]
+    if not with_vote:
+        return [*changes, *joint_moves]
+
+    on_existing_sites = [change for change in changes if not change.adds_site]
+    return [*on_existing_sites, *with_vote]
 
 
 def lacks_vote(evaluator: FixEvaluator, change: ProposedChange) -> bool:
@@ -63,13 +72,14 @@ def find_witness_move(evaluator: FixEvaluator, change: ProposedChange) -> Propos
 
     There is none if the change buys no such host, or already gives that site a vote.
     """
-    design = evaluator.design.spec
-    if not (change.new_hosts and lacks_vote(evaluator, change)) or _gains_vote(evaluator, change):
+    buys_host_without_vote = change.new_hosts and lacks_vote(evaluator, change)
+    if not buys_host_without_vote or _gains_vote(evaluator, change):
         return None
 
-    moves = give_votes(evaluator, proposed_changes(design))
-    free_moves = (move for move in moves if not move.new_hosts and _gains_vote(evaluator, move))
-    return next(free_moves, None)
+    for move in give_votes(evaluator, proposed_changes(evaluator.design.spec)):
+        if not move.new_hosts and _gains_vote(evaluator, move):
+            return move
+    return None
 
 
 def plan_third_site(evaluator: FixEvaluator, site: str) -> ProposedChange | None:
@@ -86,8 +96,10 @@ def plan_third_site(evaluator: FixEvaluator, site: str) -> ProposedChange | None
 
 def omit_monitors(evaluator: FixEvaluator, change: ProposedChange) -> ProposedChange | None:
     """Return the part of a change that only moves votes; None if it has no such smaller part."""
-    votes = _join_moves(evaluator, site=None)
-    return votes if votes and {*votes.settings} < {*change.settings} else None
+    votes_only = _join_moves(evaluator, site=None)
+    if votes_only and set(votes_only.settings) < set(change.settings):
+        return votes_only
+    return None
 
 
 def _join_moves(evaluator: FixEvaluator, site: str | None) -> ProposedChange | None:
@@ -107,7 +119,10 @@ def _join_moves(evaluator: FixEvaluator, site: str | None) -> ProposedChange | N
 
 def _gains_vote(evaluator: FixEvaluator, change: ProposedChange) -> bool:
     """Return whether a change ends a majority at one site by means of a new site."""
-    changed = evaluator.build(Scenario(change.settings)) if change.adds_site else None
+    if not change.adds_site:
+        return False
+
+    changed = evaluator.build(Scenario(change.settings))
     if changed is None:
         return False
     return _count_majorities(changed) < _count_majorities(evaluator.design.spec)
@@ -118,25 +133,32 @@ def _count_majorities(design: DesignSpec) -> int:
 
 
 def _count_obstacles(design: DesignSpec, site: str | None) -> int:
+    """Count what can block a failover: majorities at one site, and the monitors at ``site``."""
     return _count_majorities(design) + len(_list_monitors(design, site))
 
 
 def _list_monitors(design: DesignSpec, site: str | None) -> list[_Monitor]:
     """Return the failover managers that are lost with a site, while a server of theirs is not."""
-    monitors = [
-        _Monitor("mysqlfailover", spec.host, spec.of, f"mysqlfailover.{name}.host={{}}")
-        for name, spec in design.mysqlfailover.items()
-    ]
-    monitors += (
-        _Monitor("Orchestrator", spec.hosts[0], name, f"orchestrator.{name}.hosts=[{{}}]")
-        for name, spec in design.orchestrator.items()
-        if len(spec.hosts) == 1
-    )
-    return [
-        monitor
-        for monitor in monitors
-        if design.hosts[monitor.host].site == site and {site} < _list_sites(design, monitor.store)
-    ]
+    monitors = []
+    for name, manager in design.mysqlfailover.items():
+        setting = f"mysqlfailover.{name}.host={{}}"
+        monitors.append(
+            _Monitor(title="mysqlfailover", host=manager.host, store=manager.of, setting=setting)
+        )
+    for name, orchestrator in design.orchestrator.items():
+        if len(orchestrator.hosts) == 1:
+            (host,) = orchestrator.hosts
+            setting = f"orchestrator.{name}.hosts=[{{}}]"
+            monitors.append(_Monitor(title="Orchestrator", host=host, store=name, setting=setting))
+
+    lost_monitors = []
+    for monitor in monitors:
+        if design.hosts[monitor.host].site != site:
+            continue
+        server_sites = _list_sites(design, monitor.store)
+        if site in server_sites and len(server_sites) > 1:
+            lost_monitors.append(monitor)
+    return lost_monitors
 
 
 def _list_sites(design: DesignSpec, store: str) -> set[str]:
@@ -152,25 +174,28 @@ def _list_moves(design: DesignSpec, site: str | None) -> Iterator[ProposedChange
 
 def _move_monitor(design: DesignSpec, monitor: _Monitor) -> ProposedChange:
     """Move a monitor away from its servers' sites, with its host if that only decides failovers."""
-    used = _list_sites(design, monitor.store)
-    site = next((name for name in design.sites if name not in used), unused_site_name(design))
+    server_sites = _list_sites(design, monitor.store)
+    other_sites = [site for site in design.sites if site not in server_sites]
+    site = other_sites[0] if other_sites else unused_site_name(design)
     location = describe_location(design, site)
-    if all(
+
+    only_decides_failovers = all(
         not program.system.stores_data and (program.watches or is_voter(program.system))
         for program in design.programs()
         if program.text and program.host == monitor.host
-    ):
+    )
+    if only_decides_failovers:
         return ProposedChange(
-            f"Put {monitor.host} {location}",
-            (move_host(monitor.host, site),),
+            text=f"Put {monitor.host} {location}",
+            settings=(move_host(monitor.host, site),),
             changes_topology=True,
             adds_site=site not in design.sites,
         )
-    host, added = new_host(site)
-    text = f"Put the {monitor.title} of {monitor.host} on a new host {location}"
+
+    host, host_setting = new_host(site)
     return ProposedChange(
-        text,
-        (added, monitor.setting.format(host)),
+        text=f"Put the {monitor.title} of {monitor.host} on a new host {location}",
+        settings=(host_setting, monitor.setting.format(host)),
         changes_topology=True,
         new_hosts=(host,),
         adds_site=site not in design.sites,
