@@ -33,12 +33,13 @@ def verify_options(
     """Return ``cause`` without the suspected options that have no effect on ``harm``."""
 
     def matters(option: str) -> bool:
-        harms = (
-            harm_with(change.settings)
-            for change in (*candidate_fixes(design, ()), *guessed_fixes(design))
-            if option in change.overrides[0].keys
-        )
-        return any(new is not None and abs(new - harm) > MIN_EFFECT * harm for new in harms)
+        for change in (*candidate_fixes(design, ()), *guessed_fixes(design)):
+            if option not in change.overrides[0].keys:
+                continue
+            new_harm = harm_with(change.settings)
+            if new_harm is not None and abs(new_harm - harm) > MIN_EFFECT * harm:
+                return True
+        return False
 
     return cause.keep_options(matters)
 
@@ -65,37 +66,41 @@ def find_responsible_options(
     contribute, and are valid without the rest of the change. With ``overridden``, an option at its
     default is not blamed.
     """
-    describe = partial(describe_option, design, overridden=overridden)
     margin = MIN_EFFECT * harm
-    least = harm
+    least_harm = harm
     responsible: list[str] = []
     for change in changes:
-        named = list_blamable(design, change, overridden=overridden)
-        remaining = harm_with(change.settings) if named else None
-        if remaining is None or remaining >= least - margin:
+        blamable = list_blamable(design, change, overridden=overridden)
+        if not blamable:
             continue
-        needed = _select_needed(change, named, remaining + margin, harm_with)
+        remaining_harm = harm_with(change.settings)
+        if remaining_harm is None or remaining_harm >= least_harm - margin:
+            continue
+
+        needed = _select_needed(change, blamable, remaining_harm + margin, harm_with)
         if needed and harm_with(tuple(needed)) is not None:
-            least = remaining
+            least_harm = remaining_harm
             responsible = needed
-    options = (
-        BlamedOption(
-            parse_override(setting).key, describe(setting), list_stores_of(design, setting)
-        )
-        for setting in responsible
-    )
+
+    options = []
+    for setting in responsible:
+        key = parse_override(setting).key
+        description = describe_option(design, setting, overridden=overridden)
+        options.append(BlamedOption(key, description, list_stores_of(design, setting)))
     return tuple(dict.fromkeys(options))
 
 
 def _select_needed(
-    change: ProposedChange, named: list[str], limit: float, harm_with: Counterfactual
+    change: ProposedChange, blamable: list[str], limit: float, harm_with: Counterfactual
 ) -> list[str]:
-    """Return the ``named`` settings without which a change leaves more harm than a limit."""
+    """Return the ``blamable`` settings without which a change leaves more harm than a limit."""
     needed = []
-    for setting in named:
-        without = harm_with(tuple(other for other in change.settings if other != setting))
-        if without is None or without > limit:
+    for setting in blamable:
+        other_settings = tuple(other for other in change.settings if other != setting)
+        harm_without = harm_with(other_settings)
+        if harm_without is None or harm_without > limit:
             needed.append(setting)
-    if not needed and len(named) == len(change.settings):
-        return named[:1]  # Any one of them is enough.
+
+    if not needed and len(blamable) == len(change.settings):
+        return blamable[:1]  # Any one of them is enough.
     return needed

@@ -24,9 +24,13 @@ def find_causes(
     verified: int = SHOWN,
 ) -> Analysis:
     """Run `analyse`, and find the settings that cause the first ``verified`` findings."""
+    # Each of the two parts fills half of the progress bar.
     with show_phase("findings") as set_share:
         analysis = analyse(evaluator, outcomes, weaknesses, year, lambda done: set_share(done / 2))
-        for index, finding in enumerate(verify_causes(analysis.findings[:verified], evaluator)):
+
+        first_findings = analysis.findings[:verified]
+        for index, finding in enumerate(verify_causes(first_findings, evaluator)):
             analysis.findings[index] = finding
-            set_share((1 + (index + 1) / verified) / 2)
+            share_verified = (index + 1) / verified
+            set_share((1 + share_verified) / 2)
     return analysis

@@ -1,11 +1,15 @@
-"""Complete the findings of a design by simulation: the settings that cause them, and fixes."""
+"""Complete the findings of a design by simulation: the settings that cause them, and fixes.
+
+A *remedy* is a change together with its simulated effects. Its *costs* are the faults that it makes
+worse, and its *objection*, if it has one, is the reason why it is not worth making.
+"""
 
 from __future__ import annotations
 
 from collections.abc import Container, Iterable, Iterator, Sequence
+from enum import IntEnum
 from itertools import groupby, islice
 from math import inf
-from operator import itemgetter
 from statistics import fmean
 from typing import TYPE_CHECKING, Final, NamedTuple
 
@@ -57,13 +61,35 @@ MAJOR_S: Final = 300.0
 """Heuristic: the fix of a shorter outage must have no serious cost."""
 
 
+class _Effort(IntEnum):
+    """The classes of changes, in the order in which they are tried."""
+
+    SETTING = 0
+    PRICE_OR_TOPOLOGY = 1
+    FENCING = 2
+
+
 class _Drawbacks(NamedTuple):
-    """The drawbacks of a remedy, the most important first; remedies are ranked by them."""
+    """The drawbacks of a remedy, the most important first; remedies are ranked by them.
+
+    Attributes:
+        is_moved: it only moves the harm to another target.
+        is_partial: the harm is moved or still lasts, or it adds a split brain or a large loss.
+        has_serious_cost: it makes the finding's fault, or one that is not rare, seriously worse.
+        misses_faults: another fault of the finding still does the harm.
+    """
 
     is_moved: bool
     is_partial: bool
     has_serious_cost: bool
     misses_faults: bool
+
+
+class _FlawedRemedy(NamedTuple):
+    """A remedy that is held back while a better one may follow."""
+
+    drawbacks: _Drawbacks
+    remedy: Remedy
 
 
 def complete_findings(findings: Iterable[Finding], evaluator: FixEvaluator) -> Iterator[Finding]:
@@ -73,8 +99,11 @@ def complete_findings(findings: Iterable[Finding], evaluator: FixEvaluator) -> I
 
 def verify_causes(findings: Iterable[Finding], evaluator: FixEvaluator) -> Iterator[Finding]:
     """Yield each finding with the settings that are shown to cause it."""
-    for number, finding in enumerate(findings):
-        yield verify_cause(finding, evaluator) if _is_worth_fixing(number, finding) else finding
+    for index, finding in enumerate(findings):
+        if _is_worth_fixing(index, finding):
+            yield verify_cause(finding, evaluator)
+        else:
+            yield finding
 
 
 def add_fixes(
@@ -85,25 +114,33 @@ def add_fixes(
     The fixes of earlier findings are tried first, so that one change serves as many as it can.
     """
     chosen: list[ProposedChange] = []
-    for number, finding in enumerate(findings):
-        if number + 1 in skipped or not _is_worth_fixing(number, finding):
+    for index, finding in enumerate(findings):
+        if index + 1 in skipped or not _is_worth_fixing(index, finding):
             yield finding
-        elif (remedy := find_remedy(finding, evaluator, chosen)) and not remedy.objection:
+            continue
+
+        remedy = find_remedy(finding, evaluator, chosen)
+        if remedy and not remedy.objection:
             chosen.append(remedy.change)
             yield finding._replace(remedy=remedy, is_searched=True)
         else:
             yield finding._replace(rejected=remedy, is_searched=True)
 
 
-def _is_worth_fixing(number: int, finding: Finding) -> bool:
-    """Return whether to search for a fix; for a limit of sound designs, only as the main wait."""
-    is_main_wait = bool(finding.annual) and not (number or finding.is_lasting)
-    return bool(finding.reason) and (is_main_wait or not finding.inherent)
+def _is_worth_fixing(index: int, finding: Finding) -> bool:
+    """Return whether to search for the cause and the fix of the finding at this index."""
+    if not finding.reason:
+        return False
+    if not finding.inherent:
+        return True
+
+    # Sound designs have this limit too, so it is examined only if it is the main wait.
+    return index == 0 and bool(finding.annual) and not finding.is_lasting
 
 
 def verify_cause(finding: Finding, evaluator: FixEvaluator) -> Finding:
     """Add to a cause the settings whose change alters the harm of the finding's worst trial."""
-    outcome, design = finding.outcome, evaluator.design.spec
+    design = evaluator.design.spec
     if not finding.reason:
         return finding
 
@@ -111,7 +148,9 @@ def verify_cause(finding: Finding, evaluator: FixEvaluator) -> Finding:
         after = replay_worst(finding, evaluator, settings)
         return after.trials[0].amount_of(finding.harm) if after else None
 
-    cause = verify_options(outcome.reason_of(finding.harm), design, finding.amount, harm_with)
+    suspected_cause = finding.outcome.reason_of(finding.harm)
+    cause = verify_options(suspected_cause, design, finding.amount, harm_with)
+
     # A default explains a wait. Other harms lack a safeguard, which their cause names.
     overridden = finding.harm != "outage" or finding.is_lasting or bool(cause.root.option)
     suspects = [
@@ -133,12 +172,15 @@ def find_remedy(
     finding: Finding, evaluator: FixEvaluator, preferred: Sequence[ProposedChange] = ()
 ) -> Remedy | None:
     """Return the best remedy that is worth making, or else the best with its objection."""
-    search, rejected = RemedySearch(finding, evaluator, preferred), None
-    for remedy in map(search.judge, search):
+    search = RemedySearch(finding, evaluator, preferred)
+    first_rejected = None
+    for candidate in search:
+        remedy = search.judge(candidate)
         if not remedy.objection:
             return remedy
-        rejected = rejected or remedy
-    return rejected
+        if first_rejected is None:
+            first_rejected = remedy
+    return first_rejected
 
 
 class RemedySearch:
@@ -155,34 +197,54 @@ class RemedySearch:
         self._preferred = preferred
 
     def __iter__(self) -> Iterator[Remedy]:
-        finding, evaluator = self._finding, self._evaluator
-        # Its failovers may add split brains, so only the annual figures can judge it.
-        if tiebreakers := propose_tiebreakers(finding, evaluator):
+        finding = self._finding
+        evaluator = self._evaluator
+
+        # The failovers of a third site may add split brains, so only annual figures can judge it.
+        tiebreakers = propose_tiebreakers(finding, evaluator)
+        if tiebreakers:
             yield evaluate(finding, tiebreakers, evaluator)
-        candidates = sorted(list_candidates(finding, evaluator), key=self._measure_cost)
+
+        candidates = sorted(list_candidates(finding, evaluator), key=self._rank_candidate)
         changes = prefetch_worst(finding, evaluator, dict.fromkeys((*self._preferred, *candidates)))
         helpful = select_helpful(finding, evaluator, changes, self._preferred)
-        flawed = list[tuple[_Drawbacks, Remedy]]()
-        for _, group in groupby(islice(helpful, evaluator.budget.evaluated), self._classify):
-            for remedy in map(self._evaluate_safely, group):
-                if (drawbacks := self._find_drawbacks(remedy)) and any(drawbacks):
-                    flawed.append((drawbacks, remedy))
-                elif drawbacks:
+        within_budget = islice(helpful, evaluator.budget.evaluated)
+
+        held_back: list[_FlawedRemedy] = []
+        for _, group in groupby(within_budget, self._classify):
+            for change in group:
+                remedy = self._evaluate_safely(change)
+                drawbacks = self._find_drawbacks(remedy)
+                if drawbacks is None:
+                    continue
+                if any(drawbacks):
+                    held_back.append(_FlawedRemedy(drawbacks, remedy))
+                else:
                     yield remedy
+
             # A remedy that ends the harm is preferred to any of a costlier class.
-            flawed.sort(key=itemgetter(0))
-            while flawed and not flawed[0][0].is_partial:
-                yield flawed.pop(0)[1]
-        yield from (remedy for _, remedy in flawed)
+            held_back.sort(key=lambda flawed: flawed.drawbacks)
+            while held_back and not held_back[0].drawbacks.is_partial:
+                yield held_back.pop(0).remedy
+
+        for flawed in held_back:
+            yield flawed.remedy
 
     def _evaluate_safely(self, change: ProposedChange) -> Remedy:
         """Evaluate a change; if it can split the brain, extend it by one that prevents that."""
         remedy = evaluate(self._finding, change, self._evaluator)
-        if moves := list_moves(self._finding, self._evaluator, change):
+        moves = list_moves(self._finding, self._evaluator, change)
+        if moves:
             return remedy._replace(regressions=moves, objection="moved")
+
         losses = list_new_losses(remedy)
-        safer = self._prevent(losses[0], remedy) if losses else None
-        return safer if safer and len(list_new_losses(safer)) < len(losses) else remedy
+        if not losses:
+            return remedy
+
+        extended = self._prevent(losses[0], remedy)
+        if extended and len(list_new_losses(extended)) < len(losses):
+            return extended
+        return remedy
 
     def judge(self, remedy: Remedy) -> Remedy:
         """Add the annual effect to a remedy, and the objection to it if there is one.
@@ -192,42 +254,61 @@ class RemedySearch:
         """
         if remedy.objection:
             return remedy
+
         rates = self._evaluator.rates
-        judged = extended = self._add_annual_effect(remedy)
-        for _ in range(MAX_ADDITIONS if judged.objection == "harmful" else 0):
+        judged = self._add_annual_effect(remedy)
+        if judged.objection != "harmful":
+            return judged
+
+        extended = judged
+        for _ in range(MAX_ADDITIONS):
             costs = [cost for cost in extended.regressions if rates.covers(cost.mode.fault)]
-            cost = max(costs, key=lambda cost: rates.per_year(cost.mode.fault), default=None)
-            if not (safer := self._prevent(cost, extended)):
+            likeliest = max(costs, key=lambda cost: rates.per_year(cost.mode.fault), default=None)
+            safer = self._prevent(likeliest, extended)
+            if safer is None:
                 break
-            if not (extended := self._add_annual_effect(safer)).objection:
+
+            extended = self._add_annual_effect(safer)
+            if not extended.objection:
                 return extended
         return judged
 
     def _prevent(self, cost: Regression | None, remedy: Remedy) -> Remedy | None:
-        """Extend a remedy by the fix of one of its regressions, or else by an earlier fix."""
-        finding, evaluator = self._finding, self._evaluator
-        changes: Iterable[ProposedChange] = join_earlier(remedy.change, self._preferred)
+        """Extend a remedy by the fix of one of its costs, or else by an earlier fix."""
+        finding = self._finding
+        evaluator = self._evaluator
+
+        extensions: Iterable[ProposedChange]
         if cost:
-            gap = describe_harm(cost.outcome, cost.harm, evaluator.design.spec, cost.placement)
-            changes = extend(remedy.change, gap, evaluator, self._preferred)
-        both = next(select_helpful(finding, evaluator, changes), None)
-        return both and evaluate(finding, both, evaluator)
+            weakness = describe_harm(cost.outcome, cost.harm, evaluator.design.spec, cost.placement)
+            extensions = extend(remedy.change, weakness, evaluator, self._preferred)
+        else:
+            extensions = join_earlier(remedy.change, self._preferred)
 
-    def _classify(self, change: ProposedChange) -> int:
-        """Return the class of a change: a setting, one with a price or new parts, or a fence."""
+        extended = next(select_helpful(finding, evaluator, extensions), None)
+        if extended is None:
+            return None
+        return evaluate(finding, extended, evaluator)
+
+    def _classify(self, change: ProposedChange) -> _Effort:
         if self._finding.harm == "split brain" and change.needs_power_control:
-            return 2
-        return int(bool(change.price) or change.changes_topology)
+            return _Effort.FENCING
+        if change.price or change.changes_topology:
+            return _Effort.PRICE_OR_TOPOLOGY
+        return _Effort.SETTING
 
-    def _measure_cost(self, change: ProposedChange) -> tuple[object, ...]:
+    def _rank_candidate(self, change: ProposedChange) -> tuple[object, ...]:
         """Return a sort key: the settings first, in their order, and then the smallest change."""
-        if not (kind := self._classify(change)):
-            return ()
+        effort = self._classify(change)
+        if effort == _Effort.SETTING:
+            return ()  # Equal keys keep their order.
+
         ignores_cause = not addresses_cause(self._finding, change.settings)
-        return kind, ignores_cause, bool(change.price), measure_change(change)
+        has_price = bool(change.price)
+        return effort, ignores_cause, has_price, measure_change(change)
 
     def _find_drawbacks(self, remedy: Remedy) -> _Drawbacks | None:
-        """Return None if a remedy has a serious cost, and the harm is minor or still lasts."""
+        """Return the drawbacks of a remedy; None if it gains too little for a serious cost."""
         finding = self._finding
         after = _replay(finding, remedy.change, self._evaluator)
         costs = [regression for regression in remedy.regressions if regression.is_serious]
@@ -236,6 +317,7 @@ class RemedySearch:
         gains_little = outage_lasts or _is_minor(finding)
         if (costs or is_worse) and gains_little and not remedy.objection:
             return None
+
         return _Drawbacks(
             is_moved=bool(remedy.objection),
             is_partial=outage_lasts or bool(remedy.objection or list_new_losses(remedy)),
@@ -244,7 +326,7 @@ class RemedySearch:
         )
 
     def _add_annual_effect(self, remedy: Remedy) -> Remedy:
-        """Without a rate, the gain is unknown. It justifies a new host only if the harm lasts."""
+        """Return a remedy with its annual effect, and with any objection that follows from it."""
         finding = self._finding
         evaluator = self._evaluator
         if splits_without_faults(evaluator.design.spec):
@@ -253,33 +335,43 @@ class RemedySearch:
             return remedy._replace(objection="harmful")
         if finding.annual:
             return self._add_rated_effect(remedy, finding.annual)
-        if any(evaluator.rates.covers(each.mode.fault) for each in finding.outcomes):
-            harm = TARGETED_HARMS[finding.harm][0]
-            gain_s = WEIGHTS_S[harm] * NEGLIGIBLE[harm]  # too rare for the sample, but real
-        else:
-            gain_s = inf if finding.is_lasting or remedy.added_hosts <= 0 else 0.0
-            remedy = remedy._replace(is_unrated=True)
-        annual = evaluator.annual_effect(remedy.change)
-        return remedy._replace(
-            annual=annual, objection=annual.find_objection(remedy.added_hosts, gain_s)
-        )
 
-    def _add_rated_effect(self, remedy: Remedy, cost: AnnualShare) -> Remedy:
-        """The gain is the share of the annual cost that the change saves in the trials."""
+        if any(evaluator.rates.covers(outcome.mode.fault) for outcome in finding.outcomes):
+            # The fault is too rare for the sample, but the gain is real.
+            harm = TARGETED_HARMS[finding.harm][0]
+            gain_s = WEIGHTS_S[harm] * NEGLIGIBLE[harm]
+        else:
+            # Without a rate, the gain is unknown. It justifies a new host only if the harm lasts.
+            is_justified = finding.is_lasting or remedy.added_hosts <= 0
+            gain_s = inf if is_justified else 0.0
+            remedy = remedy._replace(is_unrated=True)
+
+        annual = evaluator.annual_effect(remedy.change)
+        objection = annual.find_objection(remedy.added_hosts, gain_s)
+        return remedy._replace(annual=annual, objection=objection)
+
+    def _add_rated_effect(self, remedy: Remedy, annual_harm: AnnualShare) -> Remedy:
+        """Return a remedy with its annual effect, for a finding whose annual harm is known.
+
+        The gain is that harm, times the share that the change saves in the finding's trials.
+        """
         finding = self._finding
         harm = TARGETED_HARMS[finding.harm][0]
         after = _replay(finding, remedy.change, self._evaluator)
-        old, new = map(fmean, measure_alike(finding.harm, finding.outcome, after))
-        share = max(0.0, 1 - new / old)
-        gain_s = share * cost.weighted_s
+        old_amounts, new_amounts = measure_alike(finding.harm, finding.outcome, after)
+        saved_share = max(0.0, 1 - fmean(new_amounts) / fmean(old_amounts))
+
+        gain_s = saved_share * annual_harm.weighted_s
         if finding.inherent and is_negligible(harm, gain_s):
             gain_s = 0.0
-        if remedy.added_hosts > 0 and (amount := cost.amounts.get(finding.harm)):
-            remedy = remedy._replace(gain=describe_gain(harm, share * amount))
+
+        amount = annual_harm.amounts.get(finding.harm)
+        if remedy.added_hosts > 0 and amount:
+            remedy = remedy._replace(gain=describe_gain(harm, saved_share * amount))
+
         annual = self._evaluator.annual_effect(remedy.change)._replace(expected=harm)
-        return remedy._replace(
-            annual=annual, objection=annual.find_objection(remedy.added_hosts, gain_s)
-        )
+        objection = annual.find_objection(remedy.added_hosts, gain_s)
+        return remedy._replace(annual=annual, objection=objection)
 
 
 def _is_minor(finding: Finding) -> bool:
@@ -303,26 +395,31 @@ def _replay(finding: Finding, change: ProposedChange, evaluator: FixEvaluator) -
 
 
 def evaluate(finding: Finding, change: ProposedChange, evaluator: FixEvaluator) -> Remedy:
-    """Simulate a change against all faults."""
+    """Simulate a change against a finding and all single faults, and return it as a remedy."""
+    design = evaluator.design.spec
     scenario = Scenario(change.settings, finding.placement)
     changed = evaluator.require(scenario)
-    modes = [outcome.mode for outcome in finding.others]
-    others = evaluator.replay(Scenario((), finding.placement), modes)
-    remaining = (
-        describe_fault(after, changed)
-        for mode, after in evaluator.replay(scenario, others).items()
-        if finding.harm in weaknesses_of(after)
-        and not is_reduced(others[mode], after, finding.harm)
-    )
-    own, remains = _replay(finding, change, evaluator), next(remaining, "")
+
+    other_modes = [outcome.mode for outcome in finding.others]
+    others_before = evaluator.replay(Scenario((), finding.placement), other_modes)
+    others_after = evaluator.replay(scenario, others_before)
+    example_after = _replay(finding, change, evaluator)
+
+    unhelped_fault = ""
+    for mode, after in others_after.items():
+        has_harm = finding.harm in weaknesses_of(after)
+        if has_harm and not is_reduced(others_before[mode], after, finding.harm):
+            unhelped_fault = describe_fault(after, changed)
+            break
+
     costs = list_regressions(finding, evaluator, change)
     return Remedy(
-        change,
-        describe_result(finding, own),
-        remains,
-        tuple(cost for cost in costs if not is_example(cost, finding)),
+        change=change,
+        result=describe_result(finding, example_after),
+        remains=unhelped_fault,
+        regressions=tuple(cost for cost in costs if not is_example(cost, finding)),
         steps=evaluator.list_steps(change),
-        worst_cost=next(iter(costs), None),
-        added_hosts=len(list_paid_hosts(changed)) - len(list_paid_hosts(evaluator.design.spec)),
-        added_sites=len(changed.sites) - len(evaluator.design.spec.sites),
+        worst_cost=costs[0] if costs else None,
+        added_hosts=len(list_paid_hosts(changed)) - len(list_paid_hosts(design)),
+        added_sites=len(changed.sites) - len(design.sites),
     )

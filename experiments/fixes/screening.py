@@ -1,4 +1,8 @@
-"""Screening: find the changes, and pairs of changes, that help against one finding's fault."""
+"""Screening: find the changes, and pairs of changes, that help against one finding's fault.
+
+A change is tried first on the finding's worst trial alone, and only then on all its trials. A *gap*
+is a weakness that the change leaves or adds; a second change may close it.
+"""
 
 from __future__ import annotations
 
@@ -73,17 +77,20 @@ def reduces(finding: Finding, evaluator: FixEvaluator, settings: tuple[str, ...]
 
 def _helps_worst(finding: Finding, evaluator: FixEvaluator, change: ProposedChange) -> bool:
     """Return whether a change reduces the harm of a finding's worst trial."""
-    before, after = (replay_worst(finding, evaluator, each) for each in ((), change.settings))
+    before = replay_worst(finding, evaluator, ())
+    after = replay_worst(finding, evaluator, change.settings)
     return before is not None and after is not None and is_reduced(before, after, finding.harm)
 
 
 def _has_effect(finding: Finding, evaluator: FixEvaluator, change: ProposedChange) -> bool:
     """Return whether a change reduces the harm of a finding's worst trial, or alters its cause."""
-    if (after := replay_worst(finding, evaluator, change.settings)) is None:
+    after = replay_worst(finding, evaluator, change.settings)
+    if after is None:
         return False
-    is_less = after.amount_of(finding.harm) < (1 - MIN_EFFECT) * finding.amount
-    is_other = after.reason_of(finding.harm).mechanism != finding.reason.mechanism
-    return is_less or is_other or _helps_worst(finding, evaluator, change)
+
+    has_less_harm = after.amount_of(finding.harm) < (1 - MIN_EFFECT) * finding.amount
+    has_other_cause = after.reason_of(finding.harm).mechanism != finding.reason.mechanism
+    return has_less_harm or has_other_cause or _helps_worst(finding, evaluator, change)
 
 
 def addresses_cause(finding: Finding, settings: Iterable[str]) -> bool:
@@ -103,21 +110,27 @@ def list_candidates(
     spec = design or evaluator.design.spec
     changes = candidate_fixes(spec, TARGETED_HARMS[finding.harm])
     changes.sort(key=lambda change: not addresses_cause(finding, change.settings[:1]))
+
     involved = select_involved(spec, changes, finding.stores)
-    changes = [change for change in involved if may_mitigate(change, finding.fault)]
-    changes = [*add_joint_changes(changes)][: evaluator.budget.screened]
-    advised = [] if design else _list_advised(finding, evaluator, changes)
-    return [*dict.fromkeys((*advised, *changes))]
+    relevant = [change for change in involved if may_mitigate(change, finding.fault)]
+    candidates = list(add_joint_changes(relevant))[: evaluator.budget.screened]
+
+    advised = [] if design else _list_advised(finding, evaluator, candidates)
+    return list(dict.fromkeys(advised + candidates))
 
 
 def _list_advised(
     finding: Finding, evaluator: FixEvaluator, changes: Sequence[ProposedChange]
 ) -> list[ProposedChange]:
     """Return the settings that `sengu check` advises, if any, after those that a cause names."""
-    options = (each for each in changes if not (each.needs_power_control or each.changes_topology))
-    cures = [*filter(evaluator.cures_violation, options)]
+    cures = []
+    for change in changes:
+        is_plain_setting = not change.needs_power_control and not change.changes_topology
+        if is_plain_setting and evaluator.cures_violation(change):
+            cures.append(change)
     if not cures:
         return []
+
     blamed = [change for change in changes if addresses_cause(finding, change.settings[:1])]
     return [*blamed, *cures, _join_needed(finding, evaluator, cures)]
 
@@ -126,9 +139,11 @@ def _join_needed(
     finding: Finding, evaluator: FixEvaluator, changes: Sequence[ProposedChange]
 ) -> ProposedChange:
     """Merge some changes, but leave out each without which they still help against a finding."""
-    if not _helps_worst(finding, evaluator, joined := join_compatible(changes)):
+    joined = join_compatible(changes)
+    if not _helps_worst(finding, evaluator, joined):
         return joined
-    needed = [*changes]
+
+    needed = list(changes)
     for change in reversed(changes):
         fewer = [other for other in needed if other != change]
         if fewer and _helps_worst(finding, evaluator, join_compatible(fewer)):
@@ -148,11 +163,10 @@ def list_regressions(
     finding: Finding, evaluator: FixEvaluator, change: ProposedChange
 ) -> tuple[Regression, ...]:
     """Return the faults that a change against a finding makes worse, the worst first."""
-    regressions = {
-        regression.mode: regression
-        for placement in dict.fromkeys((INITIAL, finding.placement))
-        for regression in evaluator.regressions(change, placement)
-    }
+    regressions = {}
+    for placement in dict.fromkeys((INITIAL, finding.placement)):
+        for regression in evaluator.regressions(change, placement):
+            regressions[regression.mode] = regression
     return tuple(sorted(regressions.values(), key=lambda regression: regression.priority))
 
 
@@ -167,22 +181,27 @@ def list_moves(
     """Return the faults of a finding's kind to which a change only moves its harm."""
     if not reduces(finding, evaluator, change.settings):
         return ()
-    scenario = Scenario(change.settings, finding.placement)
-    before = finding.outcome
-    costs = {
-        cost.mode: cost
-        for cost in list_regressions(finding, evaluator, change)
-        if cost.mode.fault[:2] == finding.fault[:2] and not is_example(cost, finding)
-    }
+
+    similar_costs = {}
+    for cost in list_regressions(finding, evaluator, change):
+        fault = cost.mode.fault
+        is_similar = fault.kind == finding.fault.kind and fault.sort == finding.fault.sort
+        if is_similar and not is_example(cost, finding):
+            similar_costs[cost.mode] = cost
+
     # A regression names only its worst harm, which may come on top of the finding's.
-    others = [name for name, cost in costs.items() if cost.harm != finding.harm]
-    earlier = evaluator.replay(Scenario((), finding.placement), others)
-    return tuple(
-        costs[name]
-        for name, after in evaluator.replay(scenario, costs).items()
-        if not is_reduced(before, after, finding.harm)
-        and (name not in earlier or is_reduced(after, earlier[name], finding.harm))
-    )
+    with_other_harm = [mode for mode, cost in similar_costs.items() if cost.harm != finding.harm]
+    unchanged = evaluator.replay(Scenario((), finding.placement), with_other_harm)
+    changed = evaluator.replay(Scenario(change.settings, finding.placement), similar_costs)
+
+    moves = []
+    for mode, after in changed.items():
+        if is_reduced(finding.outcome, after, finding.harm):
+            continue  # This fault does clearly less harm than the finding's did.
+        if mode in unchanged and not is_reduced(after, unchanged[mode], finding.harm):
+            continue  # It did about as much of that harm without the change.
+        moves.append(similar_costs[mode])
+    return tuple(moves)
 
 
 def select_helpful(
@@ -198,24 +217,35 @@ def select_helpful(
     """
     helps_worst = partial(_helps_worst, finding, evaluator)
     has_effect = partial(_has_effect, finding, evaluator)
-    keep_redundancy = partial(preserve_redundancy, evaluator, helps=helps_worst)
-    complete = partial(_complete, finding, evaluator, preferred)
 
-    uncovering = []
+    postponed = []
     is_helped = False
-    for change in filter(has_effect, changes):
-        if not (safe := helps_worst(change) and keep_redundancy(change)):
-            uncovering.append(change)
-        elif helpful := complete(safe):
+    for change in changes:
+        if not has_effect(change):
+            continue
+
+        redundant = None
+        if helps_worst(change):
+            redundant = preserve_redundancy(evaluator, change, helps_worst)
+        if redundant is None:
+            postponed.append(change)
+            continue
+
+        completed = _complete(finding, evaluator, preferred, redundant)
+        if completed:
             is_helped = True
-            yield helpful
+            yield completed
+
     if is_helped:
         return
-    for change in uncovering[: evaluator.budget.pairs]:
-        if (safe := preserve_redundancy(evaluator, change, has_effect)) and (
-            both := complete(safe)
-        ):
-            yield both
+
+    for change in postponed[: evaluator.budget.pairs]:
+        redundant = preserve_redundancy(evaluator, change, has_effect)
+        if redundant is None:
+            continue
+        completed = _complete(finding, evaluator, preferred, redundant)
+        if completed:
+            yield completed
 
 
 def _complete(
@@ -226,11 +256,18 @@ def _complete(
 ) -> ProposedChange | None:
     """Extend a change by the fix of its gap; return None unless it then helps in all trials."""
     helps_worst = partial(_helps_worst, finding, evaluator)
-    if gap := _find_gap(finding, evaluator, change):
-        extended = filter(helps_worst, extend(change, gap, evaluator, preferred))
-        safe = (preserve_redundancy(evaluator, both, helps_worst) for both in extended)
-        change = next(filter(None, safe), change)
-    return change if reduces(finding, evaluator, change.settings) else None
+    completed = change
+    gap = _find_gap(finding, evaluator, change)
+    if gap:
+        for extended in extend(change, gap, evaluator, preferred):
+            if not helps_worst(extended):
+                continue
+            redundant = preserve_redundancy(evaluator, extended, helps_worst)
+            if redundant:
+                completed = redundant
+                break
+
+    return completed if reduces(finding, evaluator, completed.settings) else None
 
 
 def _find_gap(finding: Finding, evaluator: FixEvaluator, change: ProposedChange) -> Finding | None:
@@ -238,8 +275,10 @@ def _find_gap(finding: Finding, evaluator: FixEvaluator, change: ProposedChange)
 
     A split brain that is reduced needs no more, since each data store has its own finding.
     """
-    before, after = (replay_worst(finding, evaluator, each) for each in ((), change.settings))
+    before = replay_worst(finding, evaluator, ())
+    after = replay_worst(finding, evaluator, change.settings)
     assert before is not None and after is not None
+
     row = fault_row(after)
     for harm in weaknesses_of(after):
         is_total = row.affects_all_users and not row.duration_of(harm).is_brief
@@ -265,15 +304,17 @@ def extend(
     Those that remove the weakness come before those that only reduce it.
     """
     before = replay_worst(gap, evaluator, change.settings)
-    seconds = list_candidates(gap, evaluator, evaluator.build(Scenario(change.settings)))
-    partial_fixes = []
+    changed_design = evaluator.build(Scenario(change.settings))
+    partners = list_candidates(gap, evaluator, changed_design)[: evaluator.budget.partners]
     pairs = join_earlier(change, preferred)
-    pairs += [combine(change, second) for second in seconds[: evaluator.budget.partners]]
-    for both in prefetch_worst(gap, evaluator, pairs):
-        after = replay_worst(gap, evaluator, both.settings)
+    pairs += [combine(change, partner) for partner in partners]
+
+    partial_fixes = []
+    for pair in prefetch_worst(gap, evaluator, pairs):
+        after = replay_worst(gap, evaluator, pair.settings)
         if before and after and is_reduced(before, after, gap.harm):
             if gap.harm in weaknesses_of(after):
-                partial_fixes.append(both)
+                partial_fixes.append(pair)
             else:
-                yield both
+                yield pair
     yield from partial_fixes
