@@ -1,4 +1,7 @@
-"""Replay the costs of a step after later steps, which may have removed them."""
+"""Replay the costs of a step after later steps, which may have removed them.
+
+A *cost* of a step is a `Regression`: a fault whose outcome the step makes worse.
+"""
 
 from __future__ import annotations
 
@@ -18,7 +21,7 @@ CLEAN_TRIALS: Final = 60
 
 
 def mark_dependencies(evaluator: FixEvaluator, steps: Sequence[PlanStep]) -> Iterator[PlanStep]:
-    """Yield each step with its ``completed_by``."""
+    """Yield each step, with ``completed_by`` set to the later step that removes its worst cost."""
     for number, step in enumerate(steps, 1):
         yield step._replace(completed_by=_find_completion(evaluator, steps, number))
 
@@ -34,21 +37,26 @@ def replay_cost(
     outcome = evaluator.replay_one(scenario, cost.mode)
     if outcome is None or not _is_intermittent(cost):
         return outcome
-    while len(outcome.trials) < CLEAN_TRIALS and not _shows(cost, outcome):
-        seeds = range(outcome.seeds.stop, outcome.first_seed + CLEAN_TRIALS)[:BATCH_SEEDS]
-        more = evaluator.replay(scenario, [cost.mode], seeds)[cost.mode]
-        outcome = replace(more, first_seed=outcome.first_seed, trials=outcome.trials + more.trials)
+
+    while len(outcome.trials) < CLEAN_TRIALS and not _appears_in(cost, outcome):
+        unused_seeds = range(outcome.seeds.stop, outcome.first_seed + CLEAN_TRIALS)
+        batch = evaluator.replay(scenario, [cost.mode], unused_seeds[:BATCH_SEEDS])[cost.mode]
+        all_trials = outcome.trials + batch.trials
+        outcome = replace(batch, first_seed=outcome.first_seed, trials=all_trials)
     return outcome
 
 
 def _find_completion(evaluator: FixEvaluator, steps: Sequence[PlanStep], number: int) -> int:
-    """Return the number of the step that removes another's worst cost; 0 if that remains."""
+    """Return the number of the first step that removes the worst cost of step ``number``, or 0."""
     cost = steps[number - 1].remedy.worst_cost
-    if cost is None or _is_wait(cost) or not _is_removed(evaluator, steps[-1], cost):
+    if cost is None or _is_brief_outage(cost):
         return 0
-    for later, step in enumerate(steps[number:], number + 1):
-        if _is_removed(evaluator, step, cost):
-            return later
+    if not _is_removed(evaluator, steps[-1], cost):
+        return 0  # The final design still has it.
+
+    for later_number, later_step in enumerate(steps[number:], number + 1):
+        if _is_removed(evaluator, later_step, cost):
+            return later_number
     return 0
 
 
@@ -56,20 +64,23 @@ def _is_removed(evaluator: FixEvaluator, step: PlanStep, cost: Regression) -> bo
     after = replay_cost(evaluator, step.settings, cost)
     if after is None or not fault_row(after).duration_of(cost.harm).is_brief:
         return False
-    return is_reduced(cost.outcome, after, cost.harm) and not _shows(cost, after)
+    return is_reduced(cost.outcome, after, cost.harm) and not _appears_in(cost, after)
 
 
-def _is_wait(cost: Regression) -> bool:
+def _is_brief_outage(cost: Regression) -> bool:
     return cost.harm == "outage" and fault_row(cost.outcome).worst.is_brief
 
 
 def _is_intermittent(cost: Regression) -> bool:
-    """Return whether only some trials show a cost. A wait is judged by its median instead."""
-    singles = (replace(cost.outcome, trials=(trial,)) for trial in cost.outcome.trials)
-    return not _is_wait(cost) and not all(_shows(cost, single) for single in singles)
+    """Return whether a cost appears in only some of its trials."""
+    if _is_brief_outage(cost):
+        return False  # It is judged by its median, not by single trials.
+
+    single_trials = (replace(cost.outcome, trials=(trial,)) for trial in cost.outcome.trials)
+    return not all(_appears_in(cost, outcome) for outcome in single_trials)
 
 
-def _shows(cost: Regression, outcome: FaultOutcome) -> bool:
+def _appears_in(cost: Regression, outcome: FaultOutcome) -> bool:
     if cost.harm == "lost redundancy":
         return fault_row(outcome).requires_operator
     return worsened_harm(cost.before, outcome) == cost.harm

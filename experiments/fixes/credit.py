@@ -82,17 +82,19 @@ def judge_groups(groups: Sequence[HarmGroup], effect: AnnualEffect) -> Trend:
     harm = ANNUAL_HARMS[groups[0].harm]
     amount = sum(group.amount for group in groups)
     least_gain = MIN_EFFECT * amount
-    own_gain = amount - _measure_remainder(groups, effect.after)
+    group_gain = amount - _measure_remainder(groups, effect.after)
 
-    part = select_causes(effect, {group.source.cause for group in groups})
-    gain = part.after.reduction(harm, part.before)
-    if min(gain.estimate, own_gain) >= least_gain:
-        return "falls" if gain.is_significantly_positive else "seems to fall"
+    on_all_targets = select_causes(effect, {group.source.cause for group in groups})
+    fault_gain = on_all_targets.after.reduction(harm, on_all_targets.before)
+    if min(fault_gain.estimate, group_gain) >= least_gain:
+        return "falls" if fault_gain.is_significantly_positive else "seems to fall"
 
     # The gain of the same faults' other incidents says nothing about these.
-    other_gain = max(0.0, gain.estimate - own_gain)
-    may_halve = gain.high is None or gain.high - other_gain >= ENOUGH * amount
-    return "persists" if own_gain < least_gain and not may_halve else "unknown"
+    gain_elsewhere = max(0.0, fault_gain.estimate - group_gain)
+    may_halve = fault_gain.high is None or fault_gain.high - gain_elsewhere >= ENOUGH * amount
+    if group_gain < least_gain and not may_halve:
+        return "persists"
+    return "unknown"
 
 
 def _measure_remainder(groups: Sequence[HarmGroup], year: YearlyTotal) -> float:
@@ -106,19 +108,24 @@ def _measure_remainder(groups: Sequence[HarmGroup], year: YearlyTotal) -> float:
 
 
 def select_steps(amounts: Sequence[float]) -> tuple[int, ...]:
-    """Return the steps with a large gain, given a harm before the first step and after each.
+    """Return the numbers of the steps with a large gain, the largest first.
 
-    The largest gain comes first. One does not count if a later step takes it back, or if an earlier
-    step has added that harm.
+    ``amounts`` has a harm before the first step, and after each step.
     """
-    levels = [min(amounts[0], max(amounts[index:])) for index in range(len(amounts))]
+    # A gain does not count if a later step takes it back, or if an earlier step added that harm.
+    levels = []
+    for index in range(len(amounts)):
+        highest_from_here = max(amounts[index:])
+        levels.append(min(amounts[0], highest_from_here))
+
     total_gain = levels[0] - levels[-1]
     if total_gain <= MIN_EFFECT * levels[0]:
         return ()
 
     gains = {number: old - new for number, (old, new) in enumerate(pairwise(levels), 1)}
-    largest, *others = sorted(gains, key=gains.__getitem__, reverse=True)
-    return largest, *(number for number in others if gains[number] >= _LARGE_SHARE * total_gain)
+    largest, *others = sorted(gains, key=lambda number: gains[number], reverse=True)
+    also_large = [number for number in others if gains[number] >= _LARGE_SHARE * total_gain]
+    return largest, *also_large
 
 
 def _measure_sample(
@@ -127,11 +134,15 @@ def _measure_sample(
     """Return the harm of the sample's incidents of some groups, before and after each step."""
     sources = {f"{group.source.cause} {target}" for group in groups for target in group.targets}
     numbers = [number for number, case in enumerate(sample.cases) if case.first.source in sources]
-    column = [*WEIGHTS_S].index(ANNUAL_HARMS[groups[0].harm])
-    return [
-        float(sample.measure(settings, base, numbers)[:, column].sum())
-        for base, settings in pairwise(((), (), *stages))
-    ]
+    column = list(WEIGHTS_S).index(ANNUAL_HARMS[groups[0].harm])
+
+    amounts = []
+    previous: Settings = ()
+    for settings in ((), *stages):
+        harms_s = sample.measure(settings, previous, numbers)
+        amounts.append(float(harms_s[:, column].sum()))
+        previous = settings
+    return amounts
 
 
 def _measure_worst(
@@ -142,8 +153,13 @@ def _measure_worst(
     It is 0 if a step has removed the fault's target.
     """
     outcomes = [replay_worst(finding, evaluator, settings) for settings in ((), *stages)]
-    amounts = iter(measure_alike(finding.harm, *filter(None, outcomes)))
-    return [next(amounts)[0] if outcome else 0.0 for outcome in outcomes]
+    simulated = {index: outcome for index, outcome in enumerate(outcomes) if outcome}
+    measurements = measure_alike(finding.harm, *simulated.values())
+
+    amounts = [0.0] * len(outcomes)
+    for index, trial_amounts in zip(simulated, measurements, strict=True):
+        amounts[index] = trial_amounts[0]
+    return amounts
 
 
 def _credit_by_trials(
@@ -158,9 +174,10 @@ def _credit_by_trials(
     if not reduces(finding, evaluator, stages[-1]):
         return Credit(persists=amounts[-1] >= (1 - MIN_EFFECT) * amounts[0])
 
-    by_gain = sorted(range(1, len(amounts)), key=lambda n: amounts[n] - amounts[n - 1])
-    number = next(n for n in by_gain if reduces(finding, evaluator, stages[n - 1]))
-    return Credit(is_reduced=True, steps=(number,))
+    gains = {number: old - new for number, (old, new) in enumerate(pairwise(amounts), 1)}
+    by_gain = sorted(gains, key=lambda number: gains[number], reverse=True)
+    best = next(number for number in by_gain if reduces(finding, evaluator, stages[number - 1]))
+    return Credit(is_reduced=True, steps=(best,))
 
 
 def _includes_fix(settings: Settings, finding: Finding) -> bool:

@@ -45,6 +45,8 @@ _MIN_USES: Final = 3
 """Saving a world costs about as much as building another, so it pays from the third incident."""
 
 _QUANTILES: Final = [1 - 2 ** (-step / 16) for step in range(1, 480)]
+"""A grid of quantiles of a fault's duration; the tail probability halves every 16 entries."""
+
 _COLUMNS: Final = [MEASURED.index(harm) for harm in WEIGHTS_S]
 _WEIGHTS: Final = np.array([*WEIGHTS_S.values()])
 
@@ -58,10 +60,11 @@ class Case(NamedTuple):
 
     @property
     def sources(self) -> tuple[str, ...]:
-        """The names of the sources of its faults."""
-        if self.second:
-            return self.first.source, self.second[1].source
-        return (self.first.source,)
+        """The names of the sources of its faults, each a cause and a target."""
+        if self.second is None:
+            return (self.first.source,)
+        _, second_fault = self.second
+        return self.first.source, second_fault.source
 
     @property
     def causes(self) -> tuple[str, ...]:
@@ -82,10 +85,16 @@ class _Row(NamedTuple):
     @property
     def kind(self) -> tuple[object, ...]:
         """A key that is equal for incidents that differ in little but the size of their harm."""
-        harms = self.harms_s > ANNUAL_SHARE * max(self.harms_s.sum(), self.exposure_s)
-        duration = bisect(_DURATIONS_S, self.exposure_s)
-        second = self.second and self.second[1].source
-        return self.masters, self.first.source, self.first.spared, second, duration, *harms.tolist()
+        is_notable = self.harms_s > ANNUAL_SHARE * max(self.harms_s.sum(), self.exposure_s)
+        duration_class = bisect(_DURATIONS_S, self.exposure_s)
+
+        second_source = None
+        if self.second:
+            _, second_fault = self.second
+            second_source = second_fault.source
+
+        faults = (self.first.source, self.first.spared, second_source)
+        return self.masters, *faults, duration_class, *is_notable.tolist()
 
     @property
     def size_s(self) -> float:
@@ -117,20 +126,27 @@ class IncidentSample:
         self._per_year = np.zeros(0)
         self._uses = Counter[Setup]()
         self.cases: list[Case] = []
+
         if isinstance(year.distribution, DrawnYears) and any(map(year.mean_of, WEIGHTS_S)):
             singles = _list_rows(year.distribution, self._design)
-            self._draw(year, [*singles, *_list_pairs(year.distribution)])
+            pairs = _list_pairs(year.distribution)
+            self._draw(year, [*singles, *pairs])
 
     def _draw(self, year: YearlyTotal, rows: Sequence[_Row]) -> None:
+        """Choose the cases, and the annual rate that each stands for."""
         probabilities = _choose_probabilities(rows)
-        shift = Streams(self._evaluator.seeds.start, 0).stream("fixes", "sample").uniform_at(0)
-        counts = draw_systematically(probabilities, SIZE, shift)
-        alike = defaultdict[object, list[_Row]](list)
+        stream = Streams(self._evaluator.seeds.start, 0).stream("fixes", "sample")
+        counts = draw_systematically(probabilities, SIZE, shift=stream.uniform_at(0))
+
+        # Importance sampling: scale each rate by the actual over the expected number of draws.
+        rows_by_kind = defaultdict[object, list[_Row]](list)
         for index, count in counts.items():
             row = rows[index]
-            per_year = row.per_year * count / (SIZE * probabilities[index])
-            alike[row.kind].append(row._replace(per_year=per_year))
-        drawn = [*map(_merge, alike.values())]
+            expected_count = SIZE * probabilities[index]
+            per_year = row.per_year * count / expected_count
+            rows_by_kind[row.kind].append(row._replace(per_year=per_year))
+
+        drawn = [_merge(similar_rows) for similar_rows in rows_by_kind.values()]
         self.cases = [_make_case(row, year, self._design) for row in drawn]
         self._per_year = np.array([row.per_year for row in drawn])
 
@@ -144,11 +160,17 @@ class IncidentSample:
     def measure(
         self, settings: Settings, base: Settings = (), numbers: Sequence[int] | None = None
     ) -> Floats:
-        """Return the annual harm that some cases stand for, by default all; see `replay`."""
-        numbers = range(len(self.cases)) if numbers is None else numbers
+        """Return the annual harm with ``settings``: a row for each case, a column for each harm.
+
+        ``numbers`` are indices into ``cases``, by default all. For ``base``, see `replay`.
+        """
+        if numbers is None:
+            numbers = range(len(self.cases))
         self.replay({settings: numbers}, base)
+
         harms = np.array([self._harms[settings, number] for number in numbers])
-        annual: Floats = self._per_year[[*numbers], None] * harms.reshape(-1, len(_COLUMNS))
+        rates = self._per_year[list(numbers), np.newaxis]
+        annual: Floats = rates * harms.reshape(-1, len(_COLUMNS))
         return annual
 
     def replay(self, requests: Mapping[Settings, Iterable[int]], base: Settings) -> None:
@@ -160,12 +182,17 @@ class IncidentSample:
         for settings, numbers in requests.items():
             missing = [number for number in numbers if (settings, number) not in self._harms]
             for number in missing:
-                self._harms[settings, number] = self._harms.get((base, number), 0 * _WEIGHTS)
+                base_harm = self._harms.get((base, number), np.zeros_like(_WEIGHTS))
+                self._harms[settings, number] = base_harm
+
             for number in self._select_affected(settings, base, missing):
-                if incident := self._make_incident(settings, self.cases[number]):
+                incident = self._make_incident(settings, self.cases[number])
+                if incident:
                     incidents[settings, number] = incident
+
         self._uses.update(incident.setup for incident in incidents.values())
-        harms = self._evaluator.map_over(_simulate, [*map(self._share_world, incidents.values())])
+        jobs = [self._share_world(incident) for incident in incidents.values()]
+        harms = self._evaluator.map_over(_simulate, jobs)
         self._harms.update(zip(incidents, harms, strict=True))
 
     def _share_world(self, incident: Incident) -> Incident:
@@ -176,42 +203,47 @@ class IncidentSample:
         """Drop the cases that touch only data stores in which two designs do not differ."""
         if settings == base or not numbers:
             return numbers
+
         design = self._evaluator.build(Scenario(settings))
-        before = self._evaluator.build(Scenario(base))
-        assert design is not None and before is not None
+        base_design = self._evaluator.build(Scenario(base))
+        assert design is not None and base_design is not None
         parts = DesignParts(design)
-        changed = parts.changed_from(before) | {SHARED}
-        touching = {
-            name
-            for name, source in self._originals.items()
-            if parts.touched_by(source.target) & changed
-        }
-        return [number for number in numbers if touching.intersection(self.cases[number].sources)]
+        changed_parts = parts.changed_from(base_design) | {SHARED}
+
+        affected = set()
+        for name, source in self._originals.items():
+            if parts.touched_by(source.target) & changed_parts:
+                affected.add(name)
+        return [number for number in numbers if affected.intersection(self.cases[number].sources)]
 
     def _make_incident(self, settings: Settings, case: Case) -> Incident | None:
+        """Return a case in a changed design; None if that is invalid, or lacks its target."""
         evaluator = self._evaluator
         design = evaluator.build(Scenario(settings, case.placement))
         if design is None:
             return None
+
         if settings not in self._sources:
             self._sources[settings] = _name_sources(design, evaluator)
         sources = self._sources[settings]
-        if not sources.keys() >= {*case.sources}:
+        if not all(name in sources for name in case.sources):
             return None
+
         setup = Setup(design, evaluator.profile, evaluator.seeds.start)
         first = self._spare_new_hosts(case.first, sources[case.first.source])
         return Incident(setup, frozenset(), History(0), first, case.second)
 
     def _spare_new_hosts(self, injection: Injection, source: IncidentSource) -> Injection:
         """Draw whether a partial fault of a site affects the hosts that a change has put there."""
-        known = self._originals.get(source.name, source).exposed_hosts
+        original_hosts = self._originals.get(source.name, source).exposed_hosts
+        new_hosts = [host for host in source.exposed_hosts if host not in original_hosts]
         streams = Streams(injection.nonce, 0)
-        spared = [
-            host
-            for host in source.exposed_hosts
-            if host not in known and streams.stream("fixes", host).uniform_at(0) > source.p_affected
-        ]
-        return injection._replace(spared=(*injection.spared, *spared))
+
+        spared = list(injection.spared)
+        for host in new_hosts:
+            if streams.stream("fixes", host).uniform_at(0) > source.p_affected:
+                spared.append(host)
+        return injection._replace(spared=tuple(spared))
 
 
 def _name_sources(design: DesignSpec, evaluator: FixEvaluator) -> dict[str, IncidentSource]:
@@ -235,25 +267,41 @@ def _weigh(harm: Floats) -> Floats:
 
 
 def _list_rows(years: DrawnYears, design: DesignSpec) -> Iterator[_Row]:
-    """Yield the incidents of the annual model, source by source, and one for each harmless cell."""
+    """Yield the single incidents of the annual model, source by source.
+
+    A cell of the model is one source of faults in one state. A harmless cell yields one row too.
+    """
     model = years.model
     table = model.table
-    servers = [f"{p.process}@{p.host}" for p in design.programs() if p.system.stores_data]
-    wide = {cell.source for cell in table.cells if cell.state >= len(table.masters)}
+    servers = [
+        f"{program.process}@{program.host}"
+        for program in design.programs()
+        if program.system.stores_data
+    ]
+    first_joint_state = len(table.masters)
+    joint_sources = {cell.source for cell in table.cells if cell.state >= first_joint_state}
+
     for cell in sorted(table.cells, key=lambda cell: (cell.source, cell.state)):
-        if cell.source in wide and cell.state < len(table.masters):
+        if cell.source in joint_sources and cell.state < first_joint_state:
             continue  # Its harm is in the joint states.
+
         source = model.sources[cell.source]
         sequence = PointSequence(years.seed, *cell.key)
         masters = find_masters(table, cell.state)
         duration = source.duration if source.can_affect(design, servers) else None
-        for place, index in enumerate(cell.indices.tolist() or [0]):
-            injection, ratio = sequence.select(source, index)
+
+        for position, index in enumerate(cell.indices.tolist() or [0]):
+            injection, weight = sequence.select(source, index)
+            harms_s = np.zeros_like(_WEIGHTS)
+            if cell.size:
+                weight = cell.weights[position]
+                harms_s = _weigh(cell.harms[position])
+
             yield _Row(
                 masters=masters,
                 first=injection,
-                per_year=model.frequency_of(cell) * (cell.weights[place] if cell.size else ratio),
-                harms_s=_weigh(cell.harms[place]) if cell.size else 0 * _WEIGHTS,
+                per_year=model.frequency_of(cell) * weight,
+                harms_s=harms_s,
                 exposure_s=duration.value_at(injection.quantile or 0.5) if duration else 0.0,
             )
 
@@ -262,23 +310,25 @@ def _list_pairs(years: DrawnYears) -> Iterator[_Row]:
     """Yield the overlapping faults that do more harm together than alone."""
     model = years.model
     table = model.table
-    if (details := table.pair_details) is None:
+    details = table.pair_details
+    if details is None:
         return
-    singles = sum(cell.size for cell in table.cells)
-    for number, (first, second) in enumerate(table.overlaps.sources.tolist()):
-        per_year = float(model.frequencies[singles + number])
+
+    # In `model.frequencies`, the pairs follow the single incidents.
+    single_count = sum(cell.size for cell in table.cells)
+    for number, (first_source, second_source) in enumerate(table.overlaps.sources.tolist()):
+        per_year = float(model.frequencies[single_count + number])
         harms_s = _weigh(table.overlaps.harms[number])
         if per_year > 0 and harms_s.any():
             first_s, delay_s, second_s = details.times_s[number].tolist()
+            first_fault = _inject_for(model.sources[first_source], first_s, number)
+            second_fault = _inject_for(model.sources[second_source], second_s, number)
             yield _Row(
                 masters=find_masters(table, int(details.states[number])),
-                first=_inject_for(model.sources[first], first_s, number),
+                first=first_fault,
                 per_year=per_year,
                 harms_s=harms_s,
-                second=(
-                    from_seconds(delay_s),
-                    _inject_for(model.sources[second], second_s, number),
-                ),
+                second=(from_seconds(delay_s), second_fault),
             )
 
 
@@ -294,19 +344,26 @@ def _inject_for(source: IncidentSource, lasts_s: float, nonce: int) -> Injection
 def _choose_probabilities(rows: Sequence[_Row]) -> Floats:
     """Return the probability with which each row is drawn.
 
-    Small harms and sources get more than their share, since they are what the first changes leave.
-    All pairs count as one source.
+    Small harms and causes get more than their share, since they are what the first changes leave.
+    To that end, each is divided by the square root of its total.
     """
     rates = np.array([row.per_year for row in rows])
-    harms_s = rates[:, None] * np.array([row.harms_s for row in rows])
-    importance = (harms_s / np.sqrt(1 + harms_s.sum(axis=0))).sum(axis=1)
-    causes = defaultdict[str, list[int]](list)
+    annual_s = rates[:, np.newaxis] * np.array([row.harms_s for row in rows])
+    totals_s = annual_s.sum(axis=0)
+    importance = (annual_s / np.sqrt(1 + totals_s)).sum(axis=1)
+
+    indices_by_cause = defaultdict[str, list[int]](list)
     for index, row in enumerate(rows):
-        causes["" if row.second else row.first.source.partition(" ")[0]].append(index)
-    for indices in causes.values():
+        cause, _, _ = row.first.source.partition(" ")
+        if row.second:
+            cause = ""  # All pairs count as one cause.
+        indices_by_cause[cause].append(index)
+    for indices in indices_by_cause.values():
         importance[indices] /= np.sqrt(importance[indices].sum()) or 1.0
-    exposure = _normalise(rates * [row.exposure_s for row in rows])
-    return _normalise((1 - _EXPOSURE_SHARE) * _normalise(importance) + _EXPOSURE_SHARE * exposure)
+
+    by_harm = _normalise(importance)
+    by_exposure = _normalise(rates * [row.exposure_s for row in rows])
+    return _normalise((1 - _EXPOSURE_SHARE) * by_harm + _EXPOSURE_SHARE * by_exposure)
 
 
 def _normalise(weights: Floats) -> Floats:
@@ -316,18 +373,24 @@ def _normalise(weights: Floats) -> Floats:
 
 def _merge(rows: Sequence[_Row]) -> _Row:
     """Return the median of some rows of one kind, at a rate that makes it stand for them all."""
-    median = sorted(rows, key=lambda row: row.size_s)[(len(rows) - 1) // 2]
-    return median._replace(per_year=sum(row.per_year * row.size_s for row in rows) / median.size_s)
+    by_size = sorted(rows, key=lambda row: row.size_s)
+    median = by_size[(len(rows) - 1) // 2]
+    annual_s = sum(row.per_year * row.size_s for row in rows)
+    return median._replace(per_year=annual_s / median.size_s)
 
 
 def _make_case(row: _Row, year: YearlyTotal, design: DesignSpec) -> Case:
-    likeliest = max(year.placements, key=year.placements.__getitem__)
-    placement, stand_ins = locate_masters(design, row.masters or likeliest)
+    """Place the masters of a row. If a host stands in for a master, the two swap their faults."""
+    likeliest_masters = max(year.placements, key=lambda masters: year.placements[masters])
+    placement, stand_ins = locate_masters(design, row.masters or likeliest_masters)
     swaps = stand_ins | {new: old for old, new in stand_ins.items()}
 
     def redirect(injection: Injection) -> Injection:
         cause, _, target = injection.source.rpartition(" ")
         return injection._replace(source=f"{cause} {swaps.get(target, target)}")
 
-    second = row.second and (row.second[0], redirect(row.second[1]))
-    return Case(placement, redirect(row.first), second)
+    second = None
+    if row.second:
+        delay_ns, second_fault = row.second
+        second = (delay_ns, redirect(second_fault))
+    return Case(placement=placement, first=redirect(row.first), second=second)

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
-from functools import partial, reduce
+from functools import reduce
 
 from sengu.experiments.annual.estimate import YearlyTotal
 from sengu.experiments.api.progress import show_phase
@@ -56,11 +56,12 @@ class Plan:
     @property
     def reduced_by(self) -> dict[int, int]:
         """For each finding that the steps reduce, the step that gains most, or else the last."""
-        return {
-            finding: credit.steps[0] if credit.steps else len(self.steps)
-            for finding, credit in self.credits.items()
-            if credit.is_reduced
-        }
+        last_step = len(self.steps)
+        step_of_finding = {}
+        for number, credit in self.credits.items():
+            if credit.is_reduced:
+                step_of_finding[number] = credit.steps[0] if credit.steps else last_step
+        return step_of_finding
 
     @property
     def settings(self) -> Settings:
@@ -71,7 +72,8 @@ class Plan:
     def purchases(self) -> tuple[int, int]:
         """The sites and the hosts that the steps add."""
         sites = sum(step.remedy.added_sites for step in self.steps)
-        return sites, sum(step.remedy.added_hosts for step in self.steps)
+        hosts = sum(step.remedy.added_hosts for step in self.steps)
+        return sites, hosts
 
     def merge(self, count: int) -> ProposedChange:
         """Return the first steps as one change."""
@@ -108,16 +110,21 @@ def plan_changes(
     if with_others or not plan.steps:
         plan = _fix_others(evaluator, plan)
 
-    fixed = plan.findings
+    findings_with_fixes = plan.findings
     if year and not plan.steps:
         on_plan(plan)
         search = StepSearch(evaluator, sample, findings) if sample else None
-        plan = _confirm(evaluator, _join_fixes(evaluator, fixed), search, least=0)
+        steps = _join_fixes(evaluator, findings_with_fixes)
+        plan = _confirm(evaluator, steps, search, least=0)
 
     # A finding's own fix may be among the steps.
-    plan = _match_findings(evaluator, plan, fixed, sample)
-    fixed = [_confirm_fix(evaluator, _drop_contradiction(each, plan)) for each in plan.findings]
-    plan = replace(plan, findings=fixed)
+    plan = _match_findings(evaluator, plan, findings_with_fixes, sample)
+    confirmed_findings = []
+    for finding in plan.findings:
+        consistent = _drop_contradiction(finding, plan)
+        confirmed_findings.append(_confirm_fix(evaluator, consistent))
+    plan = replace(plan, findings=confirmed_findings)
+
     if year and not plan.steps:
         return replace(plan, errors=list_remaining_errors(evaluator, ()))
     return _add_residual(evaluator, plan)
@@ -125,30 +132,39 @@ def plan_changes(
 
 def fix_worst_flaw(evaluator: FixEvaluator, plan: Plan, findings: Sequence[Finding]) -> Plan:
     """Search once more, for the most severe flaw that a plan has neither examined nor reduced."""
-    examined = {finding.root_cause for finding in plan.findings}
+    examined_causes = {finding.root_cause for finding in plan.findings}
+    recommended = [plan.settings]
+    for finding in plan.findings:
+        if finding.remedy:
+            recommended.append(finding.remedy.change.settings)
+
     flaws = [finding for finding in findings if finding.is_flaw and finding.reason]
-    changes = [each.remedy.change.settings for each in plan.findings if each.remedy]
     for flaw in sorted(flaws, key=measure_severity, reverse=True):
-        helps = partial(reduces, flaw, evaluator)
-        if flaw.root_cause in examined or any(map(helps, (plan.settings, *changes))):
+        if flaw.root_cause in examined_causes:
             continue
+        if any(reduces(flaw, evaluator, settings) for settings in recommended):
+            continue
+
         with show_phase("fix of the worst flaw"):
             (fixed,) = add_fixes([flaw], evaluator)
-        return replace(plan, further_flaw=_confirm_fix(evaluator, _drop_contradiction(fixed, plan)))
+        consistent = _drop_contradiction(fixed, plan)
+        return replace(plan, further_flaw=_confirm_fix(evaluator, consistent))
     return plan
 
 
 def attach_fixes(evaluator: FixEvaluator, plan: Plan) -> Iterator[Finding]:
     """Yield the findings of a plan; the fix of one that a step reduces includes earlier steps."""
     for number, finding in enumerate(plan.findings, 1):
-        if count := plan.reduced_by.get(number):
-            remedy = _evaluate_steps(finding, plan.merge(count), evaluator)
-            annual = estimate_effect(evaluator, remedy.change.settings)
-            is_rated = any(evaluator.rates.covers(each.mode.fault) for each in finding.outcomes)
-            remedy = remedy._replace(annual=annual, is_unrated=not (finding.annual or is_rated))
-            yield finding._replace(remedy=remedy, is_searched=True)
-        else:
+        step_number = plan.reduced_by.get(number)
+        if not step_number:
             yield finding
+            continue
+
+        remedy = _evaluate_steps(finding, plan.merge(step_number), evaluator)
+        annual = estimate_effect(evaluator, remedy.change.settings)
+        is_rated = any(evaluator.rates.covers(outcome.mode.fault) for outcome in finding.outcomes)
+        remedy = remedy._replace(annual=annual, is_unrated=not (finding.annual or is_rated))
+        yield finding._replace(remedy=remedy, is_searched=True)
 
 
 def _evaluate_steps(finding: Finding, change: ProposedChange, evaluator: FixEvaluator) -> Remedy:
@@ -160,7 +176,7 @@ def _evaluate_steps(finding: Finding, change: ProposedChange, evaluator: FixEval
 
 
 def estimate_effect(evaluator: FixEvaluator, settings: Settings) -> AnnualEffect:
-    """Return `FixEvaluator.confirm`, and show its progress."""
+    """Return the annual estimates without and with some overrides, and show the progress."""
     with show_phase("annual estimate of the changes") as set_share:
         return evaluator.confirm(settings, set_share)
 
@@ -172,7 +188,11 @@ def _rank_steps(
     sample: IncidentSample,
     on_plan: Callable[[Plan], object],
 ) -> Plan:
-    """Return the steps of the first choice, or of the other branch if that is much better."""
+    """Search for steps on the sample of incidents, and return them as a confirmed plan.
+
+    The search may fork into a branch with a new site and one without. The branch that it took
+    first is returned, unless the other is much better.
+    """
 
     def on_step(steps: PlanSteps) -> None:
         set_share(len(steps) / (MAX_STEPS + 1))
@@ -182,7 +202,8 @@ def _rank_steps(
         search = StepSearch(evaluator, sample, findings, on_step)
         steps = search.extend()
     plan = _confirm(evaluator, steps, search)
-    if (fork := search.fork) is None:
+    fork = search.fork
+    if fork is None:
         return plan
 
     # The ranked steps decide between the branches: either one can add the fixes of its errors.
@@ -190,9 +211,13 @@ def _rank_steps(
     harm_s += search.measure_error_gain_s(plan.steps)
 
     # The first choice stands if its gain since the fork is nearly that of the other branch.
-    limit_s = min((1 - ANNUAL_SHARE) * harm_s, fork.left_s - (fork.left_s - harm_s) / NEARLY)
+    gain_s = fork.left_s - harm_s
+    gain_to_beat_s = gain_s / NEARLY
+    materially_less_s = (1 - ANNUAL_SHARE) * harm_s
+    limit_s = min(materially_less_s, fork.left_s - gain_to_beat_s)
     if limit_s <= 0:
         return plan
+
     with show_phase("alternative changes") as set_share:
         steps = search.follow(fork)
     other = _confirm(evaluator, steps, search, least=len(fork.steps) + 1)
@@ -203,32 +228,43 @@ def _choose_branch(first: Plan, other: Plan, limit_s: float) -> Plan:
     """Prefer the other plan if its harm is below a limit, or if it is both cheaper and better."""
     if first.effect and other.purchases < first.purchases:
         limit_s = weigh_year(first.effect.after)
-    return other if other.effect and weigh_year(other.effect.after) < limit_s else first
+
+    if other.effect and weigh_year(other.effect.after) < limit_s:
+        return other
+    return first
 
 
 def _repair(evaluator: FixEvaluator, plan: Plan, findings: Sequence[Finding]) -> Plan:
-    """Add a step against a harm that the others raise. Only their own year has its incidents."""
+    """Return the plan with one more step, if that reduces an annual harm that its steps raise."""
     if plan.effect is None or not plan.effect.losses:
         return plan
+
+    # Only the changed design's year has the incidents that do this harm, so draw a new sample.
     with show_phase("one more change"):
         sample = IncidentSample(evaluator, plan.effect.after, plan.settings)
         step = StepSearch(evaluator, sample, findings).find_repair(plan.steps)
     if step is None:
         return plan
-    effect = estimate_effect(evaluator, step.settings)
-    own = AnnualEffect(plan.effect.after, effect.after)
-    if {*own.gains}.isdisjoint(plan.effect.losses) or not _is_worth_making([step], own):
+
+    total_effect = estimate_effect(evaluator, step.settings)
+    step_effect = AnnualEffect(before=plan.effect.after, after=total_effect.after)
+    repaired_harms = set(step_effect.gains) & set(plan.effect.losses)
+    if not repaired_harms or not _is_worth_making([step], step_effect):
         return plan
-    return Plan((*plan.steps, step._replace(annual_cost=own.cost)), effect)
+
+    step = step._replace(annual_cost=step_effect.cost)
+    return Plan(steps=(*plan.steps, step), effect=total_effect)
 
 
 def _is_worth_making(steps: Sequence[PlanStep], effect: AnnualEffect) -> bool:
-    """The fixes of errors need no gain, as long as no harm rises."""
-    ranked = [step for step in steps if not step.fixed_rules]
-    if not ranked:
+    """Return whether the annual effect of some steps justifies them and their new hosts."""
+    ranked_steps = [step for step in steps if not step.fixed_rules]
+    if not ranked_steps:
+        # The fixes of errors need no gain, as long as no harm rises.
         return not effect.losses
-    hosts = sum(step.remedy.added_hosts for step in ranked)
-    return effect.net_gain_s > 0 and not effect.find_objection(hosts)
+
+    added_hosts = sum(step.remedy.added_hosts for step in ranked_steps)
+    return effect.net_gain_s > 0 and not effect.find_objection(added_hosts)
 
 
 def _confirm(
@@ -243,7 +279,10 @@ def _confirm(
 
 
 def _list_attempts(steps: PlanSteps, search: StepSearch | None, least: int) -> Iterator[PlanSteps]:
-    """Yield ever fewer of some steps: first with the fixes of the errors that they leave."""
+    """Yield the prefixes of ``steps``, from the longest down to ``least`` steps.
+
+    Each comes first with the fixes of the errors that it leaves, if any, and then without them.
+    """
     for count in range(len(steps), least - 1, -1):
         first_steps = steps[:count]
         if search:
@@ -271,12 +310,13 @@ def _match_findings(
 ) -> Plan:
     """Add some findings to a plan. Those that its steps reduce need no fix of their own."""
     stages = [step.settings for step in plan.steps]
-    matched = [*findings]
+    matched = list(findings)
     credits = {}
     for index, finding in enumerate(findings):
         has_evidence = finding.reason or (finding.annual and plan.effect)
-        if not (stages and has_evidence):
+        if not stages or not has_evidence:
             continue
+
         credit = credit_steps(finding, evaluator, stages, plan.effect, sample)
         credits[index + 1] = credit
         if credit.is_reduced:
@@ -313,8 +353,9 @@ def _add_fix(
     if not is_new or undoes(change, settings) or not changed.build(Scenario(change.settings)):
         return steps
 
-    if move := find_witness_move(changed, change):
-        steps = (*steps, check_step(changed, move, [finding]))
+    witness_move = find_witness_move(changed, change)
+    if witness_move:
+        steps = (*steps, check_step(changed, witness_move, [finding]))
         changed = ChangedEvaluator(evaluator, steps[-1].settings)
 
     # The fix was found without that site, whose hosts it can now use.
@@ -322,7 +363,8 @@ def _add_fix(
     if has_new_site and change.adds_site and change.new_hosts:
         fixes = search_finding(finding, changed)
         compatible = [fix for fix in fixes if not undoes(fix, changed.settings)]
-        return (*steps, *(check_step(changed, fix, [finding]) for fix in compatible))
+        new_steps = [check_step(changed, fix, [finding]) for fix in compatible]
+        return (*steps, *new_steps)
     return (*steps, check_step(changed, change, [finding]))
 
 
@@ -333,6 +375,7 @@ def _confirm_fix(evaluator: FixEvaluator, finding: Finding) -> Finding:
         return finding
     if not (remedy.annual.losses or remedy.worst_cost):
         return finding
+
     effect = estimate_effect(evaluator, remedy.change.settings)
     remedy = remedy._replace(annual=effect._replace(expected=remedy.annual.expected))
     if effect.is_harmful and not remedy.is_unrated:
@@ -345,6 +388,8 @@ def _drop_contradiction(finding: Finding, plan: Plan) -> Finding:
     remedy = finding.remedy
     if remedy is None:
         return finding
-    if undoes(remedy.change, plan.settings) or {*remedy.change.settings} <= {*plan.settings}:
+
+    is_in_plan = set(remedy.change.settings) <= set(plan.settings)
+    if undoes(remedy.change, plan.settings) or is_in_plan:
         return finding._replace(remedy=None, rejected=remedy._replace(objection="contradictory"))
     return finding

@@ -1,7 +1,8 @@
 """Rank changes on a sample of incidents, by successive halving.
 
-All candidates meet a few incidents, the better ones some more, and the finalists all of them. The
-heats count only gains, since another replica may yet remove the losses of a safeguard.
+A *race* has several rounds, or *heats*. All candidates are simulated on a few incidents, the better
+ones on some more, and the finalists on all of them. The heats count only gains (the *gross* gain),
+since another replica may yet remove the losses of a safeguard.
 """
 
 from __future__ import annotations
@@ -21,11 +22,20 @@ from sengu.experiments.fixes.redundancy import find_new_fatal_losses, list_redun
 from sengu.experiments.fixes.tiebreakers import lacks_vote
 from sengu.experiments.fmea.annual_effect import price_hosts_s
 from sengu.experiments.fmea.evaluator import Scenario, Settings
+from sengu.experiments.results.metrics import DOWNTIME
 from sengu.experiments.study.analysis.materiality import ANNUAL_SHARE
 from sengu.models.base.system import ProposedChange
 
-HEATS: Final = (6, 8), (14, 5)
-"""Heuristic: the incidents of each heat, and the candidates on existing sites that advance."""
+
+class Heat(NamedTuple):
+    """One round: the incidents to draw, and the candidates on existing sites that advance."""
+
+    incidents: int
+    places: int
+
+
+HEATS: Final = (Heat(incidents=6, places=8), Heat(incidents=14, places=5))
+"""Heuristic: the rounds before the final."""
 
 NEARLY: Final = 0.75
 """Heuristic: a change with this share of the best gain is nearly equal to the best."""
@@ -44,7 +54,8 @@ class Finalist(NamedTuple):
     Attributes:
         gain_s: its gross gain a year in the last heat; once measured, its net gain in the sample.
         is_fragile: it makes the loss of a site fatal; known once it is completed.
-        stage: a completed change makes the loss of no host fatal.
+        stage: "entered" after the heats; "completed" once it makes the loss of no host fatal;
+            "measured" once it is simulated on all incidents.
         adds_error: it gives the design an error of `sengu check`; known once it is completed.
     """
 
@@ -56,7 +67,7 @@ class Finalist(NamedTuple):
 
     @property
     def price(self) -> tuple[int, ...]:
-        """A sort key: a setting, a new error, power control, a host, a site, a fatal loss."""
+        """A sort key that puts the cheapest change first. The gravest drawback leads the key."""
         change = self.change
         return (
             self.is_fragile,
@@ -91,19 +102,23 @@ class Race:
         self._proposed = {change.settings for change in proposed_changes(evaluator.design.spec)}
         self._original_s = sample.measure(sample.settings).sum(axis=0)
         self._harms_s = sample.measure(evaluator.settings)
-        self._left_s = self._harms_s.sum(axis=1)
-        self.left_s = float(self._left_s.sum())
+        self._case_totals_s = self._harms_s.sum(axis=1)
+        self.left_s = float(self._case_totals_s.sum())
         self._finalists: list[Finalist] = []
 
     def enter(self, changes: Iterable[ProposedChange]) -> None:
-        """Run the heats of some candidates."""
-        field = [*changes]
-        for size, places in HEATS:
-            hopes_s = self._run_heat(field, size)
-            ranked = sorted(hopes_s, key=lambda change: -hopes_s[change])
-            field = [change for change in ranked if not change.adds_site][:places]
-            field += [change for change in ranked if change.adds_site][: places // 3]
-        self._finalists += [Finalist(change, hopes_s[change]) for change in field]
+        """Run the heats of some candidates, and add those that pass to the finalists."""
+        candidates = list(changes)
+        for heat in HEATS:
+            gains_s = self._run_heat(candidates, heat.incidents)
+            ranked = sorted(gains_s, key=lambda change: -gains_s[change])
+
+            # Changes that add a site compete for places of their own.
+            on_existing_sites = [change for change in ranked if not change.adds_site]
+            with_new_site = [change for change in ranked if change.adds_site]
+            candidates = on_existing_sites[: heat.places] + with_new_site[: heat.places // 3]
+
+        self._finalists += [Finalist(change, gain_s=gains_s[change]) for change in candidates]
 
     @property
     def can_gain(self) -> bool:
@@ -116,46 +131,67 @@ class Race:
 
     def find_winner(self, *, with_sites: bool) -> Finalist | None:
         """Return the next change. Only the leader is simulated further (lazy evaluation)."""
-        while field := [f for f in self._finalists if with_sites or not f.change.adds_site]:
-            leader = choose(field)
+        while True:
+            eligible = self._finalists
+            if not with_sites:
+                eligible = [finalist for finalist in eligible if not finalist.change.adds_site]
+            if not eligible:
+                return None
+
+            leader = choose(eligible)
             if leader.stage == "measured":
                 return leader
+
+            # Advance the leader by one stage. It may drop out, or lose its lead.
             self.withdraw(leader)
             if leader.stage == "entered":
                 self._finalists += self._complete(leader)
-            elif gain_s := self.measure_gain_s(leader.change):
-                self._finalists.append(leader._replace(gain_s=gain_s, stage="measured"))
-        return None
+            else:
+                gain_s = self.measure_gain_s(leader.change)
+                if gain_s:
+                    self._finalists.append(leader._replace(gain_s=gain_s, stage="measured"))
 
-    def _run_heat(self, field: Sequence[ProposedChange], size: int) -> dict[ProposedChange, float]:
+    def _run_heat(
+        self, candidates: Sequence[ProposedChange], size: int
+    ) -> dict[ProposedChange, float]:
         """Return the gross gain of each change that has one, on incidents drawn by their harm."""
         evaluator = self._evaluator
-        counts = draw_systematically(self._left_s, size)
-        trials = {}
-        for change in field:
-            numbers = [n for n in counts if self._identify(change, n) not in self._ineffective]
+        counts = draw_systematically(self._case_totals_s, size)
+
+        cases_of = {}
+        for change in candidates:
+            numbers = [
+                number
+                for number in counts
+                if self._identify(change, number) not in self._ineffective
+            ]
             if numbers and self._is_allowed(change):
-                trials[change] = numbers
-        requests = {evaluator.add(change.settings): numbers for change, numbers in trials.items()}
+                cases_of[change] = numbers
+
+        requests = {evaluator.add(change.settings): numbers for change, numbers in cases_of.items()}
         self._sample.replay(requests, evaluator.settings)
 
-        hopes_s: dict[ProposedChange, float] = {}
-        for change, numbers in trials.items():
-            if gain_s := self._measure_gross_gain_s(change, numbers, counts):
-                hopes_s[change] = gain_s
+        gains_s: dict[ProposedChange, float] = {}
+        for change, numbers in cases_of.items():
+            gain_s = self._measure_gross_gain_s(change, numbers, counts)
+            if gain_s:
+                gains_s[change] = gain_s
             else:
                 self._ineffective.update(self._identify(change, number) for number in numbers)
-        return hopes_s
+        return gains_s
 
     def _measure_gross_gain_s(
         self, change: ProposedChange, numbers: Sequence[int], counts: Counter[int]
     ) -> float:
         """Return the annual gain on those of a heat's incidents whose harm a change reduces."""
-        shares = 1 - self._measure(change, numbers).sum(axis=1) / self._left_s[numbers]
+        after_s = self._measure(change, numbers).sum(axis=1)
+        saved_shares = 1 - after_s / self._case_totals_s[numbers]
+
+        # Cases are drawn by their harm, so each draw stands for an equal part of `left_s`.
         gain_s = 0.0
-        for number, share in zip(numbers, shares, strict=True):
-            if share >= ANNUAL_SHARE:
-                gain_s += share * counts[number] / counts.total() * self.left_s
+        for number, saved_share in zip(numbers, saved_shares, strict=True):
+            if saved_share >= ANNUAL_SHARE:
+                gain_s += saved_share * counts[number] / counts.total() * self.left_s
         return gain_s
 
     def _identify(self, change: ProposedChange, number: int) -> tuple[Settings, object]:
@@ -163,8 +199,9 @@ class Race:
         case = self._sample.cases[number]
         if change.settings not in self._proposed:
             return change.settings, case.causes
-        harms = self._harms_s[number] > ANNUAL_SHARE * self._left_s[number]
-        return change.settings, (case.sources, *harms.tolist())
+
+        is_notable = self._harms_s[number] > ANNUAL_SHARE * self._case_totals_s[number]
+        return change.settings, (case.sources, *is_notable.tolist())
 
     def _is_allowed(self, change: ProposedChange) -> bool:
         if undoes(change, self._evaluator.settings):
@@ -193,13 +230,19 @@ class Race:
     def measure_gain_s(self, change: ProposedChange) -> float:
         """Return the net gain of a change on all incidents; 0 if that is not worth a step."""
         gains_s = (self._harms_s - self._measure(change)).sum(axis=0)
-        original_s = float(self._original_s.sum())
-        hosts = len(change.new_hosts) + change.adds_site  # Heuristic: a site counts as a host.
-        least_s = max(_MIN_SHARE_LEFT * self.left_s, price_hosts_s(hosts, original_s))
-        net_s = float(gains_s.sum())
-        return net_s if net_s >= least_s and self._is_material(gains_s) else 0.0
+        net_gain_s = float(gains_s.sum())
+
+        hosts = len(change.new_hosts)
+        if change.adds_site:
+            hosts += 1  # Heuristic: a site counts as a host.
+        price_s = price_hosts_s(hosts, float(self._original_s.sum()))
+        required_s = max(_MIN_SHARE_LEFT * self.left_s, price_s)
+
+        if net_gain_s >= required_s and self._is_material(gains_s):
+            return net_gain_s
+        return 0.0
 
     def _is_material(self, gains_s: Floats) -> bool:
-        return bool(
-            (gains_s > np.maximum(_MIN_SHARE * self._original_s, NEGLIGIBLE["down_s"])).any()
-        )
+        """Return whether the gain in at least one harm is large enough to matter."""
+        thresholds_s = np.maximum(_MIN_SHARE * self._original_s, NEGLIGIBLE[DOWNTIME.harm])
+        return bool((gains_s > thresholds_s).any())

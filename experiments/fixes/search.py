@@ -1,11 +1,15 @@
-"""The greedy search for steps: adopt the winner of a race, and repeat on the changed design."""
+"""The greedy search for steps: adopt the winner of a race, and repeat on the changed design.
+
+A *race* ranks the candidate changes on a sample of incidents; see ``ranking.py``. Its winner
+becomes a *step* if a check against all single faults finds no unacceptable cost. Gains and harms
+are weighted as seconds of downtime a year.
+"""
 
 from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Callable, Iterator, Sequence
 from functools import partial
-from itertools import islice
 from typing import Final, NamedTuple
 
 from sengu.experiments.annual.harm import NEGLIGIBLE
@@ -68,15 +72,20 @@ class StepSearch:
 
     def extend(self, steps: PlanSteps = ()) -> PlanSteps:
         """Add steps while they are worth making."""
-        while len(steps) < MAX_STEPS and (step := self._find_step(steps)):
+        while len(steps) < MAX_STEPS:
+            step = self._find_step(steps)
+            if step is None:
+                break
             steps = (*steps, step)
             self._on_step(steps)
         return steps
 
     def follow(self, fork: SiteFork) -> PlanSteps:
-        """Return the steps on the other branch of the fork."""
+        """Return the steps on the other branch of the fork; none if it has no first step."""
         step = fork.check_other()
-        return self.extend((*fork.steps, step)) if step else ()
+        if step is None:
+            return ()
+        return self.extend((*fork.steps, step))
 
     def find_repair(self, steps: PlanSteps) -> PlanStep | None:
         """Return one more step on the existing sites, even beyond `MAX_STEPS`."""
@@ -84,8 +93,10 @@ class StepSearch:
         race = Race(self._sample, evaluator, self._ineffective)
         if not race.can_gain:
             return None
-        local = (change for change in self._list_candidates(evaluator) if not change.adds_site)
-        race.enter(change for change in local if not adds_error(evaluator, change))
+
+        candidates = self._list_candidates(evaluator)
+        on_existing_sites = [change for change in candidates if not change.adds_site]
+        race.enter(change for change in on_existing_sites if not adds_error(evaluator, change))
         return self._check_winners(race, evaluator)
 
     def fix_errors(self, steps: PlanSteps) -> PlanSteps:
@@ -111,7 +122,9 @@ class StepSearch:
             is_given_up = all(failures[error] >= _MAX_CHECKS for error in fix.errors)
             if is_given_up or not fix.is_free or undoes(fix.change, evaluator.settings):
                 continue
-            if step := self._check_error_fix(evaluator, fix):
+
+            step = self._check_error_fix(evaluator, fix)
+            if step:
                 return step
             failures.update(fix.errors)
         return None
@@ -121,58 +134,73 @@ class StepSearch:
         settings = evaluator.add(fix.change.settings)
         before_s = self._sample.measure(evaluator.settings).sum(axis=0)
         after_s = self._sample.measure(settings, evaluator.settings).sum(axis=0)
-        if any(map(_rises_materially, WEIGHTS_S, before_s, after_s)):
-            return None
+        for harm, old_s, new_s in zip(WEIGHTS_S, before_s, after_s, strict=True):
+            if _rises_materially(harm, old_s, new_s):
+                return None
 
         step = check_step(evaluator, fix.change, self._findings)
-        if not self._is_acceptable(step, gain_s=float(before_s.sum() - after_s.sum())):
+        gain_s = float(before_s.sum() - after_s.sum())
+        if not self._is_acceptable(step, gain_s):
             return None
+
         rules = dict.fromkeys(error.rule for error in fix.errors)
         return step._replace(fixed_rules=tuple(rules))
 
     def _apply(self, steps: PlanSteps) -> ChangedEvaluator:
-        return ChangedEvaluator(self._evaluator, steps[-1].settings if steps else ())
+        """Return an evaluator of the design with these steps made."""
+        settings = steps[-1].settings if steps else ()
+        return ChangedEvaluator(self._evaluator, settings)
 
     def _find_step(self, steps: PlanSteps) -> PlanStep | None:
+        """Return the next step. If a new site wins, save the other choice in ``fork``."""
         evaluator = self._apply(steps)
         race = Race(self._sample, evaluator, self._ineffective)
         if not race.can_gain:
             return None
+
         race.enter(self._list_candidates(evaluator))
         race.enter(self._find_compounds(race, evaluator))
-        without_site = partial(self._check_winners, race, evaluator)
+        check_without_site = partial(self._check_winners, race, evaluator)
         best = race.find_winner(with_sites=self.fork is None)
         if best is None or not best.change.adds_site:
-            return without_site()
+            return check_without_site()
 
         # A new site is the first choice only if it avoids a fatal loss.
-        with_site = partial(self._check_site, race, evaluator, best)
-        winner = race.find_winner(with_sites=False)
-        is_safer = winner and winner.is_fragile and not best.is_fragile
-        if is_safer and self._is_acceptable(step := with_site(), best.gain_s):
-            self.fork = SiteFork(steps, race.left_s, without_site)
-            return step
-        self.fork = SiteFork(steps, race.left_s, with_site)
-        return without_site()
+        check_with_site = partial(self._check_site, race, evaluator, best)
+        best_local = race.find_winner(with_sites=False)
+        if best_local and best_local.is_fragile and not best.is_fragile:
+            step = check_with_site()
+            if self._is_acceptable(step, best.gain_s):
+                self.fork = SiteFork(steps, left_s=race.left_s, check_other=check_without_site)
+                return step
+
+        self.fork = SiteFork(steps, left_s=race.left_s, check_other=check_with_site)
+        return check_without_site()
 
     def _check_site(self, race: Race, evaluator: ChangedEvaluator, best: Finalist) -> PlanStep:
-        """Return the step to a new site. Monitors stay if moving them adds losses for little gain.
-
-        The race cannot see those losses, since its incidents have no fault of the new site.
-        A witness that can move there goes first; a later step can then use it as a host.
-        """
-        if move := find_witness_move(evaluator, best.change):
+        """Return the step that adds a new site."""
+        # A witness that can move there goes first; a later step can then use it as a host.
+        witness_move = find_witness_move(evaluator, best.change)
+        if witness_move:
             self._unsearched = _select_searchable(self._findings)
-            best = best._replace(change=move)
+            best = best._replace(change=witness_move)
 
         step = check_step(evaluator, best.change, self._findings)
         losses = list_new_losses(step.remedy)
-        votes = omit_monitors(evaluator, best.change) if losses else None
-        if votes is None or race.measure_gain_s(votes) < NEARLY * best.gain_s:
+        if not losses:
             return step
-        smaller = check_step(evaluator, votes, self._findings)
-        is_safer = len(list_new_losses(smaller.remedy)) < len(losses)
-        return smaller if is_safer and not smaller.remedy.objection else step
+
+        # Failover managers stay where they are if moving them adds losses for little gain.
+        # The race cannot see those losses, since its incidents have no fault of the new site.
+        votes_only = omit_monitors(evaluator, best.change)
+        if votes_only is None or race.measure_gain_s(votes_only) < NEARLY * best.gain_s:
+            return step
+
+        smaller_step = check_step(evaluator, votes_only, self._findings)
+        is_safer = len(list_new_losses(smaller_step.remedy)) < len(losses)
+        if is_safer and not smaller_step.remedy.objection:
+            return smaller_step
+        return step
 
     def _check_winners(self, race: Race, evaluator: ChangedEvaluator) -> PlanStep | None:
         """Return the first winner on existing sites whose costs are acceptable."""
@@ -188,21 +216,29 @@ class StepSearch:
         return None
 
     def _is_acceptable(self, step: PlanStep, gain_s: float) -> bool:
-        """Rare faults aside, a step adds no split brain or large loss; a small one no outage."""
+        """Return whether the costs of a step are acceptable for its gain.
+
+        No step may add a serious split brain or loss of writes. A step with a small gain may add
+        no serious cost at all. The costs of rare faults do not count.
+        """
         remedy = step.remedy
-        costs = remedy.regressions if gain_s < HOST_GAIN_S else list_new_losses(remedy)
+        has_small_gain = gain_s < HOST_GAIN_S
+        costs = remedy.regressions if has_small_gain else list_new_losses(remedy)
         if remedy.objection or any(cost.is_serious and not cost.is_rare for cost in costs):
             return False
+
         design = self._evaluator.build(Scenario(step.settings))
         return design is not None and not splits_without_faults(design)
 
     def _list_candidates(self, evaluator: ChangedEvaluator) -> list[ProposedChange]:
+        """Return the changes that enter a race. After the fork, none of them adds a site."""
         design = evaluator.design.spec
         singles = candidate_fixes(design, ("down_s", "split_brain_s", "writes_lost"))
-        changes = [*add_joint_changes(singles)]
-        changes += [
-            each for each in self._compounds if {*each.settings}.isdisjoint(evaluator.settings)
-        ]
+        changes = list(add_joint_changes(singles))
+        for compound in self._compounds:
+            if set(compound.settings).isdisjoint(evaluator.settings):
+                changes.append(compound)
+
         if self.fork:
             return [change for change in changes if not change.adds_site]
         return give_votes(evaluator, changes)
@@ -214,8 +250,9 @@ class StepSearch:
         """
         winner = race.find_winner(with_sites=False)
         gain_s = winner.gain_s if winner else 0.0
+
         changes: list[ProposedChange] = []
-        for finding in [*self._unsearched]:
+        for finding in self._unsearched.copy():
             if finding.annual and finding.annual.weighted_s > 2 * gain_s:
                 self._unsearched.remove(finding)
                 changes += search_finding(finding, evaluator)
@@ -236,10 +273,12 @@ def _rises_materially(harm: str, before_s: float, after_s: float) -> bool:
 def search_finding(finding: Finding, evaluator: ChangedEvaluator) -> Iterator[ProposedChange]:
     """Yield the first fix of a finding, unless the steps so far have reduced it."""
     outcome = evaluator.replay_one(Scenario((), finding.placement), finding.outcome.mode)
-    if (
-        outcome
-        and outcome.reason_of(finding.harm)
-        and not is_reduced(finding.outcome, outcome, finding.harm)
-    ):
-        search = RemedySearch(finding._replace(outcome=outcome), evaluator)
-        yield from (remedy.change for remedy in islice(search, 1) if not remedy.objection)
+    if outcome is None or not outcome.reason_of(finding.harm):
+        return
+    if is_reduced(finding.outcome, outcome, finding.harm):
+        return
+
+    search = RemedySearch(finding._replace(outcome=outcome), evaluator)
+    remedy = next(iter(search), None)
+    if remedy and not remedy.objection:
+        yield remedy.change

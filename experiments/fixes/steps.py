@@ -76,21 +76,23 @@ def check_step(
         costs = list_regressions(example.before, evaluator, change)
     else:
         costs = tuple(evaluator.regressions(change))
+
     remedy = Remedy(
-        change,
+        change=change,
         result="",
         regressions=costs,
         steps=evaluator.list_steps(change),
-        worst_cost=next(iter(costs), None),
+        worst_cost=costs[0] if costs else None,
         added_hosts=len(list_paid_hosts(changed)) - len(list_paid_hosts(design)),
         added_sites=len(changed.sites) - len(design.sites),
     )
     if example and change.changes_topology and _only_moves(evaluator, change, example.before):
         remedy = remedy._replace(objection="moved")
-    return PlanStep(remedy, evaluator.add(change.settings), example)
+    return PlanStep(remedy=remedy, settings=evaluator.add(change.settings), example=example)
 
 
 def _only_moves(evaluator: FixEvaluator, change: ProposedChange, finding: Finding) -> bool:
+    """Return whether a change moves the harm of a finding to another target."""
     mode = finding.outcome.mode
     all_trials = evaluator.replay(Scenario((), finding.placement), [mode])[mode]
     return bool(list_moves(finding._replace(outcome=all_trials), evaluator, change))
@@ -122,48 +124,64 @@ def _find_example(
     evaluator: FixEvaluator, change: ProposedChange, findings: Sequence[Finding]
 ) -> StepExample | None:
     """Return the trial that gains most in a year: a finding's if possible, or a single fault's."""
-    sources = _replay_findings(evaluator, change, findings), _replay_table(evaluator, change)
-    for trials in sources:
-        if helped := [trial for trial in trials if trial.gain_s > 0]:
-            best = max(helped, key=lambda trial: (trial.per_year * trial.gain_s, trial.gain_s))
-            harm = max(ANNUAL_HARMS, key=best.measure_gain_s)
-            mode = best.before.mode
-            is_timed = len(mode.faults) == 1 and mode.lasts_ns != evaluator.lasts_ns
-            finding = describe_harm(
-                best.before, harm, evaluator.design.spec, best.placement, with_duration=is_timed
-            )
-            return StepExample(finding, best.after)
-    return None
+    helped = [trial for trial in _replay_findings(evaluator, change, findings) if trial.gain_s > 0]
+    if not helped:
+        helped = [trial for trial in _replay_table(evaluator, change) if trial.gain_s > 0]
+    if not helped:
+        return None
+
+    # The gain of one trial breaks ties, such as between faults without a rate.
+    best = max(helped, key=lambda trial: (trial.per_year * trial.gain_s, trial.gain_s))
+    harm = max(ANNUAL_HARMS, key=best.measure_gain_s)
+
+    mode = best.before.mode
+    has_own_duration = len(mode.faults) == 1 and mode.lasts_ns != evaluator.lasts_ns
+    finding = describe_harm(
+        best.before, harm, evaluator.design.spec, best.placement, with_duration=has_own_duration
+    )
+    return StepExample(before=finding, after=best.after)
 
 
 def _replay_findings(
     evaluator: FixEvaluator, change: ProposedChange, findings: Sequence[Finding]
 ) -> Iterator[_Trial]:
+    """Yield the worst trial of each of the first findings that has a rate."""
     for finding in findings[: 2 * SHOWN]:
-        if finding.per_year:
-            before = replay_worst(finding, evaluator, ())
-            after = replay_worst(finding, evaluator, change.settings)
-            if before and after:
-                yield _Trial(before, after, finding.placement, finding.per_year)
+        if not finding.per_year:
+            continue
+
+        before = replay_worst(finding, evaluator, ())
+        after = replay_worst(finding, evaluator, change.settings)
+        if before and after:
+            yield _Trial(before, after, placement=finding.placement, per_year=finding.per_year)
 
 
 def _replay_table(evaluator: FixEvaluator, change: ProposedChange) -> Iterator[_Trial]:
+    """Yield one trial of each single fault."""
     seeds = evaluator.seeds[:1]
     before = evaluator.replay(BASELINE, evaluator.faults(BASELINE).values(), seeds)
-    for mode, after in evaluator.replay(Scenario(change.settings), before, seeds).items():
-        yield _Trial(before[mode], after, INITIAL, evaluator.rates.per_year(mode.fault))
+    after = evaluator.replay(Scenario(change.settings), before, seeds)
+
+    for mode in after:
+        per_year = evaluator.rates.per_year(mode.fault)
+        yield _Trial(before[mode], after[mode], placement=INITIAL, per_year=per_year)
 
 
 def _format_harm(outcome: FaultOutcome, harm: HarmKind) -> str:
+    """Format the amount of one harm: a number of writes, or a duration and whom it affects."""
     row = fault_row(outcome)
     if harm == "lost writes":
         return "all" if outcome.erased else short_number(row.writes_lost)
+
     longest = row.duration_of(harm)
     if longest.ends == REPAIR:
         longest = longest._replace(seconds=0.0)  # Omit the recovery time after the repair.
     duration = longest.text
     if not duration:
         return "none"
-    if harm == "outage":
-        return f"{duration} for {row.affected_users}" if row.share else duration
-    return duration + row.stores_suffix
+
+    if harm != "outage":
+        return duration + row.stores_suffix
+    if row.affects_all_users:
+        return duration
+    return f"{duration} for {row.affected_users}"
