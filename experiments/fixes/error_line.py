@@ -22,8 +22,8 @@ def describe_errors(errors: Sequence[RemainingError], *, with_titles: bool) -> s
         by_need[_describe_need(remaining)].append(remaining)
 
     clauses = []
-    for need, alike in by_need.items():
-        counts = Counter(_name_error(each, with_title=with_titles) for each in alike)
+    for need, group in by_need.items():
+        counts = Counter(_name_error(remaining, with_title=with_titles) for remaining in group)
         names = [name + _format_repeats(count) for name, count in counts.items()]
         verb = "needs" if len(names) == 1 else "need"
         clauses.append(f"{join_words(names)} {verb} {need}")
@@ -40,7 +40,11 @@ def _name_error(remaining: RemainingError, *, with_title: bool) -> str:
 
 
 def _format_repeats(count: int) -> str:
-    return {1: "", 2: " (twice)"}.get(count, f" ({count} times)")
+    if count == 1:
+        return ""
+    if count == 2:
+        return " (twice)"
+    return f" ({count} times)"
 
 
 def _describe_need(remaining: RemainingError) -> str:

@@ -16,15 +16,17 @@ def export_fixes(plan: Plan, findings: Sequence[Finding]) -> ByFault:
     """Return the fix of each finding under its faults. ``step`` is 0 for a separate fix."""
     fixes = ByFault(list)
     for number, finding in enumerate(findings, 1):
-        if remedy := finding.remedy:
-            about = {
-                "finding": number,
-                "title": finding.title,
-                "cause": finding.cause,
-                "step": plan.reduced_by.get(number, 0),
-            }
-            for fault in dict.fromkeys(outcome.fault for outcome in finding.outcomes):
-                fixes[fault].append(about | remedy.to_json())
+        if finding.remedy is None:
+            continue
+
+        finding_fields = {
+            "finding": number,
+            "title": finding.title,
+            "cause": finding.cause,
+            "step": plan.reduced_by.get(number, 0),
+        }
+        for fault in dict.fromkeys(outcome.fault for outcome in finding.outcomes):
+            fixes[fault].append(finding_fields | finding.remedy.to_json())
     return fixes
 
 
@@ -32,8 +34,8 @@ def export_steps(evaluator: FixEvaluator, plan: Plan, faults: Sequence[str]) -> 
     """Return each step under the fault of its example, or else under the first of ``faults``."""
     steps = ByFault(list)
     for number, step in enumerate(plan.steps, 1):
-        remedy, example = step.remedy, step.example
-        fault = example.before.outcome.fault if example else ""
+        remedy = step.remedy
+        example = step.example
         entry: dict[str, object] = {
             "step": number,
             "change": remedy.change.text,
@@ -52,5 +54,9 @@ def export_steps(evaluator: FixEvaluator, plan: Plan, faults: Sequence[str]) -> 
         }
         if plan.residual and number == len(plan.steps):
             entry["remaining"] = plan.residual.to_json()
-        steps[fault if fault in faults else faults[0]].append(entry)
+
+        fault = example.before.outcome.fault if example else ""
+        if fault not in faults:
+            fault = faults[0]
+        steps[fault].append(entry)
     return steps

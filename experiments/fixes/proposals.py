@@ -3,8 +3,7 @@
 from __future__ import annotations
 
 import shlex
-from collections.abc import Iterator, Sequence
-from itertools import chain, count
+from collections.abc import Iterable, Iterator, Sequence
 from pathlib import Path
 from string import ascii_uppercase
 from typing import TYPE_CHECKING, Final, NamedTuple
@@ -61,7 +60,7 @@ class Proposal(NamedTuple):
         purposes = []
         if self.findings:
             noun = "finding" if len(self.findings) == 1 else "findings"
-            purposes.append(f"{noun} {join_words([*map(str, self.findings)])}")
+            purposes.append(f"{noun} {_join_numbers(self.findings)}")
         if self.fixed_rules:
             purposes.append(f"fixes {join_words(self.fixed_rules)}")
 
@@ -79,13 +78,18 @@ class Proposal(NamedTuple):
         """Yield its results, what it needs, its main costs, perhaps its note, and its warnings."""
         remedy = self.remedy
         yield from self.results
-        if needs := [*self._list_needs()]:
+
+        needs = list(self._list_needs())
+        if needs:
             yield f"Needs: {'; '.join(needs)}."
-        if costs := list_costs(remedy.change, remedy.main_costs):
+
+        costs = list_costs(remedy.change, remedy.main_costs)
+        if costs:
             yield f"Cost: {'; '.join(costs)}."
         if self.completed_by:
-            cost = "that cost" if len(costs) == 1 else "the first of these costs"
-            yield f"Do not stop here: step {self.completed_by} removes {cost}."
+            which_cost = "that cost" if len(costs) == 1 else "the first of these costs"
+            yield f"Do not stop here: step {self.completed_by} removes {which_cost}."
+
         if everything and remedy.change.note:
             yield f"Note: {remedy.change.note}."
         if remedy.warning:
@@ -94,20 +98,25 @@ class Proposal(NamedTuple):
     def list_essentials(self) -> Iterator[str]:
         """Yield the remarks of a step, for a reader who also sees the costs of the final design."""
         remedy = self.remedy
-        if needs := [*self._list_needs()]:
+        needs = list(self._list_needs())
+        if needs:
             yield f"Needs: {'; '.join(needs)}."
-        if costs := list_costs(remedy.change, ()):
+
+        costs = list_costs(remedy.change, ())
+        if costs:
             yield f"Cost: {'; '.join(costs)}."
         if self.completed_by:
-            cost = remedy.main_costs[0].text
-            yield f"Do not stop here: without step {self.completed_by}, {cost}."
+            main_cost = remedy.main_costs[0].text
+            yield f"Do not stop here: without step {self.completed_by}, {main_cost}."
+
         if remedy.warning:
             yield remedy.warning
 
     def _list_needs(self) -> Iterator[str]:
         remedy = self.remedy
         counts = {"more host": remedy.added_hosts, "more site": remedy.added_sites}
-        if added := [pluralise(number, noun) for noun, number in counts.items() if number > 0]:
+        added = [pluralise(number, noun) for noun, number in counts.items() if number > 0]
+        if added:
             yield join_words(added)
         if remedy.change.needs_power_control:
             yield POWER_CONTROL
@@ -117,19 +126,26 @@ class Proposal(NamedTuple):
 
 def describe_steps(plan: Plan) -> list[Proposal]:
     """Return the steps of a plan, numbered from 1."""
-    return [
-        Proposal(
+    proposals = []
+    for number, step in enumerate(plan.steps, 1):
+        earlier_steps = plan.steps[: number - 1]
+        findings = [finding for finding, credit in plan.credits.items() if number in credit.steps]
+        harm = ""
+        if step.example:
+            harm = HEADLINE[ANNUAL_HARMS[step.example.before.harm]]
+
+        proposal = Proposal(
             label=str(number),
             remedy=step.remedy,
             settings=step.settings,
-            results=tuple(_describe_step(step, plan.steps[: number - 1])),
-            findings=tuple(key for key, credit in plan.credits.items() if number in credit.steps),
+            results=tuple(_describe_step(step, earlier_steps)),
+            findings=tuple(findings),
             completed_by=step.completed_by,
-            harm=HEADLINE[ANNUAL_HARMS[step.example.before.harm]] if step.example else "",
+            harm=harm,
             fixed_rules=step.fixed_rules,
         )
-        for number, step in enumerate(plan.steps, 1)
-    ]
+        proposals.append(proposal)
+    return proposals
 
 
 def _describe_step(step: PlanStep, earlier: Sequence[PlanStep]) -> Iterator[str]:
@@ -143,50 +159,74 @@ def _describe_step(step: PlanStep, earlier: Sequence[PlanStep]) -> Iterator[str]
 
 
 def describe_separate_fixes(plan: Plan) -> list[Proposal]:
-    """Return the distinct fixes of the findings that no step reduces."""
-    proposals: dict[frozenset[str], Proposal] = {}
+    """Return the distinct fixes of the findings that no step reduces, labelled from A."""
+    by_settings: dict[frozenset[str], Proposal] = {}
     for number, finding in enumerate(plan.findings, 1):
-        if remedy := finding.remedy:
-            settings = remedy.change.settings
-            new = Proposal(ascii_uppercase[len(proposals)], remedy, settings)
-            known = proposals.get(frozenset(settings), new)
-            result = f"In the trial of finding {number}, {remedy.result}."
-            if remedy.remains:
-                result += f" It does not help when {remedy.remains}."
-            if remedy.annual and remedy.annual.losses and known is new:
+        remedy = finding.remedy
+        if remedy is None:
+            continue
+
+        result = f"In the trial of finding {number}, {remedy.result}."
+        if remedy.remains:
+            result += f" It does not help when {remedy.remains}."
+
+        # Findings with the same fix share a proposal, which states the annual effect once.
+        key = frozenset(remedy.change.settings)
+        proposal = by_settings.get(key)
+        if proposal is None:
+            label = ascii_uppercase[len(by_settings)]
+            proposal = Proposal(label=label, remedy=remedy, settings=remedy.change.settings)
+            if remedy.annual and remedy.annual.losses:
                 result += f" {remedy.annual.text}"
-            proposals[frozenset(settings)] = known._replace(
-                results=(*known.results, result), findings=(*known.findings, number)
-            )
-    fixes = [*proposals.values()]
-    if (flaw := plan.further_flaw) and (remedy := flaw.remedy):
-        results = flaw.title, f"With this change, {remedy.result}."
-        fixes.append(Proposal(ascii_uppercase[len(fixes)], remedy, remedy.change.settings, results))
-    return fixes
+        by_settings[key] = proposal._replace(
+            results=(*proposal.results, result), findings=(*proposal.findings, number)
+        )
+
+    proposals = list(by_settings.values())
+    flaw = plan.further_flaw
+    if flaw and flaw.remedy:
+        proposal = Proposal(
+            label=ascii_uppercase[len(proposals)],
+            remedy=flaw.remedy,
+            settings=flaw.remedy.change.settings,
+            results=(flaw.title, f"With this change, {flaw.remedy.result}."),
+        )
+        proposals.append(proposal)
+    return proposals
 
 
 def describe_unfixed(plan: Plan, *, with_reasons: bool = False) -> Iterator[str]:
     """Yield sentences on the flaws that no single step and no separate fix is credited with."""
-    joint = [key for key, credit in plan.credits.items() if credit.is_reduced and not credit.steps]
-    if joint:
-        yield f"Together, the steps reduce finding {join_words([*map(str, joint)])}."
+    reduced_jointly = [
+        number for number, credit in plan.credits.items() if credit.is_reduced and not credit.steps
+    ]
+    if reduced_jointly:
+        yield f"Together, the steps reduce finding {_join_numbers(reduced_jointly)}."
 
-    advice = {
-        number: finding.advice
-        for number, finding in enumerate(plan.findings, 1)
-        if finding.reason and not (finding.remedy or finding.inherent or number in plan.reduced_by)
-    }
-    numbers = join_words([*map(str, advice)], "or")
+    unfixed = {}
+    for number, finding in enumerate(plan.findings, 1):
+        is_addressed = finding.remedy or number in plan.reduced_by
+        if finding.reason and not finding.inherent and not is_addressed:
+            unfixed[number] = finding
+    if not unfixed:
+        return
+
+    numbers = _join_numbers(unfixed, "or")
     if with_reasons:
-        yield from (f"Fix for finding {number}: {text}" for number, text in advice.items())
-    elif advice and plan.steps and not any(finding.is_searched for finding in plan.findings):
-        is_certain = all(credit.persists for key, credit in plan.credits.items() if key in advice)
-        verb = "reduces" if is_certain else "clearly reduces"
+        for number, finding in unfixed.items():
+            yield f"Fix for finding {number}: {finding.advice}"
+    elif plan.steps and not any(finding.is_searched for finding in plan.findings):
+        credits = [credit for number, credit in plan.credits.items() if number in unfixed]
+        verb = "reduces" if all(credit.persists for credit in credits) else "clearly reduces"
         yield f"No step {verb} finding {numbers}; --all searches for separate fixes."
-    elif advice:
+    else:
         has_changes = plan.steps or any(finding.remedy for finding in plan.findings)
         change = "further change" if has_changes else "change"
         yield f"No {change} worth making was found for finding {numbers}; sengu improve tries more."
+
+
+def _join_numbers(numbers: Iterable[int], conjunction: str = "and") -> str:
+    return join_words([str(number) for number in numbers], conjunction)
 
 
 def describe_unchanged_errors(plan: Plan, *, with_titles: bool = True) -> Iterator[str]:
@@ -207,6 +247,7 @@ def format_command(plan: Plan, design: Design, arguments: Sequence[str]) -> str:
         draft = _choose_file(DRAFT_NAME)
         drafting = f"sengu design {shlex.join(design.draft_arguments)} > {draft} && "
         source = draft
+
     words = ["sengu", "show", source, "--short"]
     for flag, value in zip(options[::2], options[1::2], strict=True):
         if flag == "--set" and not is_replaced(value, plan.settings, design.model):
@@ -218,5 +259,9 @@ def format_command(plan: Plan, design: Design, arguments: Sequence[str]) -> str:
 
 def _choose_file(stem: str) -> str:
     """Return a name that does not exist, since the shell would empty that file."""
-    names = chain([f"{stem}.yaml"], (f"{stem}-{number}.yaml" for number in count(2)))
-    return next(name for name in names if not Path(name).exists())
+    name = f"{stem}.yaml"
+    number = 1
+    while Path(name).exists():
+        number += 1
+        name = f"{stem}-{number}.yaml"
+    return name

@@ -18,6 +18,7 @@ from sengu.experiments.fixes.proposals import (
 from sengu.experiments.fmea.annual_effect import AnnualEffect
 from sengu.experiments.fmea.table import count_columns, wrap_item
 from sengu.experiments.results.estimate_text import write_amount, write_probability
+from sengu.experiments.results.metrics import SPLIT_BRAIN, SPLIT_BRAIN_RISK
 from sengu.experiments.results.number_table import compact_table
 from sengu.experiments.results.wording import format_probability
 from sengu.models.base.instructions import Step, format_steps
@@ -37,57 +38,70 @@ def format_changes(
     if plan.steps:
         yield ""
         yield "Changes, each on top of those before it"
-        yield from _format_proposals(
-            describe_steps(plan), everything=everything, brief=brief and bool(plan.residual)
-        )
+        has_brief_steps = brief and bool(plan.residual)
+        steps = describe_steps(plan)
+        yield from _format_proposals(steps, everything=everything, brief=has_brief_steps)
+
         if plan.effect:
             yield from _format_effect(plan.effect)
         else:
             yield "No annual estimate has confirmed these changes."
+
         if plan.residual:
-            sentences = plan.residual.describe(everything=everything, with_titles=not brief)
-            yield from map(wrap_item, sentences)
+            for sentence in plan.residual.describe(everything=everything, with_titles=not brief):
+                yield wrap_item(sentence)
         if command:
             yield Verbatim(f"To try them: {command}")
-    if fixes := describe_separate_fixes(plan):
+
+    separate_fixes = describe_separate_fixes(plan)
+    if separate_fixes:
+        heading = "Other changes" if plan.steps else "Changes"
         yield ""
-        yield (
-            "Other changes, each simulated alone" if plan.steps else "Changes, each simulated alone"
-        )
-        yield from _format_proposals(fixes, everything=everything)
-    yield from map(wrap_item, describe_unfixed(plan, with_reasons=everything))
-    yield from map(wrap_item, describe_unchanged_errors(plan, with_titles=not brief))
+        yield f"{heading}, each simulated alone"
+        yield from _format_proposals(separate_fixes, everything=everything)
+
+    for sentence in describe_unfixed(plan, with_reasons=everything):
+        yield wrap_item(sentence)
+    for sentence in describe_unchanged_errors(plan, with_titles=not brief):
+        yield wrap_item(sentence)
 
 
 def _format_proposals(
     proposals: Iterable[Proposal], *, everything: bool, brief: bool = False
 ) -> Iterator[str]:
     for proposal in proposals:
-        title = proposal.brief_title if brief else proposal.title
+        if brief:
+            title = proposal.brief_title
+            remarks = proposal.list_essentials()
+        else:
+            title = proposal.title
+            remarks = proposal.list_remarks(everything=everything)
+
         yield wrap_item(f"{proposal.label}  {title}")
-        remarks = (
-            proposal.list_essentials() if brief else proposal.list_remarks(everything=everything)
-        )
-        for text in remarks:
-            yield wrap_item(f"   {text}")
+        for remark in remarks:
+            yield wrap_item(f"   {remark}")
         if everything:
             yield from indent_steps(proposal.remedy.steps)
 
 
 def _format_effect(effect: AnnualEffect) -> Iterator[Table | str]:
-    before, after = effect.before, effect.after
+    """Yield a table of the annual harms without and with the steps, and any annual cost."""
+    before = effect.before
+    after = effect.after
+
     rows = []
     for harm, label in HEADLINE.items():
         if not (before.mean_of(harm) or after.mean_of(harm)):
             continue
-        now = write_amount(before.mean_of(harm), formatter_for(harm))
-        rows.append([label, now, format_estimate(after, harm)])
-        if harm == "split_brain_s" and (before.risk().estimate or after.risk().estimate):
-            now = write_probability(before.risk()).estimate
-            rows.append(["split-brain risk", now, format_probability(after.risk())])
-    yield compact_table(
-        ["In an average year", "now", "with all changes (95 % CI)"], *rows, text_columns=None
-    )
+        amount_now = write_amount(before.mean_of(harm), formatter_for(harm))
+        rows.append([label, amount_now, format_estimate(after, harm)])
+
+        if harm == SPLIT_BRAIN.harm and (before.risk().estimate or after.risk().estimate):
+            risk_now = write_probability(before.risk()).estimate
+            rows.append([SPLIT_BRAIN_RISK.name, risk_now, format_probability(after.risk())])
+
+    headings = ["In an average year", "now", "with all changes (95 % CI)"]
+    yield compact_table(headings, *rows, text_columns=None)
     if effect.cost:
         yield wrap_item(f"Cost: per year, {effect.cost}.")
 
@@ -95,4 +109,8 @@ def _format_effect(effect: AnnualEffect) -> Iterator[Table | str]:
 def indent_steps(steps: Iterable[Step], indent: int = 5) -> list[str]:
     """Format the steps of a fix for a terminal; only their comments are wrapped."""
     lines = format_steps(steps, count_columns() - indent)
-    return [Verbatim("\n".join(" " * indent + line for line in lines))] if lines else []
+    if not lines:
+        return []
+
+    margin = " " * indent
+    return [Verbatim("\n".join(margin + line for line in lines))]

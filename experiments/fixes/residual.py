@@ -84,6 +84,10 @@ class RemainingCost(NamedTuple):
         """Return whether an annual rise includes this cost."""
         return rise.cause in self.sources and rise.harm == ANNUAL_HARMS.get(self.regression.harm)
 
+    def is_part_of_any(self, rises: Sequence[AnnualRise]) -> bool:
+        """Return whether one of some annual rises includes this cost."""
+        return any(self.is_part_of(rise) for rise in rises)
+
     @property
     def text(self) -> str:
         """The fault and its effect, as a clause."""
@@ -133,12 +137,13 @@ class Residual(NamedTuple):
         return f"Then it {clause}."
 
     def _describe_fatal_losses(self) -> str:
-        # A condition at the end of the list would seem to apply to all of it.
-        losses = sorted(self.fatal, key=lambda loss: loss.placement == INITIAL)
-        names = [loss.text for loss in losses]
-        targets = join_words(names, "or")
-        if len(names) > _SHOWN_LOSSES:
+        if len(self.fatal) > _SHOWN_LOSSES:
             targets = join_first([loss.text for loss in self.fatal])
+        else:
+            # A condition at the end of the list would seem to apply to all of it.
+            conditional_first = sorted(self.fatal, key=lambda loss: loss.placement == INITIAL)
+            targets = join_words([loss.text for loss in conditional_first], "or")
+
         if all(loss.fault.sort == "site" for loss in self.fatal):
             return f"survives the loss of any host, but not of {targets}"
         return f"does not survive the loss of {targets}"
@@ -164,24 +169,31 @@ class Residual(NamedTuple):
             yield rise.text
 
         # An annual rise stands for the trials of its fault.
-        others = [cost for cost in self.costs if not any(map(cost.is_part_of, rises))]
+        others = [cost for cost in self.costs if not cost.is_part_of_any(rises)]
         costs = self.costs if everything else _select_main_costs(others, shown=len(rises))
         for cost in costs:
             yield f"Remaining cost of step {cost.step}: {cost.text}."
 
-        if not everything and (hidden := self._count_hidden(rises, costs)):
+        hidden = 0 if everything else self._count_hidden(rises, costs)
+        if hidden:
             yield f"The steps make {pluralise(hidden, 'more fault')} worse; see {details}."
 
-    def _count_hidden(self, rises: Sequence[AnnualRise], costs: Sequence[RemainingCost]) -> int:
-        """Return the number of faults that get worse, apart from some that are shown."""
-        hidden_rises = [
-            rise for rise in self.rises[len(rises) :] if not any(c.is_part_of(rise) for c in costs)
-        ]
-        hidden_costs = [
-            cost
-            for cost in self.costs
-            if cost not in costs and not any(map(cost.is_part_of, (*rises, *hidden_rises)))
-        ]
+    def _count_hidden(
+        self, shown_rises: Sequence[AnnualRise], shown_costs: Sequence[RemainingCost]
+    ) -> int:
+        """Return the number of faults that get worse, apart from those that are shown."""
+        hidden_rises = []
+        for rise in self.rises[len(shown_rises) :]:
+            if not any(cost.is_part_of(rise) for cost in shown_costs):
+                hidden_rises.append(rise)
+
+        # A cost that is part of a rise is already counted with it.
+        counted_rises = (*shown_rises, *hidden_rises)
+        hidden_costs = []
+        for cost in self.costs:
+            if cost not in shown_costs and not cost.is_part_of_any(counted_rises):
+                hidden_costs.append(cost)
+
         hidden_causes = {rise.cause for rise in hidden_rises}
         return len(hidden_causes) + len(hidden_costs)
 
@@ -214,9 +226,12 @@ def _select_main_costs(costs: Sequence[RemainingCost], shown: int) -> list[Remai
     """
     main: dict[object, RemainingCost] = {}
     for cost in costs:
-        if cost.regression.is_serious or not (main or shown):
+        is_first = not main and not shown
+        if cost.regression.is_serious or is_first:
             main.setdefault((cost.step, cost.regression.harm), cost)
-    return [*main.values()][: max(1, _SHOWN_COSTS - shown)]
+
+    limit = max(1, _SHOWN_COSTS - shown)
+    return list(main.values())[:limit]
 
 
 def find_residual(
@@ -227,14 +242,18 @@ def find_residual(
     design = evaluator.require(Scenario(settings))
     costs = _find_costs(evaluator, steps)
     losses = _try_losses(evaluator, settings, costs)
-    annual_cost = steps[-1].annual_cost
+
+    trade_off = ""
+    if steps[-1].annual_cost:
+        trade_off = f"Cost of step {len(steps)}: per year, {steps[-1].annual_cost}."
+
     return Residual(
         errors=list_remaining_errors(evaluator, settings),
         fatal=_select_fatal(losses),
         costs=costs,
         unlisted=find_unlisted(evaluator.design.spec, design, evaluator.profile),
         has_sites=len(design.sites) > 1,
-        trade_off=annual_cost and f"Cost of step {len(steps)}: per year, {annual_cost}.",
+        trade_off=trade_off,
         rises=find_rises(effect) if effect else (),
         slowest=_select_slowest(losses),
     )
@@ -264,16 +283,21 @@ def _find_rated_fault(fault: Fault, design: DesignSpec) -> Fault:
     if fault.kind != QUICK_RESTART:
         return fault
 
-    server = next(each for each in design.programs() if (each.process, each.host) == fault.names)
+    server = next(
+        program for program in design.programs() if (program.process, program.host) == fault.names
+    )
     blocks = {place: block for place, _, block in design.blocks()}
-    delay = getattr(blocks.get(server.place[:2]), "restart", None)
-    is_quick = getattr(delay, "mean_s", inf) <= _QUICK_RESTART_S
+    server_block = blocks.get(server.place[:2])
+
+    restart_delay = getattr(server_block, "restart", None)
+    is_quick = getattr(restart_delay, "mean_s", inf) <= _QUICK_RESTART_S
     return fault._replace(kind="kill") if is_quick else fault
 
 
 def _replay_costs(
     evaluator: FixEvaluator, step: PlanStep, settings: Settings, rates: FaultRates
 ) -> Iterator[Regression]:
+    """Yield the costs of a step that the design with ``settings`` still has."""
     for cost in step.remedy.regressions:
         scenario = Scenario(settings, cost.placement)
         if cost in step.remedy.main_costs:
@@ -282,8 +306,10 @@ def _replay_costs(
             after = evaluator.replay_one(scenario, cost.mode)
         if after is None:
             continue
+
         design = evaluator.require(scenario)
-        if remaining := find_regression(cost.before, after, cost.placement, design, rates):
+        remaining = find_regression(cost.before, after, cost.placement, design, rates)
+        if remaining:
             yield remaining
 
 
@@ -292,6 +318,8 @@ def _try_losses(
 ) -> list[LossTrials]:
     """Lose each host and site, with the masters as designed and where failovers leave them."""
     trials: list[tuple[Placement, FaultOutcome]] = []
+
+    # A breadth-first search: the loop also visits the placements that it appends.
     placements = [INITIAL]
     for placement in islice(placements, 1 + MAX_PLACEMENTS):
         outcomes = _replay_losses(evaluator, Scenario(settings, placement))
@@ -321,11 +349,14 @@ def _select_slowest(losses: Sequence[LossTrials]) -> LossTrials | None:
 
     def rank(trials: LossTrials) -> tuple[object, ...]:
         loss = trials.loss
-        return loss.fault.sort == "host", loss.placement == INITIAL, fault_row(trials.outcome).down
+        is_host = loss.fault.sort == "host"
+        has_initial_masters = loss.placement == INITIAL
+        median_outage = fault_row(trials.outcome).down
+        return is_host, has_initial_masters, median_outage
 
     fatal = {loss.fault for loss in _select_fatal(losses)}
-    survived = (each for each in losses if each.loss.fault not in fatal)
-    slow = [each for each in survived if fault_row(each.outcome).is_slow]
+    survived = [trials for trials in losses if trials.loss.fault not in fatal]
+    slow = [trials for trials in survived if fault_row(trials.outcome).is_slow]
     return max(slow, key=rank, default=None)
 
 

@@ -20,9 +20,10 @@ def describe_result(finding: Finding, after: FaultOutcome) -> str:
         return _describe_wait(before, after)
     if finding.harm == "lost writes":
         return _append_outage(describe_effect(after, "lost writes"), before, after)
-    fixed = [name for name in before.two_masters_of if name not in after.two_masters_of]
-    if fixed and not fault_row(after).two_masters.is_brief:
-        return f"{join_words(fixed)} has one master; the other stores need their own fix"
+
+    fixed_stores = [store for store in before.two_masters_of if store not in after.two_masters_of]
+    if fixed_stores and not fault_row(after).two_masters.is_brief:
+        return f"{join_words(fixed_stores)} has one master; the other stores need their own fix"
     return _append_outage(_describe_masters(after), before, after)
 
 
@@ -52,4 +53,6 @@ def _append_outage(clause: str, before: FaultOutcome, after: FaultOutcome) -> st
         return f"{clause}, and {outage}"
     if worsened_harm(before, after) != "outage":
         return f"{clause}; as before, {outage}"
-    return f"{clause}, {'and' if ', but ' in clause else 'but'} {outage}"
+
+    conjunction = "and" if ", but " in clause else "but"  # Avoid a second "but".
+    return f"{clause}, {conjunction} {outage}"

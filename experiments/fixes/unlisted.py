@@ -35,17 +35,21 @@ class UnlistedTargets(NamedTuple):
 def find_unlisted(before: DesignSpec, after: DesignSpec, profile: ProfileSpec) -> UnlistedTargets:
     """Return the new parts of a design that lack a fault which others of their kind have."""
     targets = set[str]()
-    names = []
+    fault_names = []
     for name, spec in profile.faults.items():
         if isinstance(spec.on, str):  # A selector includes new targets.
             continue
-        if omitted := _find_omitted(before, after, [*resolve_faults(spec, after)]):
+
+        listed_faults = list(resolve_faults(spec, after))
+        omitted = _find_omitted(before, after, listed_faults)
+        if omitted:
             targets |= omitted
-            names.append(name)
-    return UnlistedTargets(tuple(sorted(targets)), tuple(names))
+            fault_names.append(name)
+    return UnlistedTargets(targets=tuple(sorted(targets)), faults=tuple(fault_names))
 
 
 def _find_omitted(before: DesignSpec, after: DesignSpec, faults: Sequence[Fault]) -> set[str]:
+    """Return the new targets that are like those of ``faults``, but are not among them."""
     peers = set[str]()
     for fault in faults:
         peers |= _list_peers(after, fault) - _list_peers(before, fault)
@@ -58,8 +62,11 @@ def _list_peers(design: DesignSpec, fault: Fault) -> set[str]:
     """Return the targets like that of a fault: its program's processes, sites, or data servers."""
     if fault.sort == "process":
         process, _ = fault.names
-        return {f"{process}@{each.host}" for each in design.programs() if each.process == process}
-    if fault.sort != "host" and {*fault.names} & {*design.sites}:
-        return {*design.sites}
+        hosts = [program.host for program in design.programs() if program.process == process]
+        return {f"{process}@{host}" for host in hosts}
+
+    if fault.sort != "host" and any(name in design.sites for name in fault.names):
+        return set(design.sites)
+
     servers = {program.host for program in design.programs() if program.system.stores_data}
     return servers if fault.host in servers else set()
