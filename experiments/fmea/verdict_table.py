@@ -40,12 +40,17 @@ MAX_NAMED: Final = 4
 
 
 class VerdictRow(NamedTuple):
-    """The trials of one fault in one placement of the masters; ``remark`` is printed below."""
+    """The trials of one fault in one placement of the masters.
+
+    ``remark`` is printed below the row. A row ``is_detail`` if it continues the row of the same
+    fault as designed; its label then names only the placement.
+    """
 
     label: str
     outcome: FaultOutcome
     placement: Placement = INITIAL
     remark: str = ""
+    is_detail: bool = False
 
     @property
     def cells(self) -> tuple[str, str, str]:
@@ -281,12 +286,14 @@ def _label_faults(
 
 def _label_placements(label: str, by_placement: Mapping[Placement, VerdictRow]) -> list[VerdictRow]:
     """Label the rows of one fault. Below its row as designed, the others are only indented."""
-    prefix = " " if INITIAL in by_placement else label
+    has_initial_row = INITIAL in by_placement
+    prefix = " " if has_initial_row else label
 
     rows = []
     for placement, row in by_placement.items():
         row_label = f"{prefix} {placement.premise}" if placement.moves else label
-        labelled = row._replace(label=row_label)
+        is_detail = has_initial_row and bool(placement.moves)
+        labelled = row._replace(label=row_label, is_detail=is_detail)
         if placement.is_temporary:
             labelled = labelled.add_remark(f"only {UNTIL_MOVED}")
         rows.append(labelled)

@@ -41,37 +41,57 @@ def build_fault_rows(
 ) -> Iterator[list[FaultCell]]:
     """Yield a row for each group of harmful faults with equal effects, the most frequent first.
 
-    A ``limit`` keeps the faults of the printed findings, the loss of a master or of its host or
-    site, and then the worst. The cells are the fault, its rate under the first profile, the
-    outage, the split brain, the lost writes and the recovery.
+    The cells are the fault, its rate under the first profile, the outage, the split brain, the
+    lost writes and the recovery. With a ``limit``, only the most important groups get a row.
     """
-    design, outcomes = review.designs[name][:2]
-    rates = FaultRates(design, next(iter(review.profiles.values())))
-    printed = {finding.fault for finding in review.findings if not finding.settings}
-    masters = hosts_of_masters(design)
-    usual = {*map(lose_host, masters), *(lose_site(design.hosts[host].site) for host in masters)}
+    design = review.designs[name].spec
+    rates = FaultRates(design, review.profiles[review.first_profile])
 
-    def rank(group: Sequence[FaultOutcome]) -> tuple[object, ...]:
-        faults = {each.mode.fault for each in group}
-        is_crash = any(fault.kind == "kill" and fault.host in masters for fault in faults)
-        return bool(faults & printed), is_crash or bool(faults & usual), group[0].severity
+    def rate_per_year(group: Sequence[FaultOutcome]) -> float:
+        per_year, _ = _explain_rate(group, rates)
+        return per_year
 
-    groups = group_equal_outcomes(outcome for outcome in outcomes if not outcome.harmless)
-    groups = sorted(groups, key=rank, reverse=True)[:limit]
-    for group in sorted(groups, key=lambda group: -_explain_rate(group, rates)[0]):
-        row = _build_row(group[0])
-        outage = row.downtime_cell + (f" ({row.affected_users})" if row.share_suffix else "")
+    groups = _group_by_importance(review, name)[:limit]
+    for group in sorted(groups, key=rate_per_year, reverse=True):
+        example = group[0]
+        row = _build_row(example)
+
+        outage = row.downtime_cell
+        if row.share_suffix:
+            outage += f" ({row.affected_users})"
+
         yield [
             FaultCell(_describe_group(group, design)),
             _build_rate_cell(group, rates),
-            FaultCell(outage, _colour_outage(row), explain_slow_failover(group[0])),
-            FaultCell(
-                row.two_masters.text + row.stores_suffix,
-                "" if row.two_masters.is_brief else "split",
-            ),
+            FaultCell(outage, colour=_colour_outage(row), note=explain_slow_failover(example)),
+            FaultCell(row.two_masters.text + row.stores_suffix, colour=_colour_split_brain(row)),
             FaultCell(short_number(row.writes_lost) if row.writes_lost else ""),
             FaultCell(row.recovery_cell),
         ]
+
+
+def _group_by_importance(review: Review, name: str) -> Sequence[Sequence[FaultOutcome]]:
+    """Group a design's harmful faults by their effects, and put the most important group first.
+
+    The faults of the page's findings come first, then the loss of a master or of its host or
+    site, and then the others by severity.
+    """
+    design = review.designs[name].spec
+    finding_faults = {finding.fault for finding in review.findings if not finding.settings}
+
+    master_hosts = hosts_of_masters(design)
+    master_losses = {lose_host(host) for host in master_hosts}
+    master_losses |= {lose_site(design.hosts[host].site) for host in master_hosts}
+
+    def importance(group: Sequence[FaultOutcome]) -> tuple[object, ...]:
+        faults = {outcome.mode.fault for outcome in group}
+        is_finding = bool(faults & finding_faults)
+        is_crash = any(fault.kind == "kill" and fault.host in master_hosts for fault in faults)
+        is_master_lost = is_crash or bool(faults & master_losses)
+        return is_finding, is_master_lost, group[0].severity
+
+    harmful = [outcome for outcome in review.designs[name].outcomes if not outcome.harmless]
+    return sorted(group_equal_outcomes(harmful), key=importance, reverse=True)
 
 
 def build_verdict_rows(table: VerdictTable) -> Iterator[list[FaultCell]]:
@@ -80,9 +100,9 @@ def build_verdict_rows(table: VerdictTable) -> Iterator[list[FaultCell]]:
         harms = fault_row(row.outcome)
         outage, split_brain, lost = row.cells
         yield [
-            FaultCell(row.label, "detail" if row.label.startswith(" ") else "", row.remark),
-            FaultCell(outage, _colour_outage(harms)),
-            FaultCell(split_brain, "" if harms.two_masters.is_brief else "split"),
+            FaultCell(row.label, colour="detail" if row.is_detail else "", note=row.remark),
+            FaultCell(outage, colour=_colour_outage(harms)),
+            FaultCell(split_brain, colour=_colour_split_brain(harms)),
             FaultCell(lost),
         ]
 
@@ -92,44 +112,58 @@ def _colour_outage(row: FaultRow) -> str:
     return "down" if row.is_slow or not row.worst.is_brief else ""
 
 
+def _colour_split_brain(row: FaultRow) -> str:
+    """Return the CSS class of a lasting split brain, or none."""
+    return "" if row.two_masters.is_brief else "split"
+
+
 def _build_row(outcome: FaultOutcome) -> FaultRow:
     """Return a fault's row, without a restart of a few minutes after the repair."""
     row = fault_row(outcome)
-    down, worst = (
-        each._replace(seconds=0.0) if each.seconds < SLOW_RECOVERY_S and not each.is_brief else each
-        for each in (row.down, row.worst)
-    )
-    return row._replace(down=down, worst=worst)
+    if not row.down.is_brief and row.down.seconds < SLOW_RECOVERY_S:
+        row = row._replace(down=row.down._replace(seconds=0.0))
+    if not row.worst.is_brief and row.worst.seconds < SLOW_RECOVERY_S:
+        row = row._replace(worst=row.worst._replace(seconds=0.0))
+    return row
 
 
 def _explain_rate(group: Sequence[FaultOutcome], rates: FaultRates) -> tuple[float, str]:
+    """Return how often a year any fault of the group occurs, and what that rate counts."""
     return rates.explain([outcome.mode.fault for outcome in group])
 
 
 def _build_rate_cell(group: Sequence[FaultOutcome], rates: FaultRates) -> FaultCell:
     per_year, counted = _explain_rate(group, rates)
     if per_year:
-        return FaultCell(format_rate(per_year), "rate", counted)
+        return FaultCell(format_rate(per_year), colour="rate", note=counted)
+
     faults = (outcome.mode.fault for outcome in group)
     is_brief = any(rates.covers(fault) and not rates.per_year(fault) for fault in faults)
-    return FaultCell("only for seconds" if is_brief else "rate unknown", "rate")
+    return FaultCell("only for seconds" if is_brief else "rate unknown", colour="rate")
 
 
 def _describe_group(group: Sequence[FaultOutcome], design: DesignSpec) -> str:
     """Describe a group of faults in a clause, such as "host a or b dies"."""
-    clauses = [build_clause(outcome.mode.fault, design) for outcome in group]
-    targets: dict[str, list[str]] = {}
-    for template, target in clauses:
-        targets.setdefault(template, []).append(target)
-    sentences = []
-    for template, names in targets.items():
+    targets_by_template: dict[str, list[str]] = {}
+    for outcome in group:
+        template, target = build_clause(outcome.mode.fault, design)
+        targets_by_template.setdefault(template, []).append(target)
+
+    clauses = []
+    for template, targets in targets_by_template.items():
+        clauses.append(template.format(_join_targets(targets, design)))
+    return ", or ".join(clauses)
+
+
+def _join_targets(targets: Sequence[str], design: DesignSpec) -> str:
+    """Join the targets of faults with "or": ``host a, b, c or one of 2 others``."""
+    if all(target in design.hosts for target in targets):
         # In a list of hosts, only the first one is called a host.
-        are_hosts = design.hosts.keys() >= {*names}
-        labels = [
-            f"host {name}" if name in design.hosts and not (are_hosts and index) else name
-            for index, name in enumerate(names)
-        ]
-        if (others := len(names) - MAX_TARGETS) > 1:
-            labels[MAX_TARGETS:] = [f"one of {others} others"]
-        sentences.append(template.format(join_words(labels, "or")))
-    return ", or ".join(sentences)
+        labels = [f"host {targets[0]}", *targets[1:]]
+    else:
+        labels = [f"host {target}" if target in design.hosts else target for target in targets]
+
+    surplus = len(targets) - MAX_TARGETS
+    if surplus > 1:
+        labels[MAX_TARGETS:] = [f"one of {surplus} others"]
+    return join_words(labels, "or")

@@ -66,10 +66,12 @@ class DesignReview(NamedTuple):
     @property
     def survived_losses(self) -> list[str]:
         """The kinds of loss that the design always survives: none, hosts, or hosts and sites."""
-        hosts, sites, _ = self.verdict.fatal
-        if hosts:
+        fatal = self.verdict.fatal
+        if fatal.hosts:
             return []
-        return ["host"] if sites or len(self.spec.sites) < 2 else ["host", "site"]
+        if fatal.sites or len(self.spec.sites) < 2:
+            return ["host"]
+        return ["host", "site"]
 
 
 class ChangedDesign(NamedTuple):
@@ -122,6 +124,11 @@ class Review:
         return _collect_profiles(self.plan)
 
     @property
+    def first_profile(self) -> str:
+        """The name of the profile under which findings are ranked and changes are chosen."""
+        return next(iter(self.profiles))
+
+    @property
     def specs(self) -> dict[str, DesignSpec]:
         """The designs by name."""
         return {name: design.spec for name, design in self.designs.items()}
@@ -134,7 +141,8 @@ class Review:
     def get_title(self, name: str) -> str:
         """Return a design's title, or "" if it only repeats the name."""
         design = self.plan.designs[name]
-        return "" if (title := get_display_title(design)) in (name, design.name) else title
+        title = get_display_title(design)
+        return "" if title in (name, design.name) else title
 
 
 def run_review(
@@ -147,23 +155,28 @@ def run_review(
     """Simulate all of a page but its changes; the main study is saved in ``directory``."""
     if directory is not None:
         claim_directory(Path(directory), force=force, study=plan.study)
+
     # Single faults run first, so that the user has output to read while the years are simulated.
-    tables = {name: _tabulate_faults(plan, name, execution) for name in plan.designs}
+    surveys = {name: _survey_faults(plan, name, execution) for name in plan.designs}
+
     context = StudyContext(plan.long_split_brain_s)
     stored = simulate_study(plan.study, execution, directory, context, force=force)
     years = stored.stopping.looks[-1].years if stored.stopping else plan.study.replications
+
+    specs = {name: design.spec for name, design in plan.designs.items()}
+    profiles = _collect_profiles(plan)
     with worker_map(execution.workers, execution.dask) as map_over:
-        specs = {name: design.spec for name, design in plan.designs.items()}
-        annual = stored.estimates.totals or _estimate_years(
-            specs, _collect_profiles(plan), plan, map_over
-        )
-    recommendations, first = _recommend(stored, annual), plan.study.points[0].profile_name
+        annual = stored.estimates.totals or _estimate_years(specs, profiles, plan, map_over)
+    recommendations = _recommend(stored, annual)
     subject = _choose_subject(annual, recommendations)
+
+    first_profile = plan.study.points[0].profile_name
     designs = {}
-    for name, table in tables.items():
-        with table.evaluator.use_workers(execution.workers):
-            designs[name] = _review_design(plan, name, table, annual[name, first], subject)
+    for name, survey in surveys.items():
+        with survey.evaluator.use_workers(execution.workers):
+            designs[name] = _review_design(plan, name, survey, annual[name, first_profile], subject)
     findings = designs[subject].findings[:SHOWN]
+
     return Review(
         plan=plan,
         stored=stored,
@@ -173,7 +186,7 @@ def run_review(
         annual=annual,
         recommendations=recommendations,
         subject=subject,
-        evaluator=tables[subject].evaluator,
+        evaluator=surveys[subject].evaluator,
         findings=findings,
         scenes=[_record_key_scenes(finding, plan.designs[subject]) for finding in findings],
         variations={
@@ -186,9 +199,13 @@ def run_review(
 def add_changes(review: Review, execution: Execution) -> Review:
     """Return a review with the recommended changes, and the annual estimate after each."""
     evaluator = review.evaluator
-    year = review.annual[review.subject, next(iter(review.profiles))]
+    year = review.annual[review.subject, review.first_profile]
     subject = review.designs[review.subject]
-    flaws = [*filter(None, [subject.verdict.worst_flaw]), *subject.findings]
+
+    flaws = list(subject.findings)
+    if subject.verdict.worst_flaw:
+        flaws.insert(0, subject.verdict.worst_flaw)
+
     with evaluator.use_workers(execution.workers, execution.dask):
         changes = plan_changes(evaluator, subject.findings, year)
         changes = fix_worst_flaw(evaluator, changes, flaws)
@@ -200,42 +217,59 @@ def _collect_profiles(plan: PagePlan) -> dict[str, ProfileSpec]:
     return {point.profile_name: point.profile for point in plan.study.points}
 
 
-class _Table(NamedTuple):
+class _FaultSurvey(NamedTuple):
+    """The outcomes of a design's single faults, before the annual estimate has ranked them."""
+
     evaluator: FixEvaluator
     outcomes: Sequence[FaultOutcome]
     weaknesses: Sequence[Finding]
 
 
-def _tabulate_faults(plan: PagePlan, name: str, execution: Execution) -> _Table:
-    design, profile = plan.designs[name], plan.study.points[0].profile
+def _survey_faults(plan: PagePlan, name: str, execution: Execution) -> _FaultSurvey:
+    """Simulate a design's single faults, and print its verdict at once if it has a flaw."""
+    design = plan.designs[name]
+    profile = plan.study.points[0].profile
     outcomes = single_faults(design.spec, TRIALS, plan.study.seed, execution, profile)
+
     evaluator = FixEvaluator(design, map, outcomes, profile=profile)
     with evaluator.use_workers(execution.workers):
-        table = _Table(evaluator, outcomes, find_weaknesses(evaluator, outcomes))
-    verdict = analyse(*table, None).verdict
+        weaknesses = find_weaknesses(evaluator, outcomes)
+
+    verdict = analyse(evaluator, outcomes, weaknesses, year=None).verdict
     if not verdict.is_sound:  # The annual estimate may still find a flaw.
         print_status(f"{name}: {verdict.summary}")
-    return table
+    return _FaultSurvey(evaluator, outcomes, weaknesses)
 
 
 def _review_design(
-    plan: PagePlan, name: str, table: _Table, year: YearlyTotal, subject: str
+    plan: PagePlan, name: str, survey: _FaultSurvey, year: YearlyTotal, subject: str
 ) -> DesignReview:
-    spec = plan.designs[name].spec
-    verdict, findings = find_causes(*table, year, verified=SHOWN if name == subject else 0)
+    """Rank and explain a design's findings, and print its verdict if it is sound."""
+    evaluator, outcomes, weaknesses = survey
+    verified = SHOWN if name == subject else 0
+    verdict, findings = find_causes(evaluator, outcomes, weaknesses, year, verified=verified)
     if verdict.is_sound:
         print_status(f"{name}: {verdict.summary}")
-    chains = preview(spec, plan.design_arguments[name], plan.study.seed)
-    safeguards = [*describe_safeguards(table.evaluator, with_minor=False)]
-    return DesignReview(spec, table.outcomes, findings, verdict, chains, safeguards)
+
+    spec = plan.designs[name].spec
+    return DesignReview(
+        spec=spec,
+        outcomes=outcomes,
+        findings=findings,
+        verdict=verdict,
+        chains=preview(spec, plan.design_arguments[name], plan.study.seed),
+        safeguards=list(describe_safeguards(evaluator, with_minor=False)),
+    )
 
 
 def _estimate_years(
     specs: Mapping[Key, DesignSpec], profiles: Iterable[str], plan: PagePlan, map_over: MapInOrder
 ) -> dict[tuple[Key, str], YearlyTotal]:
     """Return the annual estimate of each design under each profile."""
-    keys, by_name = [*product(specs, profiles)], _collect_profiles(plan)
-    jobs = [(specs[key], by_name[profile], plan.study.seed) for key, profile in keys]
+    profile_specs = _collect_profiles(plan)
+    keys = list(product(specs, profiles))
+    jobs = [(specs[key], profile_specs[profile], plan.study.seed) for key, profile in keys]
+
     years = {}
     with show_phase("annual estimate") as set_share:
         for key, year in zip(keys, map_nested(map_over, _run_estimate, jobs), strict=True):
@@ -253,18 +287,22 @@ def _run_estimate(
 def _estimate_fixes(
     plan: PagePlan, evaluator: FixEvaluator, changes: Plan
 ) -> dict[tuple[str, ...], ChangedDesign]:
-    fixes = [each.settings for each in describe_steps(changes) + describe_separate_fixes(changes)]
-    specs = {settings: apply_change(evaluator.design, settings).spec for settings in fixes}
-    first, *others = _collect_profiles(plan)
-    annual = _estimate_years(specs, others, plan, evaluator.map_over)
-    for settings in specs:
-        annual[settings, first] = estimate_effect(evaluator, settings).after
-    return {
-        settings: ChangedDesign(
-            spec, {name: annual[settings, name] for name in _collect_profiles(plan)}
-        )
-        for settings, spec in specs.items()
-    }
+    """Return the design after each proposed change, by the settings that make the change."""
+    specs = {}
+    for proposal in describe_steps(changes) + describe_separate_fixes(changes):
+        specs[proposal.settings] = apply_change(evaluator.design, proposal.settings).spec
+
+    # The evaluator estimates changes under the first profile only.
+    profiles = list(_collect_profiles(plan))
+    first_profile, *other_profiles = profiles
+    annual = _estimate_years(specs, other_profiles, plan, evaluator.map_over)
+
+    changed = {}
+    for settings, spec in specs.items():
+        annual[settings, first_profile] = estimate_effect(evaluator, settings).after
+        by_profile = {profile: annual[settings, profile] for profile in profiles}
+        changed[settings] = ChangedDesign(spec, by_profile)
+    return changed
 
 
 def _recommend(
@@ -276,14 +314,16 @@ def _recommend(
     """
     decided = stored.stopping.decision_metric if stored.stopping else None
     estimates = stored.estimates if decided else ModelEstimates(annual, stored.long_split_brain_s)
-    points = [
-        summary.point for summary in stored.estimates.summaries if summary.runs or not decided
-    ]
-    groups = {profile: [point for point in points if point[1] == profile] for _, profile in points}
+
+    points_by_profile: dict[str, list[tuple[str, str]]] = {}
+    for summary in stored.estimates.summaries:
+        if summary.runs or not decided:
+            points_by_profile.setdefault(summary.profile, []).append(summary.point)
+
     return {
-        profile: recommend(estimates, group, decided, name=QUOTED)
-        for profile, group in groups.items()
-        if len(group) > 1
+        profile: recommend(estimates, points, decided, name=QUOTED)
+        for profile, points in points_by_profile.items()
+        if len(points) > 1
     }
 
 
@@ -291,19 +331,26 @@ def _choose_subject(
     annual: Mapping[tuple[str, str], YearlyTotal], recommendations: Mapping[str, Recommendation]
 ) -> str:
     """Return the recommended design, or else the one with the least downtime plus split brain."""
-    recommended = {advice.design for advice in recommendations.values()}
     trouble_s = defaultdict[str, float](float)
     for (name, _), year in annual.items():
         trouble_s[name] += year.mean_of("trouble_s")
-    return min(trouble_s, key=lambda name: (recommended != {QUOTED.format(name)}, trouble_s[name]))
+
+    recommended = {advice.design for advice in recommendations.values()}
+    for name in trouble_s:
+        if recommended == {QUOTED.format(name)}:  # under every profile
+            return name
+    return min(trouble_s, key=lambda name: trouble_s[name])
 
 
 def _record_key_scenes(finding: Finding, subject: Design) -> tuple[Scene, Scene, Scene]:
     """Run the worst trial of a finding again, and pick its scenes."""
-    outcome, design = finding.outcome, apply_change(subject, finding.settings).spec
+    outcome = finding.outcome
+    design = apply_change(subject, finding.settings).spec
     until_ns = parse_duration(outcome.until)
     people = load_operators(outcome.mode.operators)
     config = TrialConfig(design, outcome.mode.script, until_ns, finding.seed, people=people)
     _, scenes = record_scenes(config)
+
     end_s = to_seconds(config.until_ns - config.first_fault_ns)
-    return pick_key_scenes(scenes, end_s, "down" if finding.harm == "outage" else "split-brain")
+    harmful_state = "down" if finding.harm == "outage" else "split-brain"
+    return pick_key_scenes(scenes, end_s, harmful_state)
