@@ -15,7 +15,14 @@ from sengu.experiments.fmea.annual_effect import BAD_YEAR, measure_year
 from sengu.experiments.fmea.changes import FEW_WRITES
 from sengu.experiments.results.estimate_text import write_amount, write_estimate
 from sengu.experiments.results.formatting import format_percent, format_seconds
-from sengu.experiments.results.metrics import SPLIT_BRAIN_RISK, WORST_YEAR, WRITES_LOST, Metric
+from sengu.experiments.results.metrics import (
+    DOWNTIME,
+    SPLIT_BRAIN,
+    SPLIT_BRAIN_RISK,
+    WORST_YEAR,
+    WRITES_LOST,
+    Metric,
+)
 from sengu.experiments.spec.phrases import join_words
 
 if TYPE_CHECKING:
@@ -42,38 +49,57 @@ def format_risk(risk: float) -> str:
 
 
 def list_headline_numbers(review: Review, year: YearlyTotal) -> list[HeadlineNumber]:
-    """Return the downtime, split-brain risk and lost writes of a design, with its worst stores."""
-    downtime, lost = (_build_mean(year, harm) for harm in ("down_s", "writes_lost"))
-    risks = year.risk(review.plan.long_split_brain_s)
-    risk = build_number("split-brain risk", risks, format_percent)
-    risk = risk._replace(estimate=format_risk(risks.estimate))
-    if not risks.estimate:
-        risk = risk._replace(estimate=f"none over {format_seconds(review.plan.long_split_brain_s)}")
-    column = read_year(year, review.plan.long_split_brain_s)
-    risk = risk._replace(remark=column.describe_stores(SPLIT_BRAIN_RISK))
-    lost = lost._replace(remark=column.describe_stores(WRITES_LOST))
-    return [downtime, risk, lost]
+    """Return a design's annual downtime, split-brain risk and lost writes.
+
+    The remarks of the last two name the data stores that are affected most.
+    """
+    long_s = review.plan.long_split_brain_s
+    downtime = _build_mean(year, DOWNTIME.harm)
+    lost_writes = _build_mean(year, WRITES_LOST.harm)
+    risk = _build_risk(year, long_s)
+
+    column = read_year(year, long_s)
+    return [
+        downtime,
+        risk._replace(remark=column.describe_stores(SPLIT_BRAIN_RISK)),
+        lost_writes._replace(remark=column.describe_stores(WRITES_LOST)),
+    ]
+
+
+def _build_risk(year: YearlyTotal, long_s: float) -> HeadlineNumber:
+    """Return the probability that a year has a split brain of over ``long_s``."""
+    risk = year.risk(long_s)
+    number = build_number("split-brain risk", risk, format_percent)
+    if risk.estimate:
+        return number._replace(estimate=format_risk(risk.estimate))
+    return number._replace(estimate=f"none over {format_seconds(long_s)}")
 
 
 def list_annual_rows(review: Review) -> list[list[str]]:
     """Return the table of an average year, for a page about one design under one profile."""
-    (((_, profile), year),) = review.annual.items()
+    (point,) = review.annual
+    _, profile = point
+    year = review.annual[point]
     rows = list_year_rows(profile, read_year(year, review.plan.long_split_brain_s))
-    is_negligible = year.mean_of("split_brain_s") < NEGLIGIBLE["split_brain_s"]
-    if is_negligible and (unrated := find_unrated_split_brain(review)):
-        rows.append([f"The figures exclude finding {unrated}, a split brain that has no rate."])
+
+    if year.mean_of(SPLIT_BRAIN.harm) < NEGLIGIBLE[SPLIT_BRAIN.harm]:
+        number = find_unrated_split_brain(review)
+        if number is not None:
+            rows.append([f"The figures exclude finding {number}, a split brain that has no rate."])
     return rows
 
 
 def find_unrated_split_brain(review: Review) -> int | None:
     """Return the number of the first finding of a split brain that no annual figure includes."""
-    numbered = enumerate(review.findings, 1)
-    return next((n for n, f in numbered if f.harm == "split brain" and not f.frequency), None)
+    for number, finding in enumerate(review.findings, start=1):
+        if finding.harm == "split brain" and not finding.frequency:
+            return number
+    return None
 
 
 def loses_many_writes(review: Review) -> bool:
     """Return whether any design loses more than a few writes a year."""
-    return any(year.mean_of("writes_lost") > FEW_WRITES for year in review.annual.values())
+    return any(year.mean_of(WRITES_LOST.harm) > FEW_WRITES for year in review.annual.values())
 
 
 def measure(review: Review, year: YearlyTotal, metric: Metric) -> float:
@@ -81,7 +107,7 @@ def measure(review: Review, year: YearlyTotal, metric: Metric) -> float:
     if metric == SPLIT_BRAIN_RISK:
         return year.risk(review.plan.long_split_brain_s).estimate
     if metric == WORST_YEAR:
-        return measure_year(year, BAD_YEAR) / 60
+        return measure_year(year, BAD_YEAR) / WORST_YEAR.scale
     return year.mean_of(HARM_OF[metric]) / metric.scale
 
 
@@ -108,19 +134,27 @@ def build_bad_year(year: YearlyTotal) -> HeadlineNumber:
 
 def build_cost(year: YearlyTotal, hosts: int, prices: Prices) -> tuple[float, HeadlineNumber]:
     """Return the annual cost of downtime and hosts, as a value and as a cell."""
-    for_hosts = hosts * prices.host
-    total = for_hosts + prices.minute * year.mean_of("down_s") / 60
-    part = f"hosts: {prices.format(for_hosts)}" if for_hosts and prices.minute else ""
-    return total, HeadlineNumber("cost a year", prices.format_cell(total), part)
+    hosts_cost = hosts * prices.host
+    downtime_cost = prices.minute * year.mean_of(DOWNTIME.harm) / 60
+    total = hosts_cost + downtime_cost
+
+    # The hosts' part takes the place of an interval, below the total.
+    breakdown = ""
+    if hosts_cost and prices.minute:
+        breakdown = f"hosts: {prices.format(hosts_cost)}"
+    return total, HeadlineNumber("cost a year", prices.format_cell(total), interval=breakdown)
 
 
 def describe_yearly_cost(year: YearlyTotal, hosts: int, prices: Prices) -> str:
     """Describe the annual cost of downtime and hosts; empty without prices."""
-    parts = [f"{prices.format(hosts * prices.host)} for hosts"] if prices.host else []
+    parts = []
     if prices.minute:
-        cost = year.interval_of("down_s").scaled(prices.minute / 60)
-        estimate, interval = cost.text_parts(prices.format_cell, brief=True)
-        parts.insert(0, f"{estimate} for downtime" + (f" ({interval})" if interval else ""))
+        downtime_cost = year.interval_of(DOWNTIME.harm).scaled(prices.minute / 60)
+        estimate, interval = downtime_cost.text_parts(prices.format_cell, brief=True)
+        suffix = f" ({interval})" if interval else ""
+        parts.append(f"{estimate} for downtime{suffix}")
+    if prices.host:
+        parts.append(f"{prices.format(hosts * prices.host)} for hosts")
     return join_words(parts)
 
 

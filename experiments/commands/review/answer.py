@@ -35,21 +35,31 @@ class Page(Answer):
     """
 
     def __init__(self, path: Path, review: Review) -> None:
-        self.path, self.results, self._review = path, review.results, review
-        failures = (derive_exit_status(result) for result in review.variations.values())
-        self.ending = next((status for status in failures if status.exit_code), self.results.ending)
+        self.path = path
+        self.results = review.results
+        self._review = review
+
+        # The exit status is that of the first study of --sensitivity that failed, if any did.
+        self.ending = self.results.ending
+        for variation in review.variations.values():
+            status = derive_exit_status(variation)
+            if status.exit_code:
+                self.ending = status
+                break
 
     def parts(self) -> Iterable[Table | str]:
         """Yield the SLO and ``--decide`` verdicts, a note on the profile, and the file name."""
         review = self._review
-        verdicts = [*(slo.text for slo in self.results.slo_results), *self.results.decisions]
-        yield from format_paragraph(verdicts)
+        slo_verdicts = [slo.text for slo in self.results.slo_results]
+        yield from format_paragraph([*slo_verdicts, *self.results.decisions])
+
         if review.plan.is_profile_guessed:
             yield from describe_profile_guess(review.specs.values())
         else:
             design = review.designs[review.subject].spec
             for name, profile in review.profiles.items():
                 yield from describe_profile_mismatch(design, name, profile)
+
         years = f", {review.years} years each" if review.stored.has_years else ""
         yield f"{self.path}: {pluralise(len(review.designs), 'design')}{years}"
 

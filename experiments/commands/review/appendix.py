@@ -75,39 +75,56 @@ def render_downtime_figures(review: Review) -> Iterator[Image]:
 def render_incident_figures(review: Review) -> Iterator[Image]:
     """Yield timelines of the incidents with the most downtime, and of the longest split brain."""
     count = review.plan.incidents
-    if not count or (isinstance(count, DefaultIncidents) and not review.stored.has_years):
+    if not count:
         return
+    if isinstance(count, DefaultIncidents) and not review.stored.has_years:
+        return
+
     for point in review.plan.study.points:
-        incident_ids: dict[str, None] = {}
-        for column, limit in ((DOWNTIME.column, count), (SPLIT_BRAIN.column, 1)):
-            filters: dict[str, Any] = {"design": point.design_name, "profile": point.profile_name}
-            with suppress(IncidentError):  # there was no incident
-                rows = find_worst_incidents(review.results.directory, column, limit, **filters)
-                incident_ids |= dict.fromkeys(rows[rows[column] > 0]["id"])
-        for incident in incident_ids:
+        design, profile = point.design_name, point.profile_name
+        outages = _find_worst_ids(review, design, profile, DOWNTIME.column, count)
+        split_brains = _find_worst_ids(review, design, profile, SPLIT_BRAIN.column, 1)
+
+        # An incident that is in both lists is drawn once.
+        for incident in dict.fromkeys(outages + split_brains):
             yield from _render_figure(review, "timeline", incident=incident)
+
+
+def _find_worst_ids(
+    review: Review, design: str, profile: str, column: str, limit: int
+) -> list[str]:
+    """Return the IDs of the incidents with the largest positive values in a column."""
+    filters: dict[str, Any] = {"design": design, "profile": profile}
+    try:
+        incidents = find_worst_incidents(review.results.directory, column, limit, **filters)
+    except IncidentError:  # there was no incident
+        return []
+
+    harmful = incidents[incidents[column] > 0]
+    return list(harmful["id"])
 
 
 def list_sensitivity_rows(
     review: Review, profile: str
 ) -> Iterator[tuple[str, list[tuple[str, bool]]]]:
     """Yield each varied setting, with each design's downtime and whether it is the lowest."""
-    for setting, stored in {"unchanged": review.stored, **review.variations}.items():
+    studies = {"unchanged": review.stored, **review.variations}
+    for setting, study in studies.items():
         downtimes = {
             summary.design: summary.numbers[DOWNTIME.number]
-            for summary in stored.estimates.summaries
+            for summary in study.estimates.summaries
             if summary.profile == profile and summary.runs
         }
-        lowest = min((value.estimate for value in downtimes.values()), default=0.0)
-        cells = [
-            (
-                value.text(format_minutes, brief=True),
-                len(downtimes) > 1 and value.estimate == lowest,
-            )
-            if (value := downtimes.get(design))
-            else ("all runs failed", False)
-            for design in review.designs
-        ]
+        lowest = min((downtime.estimate for downtime in downtimes.values()), default=0.0)
+
+        cells = []
+        for design in review.designs:
+            downtime = downtimes.get(design)
+            if downtime:
+                is_lowest = len(downtimes) > 1 and downtime.estimate == lowest
+                cells.append((downtime.text(format_minutes, brief=True), is_lowest))
+            else:
+                cells.append(("all runs failed", False))
         yield setting, cells
 
 

@@ -18,6 +18,7 @@ from sengu.experiments.results.formatting import (
     format_seconds,
     short_number,
 )
+from sengu.experiments.results.metrics import DOWNTIME, WRITES_LOST
 from sengu.experiments.results.wording import cause_label
 from sengu.experiments.simulation.trials.trial import list_targets
 from sengu.experiments.simulation.world.faults import resolve_targets
@@ -41,6 +42,7 @@ from sengu.sim.clock import YEAR_S
 if TYPE_CHECKING:
     from sengu.experiments.annual.estimate import YearlyTotal
     from sengu.experiments.commands.review.review import Review
+    from sengu.experiments.fmea.survey import FaultOutcome
     from sengu.experiments.spec.profile import FaultSpec, PeopleSpec, ProfileSpec
     from sengu.sim.distributions import Distribution
 
@@ -71,92 +73,156 @@ class ProfileAssumption(NamedTuple):
     provenance: Provenance
 
 
-def list_caveats(review: Review) -> Iterator[tuple[str, str]]:
-    """Yield the caveats that a reader should check before trusting the page, as (label, text)."""
-    if failed := review.stored.has_years and review.results.failed:
-        yield "Failed runs", f"{pluralise(failed, 'run')} failed; no number includes them."
-    yield from (("Version", note) for note in review.stored.describe_version())
+class Caveat(NamedTuple):
+    """A line of the section "Assumptions to check"."""
+
+    label: str
+    text: str
+
+
+def list_caveats(review: Review) -> Iterator[Caveat]:
+    """Yield the caveats that a reader should check before trusting the page."""
+    if review.stored.has_years and review.results.failed:
+        runs = pluralise(review.results.failed, "run")
+        yield Caveat("Failed runs", f"{runs} failed; no number includes them.")
+    for note in review.stored.describe_version():
+        yield Caveat("Version", note)
+
     for name in review.designs:
         suffix = f" ({name})" if len(review.designs) > 1 else ""
-        yield from (
-            (label + suffix, text) for label, text in _list_provenance_caveats(review, name)
-        )
-    widest = max((design.spec for design in review.designs.values()), key=lambda d: len(d.sites))
-    subject = f"In “{review.subject}”: " if len(review.designs) > 1 else ""
-    for number, (name, profile) in enumerate(review.profiles.items()):
-        year, sites = (
-            review.annual[review.subject, name],
-            describe_assumed_sites(widest, name, profile),
-        )
-        if subject and (downtime := format_rate_range(year, "down_s")):
-            sites += f" Their uncertainty puts the downtime of “{review.subject}” at {downtime}."
-        mistakes = "".join(describe_mistakes([profile]))
-        yield "Failure rates", f"Profile {name}. {sites} {mistakes}"
-        if latent := " ".join(describe_latent_faults(review.specs[review.subject], profile)):
-            yield "Latent faults", latent
-        # Under the first profile, the table of sources has the share and the rate.
-        if number and (cause := main_cause(year, profile)):
-            yield "Main cause", capitalise_first(subject + cause)
-        if len(review.annual) == 1:
-            notes = (
-                describe_method(year) if year.fallback else "",
-                describe_first_year(year),
-                describe_escalation(year),
-                describe_data_loss(year),
-                describe_three_faults(year),
-                describe_wide_risk(year),
-            )
-            yield from (("Service life", note) for note in notes if note)
-    designs = ((design, list_targets(design)) for design in review.specs.values())
-    if text := describe_unmodelled_faults(next(iter(review.profiles.values())), *designs):
-        yield "Not modelled", f"{capitalise_first(text)}."
-    yield from (("Safeguards", text) for text in review.designs[review.subject].safeguards)
-    yield from _list_load_caveats(review)
+        for label, text in _list_provenance_caveats(review, name):
+            yield Caveat(label + suffix, text)
+
+    for name in review.profiles:
+        yield from _list_profile_caveats(review, name)
+
+    designs_with_targets = [(design, list_targets(design)) for design in review.specs.values()]
+    first_profile = review.profiles[review.first_profile]
+    unmodelled = describe_unmodelled_faults(first_profile, *designs_with_targets)
+    if unmodelled:
+        yield Caveat("Not modelled", f"{capitalise_first(unmodelled)}.")
+
+    for safeguard in review.designs[review.subject].safeguards:
+        yield Caveat("Safeguards", safeguard)
+    yield from _list_write_caveats(review)
+
     if any(0 < summary.years < FEW_YEARS - 0.5 for summary in review.summaries):
-        yield "Small sample", "The appendix and any SLO use few simulated years."
+        yield Caveat("Small sample", "The appendix and any SLO use few simulated years.")
 
 
-def _list_load_caveats(review: Review) -> Iterator[tuple[str, str]]:
+def _list_profile_caveats(review: Review, name: str) -> Iterator[Caveat]:
+    """Yield what a profile assumes, and the limits of the subject's annual estimate under it."""
+    profile = review.profiles[name]
+    year = review.annual[review.subject, name]
+    is_comparison = len(review.designs) > 1
+
+    design_with_most_sites = max(review.specs.values(), key=lambda design: len(design.sites))
+    rates = describe_assumed_sites(design_with_most_sites, name, profile)
+    if is_comparison:
+        downtime = format_rate_range(year, DOWNTIME.harm)
+        if downtime:
+            rates += f" Their uncertainty puts the downtime of “{review.subject}” at {downtime}."
+    mistakes = "".join(describe_mistakes([profile]))
+    yield Caveat("Failure rates", f"Profile {name}. {rates} {mistakes}")
+
+    latent = " ".join(describe_latent_faults(review.specs[review.subject], profile))
+    if latent:
+        yield Caveat("Latent faults", latent)
+
+    # Under the first profile, the table of sources has the share and the rate.
+    if name != review.first_profile:
+        cause = main_cause(year, profile)
+        if cause:
+            prefix = f"In “{review.subject}”: " if is_comparison else ""
+            yield Caveat("Main cause", capitalise_first(prefix + cause))
+
+    if len(review.annual) == 1:
+        notes = (
+            describe_method(year) if year.fallback else "",
+            describe_first_year(year),
+            describe_escalation(year),
+            describe_data_loss(year),
+            describe_three_faults(year),
+            describe_wide_risk(year),
+        )
+        for note in notes:
+            if note:
+                yield Caveat("Service life", note)
+
+
+def _list_write_caveats(review: Review) -> Iterator[Caveat]:
     """Yield the write rate, and the largest loss of writes that no annual figure includes."""
-    design, outcomes = review.designs[review.subject][:2]
-    per_s = sum(
+    design = review.designs[review.subject].spec
+
+    writes_per_s = sum(
         use.write_rate * len(application.instances)
         for application in design.applications.values()
         for use in application.stores.values()
     )
-    if per_s:
-        yield "Write rate", f"{short_number(per_s)} a second in all. Lost writes scale with it."
-    rates = [FaultRates(design, profile) for profile in review.profiles.values()]
-    unrated = (each for each in outcomes if not any(rate.covers(each.mode.fault) for rate in rates))
-    worst = max(unrated, key=lambda outcome: outcome.writes_lost, default=None)
-    avoided = (each.finding for each in list_avoided_findings(review))
-    if any(finding.outcome is worst for finding in (*review.findings, *avoided)):
-        return
-    has_planned = any(profile.planned for profile in review.profiles.values())
-    counted = review.annual[review.subject, next(iter(review.profiles))].mean_of("writes_lost")
-    if worst and worst.writes_lost >= min(MANY_WRITES, FEW_WRITES + counted) and not has_planned:
-        example = f"when {describe_fault(worst, design)}, {describe_effect(worst, 'lost writes')}"
-        yield "Not counted", f"Faults without a rate. The costliest: {example}."
+    if writes_per_s:
+        rate = short_number(writes_per_s)
+        yield Caveat("Write rate", f"{rate} a second in all. Lost writes scale with it.")
+
+    loss = _find_uncounted_loss(review)
+    if loss is not None:
+        example = f"when {describe_fault(loss, design)}, {describe_effect(loss, 'lost writes')}"
+        yield Caveat("Not counted", f"Faults without a rate. The costliest: {example}.")
 
 
-def _list_provenance_caveats(review: Review, name: str) -> Iterator[tuple[str, str]]:
+def _find_uncounted_loss(review: Review) -> FaultOutcome | None:
+    """Return the fault that loses the most writes among those that no profile gives a rate.
+
+    Returns None if the page already shows it, if a profile has planned work, or if the loss is
+    too small to mention.
+    """
+    subject = review.designs[review.subject]
+    profile_rates = [FaultRates(subject.spec, profile) for profile in review.profiles.values()]
+
+    unrated = []
+    for outcome in subject.outcomes:
+        if not any(rates.covers(outcome.mode.fault) for rates in profile_rates):
+            unrated.append(outcome)
+    if not unrated:
+        return None
+    worst = max(unrated, key=lambda outcome: outcome.writes_lost)
+
+    shown = list(review.findings)
+    shown += [avoided.finding for avoided in list_avoided_findings(review)]
+    if any(finding.outcome is worst for finding in shown):
+        return None
+    if any(profile.planned for profile in review.profiles.values()):
+        return None
+
+    annual_loss = review.annual[review.subject, review.first_profile].mean_of(WRITES_LOST.harm)
+    notable_loss = min(MANY_WRITES, FEW_WRITES + annual_loss)
+    return worst if worst.writes_lost >= notable_loss else None
+
+
+def _list_provenance_caveats(review: Review, name: str) -> Iterator[Caveat]:
     """Yield what was guessed or omitted when the design was drafted from configuration files."""
     design = review.designs[name].spec
-    if design.provenance is None:
-        return
     provenance = design.provenance
-    yield "Uncertain input" if provenance.uncertain else "Input", provenance.summary_line
-    share = review.annual[name, next(iter(review.profiles))].assumed_share(design)
-    parts = []
+    if provenance is None:
+        return
+
+    label = "Uncertain input" if provenance.uncertain else "Input"
+    yield Caveat(label, provenance.summary_line)
+
+    sentences = []
     if provenance.assumed_hosts:
         hosts = join_words(provenance.assumed_hosts)
-        parts.append(f"Not in the files, and drawn dashed: {hosts}.")
+        sentences.append(f"Not in the files, and drawn dashed: {hosts}.")
+    share = review.annual[name, review.first_profile].assumed_share(design)
     if share:
-        parts.append(f"{format_percent(share)} of the downtime is caused by assumed components.")
-    if parts:
-        yield "Assumed parts", " ".join(parts)
-    yield from (("Not simulated", text) for text in provenance.not_simulated)
-    yield from (("Open question", text) for text in provenance.doubts)
+        percent = format_percent(share)
+        sentences.append(f"{percent} of the downtime is caused by assumed components.")
+    if sentences:
+        yield Caveat("Assumed parts", " ".join(sentences))
+
+    for text in provenance.not_simulated:
+        yield Caveat("Not simulated", text)
+    for text in provenance.doubts:
+        yield Caveat("Open question", text)
 
 
 def main_cause(year: YearlyTotal, profile: ProfileSpec) -> str:
@@ -170,8 +236,9 @@ def main_cause(year: YearlyTotal, profile: ProfileSpec) -> str:
     entries = [entry for entry in list_profile_entries(profile) if entry.name in seconds]
     if not entries:
         return ""
+
     entry = max(entries, key=lambda entry: seconds[entry.name])
-    share = format_percent(round(seconds[entry.name] / year.mean_of("down_s"), 2))
+    share = format_percent(round(seconds[entry.name] / year.mean_of(DOWNTIME.harm), 2))
     doubt = " Its rate is a guess." if entry.provenance.is_guess else ""
     return f"{cause_label(entry.name)}, with {share} of the downtime.{doubt}"
 
@@ -184,19 +251,25 @@ def list_profile_entries(
     With a ``review``, faults that affect nothing in its designs are omitted.
     """
     for name, fault in profile.faults.items():
-        if review is None or any(resolve_targets(fault, d.spec) for d in review.designs.values()):
+        if review is None or _affects_any_design(fault, review):
             yield ProfileAssumption(name, _describe_fault(fault), find_provenance(name, fault))
+
     for name, planned in profile.planned.items():
-        yield ProfileAssumption(
-            name, f"planned work {planned.summary}", find_provenance(name, planned)
-        )
-    if people := profile.people:
+        text = f"planned work {planned.summary}"
+        yield ProfileAssumption(name, text, find_provenance(name, planned))
+
+    people = profile.people
+    if people:
         tasks = [
             f"{task} in {_format_typical(duration)}"
             for task, duration in list_operator_tasks(people).items()
         ]
         text = f"a crew of {people.crew}; they {join_words(tasks)}"
         yield ProfileAssumption("operators", text, find_provenance("people", people))
+
+
+def _affects_any_design(fault: FaultSpec, review: Review) -> bool:
+    return any(resolve_targets(fault, design.spec) for design in review.designs.values())
 
 
 def list_operator_tasks(people: PeopleSpec) -> dict[str, Distribution]:
@@ -213,17 +286,27 @@ def list_operator_tasks(people: PeopleSpec) -> dict[str, Distribution]:
 def _describe_fault(fault: FaultSpec) -> str:
     """Describe a fault, such as "each host hangs twice a year, typically for 5 s"."""
     target = TARGET_LABELS[fault.on] if isinstance(fault.on, str) else join_words([*fault.on], "or")
-    effect = _EFFECTS.get(fault.fault, f"has the fault {fault.fault}")
-    if (fault.fault, fault.on) == ("isolate", "sites"):
+
+    if fault.fault == "isolate" and fault.on == "sites":
         effect = "loses its network, also between its own hosts,"
+    else:
+        effect = _EFFECTS.get(fault.fault, f"has the fault {fault.fault}")
+
     if fault.every is None:
         rate = f"at {format_percent(fault.at_boot or 0)} of its boots"
     else:
         rate = format_rate(YEAR_S / fault.every.mean_s)
-    lasts = f", typically for {_format_typical(fault.lasts)}" if fault.lasts is not None else ""
-    ends = ", until an operator repairs it" if fault.repaired_by else lasts
-    part = f", affecting {format_percent(fault.share)} of its hosts" if fault.share else ""
-    return f"{target} {effect} {rate}{', all at once' if fault.together else ''}{part}{ends}"
+
+    clauses = [f"{target} {effect} {rate}"]
+    if fault.together:
+        clauses.append("all at once")
+    if fault.share:
+        clauses.append(f"affecting {format_percent(fault.share)} of its hosts")
+    if fault.repaired_by:
+        clauses.append("until an operator repairs it")
+    elif fault.lasts is not None:
+        clauses.append(f"typically for {_format_typical(fault.lasts)}")
+    return ", ".join(clauses)
 
 
 def _format_typical(distribution: Distribution) -> str:

@@ -18,18 +18,23 @@ from sengu.experiments.fixes.proposals import (
     describe_steps,
 )
 from sengu.experiments.fmea.annual_effect import BAD_YEAR, AnnualEffect, measure_year
+from sengu.experiments.results.metrics import DOWNTIME, SPLIT_BRAIN_RISK, WRITES_LOST
 
 if TYPE_CHECKING:
     from sengu.experiments.annual.estimate import YearlyTotal
     from sengu.experiments.commands.review.review import Review
     from sengu.models.assembly.design.design import DesignSpec
 
-_HARMS: Final = ("down_s", BAD_YEAR, "long_split_brains", "writes_lost")
+_HARMS: Final = (DOWNTIME.harm, BAD_YEAR, SPLIT_BRAIN_RISK.harm, WRITES_LOST.harm)
 """The harm of each column."""
 
 
 class ChangeCell(NamedTuple):
-    """A figure, "better" or "worse" if its row's change has that effect, and its bar's length."""
+    """An annual figure after a change.
+
+    ``mark`` is "better" or "worse" if the change has that effect on the figure. ``bar_share`` is
+    the length of its bar, relative to the largest figure of the column; a cost has no bar.
+    """
 
     number: HeadlineNumber
     mark: str = ""
@@ -37,6 +42,8 @@ class ChangeCell(NamedTuple):
 
 
 class _Row(NamedTuple):
+    """A change, and the design after it. The row of the unchanged design has no proposal."""
+
     proposal: Proposal | None
     design: DesignSpec
     effect: AnnualEffect
@@ -46,40 +53,50 @@ def list_change_rows(
     review: Review, profile: str
 ) -> Iterator[tuple[Proposal | None, list[ChangeCell]]]:
     """Yield the row of the unchanged design, that of each step, and that of each separate fix."""
-    rows = [*_list_rows(review, profile)]
-    longest = {
-        harm: max(_measure(review, row.effect.after, harm) for row in rows) for harm in _HARMS
-    }
+    rows = list(_list_rows(review, profile))
+
+    largest = {}
+    for harm in _HARMS:
+        largest[harm] = max(_measure(review, row.effect.after, harm) for row in rows)
+
     for row in rows:
-        yield row.proposal, [*_list_cells(review, row, longest)]
+        yield row.proposal, list(_list_cells(review, row, largest))
 
 
 def _list_rows(review: Review, profile: str) -> Iterator[_Row]:
     unchanged = review.annual[review.subject, profile]
     yield _Row(None, review.specs[review.subject], AnnualEffect(unchanged, unchanged))
+
+    # Each step builds on the one before it, whereas a separate fix is applied alone.
     previous = unchanged
     for step in describe_steps(review.changes):
         design, years = review.changed[step.settings]
         yield _Row(step, design, AnnualEffect(previous, years[profile]))
         previous = years[profile]
+
     for fix in describe_separate_fixes(review.changes):
         design, years = review.changed[fix.settings]
         yield _Row(fix, design, AnnualEffect(unchanged, years[profile]))
 
 
 def _measure(review: Review, year: YearlyTotal, harm: str) -> float:
-    if harm == "long_split_brains":
+    if harm == SPLIT_BRAIN_RISK.harm:
         return year.risk(review.plan.long_split_brain_s).estimate
     return measure_year(year, harm)
 
 
-def _list_cells(review: Review, row: _Row, longest: dict[str, float]) -> Iterator[ChangeCell]:
+def _list_cells(review: Review, row: _Row, largest: dict[str, float]) -> Iterator[ChangeCell]:
+    """Yield a cell for each harm, and one for the cost if there are prices."""
     year = row.effect.after
     marks = dict.fromkeys(row.effect.gains, "better") | dict.fromkeys(row.effect.losses, "worse")
-    downtime, risk, lost = list_headline_numbers(review, year)
-    numbers = downtime, build_bad_year(year), risk, lost
+    downtime, risk, lost_writes = list_headline_numbers(review, year)
+    numbers = downtime, build_bad_year(year), risk, lost_writes
+
     for number, harm in zip(numbers, _HARMS, strict=True):
-        share = _measure(review, year, harm) / (longest[harm] or 1.0)
-        yield ChangeCell(number, marks.get(harm, ""), share)
-    if (prices := review.plan.prices).host or prices.minute:
-        yield ChangeCell(build_cost(year, len(list_paid_hosts(row.design)), prices)[1])
+        bar_share = _measure(review, year, harm) / (largest[harm] or 1.0)
+        yield ChangeCell(number, mark=marks.get(harm, ""), bar_share=bar_share)
+
+    prices = review.plan.prices
+    if prices.host or prices.minute:
+        _, cost = build_cost(year, len(list_paid_hosts(row.design)), prices)
+        yield ChangeCell(cost)

@@ -7,7 +7,6 @@ from __future__ import annotations
 
 import math
 from collections.abc import Callable, Mapping, Sequence
-from itertools import count
 from typing import TYPE_CHECKING, Final, NamedTuple
 
 import numpy as np
@@ -22,6 +21,7 @@ from sengu.experiments.results.formatting import (
     format_seconds,
     short_number,
 )
+from sengu.experiments.results.metrics import DOWNTIME, SPLIT_BRAIN, WRITES_LOST
 from sengu.experiments.study.analysis.materiality import ANNUAL_SHARE
 
 if TYPE_CHECKING:
@@ -37,13 +37,18 @@ _RAREST: Final = 100
 """The exceedance curve ends at one year in this many; rarer years depend on overlapping faults."""
 
 _HARM_COLOURS: Final = {
-    "down_s": "var(--down)",
-    "split_brain_s": "var(--split-brain)",
-    "writes_lost": "var(--lost-writes)",
+    DOWNTIME.harm: "var(--down)",
+    SPLIT_BRAIN.harm: "var(--split-brain)",
+    WRITES_LOST.harm: "var(--lost-writes)",
 }
 
 _LOG_FROM_RATIO: Final = 8
 """Heuristic: on a linear axis with a wider span, the best designs would be hard to tell apart."""
+
+_CHARACTER_WIDTH: Final = 7.5
+_LINE_HEIGHT: Final = 15
+_LABEL_GAP: Final = 8
+"""The horizontal distance between a point and its label."""
 
 ChartPoint = tuple[float, float]
 
@@ -82,6 +87,19 @@ class CauseBar(NamedTuple):
     colour: str
 
 
+class _Obstacle(NamedTuple):
+    """The space that a label or a point takes up, one line high."""
+
+    left: float
+    right: float
+    y: float
+
+    def overlaps(self, other: _Obstacle) -> bool:
+        """Return whether the two would be drawn on top of each other."""
+        is_same_line = abs(self.y - other.y) < _LINE_HEIGHT
+        return is_same_line and self.left < other.right and other.left < self.right
+
+
 def choose_colour(index: int) -> str:
     """Return the colour of a row of the table, and of its series."""
     return DESIGNS[index % len(DESIGNS)]
@@ -91,97 +109,169 @@ def select_years(review: Review) -> dict[str, YearlyTotal]:
     """Return the estimates to draw: all designs under the first profile, or else all profiles."""
     if len(review.designs) == 1:
         return {profile: year for (_, profile), year in review.annual.items()}
-    return {name: review.annual[name, next(iter(review.profiles))] for name in review.designs}
+    return {name: review.annual[name, review.first_profile] for name in review.designs}
 
 
 def choose_chart(review: Review, years: Mapping[str, YearlyTotal]) -> Chart | None:
     """Return the chart beside the causes: the trade-off among three or more rows, or the curves."""
     if len(review.designs) == 1:
         return plot_exceedance(years)
-    trade_off = plot_trade_off(years, review.plan.long_split_brain_s) if len(years) > 2 else None
-    return trade_off or (None if hides_difference([*years.values()]) else plot_exceedance(years))
+
+    if len(years) > 2:
+        trade_off = plot_trade_off(years, review.plan.long_split_brain_s)
+        if trade_off is not None:
+            return trade_off
+
+    if hides_difference(list(years.values())):
+        return None
+    return plot_exceedance(years)
 
 
 def hides_difference(years: Sequence[YearlyTotal]) -> bool:
     """Return whether most of the difference in downtime lies beyond the ends of the curves."""
-    totals = [year.distribution.totals() if year.distribution else np.zeros(1) for year in years]
-    means = np.array([each.mean() for each in totals])
-    shown = [each.clip(max=np.quantile(each, 1 - 1 / _RAREST)).mean() for each in totals]
-    is_notable = np.ptp(means) > ANNUAL_SHARE * means.max()
-    return bool(is_notable and shown[means.argmax()] - shown[means.argmin()] < np.ptp(means) / 2)
+    means_s = []
+    visible_means_s = []
+    for year in years:
+        totals_s = year.distribution.totals() if year.distribution else np.zeros(1)
+        curve_end_s = np.quantile(totals_s, 1 - 1 / _RAREST)
+        means_s.append(totals_s.mean())
+        visible_means_s.append(totals_s.clip(max=curve_end_s).mean())
+
+    worst = np.argmax(means_s)
+    best = np.argmin(means_s)
+    difference_s = means_s[worst] - means_s[best]
+    visible_difference_s = visible_means_s[worst] - visible_means_s[best]
+
+    is_notable = difference_s > ANNUAL_SHARE * means_s[worst]
+    return bool(is_notable and visible_difference_s < difference_s / 2)
 
 
 def plot_exceedance(years: Mapping[str, YearlyTotal]) -> Chart | None:
     """Plot how often a year exceeds each amount of downtime; None without any downtime."""
+    # A curve has, for each share of years, the downtime in seconds that those years exceed.
     shares = np.geomspace(0.99, 1 / _RAREST, 80)
-    curves = [
-        np.quantile(year.distribution.totals(), 1 - shares) if year.distribution else 0 * shares
-        for year in years.values()
-    ]
+    curves = []
+    for year in years.values():
+        if year.distribution:
+            curves.append(np.quantile(year.distribution.totals(), 1 - shares))
+        else:
+            curves.append(np.zeros_like(shares))
+
+    # The logarithmic axis spans all values from one second up, with a margin at each end.
     longest_s = max(float(curve[-1]) for curve in curves)
     if longest_s < 1:
         return None
-    shortest_s = max(1.0, min(float(curve[curve >= 1].min(initial=longest_s)) for curve in curves))
-    x = _make_time_axis("downtime in a year", shortest_s / 1.3, longest_s * 1.6)
-    odds = {1.0: "all", **{1 / n: f"1 in {n}" for n in (2, 5, 10, 20, _RAREST)}}
+    shortest_s = min(float(curve[curve >= 1].min(initial=longest_s)) for curve in curves)
+    x = _make_time_axis("downtime in a year", low_s=shortest_s / 1.3, high_s=longest_s * 1.6)
+
+    odds = {1.0: "all"} | {1 / n: f"1 in {n}" for n in (2, 5, 10, 20, _RAREST)}
     y = _make_axis(
-        "years with more downtime", 1 / _RAREST, 1, [*odds], odds.__getitem__, True, True
+        "years with more downtime",
+        low=1 / _RAREST,
+        high=1,
+        ticks=list(odds),
+        formatter=lambda share: odds[share],
+        is_log=True,
+        is_vertical=True,
     )
-    series = [
-        Series(
-            choose_colour(index), [[*zip(map(x.locate, curve), map(y.locate, shares), strict=True)]]
-        )
-        for index, curve in enumerate(curves)
-    ]
-    return Chart(_describe_bad_year([*years.values()]), x, y, series)
+
+    series = []
+    for index, curve in enumerate(curves):
+        line = [
+            (x.locate(down_s), y.locate(share)) for down_s, share in zip(curve, shares, strict=True)
+        ]
+        series.append(Series(colour=choose_colour(index), lines=[line]))
+    return Chart(_describe_bad_year(list(years.values())), x, y, series)
 
 
 def _describe_bad_year(years: Sequence[YearlyTotal]) -> str:
+    """Return the title of the exceedance chart; it has figures only for a single curve."""
     distribution = years[0].distribution if len(years) == 1 else None
-    if not distribution or not (bad_s := distribution.quantile(0.95).estimate):
-        return "Downtime in good and bad years"
-    typical = format_seconds(distribution.quantile(0.5).estimate)
-    return f"A median year has {typical}; 1 in 20 has over {format_seconds(bad_s)}"
+    if distribution:
+        bad_s = distribution.quantile(0.95).estimate
+        if bad_s:
+            median = format_seconds(distribution.quantile(0.5).estimate)
+            return f"A median year has {median}; 1 in 20 has over {format_seconds(bad_s)}"
+    return "Downtime in good and bad years"
 
 
 def plot_trade_off(years: Mapping[str, YearlyTotal], long_s: float) -> Chart | None:
     """Plot downtime against split-brain risk or, if no design has any, against lost writes."""
-    downtimes = [year.interval_of("down_s") for year in years.values()]
-    name, harms = "split-brain risk", [year.risk(long_s) for year in years.values()]
-    title = name
-    formatter: Callable[[float], str] = format_percent
-    if max(map(float, harms)) < 0.001:
-        name, harms = "lost writes", [year.interval_of("writes_lost") for year in years.values()]
-        title, formatter = "lost writes a year", short_number
-    if not (max(map(float, harms)) and max(map(float, downtimes))):
+    downtimes = [year.interval_of(DOWNTIME.harm) for year in years.values()]
+    risks = [year.risk(long_s) for year in years.values()]
+
+    formatter: Callable[[float], str]
+    if max(float(risk) for risk in risks) < 0.001:
+        harms = [year.interval_of(WRITES_LOST.harm) for year in years.values()]
+        harm_name = "lost writes"
+        axis_title = "lost writes a year"
+        formatter = short_number
+    else:
+        harms = risks
+        harm_name = axis_title = "split-brain risk"
+        formatter = format_percent
+
+    if not max(map(float, harms)) or not max(map(float, downtimes)):
         return None
-    unit_s = max(unit_s for unit_s in (1e-9, 1, 60, 3600) if 2 * unit_s < _find_top(downtimes))
-    x = _make_linear_axis("downtime a year", downtimes, format_seconds, max(1, unit_s))
-    if 1 <= (least_s := min(map(float, downtimes))) < _find_top(downtimes) / _LOG_FROM_RATIO:
-        x = _make_time_axis(x.title, least_s / 3, _find_top(downtimes))
-    y = _make_linear_axis(title, harms, formatter, is_vertical=True)
-    least, highest = min(map(float, harms)), max(harm.high or 0.0 for harm in harms)
-    if highest > _LOG_FROM_RATIO * least > 0 and highest > _find_top(harms):
-        low = min(max(harm.low or 0.0, least / 10) for harm in harms) / 1.5
-        powers = range(math.ceil(math.log10(low)), math.floor(math.log10(1.5 * highest)) + 1)
-        ticks = [10.0**power for power in powers]
-        y = _make_axis(f"{title} (log)", low, 1.5 * highest, ticks, formatter, True, True)
+    x = _make_downtime_axis(downtimes)
+    y = _make_harm_axis(axis_title, harms, formatter)
+
     series = []
-    for index, (design, across, up) in enumerate(zip(years, downtimes, harms, strict=True)):
-        centre = x.locate(across.estimate), y.locate(up.estimate)
-        bars = (
-            [(x.locate(end or 0.0), centre[1]) for end in (across.low, across.high)],
-            [(centre[0], y.locate(end or 0.0)) for end in (up.low, up.high)],
-        )
-        series.append(Series(choose_colour(index), _mark_clipped(*bars), centre, design))
-    return Chart(f"Downtime against {name}", x, y, series)
+    for index, (design, downtime, harm) in enumerate(zip(years, downtimes, harms, strict=True)):
+        centre_x = x.locate(downtime.estimate)
+        centre_y = y.locate(harm.estimate)
+        across = [(x.locate(end or 0.0), centre_y) for end in (downtime.low, downtime.high)]
+        up = [(centre_x, y.locate(end or 0.0)) for end in (harm.low, harm.high)]
+        lines = _mark_clipped(across, up)
+        series.append(Series(choose_colour(index), lines, point=(centre_x, centre_y), label=design))
+    return Chart(f"Downtime against {harm_name}", x, y, series)
+
+
+def _make_downtime_axis(downtimes: Sequence[Interval]) -> Axis:
+    """Return the horizontal axis of the trade-off; it is logarithmic if the means are far apart."""
+    title = "downtime a year"
+    top_s = _find_top(downtimes)
+    least_s = min(map(float, downtimes))
+    if 1 <= least_s < top_s / _LOG_FROM_RATIO:
+        return _make_time_axis(title, low_s=least_s / 3, high_s=top_s)
+
+    # The ticks are round in the largest unit that fits on the axis more than twice.
+    unit_s = max((unit_s for unit_s in (60, 3600) if 2 * unit_s < top_s), default=1)
+    return _make_linear_axis(title, downtimes, format_seconds, unit=unit_s)
+
+
+def _make_harm_axis(
+    title: str, harms: Sequence[Interval], formatter: Callable[[float], str]
+) -> Axis:
+    """Return the vertical axis of the trade-off.
+
+    It is logarithmic if the values are positive and far apart, and a linear axis would clip an
+    interval.
+    """
+    least = min(map(float, harms))
+    highest = max(harm.high or 0.0 for harm in harms)
+    is_wide = least > 0 and highest > _LOG_FROM_RATIO * least
+    if not (is_wide and highest > _find_top(harms)):
+        return _make_linear_axis(title, harms, formatter, is_vertical=True)
+
+    # Lower bounds are clipped at a tenth of the least estimate. Each end has a margin.
+    lowest = min(max(harm.low or 0.0, least / 10) for harm in harms)
+    low = lowest / 1.5
+    high = highest * 1.5
+    powers = range(math.ceil(math.log10(low)), math.floor(math.log10(high)) + 1)
+    ticks = [10.0**power for power in powers]
+    return _make_axis(f"{title} (log)", low, high, ticks, formatter, is_log=True, is_vertical=True)
 
 
 def _mark_clipped(across: list[ChartPoint], up: list[ChartPoint]) -> list[list[ChartPoint]]:
     """Return two error bars, and an arrowhead for each one that extends beyond its axis."""
-    lines, (right, y), (x, top) = [across, up], across[-1], up[-1]
+    lines = [across, up]
+
+    right, y = across[-1]
     if right >= RIGHT:
         lines.append([(right - 6, y - 4), (right, y), (right - 6, y + 4)])
+
+    x, top = up[-1]
     if top <= TOP:
         lines.append([(x - 4, top + 6), (x, top), (x + 4, top + 6)])
     return lines
@@ -192,29 +282,44 @@ def place_labels(series: Sequence[Series]) -> list[tuple[Series, ChartPoint, str
 
     A label moves to the left of its point, and then up, until it is clear of all others.
     """
+    labelled = [(item.point, item) for item in series if item.point]
+    markers = {(x, y): _Obstacle(left=x - 5, right=x + 5, y=y) for (x, y), _ in labelled}
+
+    def height(entry: tuple[ChartPoint, Series]) -> float:
+        (_, y), _ = entry
+        return -y  # In an SVG, y grows downwards.
+
     placed: list[tuple[Series, ChartPoint, str]] = []
-    boxes: list[tuple[float, float, float]] = []
-    points = [(item.point, item) for item in series if item.point]
-    for (x, y), item in sorted(points, key=lambda pair: -pair[0][1]):
-        width = 7.5 * len(item.label)
-        others = [
-            (at_x - 5, at_x + 5, at_y) for (at_x, at_y), _ in points if (at_x, at_y) != (x, y)
-        ]
-        lefts = [left for left in (x + 8, x - 8 - width) if LEFT <= left <= WIDTH - width]
-        left, baseline = next(
-            (left, baseline)
-            for baseline in count(y - 7, -15)
-            for left in lefts or [x + 8]
-            if not any(
-                abs(baseline - at) < 15 and left < end and start < left + width
-                for start, end, at in boxes + others
-            )
-        )
-        boxes.append((left, left + width, baseline))
-        placed.append(
-            (item, (x + 8 if left > x else x - 8, baseline), "start" if left > x else "end")
-        )
+    labels: list[_Obstacle] = []
+    for point, item in sorted(labelled, key=height):
+        other_markers = [marker for centre, marker in markers.items() if centre != point]
+        label = _find_free_space(point, _CHARACTER_WIDTH * len(item.label), labels + other_markers)
+        labels.append(label)
+
+        x, _ = point
+        if label.left > x:
+            placed.append((item, (x + _LABEL_GAP, label.y), "start"))
+        else:
+            placed.append((item, (x - _LABEL_GAP, label.y), "end"))
     return placed
+
+
+def _find_free_space(point: ChartPoint, width: float, obstacles: Sequence[_Obstacle]) -> _Obstacle:
+    """Return the lowest free space for the label of a point, to its right if possible."""
+    x, y = point
+    to_the_right = x + _LABEL_GAP
+    to_the_left = x - _LABEL_GAP - width
+    starts = [start for start in (to_the_right, to_the_left) if LEFT <= start <= WIDTH - width]
+    if not starts:
+        starts = [to_the_right]
+
+    baseline = y - 7
+    while True:
+        for start in starts:
+            label = _Obstacle(left=start, right=start + width, y=baseline)
+            if not any(label.overlaps(obstacle) for obstacle in obstacles):
+                return label
+        baseline -= _LINE_HEIGHT
 
 
 def list_source_bars(
@@ -226,13 +331,18 @@ def list_source_bars(
     """
     labels, amounts = split_by_source(years, findings=findings)
     table = {label: {HEADLINE[harm]: list[CauseBar]() for harm in amounts} for label in labels}
+
     for harm, columns in amounts.items():
-        longest = max(map(max, columns))
+        longest = max(max(column) for column in columns)
         for index, column in enumerate(columns):
             if len(years) == 1:
-                colour, texts = _HARM_COLOURS[harm], format_shares(column)
+                colour = _HARM_COLOURS[harm]
+                texts = format_shares(column)
             else:
-                colour, texts = choose_colour(index), [*map(formatter_for(harm), column)]
+                colour = choose_colour(index)
+                formatter = formatter_for(harm)
+                texts = [formatter(amount) for amount in column]
+
             for label, amount, text in zip(labels, column, texts, strict=True):
                 table[label][HEADLINE[harm]].append(CauseBar(amount / longest, text, colour))
     return table
@@ -241,7 +351,8 @@ def list_source_bars(
 def _find_top(values: Sequence[Interval]) -> float:
     """Return the end of a linear axis; a wide interval is clipped, so that points stay apart."""
     largest = max(map(float, values))
-    return 1.1 * min(1.5 * largest, max(value.high or largest for value in values))
+    highest_bound = max(value.high or largest for value in values)
+    return 1.1 * min(1.5 * largest, highest_bound)
 
 
 def _make_time_axis(title: str, low_s: float, high_s: float) -> Axis:
@@ -257,7 +368,10 @@ def _make_linear_axis(
     *,
     is_vertical: bool = False,
 ) -> Axis:
+    """Return an axis from zero with about five ticks, which are round multiples of ``unit``."""
     top = _find_top(values)
+
+    # The step is 1, 2 or 5 times a power of ten: the least of which five reach the top.
     decade = unit * 10 ** math.floor(math.log10(top / unit / 5))
     step = next(size * decade for size in (1, 2, 5, 10) if 5 * size * decade >= top)
     ticks = np.arange(0, top, step).tolist()
@@ -270,14 +384,17 @@ def _make_axis(
     high: float,
     ticks: Sequence[float],
     formatter: Callable[[float], str],
+    *,
     is_log: bool = False,
     is_vertical: bool = False,
 ) -> Axis:
+    """Return an axis from ``low`` to ``high``; a value beyond an end is placed at that end."""
     start, end = (BOTTOM, TOP) if is_vertical else (LEFT, RIGHT)
     scale: Callable[[float], float] = math.log if is_log else float
 
     def locate(value: float) -> float:
-        share = (scale(min(max(value, low), high)) - scale(low)) / (scale(high) - scale(low))
+        clipped = min(max(value, low), high)
+        share = (scale(clipped) - scale(low)) / (scale(high) - scale(low))
         return round(start + share * (end - start), 1)
 
     return Axis(title, locate, {locate(tick): formatter(tick) for tick in ticks})

@@ -54,24 +54,29 @@ class _Lead(NamedTuple):
 
 def choose_design(review: Review) -> PageVerdict:
     """Return the design to take, or the trade-off, with the reasons."""
-    advice, *other_profiles = review.recommendations.values()
-    if other_profiles:
-        lines = [(f"Under {name}", each.text) for name, each in review.recommendations.items()]
+    if len(review.recommendations) > 1:
+        lines = [(f"Under {name}", advice.text) for name, advice in review.recommendations.items()]
         return PageVerdict(_summarise_profiles(review), lines)
-    differences = explain_differences(advice, _name_years(review))
-    reasons = [("Why", f"{source.describe(name, rival)}.") for name, rival, source in differences]
+
+    (advice,) = review.recommendations.values()
+    general_reason = ("Why", capitalise_first(advice.reason))
+
+    reasons = []
+    for name, rival, source in explain_differences(advice, _name_years(review)):
+        reasons.append(("Why", f"{source.describe(name, rival)}."))
     if reasons and advice.cost:
         reasons.append(("Cost", f"{advice.cost}."))
+
     if advice.design:
-        title, lines = _recommend_design(review, advice)
-        return PageVerdict(title, (reasons or [("Why", capitalise_first(advice.reason))]) + lines)
+        title, omitted_harms = _recommend_design(review, advice)
+        return PageVerdict(title, (reasons or [general_reason]) + omitted_harms)
     if advice.outcome != "trade-off":
-        return PageVerdict(_summarise_profiles(review), [("Why", capitalise_first(advice.reason))])
+        return PageVerdict(_summarise_profiles(review), [general_reason])
+
     sides = "; ".join(_describe_side(review, side) for side in _choose_sides(review, advice))
-    defeats = [
-        ("Ruled out", _describe_defeat(review, advice, name)) for name in _list_beaten(review)
-    ]
-    return PageVerdict(f"A trade-off: {sides}", reasons + defeats)
+    for name in _list_beaten(review):
+        reasons.append(("Ruled out", _describe_defeat(review, advice, name)))
+    return PageVerdict(f"A trade-off: {sides}", reasons)
 
 
 def _summarise_profiles(review: Review) -> str:
@@ -81,7 +86,9 @@ def _summarise_profiles(review: Review) -> str:
         return "The better design depends on the failure profile"
     if any(recommended):
         return f"Take {recommended.pop()}"
-    if 0 < len(beaten := _list_beaten(review)) < len(review.designs):
+
+    beaten = _list_beaten(review)
+    if 0 < len(beaten) < len(review.designs):
         return f"Rule out {join_words(beaten)}; no other design is clearly best"
     if any(advice.outcome == "trade-off" for advice in review.recommendations.values()):
         return "A trade-off: no design is best in every respect"
@@ -98,54 +105,69 @@ def _list_beaten(review: Review) -> list[str]:
 
 
 def _choose_sides(review: Review, advice: Recommendation) -> list[_Side]:
-    """Return the weightiest advantage in a trade-off, and the weightiest against its holder."""
-    years, beaten = _name_years(review), {*_list_beaten(review)}
+    """Return the main advantage in a trade-off, and the main one of a rival over that design."""
+    years = _name_years(review)
 
     def rank(side: _Side) -> tuple[bool, int, float, float]:
-        own, others = (measure(review, years[each], side.metric) for each in side[:2])
-        return not side.is_decisive, _BY_WEIGHT.index(side.metric), own, -others
+        """Sort decisive advantages first, then by metric, the best design and the worst rival."""
+        harm = measure(review, years[side.name], side.metric)
+        rival_harm = measure(review, years[side.other], side.metric)
+        return not side.is_decisive, _BY_WEIGHT.index(side.metric), harm, -rival_harm
 
-    every = [
-        _Side(*pair, metric, metric in wins)
-        for pair, wins in advice.decisive.items()
-        for metric in (*wins, *advice.possible.get(pair, ()))
-    ]
-    sides = [side for side in every if beaten.isdisjoint(side[:2])] or every
+    all_sides = []
+    for (name, other), decisive in advice.decisive.items():
+        possible = advice.possible.get((name, other), ())
+        for metric in (*decisive, *possible):
+            all_sides.append(_Side(name, other, metric, is_decisive=metric in decisive))
+
+    beaten = _list_beaten(review)
+    unbeaten = [side for side in all_sides if side.name not in beaten and side.other not in beaten]
+    sides = unbeaten or all_sides
+
     first = min(sides, key=rank)
-    second = min((side for side in sides if side.other == first.name), key=rank, default=None)
-    if second and (direct := first._replace(other=second.name)) in sides:
-        first = direct
-    return [first, second] if second else [first]
+    opposing = [side for side in sides if side.other == first.name]
+    if not opposing:
+        return [first]
+    second = min(opposing, key=rank)
+
+    # If possible, both sides compare the same two designs.
+    first_against_second = first._replace(other=second.name)
+    if first_against_second in sides:
+        return [first_against_second, second]
+    return [first, second]
 
 
 def _describe_side(review: Review, side: _Side) -> str:
     verb = "has" if side.is_decisive else "may have"
-    return f"{side.name} {verb} {side.metric.less} ({_contrast(review, *side[:3])})"
+    amounts = _contrast(review, side.name, side.other, side.metric)
+    return f"{side.name} {verb} {side.metric.less} ({amounts})"
 
 
 def _describe_defeat(review: Review, advice: Recommendation, name: str) -> str:
     """Say which design beats another, and by how much."""
     winner = advice.list_dominating(name)[0]
-    leads = [
-        f"{metric.less} ({_contrast(review, winner, name, metric)})"
-        for metric in sorted(advice.decisive[winner, name], key=_BY_WEIGHT.index)[:2]
-    ]
+    metrics = sorted(advice.decisive[winner, name], key=_BY_WEIGHT.index)
+    leads = [f"{metric.less} ({_contrast(review, winner, name, metric)})" for metric in metrics[:2]]
     return f"{name}, because {winner} has {join_words(leads)}."
 
 
 def _recommend_design(review: Review, advice: Recommendation) -> PageVerdict:
     """Recommend a design by its leads, and name a harm that the figures omit and a rival avoids."""
-    title, avoided = f"Take {advice.design}", list_avoided_findings(review)
-    leads = _list_leads(review, advice)[: 1 if avoided else 2]
+    avoided = list_avoided_findings(review)
+    max_leads = 1 if avoided else 2
+    leads = _list_leads(review, advice)[:max_leads]
+
+    title = f"Take {advice.design}"
     if leads:
         title += f": it {_join_leads(leads)}"
-    for finding, _, rivals in avoided[:1]:
+    if avoided:
+        finding, _, rivals = avoided[0]
         harm = "a split brain" if finding.harm == "split brain" else "lost writes"
         title += f", but unlike {join_words(rivals)} it has {harm} {lowercase_first(finding.when)}"
-    lines = [
-        ("Not in these figures", f"{each.finding.title} Not so in {join_words(each.rivals)}.")
-        for each in avoided
-    ]
+
+    lines = []
+    for finding, _, rivals in avoided:
+        lines.append(("Not in these figures", f"{finding.title} Not so in {join_words(rivals)}."))
     return PageVerdict(title, lines)
 
 
@@ -165,18 +187,27 @@ def _list_leads(review: Review, advice: Recommendation) -> list[_Lead]:
     The first is a metric, against the next best rival. The second is a loss that only this design
     survives, since a mean hides that, or else another kind of harm.
     """
-    name, years, leads = advice.design, _name_years(review), list[_Lead]()
-    rivals = [other for other in years if other != name]
+    winner = advice.design
+    years = _name_years(review)
+    rivals = [name for name in years if name != winner]
+
+    leads: list[_Lead] = []
     for metric in _BY_WEIGHT:
-        is_new = not leads or metric in (SPLIT_BRAIN_RISK, WRITES_LOST)
-        if is_new and all(metric in advice.decisive.get((name, other), ()) for other in rivals):
-            _, rival = min((measure(review, years[other], metric), other) for other in rivals)
-            amounts = _contrast(review, name, rival, metric)
+        is_another_harm = not leads or metric in (SPLIT_BRAIN_RISK, WRITES_LOST)
+        beats_all = all(metric in advice.decisive.get((winner, rival), ()) for rival in rivals)
+        if is_another_harm and beats_all:
+            _, next_best = min((measure(review, years[rival], metric), rival) for rival in rivals)
+            amounts = _contrast(review, winner, next_best, metric)
             leads.append(_Lead(verb="has", advantage=f"{metric.less} ({amounts})"))
-    survived = {QUOTED.format(each): own.survived_losses for each, own in review.designs.items()}
-    only = [kind for kind in survived[name] if all(kind not in survived[each] for each in rivals)]
-    if leads and only:
-        leads.insert(1, _Lead(verb="survives", advantage=f"the loss of any {' or '.join(only)}"))
+
+    survived = {
+        QUOTED.format(name): design.survived_losses for name, design in review.designs.items()
+    }
+    survived_by_rivals = {loss for rival in rivals for loss in survived[rival]}
+    survived_alone = [loss for loss in survived[winner] if loss not in survived_by_rivals]
+    if leads and survived_alone:
+        losses = " or ".join(survived_alone)
+        leads.insert(1, _Lead(verb="survives", advantage=f"the loss of any {losses}"))
     return leads
 
 
@@ -188,7 +219,9 @@ def _name_years(review: Review) -> dict[str, YearlyTotal]:
 def _contrast(review: Review, name: str, other: str, metric: Metric) -> str:
     """Format a metric of two designs: ``27 s against 44 s a year``."""
     years = _name_years(review)
-    number = format_risk if metric == SPLIT_BRAIN_RISK else metric.format
-    own, others = (measure(review, years[each], metric) for each in (name, other))
-    text = f"{write_amount(own, number)} against {number(others)}"
+    amount = measure(review, years[name], metric)
+    other_amount = measure(review, years[other], metric)
+
+    formatter = format_risk if metric == SPLIT_BRAIN_RISK else metric.format
+    text = f"{write_amount(amount, formatter)} against {formatter(other_amount)}"
     return f"{text} a year" if metric in HARM else text

@@ -41,63 +41,92 @@ def build_contrast(review: Review) -> tuple[list[list[FaultCell]], list[str]]:
     outcomes = {name: design.outcomes for name, design in review.designs.items()}
     contrasts = contrast_designs(specs, outcomes)
     rows = list_contrast_rows(specs, outcomes, contrasts)
+
     for finding, found, _ in list_avoided_findings(review):
-        if not any(finding.outcome is outcome for _, shown in rows for outcome in shown):
+        has_row = any(finding.outcome is outcome for _, shown in rows for outcome in shown)
+        if not has_row:
             clause = build_clause(finding.fault, specs[review.subject])
             rows.append((label_fault(clause.text, found, specs), found))
-    table, explained, seen = [], set[int](), list[list[str]]()
-    for fault, found in rows:
-        cells = [*map(_summarise, found)]
+
+    remarks = [contrast.text for contrast in contrasts if not contrast.outcomes]
+    return _build_table(rows), remarks
+
+
+def _build_table(
+    rows: Sequence[tuple[str, Sequence[FaultOutcome | None]]],
+) -> list[list[FaultCell]]:
+    """Return the cells of each fault whose effects differ by design, and from all earlier rows."""
+    table = []
+    earlier_texts: list[list[str]] = []
+    explained_columns: set[int] = set()
+    for label, outcomes in rows:
+        cells = [_summarise(outcome) for outcome in outcomes]
         texts = [cell.text for cell in cells]
+
         # The verdicts already name a loss that harms all designs alike.
-        if len({*texts}) == 1 or texts in seen:
+        if len(set(texts)) == 1 or texts in earlier_texts:
             continue
-        seen.append(texts)
-        for index, cell in enumerate(cells):
-            # Each design gets one cause, for a lasting harm that another design avoids.
-            is_avoided = not all(each.colour for each in cells)
-            if cell.note and is_avoided and index not in explained:
-                explained.add(index)
+        earlier_texts.append(texts)
+
+        # Each design gets one cause, for a lasting harm that another design avoids.
+        is_avoided = not all(cell.colour for cell in cells)
+        for column, cell in enumerate(cells):
+            if cell.note and is_avoided and column not in explained_columns:
+                explained_columns.add(column)
             else:
-                cells[index] = cell._replace(note="")
-        table.append([FaultCell(fault), *cells])
-    return table, [each.text for each in contrasts if not each.outcomes]
+                cells[column] = cell._replace(note="")
+        table.append([FaultCell(label), *cells])
+    return table
 
 
 def list_avoided_findings(review: Review) -> list[AvoidedFinding]:
-    """Return the first split brain and loss of writes without a rate that a rival avoids."""
-    findings = review.designs[review.subject].findings
-    flaws = (
-        each for each in findings if each.is_flaw and each.harm in ("split brain", "lost writes")
-    )
-    unrated = [each for each in flaws if not (each.annual or each.settings)]
-    rows = match_faults([design[:2] for design in review.designs.values()]) if unrated else []
-    avoided = dict[str, AvoidedFinding]()
-    for finding, row in product(unrated, rows):
-        if finding.outcome is row.found[[*review.designs].index(review.subject)]:
-            rivals = [
-                QUOTED.format(name)
-                for name, outcome in zip(review.designs, row.found, strict=True)
-                if outcome and _avoids(finding, outcome, review.designs[name].findings)
-            ]
-            if rivals:
-                avoided.setdefault(finding.harm, AvoidedFinding(finding, row.found, rivals))
-    return [*avoided.values()]
+    """Return the subject's flaws that no annual figure includes, and that another design avoids.
 
-
-def _avoids(finding: Finding, outcome: FaultOutcome, own: Sequence[Finding]) -> bool:
-    """Return whether a design has one master, and loses at most a tenth of a finding's writes.
-
-    That must hold in its ``outcome`` of the fault, and in its ``own`` findings of the same harm,
-    which include those after a failover.
+    These are at most two: the first split brain, and the first loss of writes.
     """
+    unrated = []
+    for finding in review.designs[review.subject].findings:
+        harms_data = finding.is_flaw and finding.harm in ("split brain", "lost writes")
+        if harms_data and not finding.annual and not finding.settings:
+            unrated.append(finding)
+    if not unrated:
+        return []
+
+    faults = match_faults([(design.spec, design.outcomes) for design in review.designs.values()])
+
+    first_by_harm: dict[str, AvoidedFinding] = {}
+    for finding, fault in product(unrated, faults):
+        outcomes = dict(zip(review.designs, fault.found, strict=True))
+        if outcomes[review.subject] is not finding.outcome:
+            continue
+
+        rivals = [
+            QUOTED.format(name)
+            for name, outcome in outcomes.items()
+            if outcome and _avoids(finding, outcome, review.designs[name].findings)
+        ]
+        if rivals:
+            first_by_harm.setdefault(finding.harm, AvoidedFinding(finding, fault.found, rivals))
+    return list(first_by_harm.values())
+
+
+def _avoids(
+    finding: Finding, rival_outcome: FaultOutcome, rival_findings: Sequence[Finding]
+) -> bool:
+    """Return whether a rival has one master, and loses at most a tenth of a finding's writes.
+
+    That must hold in its outcome of the same fault, and in its own flaws of the same harm, which
+    include those after a failover.
+    """
+    outcomes = [rival_outcome]
+    for other in rival_findings:
+        if other.is_flaw and other.harm == finding.harm:
+            outcomes.append(other.outcome)
+
+    max_lost = finding.outcome.writes_lost / 10
     return all(
-        fault_row(each).two_masters.is_brief
-        and each.writes_lost <= finding.outcome.writes_lost / 10
-        for each in (
-            outcome,
-            *(other.outcome for other in own if other.is_flaw and other.harm == finding.harm),
-        )
+        fault_row(outcome).two_masters.is_brief and outcome.writes_lost <= max_lost
+        for outcome in outcomes
     )
 
 
@@ -106,7 +135,14 @@ def _summarise(outcome: FaultOutcome | None) -> FaultCell:
     text = summarise_harms(outcome)
     if outcome is None:
         return FaultCell(text)
+
     row = fault_row(outcome)
-    colour = "split" if not row.two_masters.is_brief else "" if row.worst.is_brief else "down"
-    cause = colour and outcome.cause_of("split brain" if colour == "split" else "outage")
-    return FaultCell(text, colour, cause and f"Why: {cause}")
+    if not row.two_masters.is_brief:
+        colour = "split"
+        cause = outcome.cause_of("split brain")
+    elif not row.worst.is_brief:
+        colour = "down"
+        cause = outcome.cause_of("outage")
+    else:
+        return FaultCell(text)
+    return FaultCell(text, colour=colour, note=f"Why: {cause}" if cause else "")

@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator, Mapping
-from typing import TYPE_CHECKING, Any, Final
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from typing import TYPE_CHECKING, Any, Final, NamedTuple
 
 from sengu.experiments.figures.drawings.drawing import Drawing, draw
 from sengu.experiments.figures.drawings.html import svg
@@ -18,28 +18,51 @@ MAX_OPTIONS: Final = 4
 """Heuristic: designs that differ in more options have too little in common to list them."""
 
 _MAX_NAMED: Final = 4
-_ORDINALS: Final = ("", "", "second", "third", "fourth", "fifth")
+_ORDINALS: Final = {2: "second", 3: "third", 4: "fourth", 5: "fifth"}
+
+_AMBIGUOUS_KEYS: Final = ("version", "restart", "mode", "interval", "of", "check")
+"""Keys that are ambiguous without the name of their block."""
 
 Path = tuple[str, ...]
 
 
+class _ChangedOption(NamedTuple):
+    """An option that differs between two designs; its value is None in a design without it."""
+
+    path: Path
+    old: Any
+    new: Any
+
+    @property
+    def name(self) -> str:
+        """The option's key, after the name of its block if the key alone is ambiguous."""
+        key = self.path[-1]
+        return " ".join(self.path[-2:]) if key in _AMBIGUOUS_KEYS else key
+
+
 def describe_layout(design: DesignSpec) -> str:
     """Describe where a design's hosts and programs are; long lists are only counted."""
-
-    def name(hosts: Iterable[str]) -> str:
-        unique = [*dict.fromkeys(hosts)]
-        return join_words(unique) if len(unique) <= _MAX_NAMED else f"{len(unique)} hosts"
-
-    sites = (
-        f"{name(key for key, host in design.hosts.items() if host.site == site)} at {site}"
-        for site in design.sites
-    )
-    together: dict[tuple[str, ...], list[str]] = {}
+    systems_by_hosts: dict[tuple[str, ...], list[str]] = {}
     for system, hosts in _group_hosts_by_system(design).items():
-        noun = system.plural if len(hosts) > 1 and " " in system.singular else system.singular
-        together.setdefault(tuple(sorted({*hosts})), []).append(noun)
-    programs = (f"{join_words(systems)} on {name(hosts)}" for hosts, systems in together.items())
+        is_phrase = " " in system.singular
+        noun = system.plural if len(hosts) > 1 and is_phrase else system.singular
+        distinct_hosts = tuple(sorted(set(hosts)))
+        systems_by_hosts.setdefault(distinct_hosts, []).append(noun)
+
+    programs = [
+        f"{join_words(systems)} on {_name_hosts(hosts)}"
+        for hosts, systems in systems_by_hosts.items()
+    ]
+
+    sites = []
+    for site in design.sites:
+        site_hosts = [name for name, host in design.hosts.items() if host.site == site]
+        sites.append(f"{_name_hosts(site_hosts)} at {site}")
     return f"{'; '.join(programs)}. Sites: {'; '.join(sites)}."
+
+
+def _name_hosts(hosts: Sequence[str]) -> str:
+    return join_words(list(hosts)) if len(hosts) <= _MAX_NAMED else f"{len(hosts)} hosts"
 
 
 def group_by_drawing(designs: Mapping[str, DesignSpec]) -> list[tuple[Drawing, list[str]]]:
@@ -47,8 +70,9 @@ def group_by_drawing(designs: Mapping[str, DesignSpec]) -> list[tuple[Drawing, l
     groups: dict[str, tuple[Drawing, list[str]]] = {}
     for name, design in designs.items():
         drawing = draw(design, small=True)
-        groups.setdefault(svg(drawing), (drawing, []))[1].append(name)
-    return [*groups.values()]
+        _, names = groups.setdefault(svg(drawing), (drawing, []))
+        names.append(name)
+    return list(groups.values())
 
 
 def list_own_options(design: DesignSpec, designs: Iterable[DesignSpec]) -> list[str]:
@@ -71,9 +95,19 @@ def _list_own_values(design: DesignSpec, other: DesignSpec) -> Iterator[str]:
             yield f"{name} at {host.site}"
     if design.hosts.keys() == other.hosts.keys():
         yield from _compare_programs(other, design)
-    for path, name, old, new in _find_changed_options(other, design):
-        if len(path) > 1 and path[0] != "network" and not isinstance(old or new, list):
-            yield f"{name}:{_format_value(new) or (' no' if new is None else ' yes')}"
+
+    for option in _find_changed_options(other, design):
+        is_program_option = len(option.path) > 1 and option.path[0] != "network"
+        is_list = isinstance(option.old or option.new, list)
+        if not is_program_option or is_list:
+            continue
+
+        if option.new is None:
+            yield f"{option.name}: no"
+        elif isinstance(option.new, Mapping):
+            yield f"{option.name}: yes"
+        else:
+            yield f"{option.name}:{_format_value(option.new)}"
 
 
 def list_differences(first: DesignSpec, other: DesignSpec) -> list[str]:
@@ -87,45 +121,55 @@ def list_differences(first: DesignSpec, other: DesignSpec) -> list[str]:
 
 def _compare_hosts(first: DesignSpec, other: DesignSpec) -> Iterator[str]:
     """Yield the hosts that were added, moved or removed."""
-    site_count = len(first.sites)
-    known_sites = {*first.sites}
-    servers = _count_by_system(first)
+    known_sites = list(first.sites)
+    server_counts = _count_by_system(first)
+
     for name, host in other.hosts.items():
         if name in first.hosts and first.hosts[name].site == host.site:
             continue
-        is_new_site = host.site not in known_sites
-        site_count += is_new_site
-        known_sites.add(host.site)
-        location = (
-            f"a {_format_ordinal(site_count)} site ({host.site})" if is_new_site else host.site
-        )
+
+        location = host.site
+        if host.site not in known_sites:
+            known_sites.append(host.site)
+            location = f"a {_format_ordinal(len(known_sites))} site ({host.site})"
+
         if name in first.hosts:
             yield f"{name} at {location}"
             continue
-        system = next((program.system for program in other.programs()
-                       if program.host == name and program.system.stores_data), None)  # fmt: skip
+
+        system = _find_data_store(other, name)
         if system is None:
             yield f"one more host ({name}) at {location}"
         else:
-            servers[system] = servers.get(system, 0) + 1
-            ordinal = _format_ordinal(servers[system])
+            server_counts[system] = server_counts.get(system, 0) + 1
+            ordinal = _format_ordinal(server_counts[system])
             yield f"a {ordinal} {system.singular} server ({name}) at {location}"
-    if removed := [name for name in first.hosts if name not in other.hosts]:
+
+    removed = [name for name in first.hosts if name not in other.hosts]
+    if removed:
         yield f"no host {join_words(removed, 'or')}"
+
+
+def _find_data_store(design: DesignSpec, host: str) -> System | None:
+    """Return the first system that stores data on a host, if any does."""
+    for program in design.programs():
+        if program.host == host and program.system.stores_data:
+            return program.system
+    return None
 
 
 def _compare_programs(first: DesignSpec, other: DesignSpec) -> Iterator[str]:
     """Yield changes in the number or placement of programs on the hosts that both designs have."""
-    before, after = _group_hosts_by_system(first), _group_hosts_by_system(other)
-    common_hosts = {*first.hosts} & {*other.hosts}
-    for system in {**before, **after}:
-        old, new = (
-            [host for host in places.get(system, []) if host in common_hosts]
-            for places in (before, after)
-        )
+    before = _group_hosts_by_system(first)
+    after = _group_hosts_by_system(other)
+    common_hosts = first.hosts.keys() & other.hosts.keys()
+
+    for system in before | after:
+        old = [host for host in before.get(system, []) if host in common_hosts]
+        new = [host for host in after.get(system, []) if host in common_hosts]
         if len(old) != len(new):
-            words = system.singular if len(new) == 1 else system.plural
-            yield f"{len(new)} {words} in place of {len(old)}" if new else f"no {words}"
+            noun = system.singular if len(new) == 1 else system.plural
+            yield f"{len(new)} {noun} in place of {len(old)}" if new else f"no {noun}"
         elif sorted(old) != sorted(new):
             yield f"{system.plural} on {', '.join(new)}"
 
@@ -143,48 +187,60 @@ def _count_by_system(design: DesignSpec) -> dict[System, int]:
 
 
 def _format_ordinal(number: int) -> str:
-    return _ORDINALS[number] if 1 < number < len(_ORDINALS) else "further"
+    return _ORDINALS.get(number, "further")
 
 
 def _compare_options(first: DesignSpec, other: DesignSpec) -> Iterator[str]:
-    for _, name, old, new in _find_changed_options(first, other):
-        if old is None or new is None:
-            yield f"{'no ' if new is None else ''}{name}{_format_value(new)}"
+    """Yield the options that were removed, added or changed."""
+    for option in _find_changed_options(first, other):
+        if option.new is None:
+            yield f"no {option.name}"
+        elif option.old is None:
+            yield f"{option.name}{_format_value(option.new)}"
         else:
-            yield f"{name}{_format_value(new)} in place of{_format_value(old)}"
+            yield f"{option.name}{_format_value(option.new)} in place of{_format_value(option.old)}"
 
 
-def _find_changed_options(
-    first: DesignSpec, other: DesignSpec
-) -> Iterator[tuple[Path, str, Any, Any]]:
-    """Yield the changed options of programs and of the network: (path, name, old, new)."""
-    placed = {tuple(map(str, program.place)) for program in (*first.programs(), *other.programs())}
-    for path, old, new in _find_changed_values(resolved_tree(first), resolved_tree(other)):
-        is_text = path[0] in ("title", "description", "provenance")
-        if is_text or (path[0] == "hosts" and path[-1] == "site"):
+def _find_changed_options(first: DesignSpec, other: DesignSpec) -> Iterator[_ChangedOption]:
+    """Yield the changed options of programs and of the network.
+
+    Descriptive text is skipped, as is whatever `_compare_hosts` and `_compare_programs` report.
+    """
+    common_hosts = first.hosts.keys() & other.hosts.keys()
+    program_paths = {
+        tuple(str(key) for key in program.place)
+        for program in (*first.programs(), *other.programs())
+        if len(program.place) > 2
+    }
+
+    for option in _find_changed_values(resolved_tree(first), resolved_tree(other)):
+        path = option.path
+        section = path[0]
+        if section in ("title", "description", "provenance"):
             continue
-        if path[0] == "hosts" and path[1] not in {*first.hosts} & {*other.hosts}:
+        if section == "hosts" and (path[-1] == "site" or path[1] not in common_hosts):
             continue
-        if any(place[: len(path)] == path for place in placed if len(place) > 2):
-            continue
-        yield path, " ".join(path[-2:]) if path[-1] in _AMBIGUOUS_KEYS else path[-1], old, new
 
-
-_AMBIGUOUS_KEYS: Final = ("version", "restart", "mode", "interval", "of", "check")
-"""Keys that are ambiguous without the name of their block."""
+        contains_program = any(program_path[: len(path)] == path for program_path in program_paths)
+        if not contains_program:
+            yield option
 
 
 def _format_value(value: Any) -> str:
+    """Format a value with a leading space; a block or a missing value is empty."""
+    if value is None or isinstance(value, Mapping):
+        return ""
     if isinstance(value, bool):
         return " yes" if value else " no"
     if isinstance(value, list):
         return f" {', '.join(map(str, value)) or 'none'}"
-    return "" if value is None or isinstance(value, Mapping) else f" {value or 'none'}"
+    return f" {value or 'none'}"
 
 
 def _find_changed_values(
     before: Mapping[str, Any], after: Mapping[str, Any], prefix: Path = ()
-) -> Iterator[tuple[Path, Any, Any]]:
+) -> Iterator[_ChangedOption]:
+    """Yield the innermost values in which two nested mappings differ."""
     for key in dict.fromkeys([*before, *after]):
         old, new = before.get(key), after.get(key)
         path = (*prefix, str(key))
@@ -193,4 +249,4 @@ def _find_changed_values(
         if isinstance(old, dict) and isinstance(new, dict):
             yield from _find_changed_values(old, new, path)
         else:
-            yield path, old, new
+            yield _ChangedOption(path, old, new)

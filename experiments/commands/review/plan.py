@@ -36,6 +36,9 @@ if TYPE_CHECKING:
 _DEFAULT_RUNS: Final = 240
 """The default number of runs over all designs and profiles; at most two minutes on two cores."""
 
+_MIN_DEFAULT_YEARS: Final = 30
+_MAX_DEFAULT_YEARS: Final = 200
+
 
 @dataclass(frozen=True)
 class PagePlan:
@@ -83,58 +86,87 @@ def plan_page(
     is_profile_guessed = profiles is None
     if profiles is None:
         profiles = choose_profile_name(designs, request.settings)
-    sources, profile_sources = as_list(designs), as_list(profiles)
+    design_sources = as_list(designs)
+    profile_sources = as_list(profiles)
     read_integer("incidents", incidents, 0, 20)
-    long_s, settings = request.long_split_brain_s, request.settings
-    years = min(200, max(30, _DEFAULT_RUNS // max(1, len(sources) * len(profile_sources))))
-    main = replace(request, years=years) if request.years is None else request
-    for_design, _ = split_overrides(settings)
-    loaded = [Design.of(source, for_design) for source in sources]
+    long_split_brain_s = request.long_split_brain_s
+
+    design_settings, _ = split_overrides(request.settings)
+    loaded = [Design.of(source, design_settings) for source in design_sources]
     for design in loaded:
         refuse_large_design(design.name, design.spec)
-    make_study = partial(build_study, sources, profile_sources, note=Notes().add)
-    study, plain = make_study(main), replace(main, decide=None, max_years=None)
-    ranges = _read_ranges(varied)
-    values = [f"{path}={value}" for path, ends in ranges.items() for value in ends]
 
-    words = ["sengu", "review", *map(_name_source, sources)]
-    words += [word for source in profile_sources for word in ("--profile", _name_source(source))]
+    make_study = partial(build_study, design_sources, profile_sources, note=Notes().add)
+    main_request = _add_default_years(request, len(design_sources) * len(profile_sources))
+    study = make_study(main_request)
+
+    ranges = _read_ranges(varied)
+    fixed_length = replace(main_request, decide=None, max_years=None)
+    variations = {}
+    for path, values in ranges.items():
+        for value in values:
+            setting = f"{path}={value}"
+            settings = [*request.settings, setting]
+            variations[setting] = make_study(replace(fixed_length, settings=settings))
+
+    words = ["sengu", "review", *_format_sources(design_sources, profile_sources)]
     words += _format_run_options(request)
     for path, (low, high) in ranges.items():
         words += ["--sensitivity", f"{path}={low},{high}"]
     words += _format_slo_options(slo)
     words += _format_decision_options(request.decide, request.worth, request.max_years)
     words += _format_cost_options(prices)
-    words += ["--no-fixes"] if no_fixes else []
+    if no_fixes:
+        words.append("--no-fixes")
 
     # The first points are every design under the first profile.
-    by_name = dict(zip((point.design_name for point in study.points), sources, strict=False))
+    names = [point.design_name for point in study.points]
+    sources_by_name = dict(zip(names, design_sources, strict=False))
     return PagePlan(
         study=study,
-        designs=dict(zip(by_name, loaded, strict=True)),
+        designs=dict(zip(sources_by_name, loaded, strict=True)),
         design_arguments={
-            name: design_arguments(_name_source(by_name[name]), for_design) for name in by_name
+            name: design_arguments(_name_source(source), design_settings)
+            for name, source in sources_by_name.items()
         },
-        variations={
-            value: make_study(replace(plain, settings=[*settings, value])) for value in values
-        },
+        variations=variations,
         command=shlex.join(words) + format_script_options(point.design for point in study.points),
         incidents=incidents,
         slo=slo,
         prices=prices,
-        long_split_brain_s=long_s,
+        long_split_brain_s=long_split_brain_s,
         no_fixes=no_fixes,
         is_profile_guessed=is_profile_guessed,
     )
 
 
+def _add_default_years(request: StudyRequest, point_count: int) -> StudyRequest:
+    """Unless the request has years, share the default runs among the design-profile pairs."""
+    if request.years is not None:
+        return request
+
+    years = _DEFAULT_RUNS // max(1, point_count)
+    return replace(request, years=min(_MAX_DEFAULT_YEARS, max(_MIN_DEFAULT_YEARS, years)))
+
+
+def _format_sources(designs: Sequence[DesignLike], profiles: Sequence[ProfileLike]) -> list[str]:
+    words = [_name_source(design) for design in designs]
+    for profile in profiles:
+        words += ["--profile", _name_source(profile)]
+    return words
+
+
 def _format_run_options(request: StudyRequest) -> list[str]:
-    words = [] if request.years is None else ["--years", str(request.years)]
+    words = []
+    if request.years is not None:
+        words += ["--years", str(request.years)]
     words += ["--seed", str(request.seed)]
-    words += ["--horizon", request.horizon] if request.horizon != "1y" else []
+    if request.horizon != "1y":
+        words += ["--horizon", request.horizon]
     if request.long_split_brain_s != LONG_SPLIT_BRAIN_S:
         words += ["--long-split-brain", request.long_split_brain]
-    words += [word for setting in request.settings for word in ("--set", setting)]
+    for setting in request.settings:
+        words += ["--set", setting]
     return words
 
 
@@ -159,17 +191,23 @@ def _read_ranges(varied: Varied) -> dict[str, Sequence[str]]:
 def _format_slo_options(slo: SloRequest | None) -> list[str]:
     if slo is None:
         return []
-    at_most = [] if slo.at_most == AT_MOST else ["--at-most", f"{100 * slo.at_most:.10g}%"]
-    return ["--slo", f"{100 * slo.share:.10g}%", *at_most]
+
+    words = ["--slo", f"{100 * slo.share:.10g}%"]
+    if slo.at_most != AT_MOST:
+        words += ["--at-most", f"{100 * slo.at_most:.10g}%"]
+    return words
 
 
 def _format_decision_options(decide: str | None, worth: float, max_years: int | None) -> list[str]:
     if decide is None:
         return []
+
     words = ["--decide", decide]
-    words += ["--worth", f"{100 * worth:g}%"] if worth != DEFAULT_MARGIN else []
-    is_default = max_years in (None, MAX_YEARS_TO_DECIDE)
-    return words if is_default else [*words, "--max-years", str(max_years)]
+    if worth != DEFAULT_MARGIN:
+        words += ["--worth", f"{100 * worth:g}%"]
+    if max_years not in (None, MAX_YEARS_TO_DECIDE):
+        words += ["--max-years", str(max_years)]
+    return words
 
 
 def _name_source(source: DesignLike | ProfileLike) -> str:

@@ -103,18 +103,31 @@ def review(
     from sengu.experiments.commands.run.promises import read_slo
 
     _require_html(Path(out))
-    target, execution = read_slo(slo, at_most), build_execution(workers, dask, max_time)
+    slo_request = read_slo(slo, at_most)
+    execution = build_execution(workers, dask, max_time)
     request = StudyRequest(years, seed, horizon, settings, long_split_brain=long_split_brain)
     request = replace(request, decide=decide, worth=worth, max_years=max_years).choose_method()
     prices = read_prices(host_costs, minute_costs)
-    plan = plan_page(designs, profile, request, sensitivity, incidents, target, prices, no_fixes)
-    return write_page(run_review(plan, execution, study, force=force), Path(out), execution)
+
+    plan = plan_page(
+        designs,
+        profile,
+        request,
+        varied=sensitivity,
+        incidents=incidents,
+        slo=slo_request,
+        prices=prices,
+        no_fixes=no_fixes,
+    )
+    simulated = run_review(plan, execution, study, force=force)
+    return write_page(simulated, Path(out), execution)
 
 
 def _require_html(out: Path) -> None:
     """Raise ArgumentError if the suffix indicates a format other than HTML."""
     from sengu.experiments.api.arguments import ArgumentError
 
-    if (suffix := out.suffix.lower()) in _OTHER_FORMATS:
+    suffix = out.suffix.lower()
+    if suffix in _OTHER_FORMATS:
         hint = ", and print it from a browser" if suffix == ".pdf" else ""
         raise ArgumentError("out", f"{out}: the review is a web page; use an .html file{hint}")

@@ -16,12 +16,14 @@ from sengu.experiments.results.formatting import (
     format_range,
     format_seconds,
 )
+from sengu.experiments.results.metrics import DOWNTIME, WRITES_LOST
 from sengu.experiments.results.wording import cause_label
 from sengu.experiments.spec.phrases import join_words
 from sengu.experiments.study.analysis.materiality import MANY_WRITES
 from sengu.experiments.study.analysis.promise import error_budget_s, format_exact_percent
 
 if TYPE_CHECKING:
+    from sengu.experiments.annual.estimate import YearlyTotal
     from sengu.experiments.commands.review.review import DesignReview, Review
     from sengu.experiments.study.analysis.promise import Promise
 
@@ -34,9 +36,10 @@ def build_verdict(review: Review) -> PageVerdict:
     """Return the verdict on a single design or, for several designs, the recommendation."""
     if len(review.designs) == 1:
         return _judge_design(review)
-    title, lines = choose_design(review)
-    lines += ((name, design.verdict.text) for name, design in review.designs.items())
-    return PageVerdict(title, lines)
+
+    title, reasons = choose_design(review)
+    verdicts = [(name, design.verdict.text) for name, design in review.designs.items()]
+    return PageVerdict(title, reasons + verdicts)
 
 
 def list_commit_costs(review: Review) -> list[tuple[str, str]]:
@@ -51,8 +54,12 @@ def describe_slo(slo: Promise) -> str:
     target = f"monthly SLO of {format_exact_percent(slo.share)} ({budget} of downtime)"
     limit = format_odds(slo.at_most, "month")
     rate = f"The {target} is missed in {slo.rate}; the tolerance is {limit}."
-    if status := {"yes": "Met", "no": "Not met"}.get(slo.answer):
-        return f"{status}. {rate}"
+
+    if slo.answer == "yes":
+        return f"Met. {rate}"
+    if slo.answer == "no":
+        return f"Not met. {rate}"
+
     doubt = "the sample is too small to be sure"
     if slo.to_count:
         doubt = f"the answer depends on the uncertain rate of {cause_label(slo.to_count)}"
@@ -62,32 +69,49 @@ def describe_slo(slo: Promise) -> str:
 
 
 def _judge_design(review: Review) -> PageVerdict:
-    design, years = review.designs[review.subject], [*review.annual.values()]
+    """Return the verdict on a single design: its single points of failure and its annual harm."""
+    single_points = _list_single_points(review.designs[review.subject])
+    years = list(review.annual.values())
+
     if len(years) > 1:
-        means_s = [year.mean_of("down_s") for year in years]
+        means_s = [year.mean_of(DOWNTIME.harm) for year in years]
         amount = format_range(min(means_s), max(means_s), format_seconds)
         title = f"On average {amount} of downtime a year, depending on the profile"
+        lines = []
     else:
-        (year,) = years
-        downtime = f"On average {format_mean(year, 'down_s')} of downtime"
-        risk = year.risk(review.plan.long_split_brain_s).estimate
-        slo = "".join(map(_name_slo_verdict, review.results.slo_results))
-        if risk >= (_HIGH_RISK if slo else _NOTABLE_RISK):
-            title = f"{downtime} a year, and a split brain {format_odds(risk, 'year')}"
-        elif not year.mean_of("down_s"):
-            title = "No simulated fault of this profile causes downtime"
-        elif _list_single_points(design):
-            title = f"{downtime} a year"
-        else:
-            has_many = year.mean_of("writes_lost") >= MANY_WRITES
-            lost = f" and {format_mean(year, 'writes_lost')} lost writes" if has_many else ""
-            title = f"{downtime}{lost} a year{slo}"
-    if hosts := _list_single_points(design):
-        named = join_words(hosts) if len(hosts) <= MAX_NAMED else f"{len(hosts)} hosts"
-        verb = "are single points" if len(hosts) > 1 else "is a single point"
-        title = f"{named} {verb} of failure. {title}"
-    lines = [("SLO", describe_slo(slo)) for slo in review.results.slo_results if len(years) == 1]
+        title = _summarise_year(review, years[0], has_single_points=bool(single_points))
+        lines = [("SLO", describe_slo(slo)) for slo in review.results.slo_results]
+
+    if single_points:
+        title = f"{_describe_single_points(single_points)}. {title}"
     return PageVerdict(title, lines)
+
+
+def _summarise_year(review: Review, year: YearlyTotal, *, has_single_points: bool) -> str:
+    """Return the mean downtime for the title, with a notable risk or else lost writes and SLO."""
+    downtime = f"On average {format_mean(year, DOWNTIME.harm)} of downtime"
+    slo_results = review.results.slo_results
+
+    risk = year.risk(review.plan.long_split_brain_s).estimate
+    risk_threshold = _HIGH_RISK if slo_results else _NOTABLE_RISK
+    if risk >= risk_threshold:
+        return f"{downtime} a year, and a split brain {format_odds(risk, 'year')}"
+    if not year.mean_of(DOWNTIME.harm):
+        return "No simulated fault of this profile causes downtime"
+    if has_single_points:
+        return f"{downtime} a year"
+
+    lost_writes = ""
+    if year.mean_of(WRITES_LOST.harm) >= MANY_WRITES:
+        lost_writes = f" and {format_mean(year, WRITES_LOST.harm)} lost writes"
+    slo_verdict = "".join(_name_slo_verdict(slo) for slo in slo_results)
+    return f"{downtime}{lost_writes} a year{slo_verdict}"
+
+
+def _describe_single_points(hosts: list[str]) -> str:
+    subject = join_words(hosts) if len(hosts) <= MAX_NAMED else f"{len(hosts)} hosts"
+    verb = "are single points" if len(hosts) > 1 else "is a single point"
+    return f"{subject} {verb} of failure"
 
 
 def _name_slo_verdict(slo: Promise) -> str:
@@ -97,5 +121,7 @@ def _name_slo_verdict(slo: Promise) -> str:
 
 def _list_single_points(design: DesignReview) -> list[str]:
     """Return the hosts whose loss keeps users down until a repair, or until an operator acts."""
-    lasting = {each.mode.fault for each in design.outcomes if not fault_row(each).worst.is_brief}
-    return [host for host in design.spec.hosts if lose_host(host) in lasting]
+    fatal_faults = {
+        outcome.mode.fault for outcome in design.outcomes if not fault_row(outcome).worst.is_brief
+    }
+    return [host for host in design.spec.hosts if lose_host(host) in fatal_faults]

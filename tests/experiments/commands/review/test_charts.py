@@ -59,7 +59,8 @@ def test_curves_are_not_drawn_if_rarer_years_decide(usual_s, rare_s, is_hidden: 
 ])  # fmt: skip
 def test_values_that_hardly_differ_are_equally_good(values: tuple[float], best: list[bool]) -> None:
     """If this fails, the table would declare a winner in the third digit."""
-    rows = [design_table.DesignRow("", "any", [(n, HeadlineNumber("", str(n)))]) for n in values]
+    cells = [design_table.DesignCell(n, HeadlineNumber("", str(n))) for n in values]
+    rows = [design_table.DesignRow("", "any", [cell]) for cell in cells]
     assert [design_table.is_best(rows, row, 0) for row in rows] == best
 
 

@@ -3,7 +3,7 @@
 import pytest
 
 from sengu.experiments.commands.review.annual_figures import HeadlineNumber
-from sengu.experiments.commands.review.design_table import DesignRow, is_best
+from sengu.experiments.commands.review.design_table import DesignCell, DesignRow, is_best
 
 
 @pytest.mark.parametrize("status", ["met", "not met"])
@@ -11,6 +11,6 @@ def test_a_missed_slo_is_not_the_best(status: str) -> None:
     """If this fails, a design that misses its SLO is shaded green."""
     rarely = HeadlineNumber("SLO", "1 month in 100", status, is_missed_slo=status == "not met")
     often = HeadlineNumber("SLO", "1 month in 10", "not met", is_missed_slo=True)
-    better = DesignRow("a", "rooms", [(0.01, rarely)])
-    worse = DesignRow("b", "rooms", [(0.1, often)])
+    better = DesignRow("a", "rooms", [DesignCell(0.01, rarely)])
+    worse = DesignRow("b", "rooms", [DesignCell(0.1, often)])
     assert is_best([better, worse], better, 0) == (status == "met")
