@@ -80,24 +80,43 @@ def plan_trials(
         raise ArgumentError("profile", "required to override a profile setting")
     design = Design.of(source, for_design).require_service()
     operators = None if profile is None else Profile.of(profile, for_profile).spec.people
+
     try:
         script = parse_script(design.spec, tuple(str(fault) for fault in as_list(faults)))
     except ValueError as error:
         raise ArgumentError("", str(error)) from None
     if not script:
         raise ArgumentError("faults", "at least one is required")
-    until_ns = AFTER_NS + max(
+
+    settled_ns = max(
         fault.at_ns + (fault.lasts_ns or 0) + settle_time_ns(design.spec, fault) for fault in script
     )
+    until_ns = settled_ns + AFTER_NS
     if until is not None:
         until_ns = read_duration("until", until)
         last_ns = max(fault.at_ns for fault in script)
         if until_ns <= last_ns:
             raise ArgumentError("until", f"must be after the fault at {format_duration(last_ns)}")
+
     count = read_integer("trials", trials, 1, MAX_TRIALS)
     base_seed = read_integer("seed", seed)
     config = TrialConfig(design.spec, script, until_ns, base_seed, people=operators)
     return design, [replace(config, replication=replication) for replication in range(count)]
+
+
+def _run_trials(configs: Sequence[TrialConfig], workers: int, *, silent: bool) -> list[Milestones]:
+    """Run trials on the workers, and return their rows in the order of ``configs``."""
+    numbered = list(enumerate(configs))
+    batch_count = min(_BATCHES, len(configs))
+    batches = [numbered[first::_BATCHES] for first in range(batch_count)]
+
+    rows: dict[int, Milestones] = {}
+    with show_progress(0, silent=silent) as progress, worker_map(workers) as map_over:
+        count_finished = progress.make_counter(len(configs))
+        for batch_rows in map_over(_run_batch, batches):
+            rows |= batch_rows
+            count_finished(len(batch_rows))
+    return [rows[number] for number in range(len(configs))]
 
 
 def _run_batch(configs: Iterable[tuple[int, TrialConfig]]) -> dict[int, Milestones]:
@@ -128,23 +147,16 @@ class Trials(Answer):
         form: Form = "syslog",
     ) -> None:
         """Run the trials; ``chosen`` is the design, and ``orders`` are the trial configurations."""
-        self.design, self._log_format = chosen, form
-        self._configs = configs = tuple(orders)
-        self._prints_events = len(configs) == 1 and is_command_line()
+        self.design = chosen
+        self._log_format = form
+        self._configs = tuple(orders)
+        self._prints_events = len(self._configs) == 1 and is_command_line()
+
         if self._prints_events:
+            # The report runs the trial anyway.
             self.rows: list[Milestones] = [outcome(self._report.trial)]
-            return
-        numbered, rows = list(enumerate(configs)), dict[int, Milestones]()
-        with (
-            show_progress(0, silent=silent) as progress,
-            worker_map(workers) as map_over,
-        ):
-            finished = progress.make_counter(len(configs))
-            batches = [numbered[first::_BATCHES] for first in range(min(_BATCHES, len(configs)))]
-            for batch_rows in map_over(_run_batch, batches):
-                rows |= batch_rows
-                finished(len(batch_rows))
-        self.rows = [rows[number] for number in range(len(configs))]
+        else:
+            self.rows = _run_trials(self._configs, workers, silent=silent)
 
     @property
     def frame(self) -> pd.DataFrame:
@@ -304,11 +316,10 @@ class Trials(Answer):
 
     def remarks(self) -> Iterator[str]:
         """Return notes on unsimulated settings and, for one trial, on likely mistakes."""
-        design_notes = dict.fromkeys(self.design.spec.fixed_failover_notes)
-        trial_notes = (
-            list_remarks(self._report.trial, self._report.outlook) if self._prints_events else ()
-        )
-        return (f"note: {text}" for text in (*design_notes, *trial_notes))
+        notes = list(dict.fromkeys(self.design.spec.fixed_failover_notes))
+        if self._prints_events:
+            notes += list_remarks(self._report.trial, self._report.outlook)
+        return (f"note: {text}" for text in notes)
 
     def __repr__(self) -> str:
         return f"<{len(self.rows)} trials of {self.design.name}>"

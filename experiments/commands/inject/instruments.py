@@ -72,8 +72,11 @@ class Instruments:
         ``killed`` means that the change closed the poller's connection, which costs one poll.
         """
         period_s = self.setup.role_poll_s
-        return _find_next_poll(changed_s, self._role_phase_s, period_s) + killed * period_s
+        poll_s = _find_next_poll(changed_s, self._role_phase_s, period_s)
+        return poll_s + period_s if killed else poll_s
 
 
 def _find_next_poll(at_s: float, phase_s: float, period_s: float) -> float:
-    return phase_s + math.ceil((at_s - phase_s) / period_s) * period_s
+    """Return the time of the first poll at or after ``at_s``; one poll is at ``phase_s``."""
+    periods = math.ceil((at_s - phase_s) / period_s)
+    return phase_s + periods * period_s

@@ -12,7 +12,7 @@ from sengu.experiments.commands.inject.redis_milestones import (
     list_redis_columns,
     measure_redis_milestones,
 )
-from sengu.experiments.simulation.trials.event_log import EventLog, Milestones
+from sengu.experiments.simulation.trials.event_log import Event, EventLog, Milestones
 from sengu.experiments.simulation.trials.harm import harm_of
 from sengu.experiments.simulation.trials.trial import Trial
 from sengu.models.assembly.design.design import DesignSpec
@@ -33,21 +33,27 @@ def milestones(trial: Trial, setup: MeasurementSetup = DEFAULT_SETUP) -> Milesto
     group; see `Trial.pick_store`. A design without data stores has no milestones.
     """
     row: Milestones = {}
-    if type(redis := trial.store) is RedisStore:
-        row |= measure_redis_milestones(trial, _read_log(trial, redis), setup)
-    others = [store for store in trial.world.stores.values() if type(store) is not RedisStore]
-    if (store := trial.pick_store(others)) is not None:
-        row |= _measure_store_milestones(trial, _read_log(trial, store), store)
+
+    main_store = trial.store
+    if type(main_store) is RedisStore:
+        row |= measure_redis_milestones(trial, _read_log(trial, main_store), setup)
+
+    databases = [store for store in trial.world.stores.values() if type(store) is not RedisStore]
+    database = trial.pick_store(databases)
+    if database is not None:
+        row |= _measure_store_milestones(trial, _read_log(trial, database), database)
     return row
 
 
 def _read_log(trial: Trial, store: Store) -> EventLog:
     """Return a trial's events, except those that the managers of other stores logged."""
-    programs = {
-        name: {program.process.path for program in manager.programs}
-        for name, manager in trial.world.managers.items()
+    managers = trial.world.managers
+    all_paths = {
+        program.process.path for manager in managers.values() for program in manager.programs
     }
-    foreign = set[str]().union(*programs.values()) - programs[store.name]
+    store_paths = {program.process.path for program in managers[store.name].programs}
+    foreign = all_paths - store_paths
+
     records = (record for record in trial.world.trace.records if record.entity not in foreign)
     return EventLog(records, trial.fault_ns)
 
@@ -72,46 +78,59 @@ def outcome(trial: Trial) -> Milestones:
     ``lost_in_the_end`` counts the acknowledged writes that are lost, or will inevitably be lost.
     """
     seconds = trial.class_seconds()
+    final_class, *_ = trial.classes[-1]
+
     row: Milestones = {"down_s": seconds.get("down", 0.0)}
     if "split-brain" in seconds:
         row["split_brain_s"] = seconds["split-brain"]
-    if trial.classes[-1][0] == "down":
+    if final_class == "down":
         row["down_at_end"] = 1
-    if (lost := sum(store.lost for store in harm_of(trial))) >= 1:
-        row["lost_in_the_end"] = lost
-    row |= milestones(trial) | {"unserved_s": trial.unserved_s}
+
+    lost_writes = sum(store.lost for store in harm_of(trial))
+    if lost_writes >= 1:
+        row["lost_in_the_end"] = lost_writes
+
+    row |= milestones(trial)
+
+    row["unserved_s"] = trial.unserved_s
     if trial.world.service.failing_applications:
         row["unserved_at_end"] = 1
-    if rollback := EventLog(trial.world.trace.records, trial.fault_ns).first("swap-back"):
+
+    rollback = EventLog(trial.world.trace.records, trial.fault_ns).first("swap-back")
+    if rollback:
         row["swap_back"] = rollback.at_s
-    if trial.classes[-1][0] == "split-brain":
+    if final_class == "split-brain":
         row["split_brain_at_end"] = 1
     return row
 
 
 def _measure_store_milestones(trial: Trial, log: EventLog, store: Store) -> Milestones:
-    row: Milestones = {
-        column: event.at_s for column, name in _LOGGED_EVENTS.items() if (event := log.first(name))
-    }
-    if node := store.consul_node:
-        deregistered, registered = (
-            log.first("deregister-node", node=node),
-            log.first("register-node", node=node),
-        )
-        name_events = {"db_name_gone": deregistered, "db_name_back": registered}
-        row |= {column: event.at_s for column, event in name_events.items() if event}
-    old = store.first_master.address
-    roles = [event for event in log.find_all("role") if event.entity in store.servers]
-    promoted = (event for event in roles if event.words["role"] in ("master", "primary"))
-    new = next((event for event in promoted if event.entity != old), None)
-    if new is not None:
-        row["db_promoted"] = new.at_s
-        served_ns = trial.servers[new.entity].next_ack_ns(trial.fault_ns)
-        if served_ns is not None:
-            row["db_first_write"] = (served_ns - trial.fault_ns) / NS_PER_S
-    row["db_failover"] = int(new is not None)
-    row["db_final_master"] = next(
-        (server for server in store.servers if store.was_promoted(server)), ""
-    )
+    """Return the ``db_`` columns: the failover of a store that is not Redis."""
+    events = {column: log.first(name) for column, name in _LOGGED_EVENTS.items()}
+    if store.consul_node:
+        events["db_name_gone"] = log.first("deregister-node", node=store.consul_node)
+        events["db_name_back"] = log.first("register-node", node=store.consul_node)
+    row: Milestones = {column: event.at_s for column, event in events.items() if event}
+
+    promotion = _find_promotion(log, store)
+    if promotion is not None:
+        row["db_promoted"] = promotion.at_s
+        first_write_ns = trial.servers[promotion.entity].next_ack_ns(trial.fault_ns)
+        if first_write_ns is not None:
+            row["db_first_write"] = (first_write_ns - trial.fault_ns) / NS_PER_S
+
+    promoted_servers = [server for server in store.servers if store.was_promoted(server)]
+    row["db_failover"] = int(promotion is not None)
+    row["db_final_master"] = promoted_servers[0] if promoted_servers else ""
     row["db_lost"] = store.lost_writes
     return row
+
+
+def _find_promotion(log: EventLog, store: Store) -> Event | None:
+    """Return the first event in which a server other than the initial master becomes master."""
+    initial_master = store.first_master.address
+    for event in log.find_all("role"):
+        is_other_server = event.entity in store.servers and event.entity != initial_master
+        if is_other_server and event.words["role"] in ("master", "primary"):
+            return event
+    return None

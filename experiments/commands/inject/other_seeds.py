@@ -87,10 +87,12 @@ def run_other_seeds(config: TrialConfig, max_events: int = MAX_EVENTS) -> dict[i
 
 
 def _limit_events(max_events: int, trial: Trial) -> None:
+    """Schedule evenly spaced checks that abandon the trial once it has over ``max_events``."""
     kernel = trial.world.kernel
     rank = kernel.claim_rank("inject/budget")
 
     def check(checkpoints: int) -> None:
+        # The checks are kernel events too, but do not count.
         if kernel.events - checkpoints > max_events:
             raise _OverBudgetError
 
@@ -104,10 +106,17 @@ def find_differences(row: Milestones, others: Mapping[int, Milestones]) -> list[
     worse = []
     better = []
     for measure in _MEASURES:
-        values = {seed: measure.read(other) for seed, other in others.items()}
-        if more := {seed: values[seed] for seed in others if measure.exceeds(others[seed], row)}:
+        more = {}
+        less = {}
+        for seed, other in others.items():
+            if measure.exceeds(other, row):
+                more[seed] = measure.read(other)
+            if measure.exceeds(row, other):
+                less[seed] = measure.read(other)
+
+        if more:
             worse.append(Difference(measure, is_worse=True, values=more))
-        if less := {seed: values[seed] for seed in others if measure.exceeds(row, others[seed])}:
+        if less:
             better.append(Difference(measure, is_worse=False, values=less))
     return worse or better
 
@@ -126,7 +135,8 @@ def describe_other_seeds(row: Milestones, others: Mapping[int, Milestones]) -> s
     if not differences:
         return ""
 
-    clauses = [f"{len(each.values)} {_describe(each)}" for each in differences[:_MAX_CLAUSES]]
+    shown = differences[:_MAX_CLAUSES]
+    clauses = [f"{len(difference.values)} {_describe(difference)}" for difference in shown]
     return (
         f"Other seeds end differently. Of {len(others)} more, {'; '.join(clauses)}. "
         f"To see one: --seed {choose_seed(differences)}"
@@ -149,6 +159,6 @@ def _describe(difference: Difference) -> str:
         return "lost far fewer writes" if largest else "lost no writes"
     if is_worse:
         return f"had more downtime (up to {format_elapsed(largest)})"
-    return (
-        f"had less downtime (at most {format_elapsed(largest)})" if largest else "had no downtime"
-    )
+    if largest:
+        return f"had less downtime (at most {format_elapsed(largest)})"
+    return "had no downtime"

@@ -83,7 +83,7 @@ def inject(
     from sengu.experiments.commands.inject.answer import Trials, plan_trials
     from sengu.experiments.simulation.logs.formats import FORMS
 
-    planned = plan_trials(
+    loaded, configs = plan_trials(
         design,
         faults,
         trials=trials,
@@ -92,4 +92,6 @@ def inject(
         settings=settings,
         profile=profile,
     )
-    return Trials(*planned, workers=read_workers(workers), form=read_choice("form", form, FORMS))
+    return Trials(
+        loaded, configs, workers=read_workers(workers), form=read_choice("form", form, FORMS)
+    )

@@ -11,7 +11,7 @@ from collections.abc import Iterable
 from typing import Final
 
 from sengu.experiments.commands.inject.instruments import Instruments, MeasurementSetup
-from sengu.experiments.simulation.trials.event_log import EventLog, Milestones
+from sengu.experiments.simulation.trials.event_log import Event, EventLog, Milestones
 from sengu.experiments.simulation.trials.trial import Trial
 from sengu.models.sentinel.sentinel import Sentinel
 from sengu.models.sentinel.sentinels import Sentinels
@@ -50,15 +50,15 @@ _OTHER_COLUMNS: Final = (
 
 def list_redis_columns(sentinels: Iterable[str]) -> list[str]:
     """Return every possible column, given the process names of the Sentinels."""
-    spans = "sdown", "odown", "try", "switch", "addr_visible"
-    views = "sdown", "unsdown", "sdown_replica", "sdown_sentinel", "addr_visible"
-    events = *_PER_SENTINEL_EVENTS, *views
-    return [
-        *(f"{span}_{end}" for span in spans for end in ("first", "last")),
-        *_SINGLE_EVENTS,
-        *(f"{name.upper()}_{event}" for name in sentinels for event in events),
-        *_OTHER_COLUMNS,
-    ]
+    columns = []
+    for event in ("sdown", "odown", "try", "switch", "addr_visible"):
+        columns += [f"{event}_first", f"{event}_last"]
+    columns += _SINGLE_EVENTS
+
+    observations = "sdown", "unsdown", "sdown_replica", "sdown_sentinel", "addr_visible"
+    for name in sentinels:
+        columns += [f"{name.upper()}_{event}" for event in (*_PER_SENTINEL_EVENTS, *observations)]
+    return [*columns, *_OTHER_COLUMNS]
 
 
 def measure_redis_milestones(trial: Trial, log: EventLog, setup: MeasurementSetup) -> Milestones:
@@ -66,50 +66,66 @@ def measure_redis_milestones(trial: Trial, log: EventLog, setup: MeasurementSetu
     instruments = Instruments(trial.world.kernel, setup)
     row = _build_failover_columns(trial, log) | _build_sentinel_columns(trial, log)
     row |= _build_address_columns(trial, log, instruments)
-    row |= _build_master_columns(trial, log, instruments, row)
+
+    first_write_s = None
+    if "slaveof_noone_sent" in row:
+        first_write_s = _observe_first_write_s(trial, instruments)
+    if first_write_s is not None:
+        row["new_master_first_write"] = first_write_s
+
+    row |= _build_old_master_columns(trial, log, instruments, first_write_s)
     row |= _build_write_columns(trial, log, setup)
     return row | _build_count_columns(trial, log)
 
 
 def get_sentinels(trial: Trial) -> tuple[Sentinel, ...]:
     """Return the Sentinels of the trial's store."""
-    managers = trial.world.managers.values()
-    manager = next((manager for manager in managers if manager.store is trial.store), None)
-    return manager.programs if isinstance(manager, Sentinels) else ()
+    for manager in trial.world.managers.values():
+        if manager.store is trial.store:
+            return manager.programs if isinstance(manager, Sentinels) else ()
+    return ()
 
 
 def _build_failover_columns(trial: Trial, log: EventLog) -> Milestones:
-    row: Milestones = {}
-    sdowns = log.find_all("+sdown", role="master", name=trial.old_master)
-    events_by_column = {
-        "sdown": sdowns,
+    """Return the time of each step of the failover, whichever Sentinel logged it."""
+    events_by_step = {
+        "sdown": log.find_all("+sdown", role="master", name=trial.old_master),
         "odown": log.find_all("+odown"),
         "try": log.find_all("+try-failover"),
+        "switch": log.find_all("+switch-master"),
     }
-    events_by_column["switch"] = log.find_all("+switch-master")
-    for column, events in events_by_column.items():
+
+    row: Milestones = {}
+    for step, events in events_by_step.items():
         if events:
-            row[f"{column}_first"], row[f"{column}_last"] = events[0].at_s, events[-1].at_s
+            row[f"{step}_first"] = events[0].at_s
+            row[f"{step}_last"] = events[-1].at_s
+
     for column, name in _SINGLE_EVENTS.items():
-        if event := log.first(name):
+        event = log.first(name)
+        if event:
             row[column] = event.at_s
     return row
 
 
 def _map_column_prefixes(trial: Trial) -> dict[str, str]:
     """Map each Sentinel process (``s1@a``) to its column prefix (``S1``)."""
-    return {
-        sentinel.name: sentinel.name.partition("@")[0].upper() for sentinel in get_sentinels(trial)
-    }
+    prefixes = {}
+    for sentinel in get_sentinels(trial):
+        name, _, _ = sentinel.name.partition("@")
+        prefixes[sentinel.name] = name.upper()
+    return prefixes
 
 
 def _build_sentinel_columns(trial: Trial, log: EventLog) -> Milestones:
+    """Return when each Sentinel first logged each event."""
     row: Milestones = {}
     master = trial.old_master
     for process, prefix in _map_column_prefixes(trial).items():
         events = {
             column: log.first(name, entity=process) for column, name in _PER_SENTINEL_EVENTS.items()
-        } | {
+        }
+        events |= {
             "sdown": log.first("+sdown", entity=process, role="master", name=master),
             "unsdown": log.first("-sdown", entity=process, role="master", name=master),
             "sdown_replica": log.first("+sdown", entity=process, role="slave"),
@@ -125,66 +141,85 @@ def _build_address_columns(trial: Trial, log: EventLog, instruments: Instruments
     The leader reports it after +promoted-slave, and the others after +switch-master. The
     ``_first`` and ``_last`` columns exclude Sentinels on a failed host, which could not be polled.
     """
-    row: Milestones = {}
     failed_hosts = {fault.target for fault in trial.config.faults if fault.kind in _HOST_FAULTS}
-    reachable = []
+
+    row: Milestones = {}
+    polled_times_s = []
     for process, prefix in _map_column_prefixes(trial).items():
         promoted = log.first("+promoted-slave", entity=process)
         switched = log.first("+switch-master", entity=process)
-        changed = min((event.at_s for event in (promoted, switched) if event), default=None)
-        if changed is not None:
-            row[f"{prefix}_addr_visible"] = observed_s = instruments.observe_address_s(changed)
-            if process.partition("@")[2] not in failed_hosts:
-                reachable.append(observed_s)
-    if reachable:
-        row["addr_visible_first"], row["addr_visible_last"] = min(reachable), max(reachable)
+        change_times_s = [event.at_s for event in (promoted, switched) if event]
+        if not change_times_s:
+            continue
+
+        observed_s = instruments.observe_address_s(min(change_times_s))
+        row[f"{prefix}_addr_visible"] = observed_s
+        _, _, host = process.partition("@")
+        if host not in failed_hosts:
+            polled_times_s.append(observed_s)
+
+    if polled_times_s:
+        row["addr_visible_first"] = min(polled_times_s)
+        row["addr_visible_last"] = max(polled_times_s)
     return row
 
 
-def _build_master_columns(
-    trial: Trial, log: EventLog, instruments: Instruments, earlier_columns: Milestones
+def _observe_first_write_s(trial: Trial, instruments: Instruments) -> float | None:
+    """Return when a polled write first succeeds on a server other than the old master."""
+    if trial.store is None:
+        return None
+
+    accept_times_ns = []
+    for address, meter in trial.servers.items():
+        if address != trial.old_master and address in trial.store.servers:
+            accept_ns = meter.next_accept_ns(trial.fault_ns)
+            if accept_ns is not None:
+                accept_times_ns.append(accept_ns)
+    if not accept_times_ns:
+        return None
+
+    writable_s = (min(accept_times_ns) - trial.fault_ns) / NS_PER_S
+    return instruments.observe_first_write_s(writable_s)
+
+
+def _build_old_master_columns(
+    trial: Trial, log: EventLog, instruments: Instruments, first_write_s: float | None
 ) -> Milestones:
-    """Return the new master's first write, and the old master's restart, demotion and resync."""
-    row: Milestones = {}
-    old = trial.old_master
-    if "slaveof_noone_sent" in earlier_columns and trial.store is not None:
-        accepting_ns = [
-            at_ns
-            for address, meter in trial.servers.items()
-            if address != old and address in trial.store.servers
-            if (at_ns := meter.next_accept_ns(trial.fault_ns)) is not None
-        ]
-        if accepting_ns:
-            writable_s = (min(accepting_ns) - trial.fault_ns) / NS_PER_S
-            row["new_master_first_write"] = instruments.observe_first_write_s(writable_s)
-    demotion = log.first("role", entity=old, role="slave")
+    """Return the times of the old master's demotion and resync; empty if it is not demoted.
+
+    ``first_write_s`` is the time of the first write on the new master, if there was one.
+    """
+    old_master = trial.old_master
+    demotion = log.first("role", entity=old_master, role="slave")
     if demotion is None:
-        return row
+        return {}
     demoted_s = instruments.observe_role_s(demotion.at_s, killed=True)
-    row["old_demoted"] = demoted_s
+    row: Milestones = {"old_demoted": demoted_s}
+
+    restart = log.first("started", entity=old_master)
     recoveries = {
-        "restart": log.first("started", entity=old),
-        "cont": log.first("resumed", entity=old),
+        "restart": restart,
+        "cont": log.first("resumed", entity=old_master),
         "heal": log.first("fault-end", kind="isolate") or log.first("fault-end", kind="cut"),
     }
     for action, event in recoveries.items():
         if event:
             row[f"demote_after_{action}"] = demoted_s - event.at_s
-    linked = [
-        event.at_s for event in log.find_all("link-up", entity=old) if event.at_s >= demotion.at_s
-    ]
-    if linked:
-        row["old_link_up"] = linked_s = instruments.observe_role_s(linked[0])
-        if restart := recoveries["restart"]:
+
+    link_ups = log.find_all("link-up", entity=old_master)
+    link_times_s = [event.at_s for event in link_ups if event.at_s >= demotion.at_s]
+    if link_times_s:
+        linked_s = instruments.observe_role_s(link_times_s[0])
+        row["old_link_up"] = linked_s
+        if restart:
             row["linkup_after_restart"] = linked_s - restart.at_s
-    accepting_starts = [
-        start for start, _ in trial.servers[old].accepting_intervals if start < trial.end_ns
-    ]
-    if accepting_starts and "new_master_first_write" in row:
-        accepting_since_s = (accepting_starts[-1] - trial.fault_ns) / NS_PER_S
-        row["dual_master_s"] = demoted_s - max(
-            accepting_since_s, float(row["new_master_first_write"])
-        )
+
+    # There are two masters from when both accept writes until the demotion.
+    intervals = trial.servers[old_master].accepting_intervals
+    starts_ns = [start_ns for start_ns, _ in intervals if start_ns < trial.end_ns]
+    if starts_ns and first_write_s is not None:
+        accepting_since_s = (starts_ns[-1] - trial.fault_ns) / NS_PER_S
+        row["dual_master_s"] = demoted_s - max(accepting_since_s, first_write_s)
     return row
 
 
@@ -198,62 +233,76 @@ def _build_write_columns(trial: Trial, log: EventLog, setup: MeasurementSetup) -
     meter = trial.servers[trial.old_master]
     restart = log.first("started", entity=trial.old_master)
     failed_over = log.first("+switch-master") is not None
+
     stop_ns = trial.end_ns
     if not failed_over:
-        stop_ns = min(stop_ns, trial.fault_ns + round(min(setup.writer_stops_s, 1e6) * NS_PER_S))
+        writer_stops_s = min(setup.writer_stops_s, 1e6)  # Infinity cannot be rounded.
+        stop_ns = min(stop_ns, trial.fault_ns + round(writer_stops_s * NS_PER_S))
     restart_ns = trial.fault_ns + round(restart.at_s * NS_PER_S) if restart else trial.end_ns
+
     acked_before = meter.count_acked(0, trial.fault_ns)
     acked_until_restart = meter.count_acked(trial.fault_ns, min(restart_ns, stop_ns))
     acked_after_restart = meter.count_acked(restart_ns, stop_ns)
-    lost = trial.store.lost_writes if trial.store is not None else 0.0
+    acked_after_fault = acked_until_restart
+    if not failed_over:
+        acked_after_fault += acked_after_restart
     row: Milestones = {
         "w_acked_before_fault": acked_before,
-        "w_acked_after_fault": acked_until_restart + (0 if failed_over else acked_after_restart),
+        "w_acked_after_fault": acked_after_fault,
     }
-    if restart is not None and failed_over:
-        row["ret_lost"] = lost_after_restart = min(lost, acked_after_restart)
+
+    lost = trial.store.lost_writes if trial.store is not None else 0.0
+    if restart is None:
+        lost_after_fault = min(lost, acked_until_restart)
+    elif failed_over:
+        lost_after_restart = min(lost, acked_after_restart)
+        row["ret_lost"] = lost_after_restart
         lost -= lost_after_restart
-    lost_after_fault = (
-        0.0 if restart is not None and not failed_over else min(lost, acked_until_restart)
-    )
-    return row | {
-        "lost_before_fault": lost - lost_after_fault,
-        "lost_after_fault": lost_after_fault,
-    }
+        lost_after_fault = min(lost, acked_until_restart)
+    else:
+        lost_after_fault = 0.0
+
+    row["lost_before_fault"] = lost - lost_after_fault
+    row["lost_after_fault"] = lost_after_fault
+    return row
 
 
 def _build_count_columns(trial: Trial, log: EventLog) -> Milestones:
+    """Count the suspicions, attempts and switches, and describe the first election."""
     attempts = log.find_all("+try-failover")
+    switches = log.find_all("+switch-master")
     master = trial.old_master
     row: Milestones = {
-        "failover": int(bool(log.find_all("+switch-master"))),
+        "failover": 1 if switches else 0,
         "n_try": len(attempts),
-        "n_switch": len(log.find_all("+switch-master")),
+        "n_switch": len(switches),
         "n_sdown": len(log.find_all("+sdown", role="master", name=master)),
         "n_unsdown": len(log.find_all("-sdown", role="master", name=master)),
         "final_master": _find_final_master(trial),
     }
-    if attempts:
-        # A Sentinel logs its new epoch immediately before +try-failover.
-        epochs = [log.find_all("+new-epoch", entity=attempt.entity) for attempt in attempts]
-        attempt_epochs = [
-            max((e for e in own_epochs if e.at_s <= attempt.at_s), key=lambda e: e.at_s).words[
-                "epoch"
-            ]
-            for attempt, own_epochs in zip(attempts, epochs, strict=True)
-        ]
-        row["n_candidates_first_epoch"] = attempt_epochs.count(attempt_epochs[0])
-        failed = log.first("-failover-abort-not-elected")
-        elected = log.first("+elected-leader")
-        row["first_election_failed"] = int(
-            failed is not None and (elected is None or failed.at_s < elected.at_s)
-        )
+    if not attempts:
+        return row
+
+    epochs = [_find_epoch(log, attempt) for attempt in attempts]
+    row["n_candidates_first_epoch"] = epochs.count(epochs[0])
+
+    aborted = log.first("-failover-abort-not-elected")
+    elected = log.first("+elected-leader")
+    has_failed = aborted is not None and (elected is None or aborted.at_s < elected.at_s)
+    row["first_election_failed"] = int(has_failed)
     return row
+
+
+def _find_epoch(log: EventLog, attempt: Event) -> object:
+    """Return the epoch of a +try-failover; its Sentinel logs +new-epoch immediately before it."""
+    new_epochs = log.find_all("+new-epoch", entity=attempt.entity)
+    earlier = [event for event in new_epochs if event.at_s <= attempt.at_s]
+    latest = max(earlier, key=lambda event: event.at_s)
+    return latest.words["epoch"]
 
 
 def _find_final_master(trial: Trial) -> str:
     """Return the master address that most running Sentinels report at the end."""
-    running = [
-        sentinel.reported_master for sentinel in get_sentinels(trial) if sentinel.process.running
-    ]
-    return max(sorted(set(running)), key=running.count, default="")
+    running = [sentinel for sentinel in get_sentinels(trial) if sentinel.process.running]
+    addresses = [sentinel.reported_master for sentinel in running]
+    return max(sorted(set(addresses)), key=addresses.count, default="")

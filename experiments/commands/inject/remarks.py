@@ -6,7 +6,7 @@ without the fault has an identical trace and harm if and only if the fault had n
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 from dataclasses import replace
 
 from sengu.experiments.commands.inject.outlook import Outlook
@@ -32,49 +32,76 @@ def list_remarks(trial: Trial, outlook: Outlook | None = None) -> Iterator[str]:
     This runs additional trials; ``outlook`` may already have run one of them.
     """
     outlook = outlook or Outlook(trial)
+
     for index, fault in enumerate(trial.config.faults):
-        label = f"{fault.kind} {fault.target} at {format_duration(fault.at_ns)}"
-        if trial.world.targets.names.find_leader_alias(fault.target):
-            reason = "there was no leader, or both ends of the link were the same host"
-            yield f"{label}: not injected; {reason}"
-            continue
-        if fault.kind == "kill" and trial.world.processes[fault.target].is_unsupervised:
-            yield f"{label}: the process stays down, because it has no restart setting"
-        program = trial.world.processes[fault.target].program if fault.kind == "restart" else None
-        if isinstance(program, GracefulProgram):
-            yield f"{label}: this kills the process; for a clean stop, use: down {fault.target}"
-        if _has_no_effect(trial, index, fault):
-            yield f"{label}: no effect in this trial; {_explain_no_effect(trial, fault)}"
+        for remark in _list_fault_remarks(trial, index, fault):
+            yield f"{_name_fault(fault)}: {remark}"
+
     for manager in trial.world.managers.values():
         if isinstance(manager.store, PostgresqlStore):
-            yield from _describe_diverged(manager.store, isinstance(manager, PatroniCluster))
+            has_patroni = isinstance(manager, PatroniCluster)
+            yield from _describe_diverged(manager.store, has_patroni)
+
     for record in trial.world.trace.records:
         if record.event == "escalated":
-            at = format_duration((record.time_ns - trial.start_ns) // NS_PER_S * NS_PER_S)
+            whole_seconds = (record.time_ns - trial.start_ns) // NS_PER_S
+            at = format_duration(whole_seconds * NS_PER_S)
             yield (
                 f"the incident escalated at {at}: it outlasted the faults and the on-call "
                 "operator's remedies. Its repair time is assumed (people.escalation)"
             )
-    if reasons := describe_failures(trial.world):
-        instances: dict[str, list[str]] = {}
-        for path, reason in reasons.items():
-            instances.setdefault(reason, []).append(path)
-        label = "; ".join(f"{', '.join(paths)}: {reason}" for reason, paths in instances.items())
-        yield (
-            f"not recovered when the trial ends: {trial.world.service.availability_class} "
-            f"({label}). "
-            f"{outlook.describe()}"
-        )
+
+    failures = describe_failures(trial.world)
+    if failures:
+        state = f"{trial.world.service.availability_class} ({_join_failures(failures)})"
+        yield f"not recovered when the trial ends: {state}. {outlook.describe()}"
+
+
+def _name_fault(fault: FaultCommand) -> str:
+    """Return a fault as in ``--fault``, without its duration."""
+    return f"{fault.kind} {fault.target} at {format_duration(fault.at_ns)}"
+
+
+def _list_fault_remarks(trial: Trial, index: int, fault: FaultCommand) -> Iterator[str]:
+    """Yield what may surprise the user about the fault at ``index`` of the script."""
+    world = trial.world
+
+    # A fault that was injected has the leader's own name in place of the alias.
+    if world.targets.names.find_leader_alias(fault.target):
+        yield "not injected; there was no leader, or both ends of the link were the same host"
+        return
+
+    if fault.kind == "kill" and world.processes[fault.target].is_unsupervised:
+        yield "the process stays down, because it has no restart setting"
+    if fault.kind == "restart":
+        program = world.processes[fault.target].program
+        if isinstance(program, GracefulProgram):
+            yield f"this kills the process; for a clean stop, use: down {fault.target}"
+
+    if _has_no_effect(trial, index, fault):
+        yield f"no effect in this trial; {_explain_no_effect(trial, fault)}"
+
+
+def _join_failures(reasons: Mapping[str, str]) -> str:
+    """Join the failing instances, given with their reasons, so that each reason appears once."""
+    instances_by_reason: dict[str, list[str]] = {}
+    for instance, reason in reasons.items():
+        instances_by_reason.setdefault(reason, []).append(instance)
+
+    clauses = [f"{', '.join(names)}: {reason}" for reason, names in instances_by_reason.items()]
+    return "; ".join(clauses)
 
 
 def _explain_no_effect(trial: Trial, fault: FaultCommand) -> str:
     """Explain why a fault had no effect: a target already down, an unused link, or timing."""
+    _, _, host = fault.target.rpartition("@")
     for earlier in trial.config.faults:
-        has_same_target = earlier.target in (fault.target, fault.target.rpartition("@")[2])
+        has_same_target = earlier.target in (fault.target, host)
         if has_same_target and earlier.lasts_ns is None and earlier.at_ns < fault.at_ns:
-            before = f"{earlier.kind} {earlier.target} at {format_duration(earlier.at_ns)}"
+            before = _name_fault(earlier)
             lasts = format_duration(fault.at_ns - earlier.at_ns)
             return f"{before} never ends. To end that fault at this time: {before} for {lasts}"
+
     if fault.kind == "stop-replication":
         return "it affects only a server that is a replica when the fault begins"
     if fault.kind == "latent":
@@ -90,6 +117,7 @@ def _affects_no_link(trial: Trial, fault: FaultCommand) -> bool:
 
 
 def _describe_diverged(store: PostgresqlStore, has_patroni: bool) -> Iterator[str]:
+    """Yield each replica whose WAL has diverged, with the way to rebuild it."""
     for address in store.diverged_servers:
         server = store.servers[address]
         if server.primary is not None and server.primary.timeline == server.timeline:
@@ -106,9 +134,14 @@ def _describe_diverged(store: PostgresqlStore, has_patroni: bool) -> Iterator[st
 
 
 def _has_no_effect(trial: Trial, index: int, fault: FaultCommand) -> bool:
-    at_ns, events = trial.start_ns + fault.at_ns, _list_logged_events(trial)
+    """Return whether the trial has the same events and harm without the fault at ``index``."""
+    events = _list_logged_events(trial)
+
+    # No second trial is needed if the target logged an event when the fault began.
+    at_ns = trial.start_ns + fault.at_ns
     if any(event.time_ns == at_ns and event.entity == fault.target for event in events):
         return False
+
     others = trial.config.faults[:index] + trial.config.faults[index + 1 :]
     without = run_trial(replace(trial.config, faults=others), trace_names)
     return _list_logged_events(without) == events and _measure(without) == _measure(trial)

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from functools import partial
 from itertools import pairwise
 from typing import Final
@@ -17,6 +17,7 @@ from sengu.experiments.simulation.trials.harm import (
 )
 from sengu.experiments.simulation.trials.name_events import trace_names
 from sengu.experiments.simulation.trials.trial import Trial, TrialConfig, run_trial
+from sengu.experiments.simulation.world.world import World
 from sengu.experiments.spec.phrases import join_words
 from sengu.sim.clock import NS_PER_S, to_seconds
 from sengu.sim.trace import Record
@@ -46,17 +47,19 @@ class TrialReport:
         self.outlook = Outlook(self.trial)
 
     def _watch_users(self, trial: Trial) -> None:
+        """Record an event whenever an outage or a split brain begins or ends."""
         kernel = trial.world.kernel
 
-        def record(events: tuple[str, str], is_active: bool) -> None:
-            self._changes.append(Record(kernel.now, _SERVICE, events[is_active], ()))
+        def watch(is_harmed: Callable[[World], bool], begin_event: str, end_event: str) -> None:
+            def record(is_active: bool) -> None:
+                event = begin_event if is_active else end_event
+                self._changes.append(Record(kernel.now, _SERVICE, event, ()))
 
-        for events, is_harmed in (
-            (("up", "down"), is_down),
-            (("split-brain-ends", "split-brain"), has_split_brain),
-        ):
             read = partial(is_harmed, trial.world)
-            Watch(kernel, f"inject/{events[1]}", read, partial(record, events), initial=False)
+            Watch(kernel, f"inject/{begin_event}", read, record, initial=False)
+
+        watch(is_down, begin_event="down", end_event="up")
+        watch(has_split_brain, begin_event="split-brain", end_event="split-brain-ends")
 
     @property
     def events(self) -> list[Record]:
@@ -66,22 +69,23 @@ class TrialReport:
 
     def summary(self) -> str:
         """Describe the downtime, split brain and lost writes of the trial."""
-        trial, harms = self.trial, harm_of(self.trial)
+        trial = self.trial
+        harms = harm_of(trial)
         seconds = trial.class_seconds()
-        users = f"Users of {join_words(names)}" if (names := self._affected.names) else "Users"
-        describe = self.outlook.describe_duration
-        verb = "are" if is_down(trial.world) else "were"
-        sentences = [
-            f"{users} {verb} down {describe(trial.unserved_s, is_down)}."
-            if trial.unserved_s
-            else "Users were never down."
-        ]
-        if degraded_s := seconds.get("degraded"):
-            sentences.append(f"Service was degraded {describe(degraded_s, is_degraded)}.")
-        if split_s := seconds.get("split-brain"):
+        sentences = [self._describe_downtime()]
+
+        degraded_s = seconds.get("degraded")
+        if degraded_s:
+            duration = self.outlook.describe_duration(degraded_s, is_degraded)
+            sentences.append(f"Service was degraded {duration}.")
+
+        split_brain_s = seconds.get("split-brain")
+        if split_brain_s:
             stores = [harm.store for harm in harms if harm.two_masters_s]
             where = f" in {join_words(stores)}" if len(harms) > 1 else ""
-            sentences.append(f"Split brain{where} {describe(split_s, has_split_brain)}.")
+            duration = self.outlook.describe_duration(split_brain_s, has_split_brain)
+            sentences.append(f"Split brain{where} {duration}.")
+
         if trial.world.service.availability_class == "unprotected":
             sentences.append("No redundancy at the end.")
         if any(record.event == "swap-back" for record in self.events):
@@ -90,19 +94,33 @@ class TrialReport:
             sentences.append(f"{describe_lost_writes(harms)}.")
         return " ".join(sentences)
 
+    def _describe_downtime(self) -> str:
+        if not self.trial.unserved_s:
+            return "Users were never down."
+
+        applications = self._affected.names
+        users = f"Users of {join_words(applications)}" if applications else "Users"
+        verb = "are" if is_down(self.trial.world) else "were"
+        duration = self.outlook.describe_duration(self.trial.unserved_s, is_down)
+        return f"{users} {verb} down {duration}."
+
     def format_events(self, *, complete: bool) -> Iterator[str]:
         """Yield a heading and a line for each main event, or for every event if ``complete``."""
         start_ns = self.trial.start_ns
         changes = (record for record in self._changes if record.time_ns >= start_ns)
         records = sorted([*self.events, *changes], key=lambda record: record.time_ns)
         selected_events = records if complete else select_main_events(records)
-        digits = 6 if complete else 3
-        width = max((len(record.entity) for record in selected_events), default=0)
-        yield f"{'time_s':>{digits + 6}}  {'entity':<{width}}  event"
+
+        decimals = 6 if complete else 3
+        time_width = decimals + 6
+        entity_width = max((len(record.entity) for record in selected_events), default=0)
+
+        yield f"{'time_s':>{time_width}}  {'entity':<{entity_width}}  event"
         for time_ns, entity, event, fields in selected_events:
-            time = f"{to_seconds(time_ns - start_ns):{digits + 6}.{digits}f}"
+            time = f"{to_seconds(time_ns - start_ns):{time_width}.{decimals}f}"
             details = "".join(f" {name}={value}" for name, value in fields)
-            yield f"{time}  {entity:<{width}}  {event}{details}"
+            yield f"{time}  {entity:<{entity_width}}  {event}{details}"
+
         if len(selected_events) < len(records):
             yield f"{len(records) - len(selected_events)} more events: --all"
 
@@ -115,6 +133,8 @@ def select_main_events(records: Sequence[Record]) -> list[Record]:
     """
     if len(records) <= MAX_EVENTS:
         return [*records]
+
+    # Events are identified by their index in ``records``.
     by_event: dict[str, list[int]] = {}
     essential = set()
     for index, record in enumerate(records):
@@ -122,16 +142,21 @@ def select_main_events(records: Sequence[Record]) -> list[Record]:
             essential.add(index)
         elif is_marked(record) or record.event in _CLIENT_EVENTS:
             by_event.setdefault(record.event, []).append(index)
-    candidates = essential.union(
-        *(_find_burst_starts(records, group) for group in by_event.values())
-    )
-    counts: Counter[str] = Counter()
-    priority = {}
+
+    candidates = set(essential)
+    for indices in by_event.values():
+        candidates.update(_find_burst_starts(records, indices))
+
+    occurrences: Counter[str] = Counter()
+    ranks = {}
     for index in sorted(candidates):
         event = records[index].event
-        counts[event] += 1
-        priority[index] = index not in essential, counts[event], event in _CLIENT_EVENTS
-    selected = sorted(priority, key=priority.__getitem__)[:MAX_EVENTS]
+        occurrences[event] += 1
+        is_optional = index not in essential
+        is_client_event = event in _CLIENT_EVENTS
+        ranks[index] = (is_optional, occurrences[event], is_client_event)  # lowest first
+
+    selected = sorted(ranks, key=lambda index: ranks[index])[:MAX_EVENTS]
     return [records[index] for index in sorted(selected)]
 
 

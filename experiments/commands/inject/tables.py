@@ -73,15 +73,19 @@ def describe_user_impact(rows: Sequence[Milestones]) -> str:
         return _describe_single_trial(rows[0])
 
     downtime = _describe_downtime(rows)
-    if lasting := sum("split_brain_at_end" in row for row in rows):
+    lasting = sum("split_brain_at_end" in row for row in rows)
+    if lasting:
         return f"{downtime} A split brain outlasted {lasting} of {len(rows)} trials."
     return downtime
 
 
 def _describe_single_trial(row: Milestones) -> str:
-    sentences = ["Users were never down."]
-    if downtime_s := float(row["unserved_s"]):
+    downtime_s = float(row["unserved_s"])
+    if downtime_s:
         sentences = [f"Users were down for {format_elapsed(downtime_s)}."]
+    else:
+        sentences = ["Users were never down."]
+
     if "unserved_at_end" in row:
         sentences.append("They were still down at the end of the trial.")
     if "split_brain_at_end" in row:
@@ -94,9 +98,13 @@ def _describe_downtime(rows: Sequence[Milestones]) -> str:
     downtimes_s = [float(row["unserved_s"]) for row in rows]
     if not any(downtimes_s):
         return "Users were never down."
-    median, worst = map(format_elapsed, (float(np.median(downtimes_s)), max(downtimes_s)))
+
+    median = format_elapsed(float(np.median(downtimes_s)))
+    worst = format_elapsed(max(downtimes_s))
     sentence = f"Users were down for {median} (median), {worst} at worst."
-    if unrecovered := sum("unserved_at_end" in row for row in rows):
+
+    unrecovered = sum("unserved_at_end" in row for row in rows)
+    if unrecovered:
         sentence += f" They were still down at the end of {unrecovered} of {len(rows)} trials."
     return sentence
 
@@ -104,10 +112,13 @@ def _describe_downtime(rows: Sequence[Milestones]) -> str:
 def build_main_table(rows: Sequence[Milestones], title: str) -> Table:
     """Tabulate the impact and the main milestones, over the trials in which each occurred."""
     by_column = {stats.column: stats for stats in compute_quantiles(rows)}
-    table = _make_empty_table(title, "", "trials")
+    table = _make_empty_table(title, label_heading="", count_heading="trials")
+
     for column, (label, formatter) in _HARMS.items():
-        if (stats := by_column.get(column)) and stats.largest:
+        stats = by_column.get(column)
+        if stats and stats.largest:
             table.add_row(label, *_format_quantiles(stats, formatter))
+
     reached = [by_column[column] for column in _MAIN_MILESTONES if column in by_column]
     if reached:
         table.add_row("seconds after the first fault:", style="bold")
@@ -118,25 +129,28 @@ def build_main_table(rows: Sequence[Milestones], title: str) -> Table:
 
 def build_full_table(rows: Sequence[Milestones], title: str) -> Table:
     """Return a table with the quantiles of every column, labelled as in the CSV file."""
-    table = _make_empty_table(title, "column", "n")
+    table = _make_empty_table(title, label_heading="column", count_heading="n")
     for stats in compute_quantiles(rows):
         table.add_row(stats.column, *_format_quantiles(stats, _format_decimal))
     return table
 
 
-def _make_empty_table(title: str, name: str, count: str) -> Table:
+def _make_empty_table(title: str, label_heading: str, count_heading: str) -> Table:
     table = Table(title=title, title_justify="left", box=None, pad_edge=False)
-    table.add_column(name, no_wrap=True)
-    for heading in (count, "min", "p10", "median", "p90", "max"):
+    table.add_column(label_heading, no_wrap=True)
+    for heading in (count_heading, "min", "p10", "median", "p90", "max"):
         table.add_column(heading, justify="right", no_wrap=True)
     return table
 
 
 def _format_quantiles(stats: ColumnQuantiles, formatter: Formatter) -> Iterable[str]:
-    return str(stats.n), *map(formatter, stats[2:])
+    """Return the cells of a row: the number of trials, and each quantile."""
+    quantiles = stats.smallest, stats.p10, stats.median, stats.p90, stats.largest
+    return [str(stats.n), *(formatter(quantile) for quantile in quantiles)]
 
 
 def _format_decimal(value: float) -> str:
+    """Format a number with up to three decimals, without trailing zeros."""
     return f"{value:.3f}".rstrip("0").rstrip(".") or "0"
 
 
