@@ -352,5 +352,5 @@ def _record_key_scenes(finding: Finding, subject: Design) -> tuple[Scene, Scene,
     _, scenes = record_scenes(config)
 
     end_s = to_seconds(config.until_ns - config.first_fault_ns)
-    harmful_state = "down" if finding.harm == "outage" else "split-brain"
-    return pick_key_scenes(scenes, end_s, harmful_state)
+    is_outage = finding.harm == "outage"
+    return pick_key_scenes(scenes, end_s, "down" if is_outage else "split-brain")
