@@ -27,7 +27,8 @@ from sengu.experiments.study.analysis.assumed_rates import (
     mtbf_path,
 )
 from sengu.experiments.study.analysis.model_estimates import ModelEstimates
-from sengu.experiments.study.analysis.recommendation import describe_difference, recommend
+from sengu.experiments.study.analysis.recommendation import recommend
+from sengu.experiments.study.analysis.recommendation_reasons import describe_difference
 from sengu.sim.clock import parse_duration, to_seconds
 
 if TYPE_CHECKING:

@@ -30,6 +30,7 @@ annual_slo.py          the same from the annual model's drawn months
 verdict.py             two designs compared by one metric, in the sentences that all commands use
 materiality.py         whether a difference matters, between annual figures or between trials
 difference_sources.py  the faults that a difference between two designs comes from
-recommendation.py      the rule that recommends a design, or states the trade-off
+dominance.py           the advantages of each design over each other one, and which are decisive
+recommendation.py      the rule that recommends a design; recommendation_reasons.py: its sentences
 adjusted_means.py      means adjusted by control variates: `sengu adjust`
 """
