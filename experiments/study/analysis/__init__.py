@@ -25,7 +25,8 @@ assumed_rates.py       the kind of sites and links in a design, and the dominant
 first_year.py          a first year that differs from the later years of a service life
 model_limits.py        notes on three faults at once, and on a wide bound of the risk
 periods.py             months, weeks and days, and how likely a bad one is
-promise.py             how often a month misses an SLO
+promise.py             the verdict on an SLO: how often a month misses it
+whole_years_slo.py     that verdict from whole years
 annual_slo.py          the same from the annual model's drawn months
 verdict.py             two designs compared by one metric, in the sentences that all commands use
 materiality.py         whether a difference matters, between annual figures or between trials

@@ -34,8 +34,9 @@ from sengu.experiments.study.analysis.paired_comparison import (
     rank_years,
     subtract_years,
 )
-from sengu.experiments.study.analysis.promise import Promise, check_slo
+from sengu.experiments.study.analysis.promise import Promise
 from sengu.experiments.study.analysis.stages import sum_stages
+from sengu.experiments.study.analysis.whole_years_slo import check_slo
 
 if TYPE_CHECKING:
     import pandas as pd
@@ -88,12 +89,16 @@ class WholeYears(AnnualEstimates):
     def paired_years(self, points: Sequence[Point], metric: Metric) -> dict[str, Floats] | None:
         if not metric.column:
             return None
+
         runs = self._read_store_runs(metric) if metric.store else self.runs
         designs = [design for design, _ in points]
         _, profile = points[0]
         selected = runs[runs["design"].isin(designs) & (runs["profile"] == profile)]
+
         values = paired_years(selected, metric)
-        return values if values and len(values) == len(points) else None
+        if not values or len(values) != len(points):
+            return None
+        return values
 
     def _summarise(self, point: Point, store: str) -> DesignSummary:
         """Return a point's summary; with ``store``, that of the one data store."""
@@ -115,14 +120,20 @@ class WholeYears(AnnualEstimates):
     def _subtract(
         self, metric: Metric, first: Point, second: Point, confidence: float
     ) -> Interval | None:
-        pair = self._summarise(first, metric.store), self._summarise(second, metric.store)
+        first_summary = self._summarise(first, metric.store)
+        second_summary = self._summarise(second, metric.store)
+
         if metric == SPLIT_BRAIN_RISK:
-            more, less = (summary.numbers[metric.number] for summary in pair)
+            first_risk = first_summary.numbers[metric.number]
+            second_risk = second_summary.numbers[metric.number]
             # Newcombe's interval. It ignores the pairing, which errs towards "not significant".
-            difference = difference_of_means(more, less, confidence=confidence)
-            return difference if more.events != less.events else None
+            difference = difference_of_means(first_risk, second_risk, confidence=confidence)
+            return difference if first_risk.events != second_risk.events else None
+
         values = self.paired_years((first, second), metric)
-        return subtract_years(values, pair, metric.total, confidence) if values else None
+        if not values:
+            return None
+        return subtract_years(values, (first_summary, second_summary), metric.total, confidence)
 
     def rank(
         self, points: Sequence[Point], metric: Metric, confidence: float = 0.95
@@ -136,16 +147,20 @@ class WholeYears(AnnualEstimates):
 
     def sample_downtime(self, point: Point) -> Floats:
         summary = self._by_point[point]
-        years = 1.0 if summary.period == "year" else summary.years / summary.runs
-        return np.sort(years * self._read_values(point, DOWNTIME))
+        years_per_run = 1.0 if summary.period == "year" else summary.years / summary.runs
+        return np.sort(years_per_run * self._read_values(point, DOWNTIME))
 
     def mean_with_error(self, point: Point, metric: Metric) -> tuple[float, float]:
         values = self._read_values(point, metric)
+        mean = values.mean() if values.size else np.nan
         error = values.std(ddof=1) / values.size**0.5 if values.size > 1 else 0.0
-        return values.mean() if values.size else np.nan, error
+        return mean, error
 
     def _read_values(self, point: Point, metric: Metric) -> Floats:
-        return (self.paired_years([point], metric) or {}).get(point[0], np.zeros(0))
+        """Return a point's annual value of a metric in each finished run."""
+        design, _ = point
+        values = self.paired_years([point], metric) or {}
+        return values.get(design, np.zeros(0))
 
     def split_downtime(self, by: str) -> pd.DataFrame:
         measure = downtime_by_stage if by == "stage" else downtime_by_cause
@@ -153,11 +168,14 @@ class WholeYears(AnnualEstimates):
 
     def measure_stuck_shares(self) -> dict[Point, float]:
         stuck_s = sum_stages(self.stored.directory, ["stuck"], by=("design", "profile"))
-        return {
-            s.point: seconds / 60.0 / s.years / s.numbers[DOWNTIME.number].estimate
-            for s in self.summaries
-            if (seconds := stuck_s.get(s.point))
-        }
+
+        shares = {}
+        for summary in self.summaries:
+            seconds = stuck_s.get(summary.point)
+            if seconds:
+                minutes_per_year = seconds / 60.0 / summary.years
+                shares[summary.point] = minutes_per_year / summary.numbers[DOWNTIME.number].estimate
+        return shares
 
     def describe_years(self) -> Iterable[str]:
         return describe_first_years(self.stored)
@@ -165,6 +183,7 @@ class WholeYears(AnnualEstimates):
     def describe_method(self, stored: StoredYears | None) -> Iterable[str]:
         if self.fallback:
             yield f"These figures come from whole years, because {self.fallback}."
+
         means = (mean for summary in self.summaries for mean in summary.numbers.values())
         if any(mean.allows_for_unseen_overlaps for mean in means):
             yield (

@@ -9,7 +9,8 @@ import pytest
 import sengu
 from sengu.experiments.cli import main
 from sengu.experiments.commands.run.promises import derive_slo_exit_code
-from sengu.experiments.study.analysis.promise import Promise, evaluate_slo
+from sengu.experiments.study.analysis.promise import Promise
+from sengu.experiments.study.analysis.whole_years_slo import evaluate_slo
 from sengu.sim.clock import YEAR_S
 
 CAUSES = ("zone-outage", "host-crash")
