@@ -14,16 +14,17 @@ def pareto_front(rankings: Sequence[Ranking], profile: str, hosts: Mapping[str, 
     Dominance considers the means over the paired years and the number of ``hosts``. The designs are
     in the order of the first ranking.
     """
-    losses: dict[str, list[float]] = {}
+    means: dict[str, list[float]] = {}
     for ranking in rankings:
         if ranking.profile == profile and ranking.metric in HARM:
             for standing in ranking.standings:
-                losses.setdefault(standing.design, []).append(standing.value.estimate)
-    points = {design: (*means, hosts[design]) for design, means in losses.items()}
+                means.setdefault(standing.design, []).append(standing.value.estimate)
+
+    objectives = {design: (*harms, hosts[design]) for design, harms in means.items()}
     return [
-        name
-        for name, point in points.items()
-        if not any(_dominates(other, point) for other in points.values())
+        design
+        for design, values in objectives.items()
+        if not any(_dominates(other, values) for other in objectives.values())
     ]
 
 

@@ -12,6 +12,7 @@ from typing import TYPE_CHECKING, Any, Final, NamedTuple
 import numpy as np
 from numpy.typing import NDArray
 
+from sengu.experiments.results.metrics import CLASS_DOWN, DOWNTIME, SPLIT_BRAIN, WRITES_LOST
 from sengu.experiments.results.statistics.shares import share_of_periods
 from sengu.sim.clock import YEAR_S
 
@@ -32,7 +33,7 @@ PERIODS: Final = {
 }
 """The length of each period in seconds. A month is a twelfth of a year."""
 
-HARMS: Final = ("downtime_s", "split_brain_s", "writes_lost", "unserved_s")
+HARMS: Final = (CLASS_DOWN.column, SPLIT_BRAIN.column, WRITES_LOST.column, DOWNTIME.column)
 """The columns of incidents that are summed by period."""
 
 CHANCE_COLUMNS: Final = ("design", "profile", "chance", "low", "high", "seen", "periods")
@@ -47,8 +48,10 @@ _PERIOD_TOLERANCE: Final = 0.03
 
 
 def downtime_column(incidents: pd.DataFrame) -> str:
-    """Return ``unserved_s`` if every row has it, else ``downtime_s`` (see `NOT_STORED`)."""
-    return "downtime_s" if incidents["unserved_s"].isna().any() else "unserved_s"
+    """Return the column of the total downtime; in old studies, its substitute (`NOT_STORED`)."""
+    if incidents[DOWNTIME.column].isna().any():
+        return CLASS_DOWN.column
+    return DOWNTIME.column
 
 
 def count_periods(horizon_s: float, period: str) -> int:
@@ -66,15 +69,17 @@ def split_by_period(runs: pd.DataFrame, incidents: pd.DataFrame, period: str) ->
     finished = runs[runs["status"] == "ok"]
     tables = []
     for (design, profile), point_runs in finished.groupby(["design", "profile"], sort=False):
-        period_count = count_periods(float(point_runs["horizon_s"].min()), period)
+        horizon_s = float(point_runs["horizon_s"].min())
+        period_count = count_periods(horizon_s, period)
         if not period_count:
             continue
-        length_s = min(PERIODS[period], float(point_runs["horizon_s"].min()) / period_count)
-        point_incidents = incidents[
-            (incidents["design"] == design) & (incidents["profile"] == profile)
-        ]
+
+        # The periods shrink to fit a run that is short by no more than the tolerance.
+        length_s = min(PERIODS[period], horizon_s / period_count)
+        is_of_point = (incidents["design"] == design) & (incidents["profile"] == profile)
         replications = point_runs["replication"].to_numpy(dtype=np.int64)
-        harms = _split_across_periods(point_incidents, replications, period_count, length_s)
+        harms = _split_across_periods(incidents[is_of_point], replications, period_count, length_s)
+
         table = pd.DataFrame(
             {
                 "design": design,
@@ -84,32 +89,45 @@ def split_by_period(runs: pd.DataFrame, incidents: pd.DataFrame, period: str) ->
             }
         )
         tables.append(table.assign(**{name: values.ravel() for name, values in harms.items()}))
-    columns = ["design", "profile", "replication", period, *HARMS]
-    return pd.concat(tables, ignore_index=True) if tables else pd.DataFrame(columns=columns)
+
+    if not tables:
+        return pd.DataFrame(columns=["design", "profile", "replication", period, *HARMS])
+    return pd.concat(tables, ignore_index=True)
 
 
 def _split_across_periods(
     incidents: pd.DataFrame, replications: NDArray[np.int64], period_count: int, length_s: float
 ) -> dict[str, Floats]:
     """Distribute the incidents' harm over the periods; shape (runs, period_count)."""
-    row_by_run = {int(run): row for row, run in enumerate(replications)}
-    totals = {name: np.zeros((replications.size, period_count)) for name in HARMS}
     harmful = incidents[(incidents[list(HARMS)].fillna(0) > 0).any(axis=1)]
-    starts, ends = (harmful[name].to_numpy(dtype=np.float64) for name in ("start_s", "end_s"))
-    rows = harmful["replication"].map(row_by_run).to_numpy(dtype=np.float64)
-    first, last = (np.floor(times / length_s).astype(np.int64) for times in (starts, ends))
-    durations_s = np.maximum(ends - starts, 1e-9)
     harms: dict[str, Any] = {
         name: harmful[name].to_numpy(np.float64, na_value=np.nan) for name in HARMS
     }
-    for step in range(int((last - first).max(initial=0)) + 1):
-        index = first + step
-        is_active = (index <= last) & (index < period_count) & np.isfinite(rows)
-        begin, end = np.maximum(starts, index * length_s), np.minimum(ends, (index + 1) * length_s)
-        share = np.where(first == last, 1.0, np.maximum(end - begin, 0.0) / durations_s)[is_active]
-        cells = rows[is_active].astype(np.int64), index[is_active]
+
+    # Each array has an entry for each harmful incident. Its row is NaN if its run did not finish.
+    row_by_run = {int(run): row for row, run in enumerate(replications)}
+    rows = harmful["replication"].map(row_by_run).to_numpy(dtype=np.float64)
+    starts_s = harmful["start_s"].to_numpy(dtype=np.float64)
+    ends_s = harmful["end_s"].to_numpy(dtype=np.float64)
+    durations_s = np.maximum(ends_s - starts_s, 1e-9)
+    first_period = np.floor(starts_s / length_s).astype(np.int64)
+    last_period = np.floor(ends_s / length_s).astype(np.int64)
+
+    # Add every incident's harm in its first period, then in its second period, and so on.
+    totals = {name: np.zeros((replications.size, period_count)) for name in HARMS}
+    most_periods = int((last_period - first_period).max(initial=0)) + 1
+    for offset in range(most_periods):
+        period = first_period + offset
+        is_active = (period <= last_period) & (period < period_count) & np.isfinite(rows)
+
+        overlap_start_s = np.maximum(starts_s, period * length_s)
+        overlap_end_s = np.minimum(ends_s, (period + 1) * length_s)
+        overlap_s = np.maximum(overlap_end_s - overlap_start_s, 0.0)
+        shares = np.where(first_period == last_period, 1.0, overlap_s / durations_s)
+
+        cells = rows[is_active].astype(np.int64), period[is_active]
         for name, values in harms.items():
-            np.add.at(totals[name], cells, share * values[is_active])
+            np.add.at(totals[name], cells, shares[is_active] * values[is_active])
     return totals
 
 
@@ -127,7 +145,8 @@ def count_bad_periods(
     for (design, profile), point_periods in periods.groupby(["design", "profile"], sort=False):
         is_bad = (point_periods[column] > more_than).astype("int64")
         counts = is_bad.groupby(point_periods["replication"], sort=False).sum().tolist()
-        yield (str(design), str(profile)), BadPeriodCounts(counts, int(point_periods[period].max()))
+        periods_per_run = int(point_periods[period].max())
+        yield (str(design), str(profile)), BadPeriodCounts(counts, periods_per_run)
 
 
 def exceedance_probabilities(
@@ -144,6 +163,6 @@ def exceedance_probabilities(
 
     rows = []
     for (design, profile), bad in count_bad_periods(periods, column, more_than, period):
-        share = share_of_periods(*bad, period=period)
+        share = share_of_periods(bad.counts, bad.periods_per_run, period=period)
         rows.append((design, profile, share.estimate, share.low, share.high, share.events, share.n))
     return pd.DataFrame(rows, columns=[*CHANCE_COLUMNS])

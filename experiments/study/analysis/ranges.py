@@ -30,14 +30,18 @@ class Range:
 
     def value_at(self, share: float) -> str:
         """Return the value at ``share`` (0 to 1) of the way from low to high, as text."""
-        low, high = _parse_value(self.kind, self.low), _parse_value(self.kind, self.high)
+        low = _parse_value(self.kind, self.low)
+        high = _parse_value(self.kind, self.high)
         if low > 0 and high / low >= DECADE:
             value = math.exp(math.log(low) + share * (math.log(high) - math.log(low)))
         else:
             value = low + share * (high - low)
+
         if self.kind == "time":
             return f"{round(value)}ns"
-        return str(round(value)) if self.kind == "whole" else repr(value)
+        if self.kind == "whole":
+            return str(round(value))
+        return repr(value)
 
 
 def range_of(variation: Variation) -> Range:
@@ -48,6 +52,7 @@ def range_of(variation: Variation) -> Range:
     text = f"{variation.path}={','.join(variation.values)}"[:60]
     if len(variation.values) != 2:
         raise ValueError(f"'{text}': expected two values, the low and the high one")
+
     low, high = variation.values
     kind = _common_kind(low, high)
     if kind and _parse_value(kind, low) >= _parse_value(kind, high):
@@ -60,8 +65,10 @@ def _common_kind(low: str, high: str) -> str:
     if all(_NUMBER.fullmatch(end) for end in (low, high)):
         is_integer = all(re.fullmatch(r"[-+]?\d+", end) for end in (low, high))
         return "whole" if is_integer else "number"
+
     try:
-        parse_duration(low), parse_duration(high)
+        parse_duration(low)
+        parse_duration(high)
     except ValueError:
         return ""
     return "time"

@@ -22,6 +22,7 @@ if TYPE_CHECKING:
     from sengu.models.assembly.design.design import DesignSpec
 
 _INCIDENT: Final = ("design", "profile", "replication", "incident")
+"""The columns that identify an incident."""
 
 DECISIVE_SHARE: Final = 0.2
 """Heuristic: an assumption is mentioned if it causes at least this share of the downtime."""
@@ -33,12 +34,15 @@ def detection_times(directory: Path) -> dict[Point, Interval]:
     Detection time is the downtime in the stages ``detect`` and ``agree``: from the master's failure
     until the failover begins. If an incident has several failovers, its time is divided among them.
     """
-    spent_s = sum_stages(directory, ("detect", "agree"), by=_INCIDENT)
+    detection_s = sum_stages(directory, ("detect", "agree"), by=_INCIDENT)
+
     samples = defaultdict[Point, list[float]](list)
-    for rows in iter_batches(directory, "incidents", (*_INCIDENT, "failovers_true")):
-        for *key, failovers in zip(*rows.to_pydict().values(), strict=True):
-            if failovers and tuple(key) in spent_s:
-                samples[key[0], key[1]].append(spent_s[tuple(key)] / failovers)
+    for batch in iter_batches(directory, "incidents", (*_INCIDENT, "failovers_true")):
+        for row in batch.to_pylist():
+            incident = tuple(row[column] for column in _INCIDENT)
+            failovers = row["failovers_true"]
+            if failovers and incident in detection_s:
+                samples[row["design"], row["profile"]].append(detection_s[incident] / failovers)
     return {point: replace(mean(times), period="failover") for point, times in samples.items()}
 
 
@@ -69,6 +73,7 @@ def describe_stuck_clients(result: StudyResult) -> list[str]:
     ]
     if not affected:
         return []
+
     worst = max(affected, key=lambda point: shares[point.design_name, point.profile_name])
     share = min(1.0, shares[worst.design_name, worst.profile_name])
     cause = STAGES["stuck"]
@@ -86,6 +91,7 @@ def _describe_assumption(design: DesignSpec) -> str:
     }
     if not sticky_clients:
         return ""
+
     (path, use), *others = sticky_clients.items()
     basis = f"That is how {use.client} behaves" if use.client else "Assumed"
     lifetime = use.max_lifetime

@@ -21,7 +21,9 @@ MAX_POINTS: Final = 1000
 
 # The maximum number of components in a spec path.
 _MAX_DEPTH: Final = 11
-_OPENING, _CLOSING = "{[(", "}])"
+
+_OPENING: Final = "{[("
+_CLOSING: Final = "}])"
 
 
 @dataclass(frozen=True)
@@ -47,7 +49,10 @@ def read_variation(text: str) -> Variation:
 
 
 def _split_values(listed: str) -> list[str]:
-    parts, depth, quote = [""], 0, ""
+    """Split a list at the commas that are outside brackets and quotes."""
+    parts = [""]
+    depth = 0
+    quote = ""
     for letter in listed:
         if quote:
             quote = "" if letter == quote else quote
@@ -57,6 +62,7 @@ def _split_values(listed: str) -> list[str]:
             depth += 1
         elif letter in _CLOSING:
             depth -= 1
+
         if letter == "," and not depth and not quote:
             parts.append("")
         else:
@@ -72,6 +78,7 @@ def combinations(variations: Sequence[Variation]) -> list[tuple[str, ...]]:
     count = prod(len(variation.values) for variation in variations)
     if count > MAX_POINTS:
         raise ValueError(f"{count:,} combinations; at most {MAX_POINTS:,} are run at once")
+
     settings = [
         [f"{variation.path}={value}" for value in variation.values] for variation in variations
     ]
@@ -80,13 +87,20 @@ def combinations(variations: Sequence[Variation]) -> list[tuple[str, ...]]:
 
 def label(settings: Sequence[str]) -> str:
     """Return a point's name: the varied values, with the shortest unambiguous paths."""
-    pairs = [setting.partition("=") for setting in settings]
-    paths = [path.split(".") for path, _, _ in pairs]
+    paths = []
+    values = []
+    for setting in settings:
+        dotted, _, value = setting.partition("=")
+        paths.append(dotted.split("."))
+        values.append(value)
+
+    # Keep as few trailing components as it takes to tell the paths apart.
     depth = 1
-    while len({tuple(path[-depth:]) for path in paths}) < len(paths) and depth < _MAX_DEPTH:
+    while depth < _MAX_DEPTH and len({tuple(path[-depth:]) for path in paths}) < len(paths):
         depth += 1
+
     names = [_shorten_path(path, depth) for path in paths]
-    return ", ".join(f"{name}={value}" for name, (_, _, value) in zip(names, pairs, strict=True))
+    return ", ".join(f"{name}={value}" for name, value in zip(names, values, strict=True))
 
 
 def swept_values(name: str) -> dict[str, str]:
@@ -94,8 +108,14 @@ def swept_values(name: str) -> dict[str, str]:
 
     For example, ``down-after-milliseconds=5s, quorum=2`` has two parameters.
     """
-    pairs = [part.partition("=") for part in re.split(r", (?=[^,=\s]+=)", name)]
-    return {key: value for key, equals, value in pairs} if all(p[1] for p in pairs) else {}
+    values = {}
+    # A value may contain commas, so split only before the next ``key=``.
+    for part in re.split(r", (?=[^,=\s]+=)", name):
+        key, equals, value = part.partition("=")
+        if not equals:
+            return {}
+        values[key] = value
+    return values
 
 
 def list_swept_keys(points: Sequence[tuple[str, str]]) -> tuple[str, ...]:
@@ -110,9 +130,10 @@ def list_swept_keys(points: Sequence[tuple[str, str]]) -> tuple[str, ...]:
 def find_swept_paths(document: Mapping[str, Any], keys: Iterable[str]) -> dict[str, str]:
     """Return each parameter's path in the designs of ``spec.json``, or else the key itself."""
     first, *others = (dict(_flatten(spec)) for spec in document["designs"].values())
-    varied = {
-        path for other in others for path in first | other if other.get(path) != first.get(path)
-    }
+    varied = set()
+    for other in others:
+        varied.update(path for path in first | other if other.get(path) != first.get(path))
+
     paths = {}
     for key in keys:
         matches = [path for path in varied if f".{path}".endswith(f".{key}")]
@@ -147,7 +168,7 @@ def group_into_lines(summaries: Sequence[DesignSummary], name: str) -> list[list
     """Group the points into lines that differ only in the parameter ``name``."""
     lines: dict[tuple[object, ...], list[DesignSummary]] = {}
     for point in summaries:
-        others = (pair for pair in swept_values(point.design).items() if pair[0] != name)
+        others = [(key, value) for key, value in swept_values(point.design).items() if key != name]
         lines.setdefault((point.profile, *others), []).append(point)
     return [*lines.values()]
 
@@ -156,4 +177,6 @@ def _shorten_path(path: Sequence[str], depth: int) -> str:
     """Return the last components of a path. A profile path keeps its fault's name."""
     if path[0] != "profile":
         return ".".join(path[-depth:])
-    return ".".join(path[2 if path[1] == "faults" else 1 :])
+    if path[1] == "faults":
+        return ".".join(path[2:])
+    return ".".join(path[1:])

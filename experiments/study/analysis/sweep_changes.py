@@ -94,7 +94,11 @@ class SweptPoints:
 
     def find_reference(self, points: Sequence[DesignSummary]) -> DesignSummary:
         """Return the first of the points that have the most current values."""
-        return max(points, key=lambda p: len(self.current.items() & swept_values(p.design).items()))
+
+        def count_current(point: DesignSummary) -> int:
+            return len(self.current.items() & swept_values(point.design).items())
+
+        return max(points, key=count_current)
 
     def list_lines(self, name: str) -> list[list[DesignSummary]]:
         """Return the finished points of each line of a parameter, the reference's line first."""
@@ -115,7 +119,8 @@ class SweptPoints:
         self, metric: Metric, start: DesignSummary, end: DesignSummary
     ) -> MetricChange | None:
         """Return the change of a metric; None if either point lacks it."""
-        if (key := (metric, start.point, end.point)) not in self._changes:
+        key = metric, start.point, end.point
+        if key not in self._changes:
             self._changes[key] = self._measure(metric, start, end)
         return self._changes[key]
 
@@ -126,37 +131,57 @@ class SweptPoints:
         after = end.estimate(metric.number)
         if before is None or after is None:
             return None
+
         change = MetricChange(metric, before, after, self._subtract(metric, start, end))
         if change.is_significant or before.estimate == after.estimate:
             return change
+
         # The interval of whole years allows for a long outage that was not observed, so it can
         # contain zero although every year moves the same way.
-        if not (values := self.estimates.paired_years((start.point, end.point), metric)):
+        values = self.estimates.paired_years((start.point, end.point), metric)
+        if not values:
             return change
+
         gaps = subtract_paired(values[end.design], values[start.design])
-        years = SignTestCounts(int((gaps < 0).sum()), int((gaps > 0).sum()), gaps.size)
-        agrees = (years.more > years.less) == (after.estimate > before.estimate)
-        return change._replace(years=years) if agrees and years.is_significant() else change
+        years = SignTestCounts(
+            less=int((gaps < 0).sum()), more=int((gaps > 0).sum()), years=gaps.size
+        )
+        agrees_with_means = (years.more > years.less) == (after.estimate > before.estimate)
+        if agrees_with_means and years.is_significant():
+            return change._replace(years=years)
+        return change
 
     def _subtract(self, metric: Metric, start: DesignSummary, end: DesignSummary) -> Interval:
         if metric == FAILOVER_OUTAGE and self.outages:
             return self.outages.subtract(end.design, start.design)
-        # Detection time and load have no paired estimate; the unpaired interval is wider.
-        means = (point.numbers[metric.number] for point in (end, start))
-        bounded = (
-            replace(m, high=m.high or 0.0, p_any_high=None) if m.p_any_high else m for m in means
-        )
+
         paired = self.estimates.difference(metric, end.point, start.point)
-        return paired or difference_of_means(*bounded)
+        if paired is not None:
+            return paired
+
+        # Detection time and load have no paired estimate; the unpaired interval is wider.
+        before = _bound_zeros(start.numbers[metric.number])
+        after = _bound_zeros(end.numbers[metric.number])
+        return difference_of_means(after, before)
+
+
+def _bound_zeros(mean: Interval) -> Interval:
+    """Return the mean of a sample of zeros as an ordinary interval, with an upper bound."""
+    if not mean.p_any_high:
+        return mean
+    return replace(mean, high=mean.high or 0.0, p_any_high=None)
 
 
 def _list_settings(result: StudyResult) -> list[str]:
     """Return the parameters that change the design, except the rates of its workload."""
     designs = {point.design_name: point.design for point in result.points}
     summaries = result.estimates.summaries
+
     settings = []
     for name in swept_values(summaries[0].design):
-        first, *others = (designs.get(p.design) for p in group_into_lines(summaries, name)[0])
-        if not name.endswith("rate") and any(design != first for design in others):
+        line = group_into_lines(summaries, name)[0]
+        first, *others = (designs.get(point.design) for point in line)
+        changes_design = any(design != first for design in others)
+        if changes_design and not name.endswith("rate"):
             settings.append(name)
     return settings

@@ -85,8 +85,16 @@ _SHORT_NAMES: Final = {
 }
 
 MEASURED_METRICS: Final = (
-    *(DOWNTIME, SPLIT_BRAIN, WRITES_LOST, FAILOVER_OUTAGE, FAILOVERS_FALSE, DETECTION_TIME),
-    *(SPLIT_BRAIN_RISK, FAILOVERS_TRUE, *REPORTED_COUNTERS, *LOAD_METRICS),
+    DOWNTIME,
+    SPLIT_BRAIN,
+    WRITES_LOST,
+    FAILOVER_OUTAGE,
+    FAILOVERS_FALSE,
+    DETECTION_TIME,
+    SPLIT_BRAIN_RISK,
+    FAILOVERS_TRUE,
+    *REPORTED_COUNTERS,
+    *LOAD_METRICS,
 )
 """The metrics of ``--all`` and JSON, in the order of their columns."""
 
@@ -104,6 +112,7 @@ def add_sweep_metrics(
     """
     if result.load_runs is None:
         return list(summaries)
+
     times = detection_times(result.load_runs.stored.directory)
     added = {point: {DETECTION_TIME.number: time} for point, time in times.items()}
     for balance in read_balances(result):
@@ -113,9 +122,19 @@ def add_sweep_metrics(
             (PEAK_LOAD, balance.takeover_per_s),
             (OVERLOAD, balance.overload_minutes),
         ):
-            if value is not None and value.estimate >= numbers.get(metric.number, value).estimate:
+            if value is None:
+                continue
+            highest = numbers.get(metric.number)
+            if highest is None or value.estimate >= highest.estimate:
                 numbers[metric.number] = value
-    return [replace(s, numbers=s.numbers | added.get(s.point, {}) | s.numbers) for s in summaries]
+
+    extended = []
+    for summary in summaries:
+        numbers = dict(summary.numbers)
+        for key, value in added.get(summary.point, {}).items():
+            numbers.setdefault(key, value)
+        extended.append(replace(summary, numbers=numbers))
+    return extended
 
 
 def add_store_metrics(summary: DesignSummary) -> DesignSummary:
@@ -144,6 +163,7 @@ def name_with_unit(metric: Metric, unit: str) -> str:
     """Return the heading of a column or an axis, in two lines."""
     if metric.name == metric.number:
         return metric.title
+
     name = name_briefly(metric)
     period = " a year" if metric.total.number.endswith("_per_year") else ""
     if metric.store:
@@ -152,8 +172,11 @@ def name_with_unit(metric: Metric, unit: str) -> str:
     if metric == FAILOVER_OUTAGE:
         return f"median outage per\nfailover, {unit}"
     if len(unit) == 1 and not period:
+        # A unit such as "s" shares the second line with the last word.
         return "\n".join(name.rsplit(" ", 1)) + f", {unit}"
-    return f"{name},\n{unit}{period}" if unit else f"{name}\n{period.strip()}".rstrip()
+    if unit:
+        return f"{name},\n{unit}{period}"
+    return f"{name}\n{period.strip()}".rstrip()
 
 
 def define_metrics(

@@ -41,6 +41,7 @@ class SignTestCounts(NamedTuple):
 
         if 2 * max(self.less, self.more) <= self.years:
             return False
+
         p_value = 2 * float(bdtr(min(self.less, self.more), self.less + self.more, 0.5))
         return p_value < SIGNIFICANCE_LEVEL
 
@@ -67,8 +68,12 @@ class Verdict(NamedTuple):
 
     def text(self, under: str = "") -> str:
         """Return the verdict without a full stop. ``under`` optionally names the profile."""
-        best, other, less = self.best, self.other, self.metric.less
-        if self.more.p_any_high is not None:
+        best = self.best
+        other = self.other
+        less = self.metric.less
+
+        never_differed = self.more.p_any_high is not None
+        if never_differed:
             return (
                 f"No difference in {self.metric.name} between {best} and {other} in any "
                 f"{self.period}"
@@ -76,16 +81,18 @@ class Verdict(NamedTuple):
         if self.more.is_significantly_positive:
             amount = self.more.text(self.metric.format, " a year")
             return f"{best} has {less} than {other}{under}, by {amount}"
-        fewer, more, years = self.apart
         if not self.apart.is_significant():
             return f"{self.undecided_text}{under}"
-        if fewer > more:
+
+        # The means do not differ significantly, but one design wins most years.
+        won, lost, years = self.apart
+        if won > lost:
             return (
-                f"{best} has {less} than {other} in {fewer} of {years} {self.period}s; a rare "
+                f"{best} has {less} than {other} in {won} of {years} {self.period}s; a rare "
                 "outage could still change which has the lower mean"
             )
         return (
-            f"{other} has {less} than {best} in {more} of {years} {self.period}s, but rare outages "
+            f"{other} has {less} than {best} in {lost} of {years} {self.period}s, but rare outages "
             "decide the mean"
         )
 
@@ -109,9 +116,12 @@ class Verdict(NamedTuple):
         """
         if self.metric != DOWNTIME or self.more.is_significantly_positive:
             return ""
-        low, high = self.more.low, self.more.high
+
+        low = self.more.low
+        high = self.more.high
         if low is None or high is None or self.more.needed is not None:
             return ""
+
         bound = max(-low, high)
         if not 0 < bound < _CLOSE * self.best_mean:
             return ""
@@ -127,18 +137,24 @@ def verdicts(ranking: Ranking) -> list[Verdict]:
     results = []
     for standing in others:
         assert standing.difference is not None
-        less, more = (
-            years.events or 0 if years else 0 for years in (standing.p_better, standing.p_worse)
-        )
+        years_won = _count_years(standing.p_better)
+        years_lost = _count_years(standing.p_worse)
         results.append(
             Verdict(
-                ranking.metric,
-                best.design,
-                standing.design,
-                standing.difference,
-                SignTestCounts(less, more, ranking.runs),
-                ranking.period,
-                best.value.estimate,
+                metric=ranking.metric,
+                best=best.design,
+                other=standing.design,
+                more=standing.difference,
+                apart=SignTestCounts(less=years_won, more=years_lost, years=ranking.runs),
+                period=ranking.period,
+                best_mean=best.value.estimate,
             )
         )
     return results
+
+
+def _count_years(share: Interval | None) -> int:
+    """Return the number of years behind a share of the paired years; 0 if it is unknown."""
+    if share is None:
+        return 0
+    return share.events or 0
