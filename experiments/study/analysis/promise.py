@@ -153,7 +153,7 @@ class Promise(NamedTuple):
 
         annual = ""
         if self.per == "month" and self.years is not None:
-            annual = f" As an annual SLO, it is met in {self.years.kept} years."
+            annual = f" As an annual SLO, it is met in {_count_met_years(self.years)}."
 
         notes = f"{self.planned} {self.note}".rstrip()
         return f"{verdict} {misses}{annual}{notes}"
@@ -163,6 +163,8 @@ class Promise(NamedTuple):
         """The frequency of missed months, as text: ``1 month in 200``."""
         seen = self.missed.seen
         periods = self.missed.periods
+        if periods == 1:
+            return f"{seen} of 1 {self.per}"
         if not seen:
             return f"none of {periods:,} {self.per}s"
         if self._is_mostly_missed:
@@ -216,9 +218,9 @@ class Promise(NamedTuple):
     def _describe_misses(self) -> str:
         """Describe how many periods exceed the error budget, and the main cause."""
         seen = self.missed.seen
-        is_approximate = seen == 1 or (seen > 0 and not self._is_mostly_missed)
+        is_approximate = seen > 0 and not self._is_mostly_missed
         subject = f"about {self.rate}" if is_approximate else self.rate
-        verb = "have" if self._is_mostly_missed else "has"
+        verb = "have" if self._is_mostly_missed and seen > 1 else "has"
 
         budget = format_elapsed(error_budget_s(self.per, self.share))
         sentence = f"{capitalise_first(subject)} {verb} more than {budget} of downtime"
@@ -261,6 +263,13 @@ def describe_planned(planned: Mapping[str, PlannedSpec]) -> str:
 def format_exact_percent(share: float) -> str:
     """Format a share with all its digits: ``99.95 %``."""
     return f"{100 * share:.10g} %"
+
+
+def _count_met_years(years: Broken) -> str:
+    """Count the years that meet an SLO: ``all 100 years``, ``1 of 1 year``."""
+    if years.periods == 1:
+        return f"{1 - years.seen} of 1 year"
+    return f"{years.kept} years"
 
 
 def _format_years(years: float) -> str:

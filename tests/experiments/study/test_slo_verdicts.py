@@ -81,6 +81,24 @@ def test_the_verdict_states_the_frequency_of_misses(
     assert verdict.text.startswith(f"99.95 % with d under p: {answer}")
 
 
+@pytest.mark.parametrize(
+    ("outages_per_year", "per", "expected_text"),
+    [
+        (50.0, "year", ". 1 of 1 year has more than"),
+        (0.0, "year", ". 0 of 1 year has more than"),
+        (50.0, "month", "As an annual SLO, it is met in 0 of 1 year."),
+        (0.0, "month", "As an annual SLO, it is met in 1 of 1 year."),
+    ],
+)
+def test_a_single_year_is_counted_exactly_and_in_the_singular(
+    outages_per_year: float, per: str, expected_text: str
+) -> None:
+    """If this fails, a study of one year would print "About 1 of 1 years" or "all 1 years"."""
+    runs, incidents = study(np.random.default_rng(1), 1, outages_per_year, (3600.0,))
+    (verdict,) = evaluate_slo(runs, incidents, [], 0.9995, per=per)
+    assert expected_text in verdict.text
+
+
 @pytest.mark.slow
 def test_more_years_never_reverse_a_verdict() -> None:
     """If this fails, a "yes" after 100 years would become a "no" after 800."""
