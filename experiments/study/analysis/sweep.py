@@ -130,7 +130,7 @@ def list_swept_keys(points: Sequence[tuple[str, str]]) -> tuple[str, ...]:
 def find_swept_paths(document: Mapping[str, Any], keys: Iterable[str]) -> dict[str, str]:
     """Return each parameter's path in the designs of ``spec.json``, or else the key itself."""
     first, *others = (dict(_flatten(spec)) for spec in document["designs"].values())
-    varied = set()
+    varied: set[str] = set()
     for other in others:
         varied.update(path for path in first | other if other.get(path) != first.get(path))
 
