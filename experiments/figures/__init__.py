@@ -9,7 +9,10 @@ differences, dns_names and load. These modules are shared:
     size, fonts      figure and font sizes; fallback fonts
     panels           splitting axes into panels
     layout_engine    the constrained layout, for a title above several panels
-    labels           titles, panel headings, notes, legends and ticks
+    labels           titles, panel headings, notes and legends
+    ticks            the ticks of logarithmic axes
+    text_size        measuring and wrapping text
+    sample_text      what a figure says about its sample
     captions         the user's replacements for those texts
     bars             grouped horizontal bars
     panel_unit       the one unit of a panel, and its numbers

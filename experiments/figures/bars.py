@@ -9,13 +9,11 @@ from sengu.experiments.figures.labels import (
     SECONDARY_TEXT,
     apply_layout,
     ensure_height,
-    fit_xlim_to_labels,
     mark_clipped,
-    text_width_px,
-    wrap_name,
 )
 from sengu.experiments.figures.palette import INK, WHITE
 from sengu.experiments.figures.size import em, em_px, is_narrow, is_print
+from sengu.experiments.figures.text_size import fit_xlim_to_labels, text_width_px, wrap_name
 
 if TYPE_CHECKING:
     from matplotlib.axes import Axes

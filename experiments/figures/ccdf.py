@@ -10,24 +10,22 @@ from typing import TYPE_CHECKING, NamedTuple
 import numpy as np
 
 from sengu.experiments.figures.labels import (
-    NO_SAMPLE,
     SECONDARY_TEXT,
-    SampleText,
     add_legend_below,
     apply_layout,
     choose_title,
     ensure_height,
     set_footnote,
     set_heading,
-    set_log_ticks,
-    space_px,
     summary_names,
-    text_width_px,
 )
 from sengu.experiments.figures.palette import DOWN, MUTED
 from sengu.experiments.figures.panel_unit import PanelUnit
+from sengu.experiments.figures.sample_text import NO_SAMPLE, SampleText
 from sengu.experiments.figures.size import em, is_narrow
 from sengu.experiments.figures.style import figure_style, series_style
+from sengu.experiments.figures.text_size import space_px, text_width_px
+from sengu.experiments.figures.ticks import set_log_ticks
 from sengu.experiments.results.formatting import format_percent
 from sengu.experiments.results.metrics import DOWNTIME, WORST_YEAR
 from sengu.experiments.results.statistics.quantiles import quantile

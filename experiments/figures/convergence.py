@@ -10,22 +10,20 @@ import numpy as np
 
 from sengu.experiments.figures.labels import (
     LINE_EMS,
-    PADDING_EMS,
     apply_layout,
     choose_title,
-    describe_sample,
     ensure_height,
-    format_tick,
     point_names,
     set_footnote,
     set_heading,
-    set_log_ticks,
-    wrap_name,
 )
 from sengu.experiments.figures.panel_unit import PanelUnit
 from sengu.experiments.figures.picture import NotDrawable
+from sengu.experiments.figures.sample_text import describe_sample
 from sengu.experiments.figures.size import SMALL, em, em_px, figure_dpi
 from sengu.experiments.figures.style import figure_style, series_style
+from sengu.experiments.figures.text_size import PADDING_EMS, wrap_name
+from sengu.experiments.figures.ticks import format_tick, set_log_ticks
 from sengu.experiments.results.formatting import Formatter, short_number
 from sengu.experiments.results.metrics import HARM, RECOVERY_DEBT
 from sengu.experiments.results.statistics.interval import Interval

@@ -9,7 +9,6 @@ from sengu.experiments.figures import palette
 from sengu.experiments.figures.curve_axis import Tick, plan_axis, set_x_axis
 from sengu.experiments.figures.labels import (
     add_legend_below,
-    format_tick,
     mark_clipped,
     set_footnote,
     set_heading,
@@ -21,6 +20,7 @@ from sengu.experiments.figures.picture import NotDrawable
 from sengu.experiments.figures.point_labels import LabelPlacer
 from sengu.experiments.figures.size import em
 from sengu.experiments.figures.style import figure_style, harm_colour, series_style
+from sengu.experiments.figures.ticks import format_tick
 from sengu.experiments.results.estimate_text import is_unseen
 from sengu.experiments.results.statistics.interval import NONE_SEEN
 from sengu.experiments.spec.phrases import pluralise

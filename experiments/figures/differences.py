@@ -6,15 +6,10 @@ from collections.abc import Sequence
 from typing import TYPE_CHECKING
 
 from sengu.experiments.figures.bars import Bar, draw_bars, set_up_bar_axes
-from sengu.experiments.figures.labels import (
-    NO_SAMPLE,
-    SampleText,
-    choose_title,
-    set_footnote,
-    set_heading,
-)
+from sengu.experiments.figures.labels import choose_title, set_footnote, set_heading
 from sengu.experiments.figures.palette import BASELINE, INK
 from sengu.experiments.figures.panel_unit import PanelUnit
+from sengu.experiments.figures.sample_text import NO_SAMPLE, SampleText
 from sengu.experiments.figures.size import em
 from sengu.experiments.figures.style import figure_style, harm_colour
 from sengu.experiments.study.analysis.verdict import Verdict, verdicts

@@ -9,7 +9,6 @@ from sengu.experiments.figures.bars import Bar, choose_hatch, draw_bars, set_up_
 from sengu.experiments.figures.labels import (
     add_legend_below,
     choose_title,
-    describe_study,
     set_footnote,
     set_heading,
     summary_names,
@@ -17,6 +16,7 @@ from sengu.experiments.figures.labels import (
 from sengu.experiments.figures.metrics_table import collect_intervals
 from sengu.experiments.figures.panel_unit import PanelUnit
 from sengu.experiments.figures.picture import NotDrawable
+from sengu.experiments.figures.sample_text import describe_study
 from sengu.experiments.figures.size import em
 from sengu.experiments.figures.style import figure_style, series_style, state_style
 from sengu.experiments.results.metrics import NAME_DOUBLE, NAME_EMPTY, NAME_WRONG

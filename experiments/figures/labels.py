@@ -1,4 +1,4 @@
-"""Titles, headings, ticks and notes of figures.
+"""Titles, headings, legends and notes of figures.
 
 From top to bottom, a figure has a title, a subtitle, a heading above each panel, the panels, a
 legend and a footnote. Label the axes, then call `set_heading`, `add_legend_below` and
@@ -12,19 +12,22 @@ from __future__ import annotations
 import math
 import re
 from collections.abc import Sequence
-from functools import lru_cache
-from typing import TYPE_CHECKING, Any, NamedTuple
+from typing import TYPE_CHECKING, Any
 
 from sengu.experiments.figures.captions import Captions, get_captions
 from sengu.experiments.figures.palette import INK
 from sengu.experiments.figures.panels import list_panels
 from sengu.experiments.figures.picture import MARGIN, NotDrawable
-from sengu.experiments.figures.size import SMALL, cell_bbox, em, figure_dpi, is_narrow, is_slide
-from sengu.experiments.figures.style import FONT, figure_style
-from sengu.experiments.results.formatting import format_range, format_seconds, short_number
-from sengu.experiments.results.wrapping import count_columns, is_wide, wrap
-from sengu.experiments.spec.phrases import join_words
-from sengu.sim.clock import YEAR_S
+from sengu.experiments.figures.size import SMALL, cell_bbox, em, is_slide
+from sengu.experiments.figures.text_size import (
+    FILL_SHARE,
+    count_fitting_characters,
+    text_width_px,
+    to_pixels,
+    to_points,
+    wrap_text,
+)
+from sengu.experiments.results.wrapping import count_columns, wrap
 
 if TYPE_CHECKING:
     import pandas as pd
@@ -48,8 +51,6 @@ _LARGEST_TITLE = 1.5
 _SMALLEST_TITLE = 1.05
 """The font size of a one-line title, relative to the labels."""
 
-_FILL_SHARE = 0.98
-"""The share of the available width that a line of text may fill."""
 
 LINE_EMS = 1.45
 """The line height, in ems."""
@@ -60,14 +61,6 @@ _LOG_SCALE = re.compile(r"\blog(arithmic)?\s+scale|対数", re.IGNORECASE)
 _KANA = re.compile("[\u3041-\u30ff]")
 """Matches a label in Japanese."""
 
-_DURATIONS_S = (0.01, 0.1, 1, 3, 10, 30, 60, 180, 600, 1800, 3600, 10_800, 36_000, 86_400, 864_000)
-"""Tick positions for a logarithmic time axis."""
-
-_CLOSE_DURATIONS_S = (1, 2, 5, 10, 20, 30, 60, 120, 300, 600, 1200, 1800, 3600, 7200, 18_000)
-"""The same for an axis that is too short for two of those."""
-
-PADDING_EMS = 0.4
-"""The padding around a label, in ems."""
 
 LARGE = 1.2
 """The scale factor of matplotlib's font size "large"."""
@@ -78,16 +71,6 @@ MIN_HEIGHT_EMS = 17.0
 _BOTTOM = 0
 _TOP = 1
 """The edges of the axes, as fractions of their height."""
-
-
-class SampleText(NamedTuple):
-    """What was simulated: the ``condition`` for the subtitle, and the ``size`` for the footnote."""
-
-    condition: str = ""
-    size: str = ""
-
-
-NO_SAMPLE = SampleText()
 
 
 def choose_title(*titles: str) -> str:
@@ -199,7 +182,7 @@ def _place_headings(panels: Sequence[Axes]) -> float:
 
 def _wrap_heading(heading: str, available_px: float, ax: Axes) -> str:
     """Wrap a heading that is too long, first between the metric and its unit."""
-    if text_width_px(heading, ax, 1.0, "bold") > _FILL_SHARE * available_px and "\n" not in heading:
+    if text_width_px(heading, ax, 1.0, "bold") > FILL_SHARE * available_px and "\n" not in heading:
         heading = heading.replace(", ", ",\n", 1)
     return _wrap_paragraphs(heading, available_px, ax, weight="bold")
 
@@ -218,7 +201,7 @@ def _name_scale(axis: Axis) -> str:
 def _fit_title(title: str, available_px: float, ax: Axes) -> tuple[str, float]:
     """Return a title and its relative font size. It is wrapped only if shrinking is not enough."""
     width_px = max(text_width_px(line, ax, 1.0, "bold") for line in title.split("\n"))
-    scale = min(_LARGEST_TITLE, _FILL_SHARE * available_px / max(width_px, 1.0))
+    scale = min(_LARGEST_TITLE, FILL_SHARE * available_px / max(width_px, 1.0))
     if scale >= _SMALLEST_TITLE and title.count("\n") < TITLE_LINES:
         return title, scale
 
@@ -231,7 +214,7 @@ def _wrap_paragraphs(
 ) -> str:
     lines = []
     for paragraph in text.splitlines():
-        if text_width_px(paragraph, ax, size, weight) <= _FILL_SHARE * available_px:
+        if text_width_px(paragraph, ax, size, weight) <= FILL_SHARE * available_px:
             lines.append(paragraph)
         else:
             lines += wrap_text(paragraph, available_px, ax, size, weight)
@@ -241,7 +224,7 @@ def _wrap_paragraphs(
 def _text_column(ax: Axes) -> tuple[float, float]:
     """Return the left edge of titles and notes, and their width, in pixels."""
     cell = cell_bbox(ax)
-    margin_px = _to_pixels(MARGIN * em(ax), ax)
+    margin_px = to_pixels(MARGIN * em(ax), ax)
     left_px = float(min(cell.x0 + margin_px, ax.bbox.x0))
     right_px = float(cell.x1) - margin_px
     return left_px, right_px - left_px
@@ -277,16 +260,8 @@ def _reserve_space(ax: Axes, edge: float, up_points: float) -> None:
     ax.add_artist(spacer)
 
 
-def _to_points(length_px: float, ax: Axes) -> float:
-    return float(length_px) * 72 / figure_dpi(ax)
-
-
-def _to_pixels(length_points: float, ax: Axes) -> float:
-    return length_points * figure_dpi(ax) / 72
-
-
 def _height_points(artist: Artist, ax: Axes) -> float:
-    return _to_points(artist.get_window_extent().height, ax)
+    return to_points(artist.get_window_extent().height, ax)
 
 
 def _x_labels_bbox(ax: Axes) -> Bbox | None:
@@ -300,7 +275,7 @@ def _height_above(ax: Axes) -> float:
     x_labels = _x_labels_bbox(ax)
     if x_labels is not None:
         tops.append(x_labels.y1)
-    return _to_points(max([ax.bbox.y1, *tops]) - ax.bbox.y1, ax)
+    return to_points(max([ax.bbox.y1, *tops]) - ax.bbox.y1, ax)
 
 
 def _find_bottom(ax: Axes) -> tuple[Axes, float]:
@@ -317,24 +292,7 @@ def _find_bottom(ax: Axes) -> tuple[Axes, float]:
         x_labels = _x_labels_bbox(panel)
         if x_labels is not None:
             bottoms.append(x_labels.y0)
-    return lowest, _to_points(lowest.bbox.y0 - min(bottoms), ax)
-
-
-def count_fitting_characters(
-    text: str, available_px: float, ax: Axes, size: float = 1.0, weight: str = "normal"
-) -> int:
-    """Return the number of characters of this text that fit into ``available_px`` pixels.
-
-    ``size`` is the font size relative to that of the axis labels. A wide character counts as two.
-    """
-    lines = text.split("\n")
-    char_ems = max(_width_ems(line, weight) / max(1, count_columns(line)) for line in lines)
-    char_px = _to_pixels(char_ems * size * em(ax), ax)
-    if not char_px:
-        return 80
-
-    # Leave a margin, because some lines have more wide characters than the average.
-    return max(12, int(0.92 * available_px / char_px))
+    return lowest, to_points(lowest.bbox.y0 - min(bottoms), ax)
 
 
 def wrap_title(title: str, max_chars: int) -> str:
@@ -409,7 +367,7 @@ def add_legend_below(ax: Axes, handles: Sequence[Artist], columns: int = 5) -> N
 
     # Long dash patterns need a long handle to be distinguishable.
     handle_length = 1.3 if all(isinstance(handle, Patch) for handle in handles) else 3.5
-    label_px = available_px - _to_pixels((handle_length + 1.5) * em(ax), ax)
+    label_px = available_px - to_pixels((handle_length + 1.5) * em(ax), ax)
     labels = [_wrap_paragraphs(str(handle.get_label()), label_px, ax, SMALL) for handle in handles]
 
     # Each attempt replaces the legend of the previous one.
@@ -434,47 +392,6 @@ def add_legend_below(ax: Axes, handles: Sequence[Artist], columns: int = 5) -> N
     legend.set_in_layout(False)
     _reserve_space(lowest, _BOTTOM, -depth - _height_points(legend, ax))
     apply_layout(ax)
-
-
-def describe_study(summaries: Sequence[DesignSummary], seed: int | None = None) -> SampleText:
-    """Describe the profiles, the sample size and the seed of a study's summaries."""
-    counts = [summary.runs for summary in summaries]
-    profiles = [summary.profile for summary in summaries]
-    return describe_sample(counts, summaries[0].observation, profiles, seed)
-
-
-def infer_period_name(runs: pd.DataFrame) -> str:
-    """Return "year" if all runs are one year long, otherwise "run"."""
-    years = runs["horizon_s"].to_numpy(dtype=float) / YEAR_S
-    return "year" if bool((abs(years - 1) < 0.01).all()) else "run"
-
-
-def describe_sample(
-    counts: Sequence[int], period: str, profiles: Sequence[object], seed: int | None = None
-) -> SampleText:
-    """Describe a sample: "Failure profile: cloud-2015.", "100 simulated years each, seed 0."
-
-    Args:
-        counts: the number of finished runs of each point.
-        period: the word for one run, "year" or "run".
-        profiles: the profile names; duplicates are ignored.
-        seed: the seed of the study.
-    """
-    largest = max(counts)
-    number = format_range(min(counts), largest, "{:,}".format)
-    periods = period if largest == 1 else f"{period}s"
-    size = f"{number} simulated {periods}"
-    if len(counts) > 1:
-        size += " each"
-    if seed is not None:
-        size += f", seed {seed}"
-
-    names = list(dict.fromkeys(str(name) for name in profiles))
-    # A profile that was passed as a dict is called "profile", which tells the reader nothing.
-    if names == ["profile"]:
-        return SampleText(size=f"{size}.")
-    noun = "profiles" if len(names) > 1 else "profile"
-    return SampleText(condition=f"Failure {noun}: {join_words(names)}.", size=f"{size}.")
 
 
 def apply_layout(ax: Axes) -> None:
@@ -508,62 +425,12 @@ def ensure_height(ax: Axes, ems: float = MIN_HEIGHT_EMS, *, exactly: bool = Fals
 
     has_fixed_aspect = is_slide(ax)
     may_shrink = exactly and not has_fixed_aspect
-    missing_px = _to_pixels(ems * em(ax), ax) - float(ax.bbox.height)
+    missing_px = to_pixels(ems * em(ax), ax) - float(ax.bbox.height)
     if missing_px > 0 or may_shrink:
         height = (figure.bbox.height + missing_px) / figure.dpi
         width = height * 16 / 9 if has_fixed_aspect else figure.get_figwidth()
         figure.set_size_inches(width, height)
         apply_layout(ax)
-
-
-def log_tick_values(low: float, high: float, unit_s: float | None, limit: int = 9) -> list[float]:
-    """Return at most ``limit`` round values between ``low`` and ``high``, for a log axis.
-
-    If the axis shows durations, ``unit_s`` is its unit, and round durations are preferred.
-    """
-    if unit_s:
-        for durations_s in (_DURATIONS_S, _CLOSE_DURATIONS_S):
-            candidates = [duration_s / unit_s for duration_s in durations_s]
-            ticks = [tick for tick in candidates if low <= tick <= high]
-            if len(ticks) >= 2:
-                return _thin_out(ticks, limit)
-
-    # Try ever fewer ticks in each decade.
-    subdivisions: list[tuple[float, ...]] = [(1, 2, 5), (1,)]
-    if high < 10 * low:
-        subdivisions.insert(0, (1, 1.5, 2, 3, 5, 7))
-    exponents = range(math.floor(math.log10(low)), math.ceil(math.log10(high)) + 1)
-
-    for multiples in subdivisions:
-        candidates = [multiple * 10.0**exponent for exponent in exponents for multiple in multiples]
-        ticks = [tick for tick in candidates if low <= tick <= high]
-        if len(ticks) <= limit:
-            break
-
-    if not ticks:
-        return [low, high]
-    return _thin_out(ticks, limit)
-
-
-def _thin_out(ticks: list[float], limit: int) -> list[float]:
-    """Return every n-th tick, so that at most ``limit`` remain."""
-    step = math.ceil(len(ticks) / limit)
-    return ticks[::step]
-
-
-def set_log_ticks(axis: Axis, unit_s: float | None = None) -> None:
-    """Set the ticks of a logarithmic axis from its current limits."""
-    low, high = axis.get_view_interval()
-    ticks = log_tick_values(low, high, unit_s)
-    labels = [format_seconds(tick * unit_s) if unit_s else format_tick(tick) for tick in ticks]
-
-    axis.set_ticks([], minor=True)
-    axis.set_ticks(ticks, labels)
-
-
-def format_tick(value: float, _position: float = 0) -> str:
-    """Format a tick value, such as ``1,250`` or ``2.5 million``."""
-    return short_number(round(value, 12), digits=4)
 
 
 def mark_clipped(ax: Axes, x: float, y: float, colour: str, **options: Any) -> None:
@@ -602,66 +469,3 @@ def point_names(table: pd.DataFrame) -> list[str]:
         points = zip(table["design"], table["profile"], strict=True)
         return [f"{design}, {profile}" for design, profile in points]
     return [str(design) for design in table["design"]]
-
-
-def wrap_text(
-    text: str, available_px: float, ax: Axes, size: float = 1.0, weight: str = "normal"
-) -> list[str]:
-    """Wrap a text into lines of at most ``available_px`` pixels."""
-    return wrap(text, count_fitting_characters(text, available_px, ax, size, weight))
-
-
-def wrap_name(name: str, ax: Axes, max_chars: int = 26) -> str:
-    """Wrap a name into lines of about ``max_chars`` characters, preferably after a comma."""
-    if is_narrow(ax):
-        max_chars //= 2
-    if count_columns(name) > max_chars:
-        name = name.replace(", ", ",\n", 1)
-
-    lines = []
-    for line in name.splitlines():
-        lines += wrap(line, max_chars, break_long_words=False)
-    return "\n".join(lines)
-
-
-def text_width_px(text: str, ax: Axes, size: float = SMALL, weight: str = "normal") -> float:
-    """Return the width of a label in pixels."""
-    return _to_pixels(_width_ems(text, weight) * size * em(ax), ax)
-
-
-def space_px(ax: Axes) -> float:
-    """Return the padding around a label in pixels."""
-    return _to_pixels(PADDING_EMS * em(ax), ax)
-
-
-def fit_xlim_to_labels(starts: Sequence[float], widths_px: Sequence[float], ax: Axes) -> float:
-    """Return the smallest right limit of an axis from 0 at which labels of these widths fit."""
-    ends = []
-    for start, width_px in zip(starts, widths_px, strict=True):
-        share = (width_px + 2 * space_px(ax)) / float(ax.bbox.width)
-        # Clip a label that takes most of the axes, rather than lose the bars.
-        ends.append(start / (1 - min(0.75, share)))
-    return max(ends)
-
-
-@lru_cache(maxsize=1024)
-def _width_ems(text: str, weight: str) -> float:
-    """Return the width of one line of text, measured from the outlines of its glyphs."""
-    import numpy as np
-    from matplotlib.font_manager import FontProperties
-    from matplotlib.textpath import TextPath
-
-    # FONT lacks wide characters, which take a full em in the fallback font.
-    narrow = "".join(letter for letter in text if not is_wide(letter))
-    wide_ems = len(text) - len(narrow)
-    if not narrow.strip():
-        return wide_ems
-
-    with figure_style():
-        path = TextPath((0, 0), narrow, size=100, prop=FontProperties(family=FONT, weight=weight))
-
-    # The control points bound each glyph, and are ten times faster than the exact extents.
-    is_control_point = np.asarray(path.codes) != path.CLOSEPOLY
-    xs = np.asarray(path.vertices)[is_control_point, 0]
-    narrow_ems = float(np.ptp(xs)) / 100 if len(xs) else 0.0
-    return narrow_ems + wide_ems

@@ -8,13 +8,9 @@ from typing import TYPE_CHECKING, Final
 import numpy as np
 
 from sengu.experiments.figures.bars import choose_hatch
-from sengu.experiments.figures.labels import (
-    choose_title,
-    describe_sample,
-    set_footnote,
-    set_heading,
-)
+from sengu.experiments.figures.labels import choose_title, set_footnote, set_heading
 from sengu.experiments.figures.picture import NotDrawable
+from sengu.experiments.figures.sample_text import describe_sample
 from sengu.experiments.figures.size import em
 from sengu.experiments.figures.style import figure_style, series_style
 from sengu.experiments.results.formatting import format_seconds, short_number

@@ -12,8 +12,6 @@ from sengu.experiments.figures.labels import (
     mark_clipped,
     set_footnote,
     set_heading,
-    text_width_px,
-    wrap_name,
 )
 from sengu.experiments.figures.palette import BASELINE, INK
 from sengu.experiments.figures.panel_unit import PanelUnit
@@ -21,6 +19,7 @@ from sengu.experiments.figures.panels import split_into_panels
 from sengu.experiments.figures.picture import NotDrawable
 from sengu.experiments.figures.size import SMALL, cell_bbox, em, em_px, is_narrow
 from sengu.experiments.figures.style import figure_style, harm_colour
+from sengu.experiments.figures.text_size import text_width_px, wrap_name
 from sengu.experiments.results.estimate_text import is_unseen
 from sengu.experiments.results.formatting import format_percent
 from sengu.experiments.results.metrics import DOWNTIME, Metric

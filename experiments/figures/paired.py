@@ -10,17 +10,16 @@ from numpy.typing import NDArray
 from sengu.experiments.figures.labels import (
     add_legend_below,
     choose_title,
-    describe_sample,
-    infer_period_name,
-    log_tick_values,
     set_footnote,
     set_heading,
 )
 from sengu.experiments.figures.palette import INK, MUTED
 from sengu.experiments.figures.panel_unit import PanelUnit
 from sengu.experiments.figures.picture import NotDrawable
+from sengu.experiments.figures.sample_text import describe_sample, infer_period_name
 from sengu.experiments.figures.size import em
 from sengu.experiments.figures.style import figure_style, series_style
+from sengu.experiments.figures.ticks import log_tick_values
 from sengu.experiments.results.metrics import Metric
 from sengu.experiments.results.statistics.differences import subtract_paired
 from sengu.experiments.spec.phrases import capitalise_first

@@ -6,7 +6,7 @@ from collections.abc import Iterable, Sequence
 from math import floor, log10
 from typing import TYPE_CHECKING, Final, NamedTuple
 
-from sengu.experiments.figures.labels import format_tick, log_tick_values
+from sengu.experiments.figures.ticks import format_tick, log_tick_values
 from sengu.experiments.results.amounts import AmountFormat
 from sengu.experiments.results.estimate_text import is_unseen
 from sengu.experiments.results.formatting import short_number

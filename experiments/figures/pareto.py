@@ -6,24 +6,22 @@ from collections.abc import Collection, Mapping, Sequence
 from typing import TYPE_CHECKING, Final, NamedTuple
 
 from sengu.experiments.figures.labels import (
-    NO_SAMPLE,
-    SampleText,
     add_legend_below,
     apply_layout,
-    format_tick,
-    log_tick_values,
     mark_clipped,
     set_footnote,
     set_heading,
-    wrap_name,
 )
 from sengu.experiments.figures.metrics_table import collect_intervals
 from sengu.experiments.figures.palette import WHITE
 from sengu.experiments.figures.panel_unit import PanelUnit
 from sengu.experiments.figures.pareto_labels import MarkerLabelPlacer
 from sengu.experiments.figures.picture import NotDrawable
+from sengu.experiments.figures.sample_text import NO_SAMPLE, SampleText
 from sengu.experiments.figures.size import em, is_narrow
 from sengu.experiments.figures.style import figure_style, series_style
+from sengu.experiments.figures.text_size import wrap_name
+from sengu.experiments.figures.ticks import format_tick, log_tick_values
 from sengu.experiments.results.metrics import DOWNTIME, SPLIT_BRAIN, Metric
 from sengu.experiments.spec.phrases import join_words
 

@@ -8,8 +8,8 @@ from typing import TYPE_CHECKING, Final, Literal, NamedTuple
 
 import numpy as np
 
-from sengu.experiments.figures.labels import wrap_text
 from sengu.experiments.figures.size import SMALL, em, em_px
+from sengu.experiments.figures.text_size import wrap_text
 
 if TYPE_CHECKING:
     from matplotlib.axes import Axes

@@ -14,7 +14,7 @@ from sengu.experiments.figures.plot_options import PlotOptions
 if TYPE_CHECKING:
     import pandas as pd
 
-    from sengu.experiments.figures.labels import SampleText
+    from sengu.experiments.figures.sample_text import SampleText
     from sengu.experiments.results.summary import DesignSummary
     from sengu.experiments.study.result import StudyResult
     from sengu.experiments.study.stopping import Stopping
@@ -91,7 +91,7 @@ class StoredStudy:
     @cached_property
     def sample(self) -> SampleText:
         """A description of the sample, for the subtitle and the footnote."""
-        from sengu.experiments.figures.labels import describe_study
+        from sengu.experiments.figures.sample_text import describe_study
 
         return describe_study(self.finished_summaries, self.seed)
 

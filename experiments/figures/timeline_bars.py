@@ -6,9 +6,9 @@ from collections.abc import Sequence
 from itertools import chain
 from typing import TYPE_CHECKING, Final, NamedTuple
 
-from sengu.experiments.figures.labels import space_px, text_width_px
 from sengu.experiments.figures.size import is_print
 from sengu.experiments.figures.style import state_style
+from sengu.experiments.figures.text_size import space_px, text_width_px
 from sengu.experiments.figures.timeline_layout import Lane, Span, StateBar
 from sengu.experiments.figures.timeline_marks import LABEL_BACKGROUND
 from sengu.experiments.results.formatting import format_elapsed

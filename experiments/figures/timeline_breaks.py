@@ -10,7 +10,8 @@ from typing import TYPE_CHECKING, Final
 import numpy as np
 
 from sengu.experiments.figures import palette
-from sengu.experiments.figures.labels import SECONDARY_TEXT, apply_layout, space_px, text_width_px
+from sengu.experiments.figures.labels import SECONDARY_TEXT, apply_layout
+from sengu.experiments.figures.text_size import space_px, text_width_px
 from sengu.experiments.figures.timeline_layout import Span
 from sengu.experiments.results.formatting import format_elapsed
 

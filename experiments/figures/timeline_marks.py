@@ -7,7 +7,7 @@ from collections.abc import Sequence
 from typing import TYPE_CHECKING, Final, NamedTuple
 
 from sengu.experiments.figures import palette
-from sengu.experiments.figures.labels import space_px, text_width_px
+from sengu.experiments.figures.text_size import space_px, text_width_px
 
 if TYPE_CHECKING:
     import pandas as pd

@@ -9,22 +9,20 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 import numpy as np
 
 from sengu.experiments.figures.labels import (
-    NO_SAMPLE,
-    SampleText,
     apply_layout,
     choose_title,
     ensure_height,
     set_footnote,
     set_heading,
-    space_px,
-    wrap_name,
 )
 from sengu.experiments.figures.palette import BASELINE, INK
 from sengu.experiments.figures.panel_unit import PanelUnit
 from sengu.experiments.figures.parameter_names import name_distinctly
 from sengu.experiments.figures.picture import NotDrawable
+from sengu.experiments.figures.sample_text import NO_SAMPLE, SampleText
 from sengu.experiments.figures.size import em
 from sengu.experiments.figures.style import figure_style, harm_colour
+from sengu.experiments.figures.text_size import space_px, wrap_name
 from sengu.experiments.results.metrics import ESTIMATED
 from sengu.experiments.spec.phrases import capitalise_first
 from sengu.experiments.study.analysis.sweep_metrics import name_briefly

@@ -11,23 +11,20 @@ from typing import TYPE_CHECKING, Final, Literal, NamedTuple
 
 from sengu.experiments.figures.bars import Bar, choose_hatch, draw_bars, set_up_bar_axes
 from sengu.experiments.figures.labels import (
-    NO_SAMPLE,
     SECONDARY_TEXT,
-    SampleText,
     add_legend_below,
     apply_layout,
     ensure_height,
-    fit_xlim_to_labels,
     set_footnote,
     set_heading,
-    space_px,
-    text_width_px,
 )
 from sengu.experiments.figures.palette import BASELINE, INK, SPLIT_BRAIN, WHITE, text_colour, tint
 from sengu.experiments.figures.panel_unit import ROUGH_NOTE, PanelUnit
 from sengu.experiments.figures.picture import NotDrawable
+from sengu.experiments.figures.sample_text import NO_SAMPLE, SampleText
 from sengu.experiments.figures.size import SMALL, em, em_px
 from sengu.experiments.figures.style import figure_style, harm_colour
+from sengu.experiments.figures.text_size import fit_xlim_to_labels, space_px, text_width_px
 from sengu.experiments.figures.waterfall_title import compose_waterfall_title, name_part, sum_parts
 from sengu.experiments.results import wording
 from sengu.experiments.results.metrics import DOWNTIME, Metric

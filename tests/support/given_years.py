@@ -8,7 +8,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING
 
 from sengu.experiments.figures.ccdf import collect_downtime, plot_exceedance
-from sengu.experiments.figures.labels import describe_study
+from sengu.experiments.figures.sample_text import describe_study
 from sengu.experiments.results.metrics import WORST_YEAR
 from sengu.experiments.results.statistics.quantiles import quantile
 from sengu.experiments.results.summary import DesignSummary

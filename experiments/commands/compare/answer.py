@@ -244,8 +244,8 @@ class Comparison(AnnualResults):
         profiles. The other arguments are as in :meth:`sengu.Results.figure`.
         """
         from sengu.experiments.figures.differences import plot_differences
-        from sengu.experiments.figures.labels import SampleText, describe_study
         from sengu.experiments.figures.picture import make_target, to_picture
+        from sengu.experiments.figures.sample_text import SampleText, describe_study
 
         harms = {harm.word: harm for harm in HARM}
         word = read_choice("metric", join_metrics(metric) or DOWNTIME.word, list(harms))

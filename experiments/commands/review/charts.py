@@ -12,8 +12,8 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 import numpy as np
 
 from sengu.experiments.api.annual_table import HEADLINE, formatter_for
-from sengu.experiments.figures.labels import log_tick_values
 from sengu.experiments.figures.palette import DESIGNS
+from sengu.experiments.figures.ticks import log_tick_values
 from sengu.experiments.fmea.findings import Finding
 from sengu.experiments.fmea.source_table import format_shares, split_by_source
 from sengu.experiments.results.formatting import (

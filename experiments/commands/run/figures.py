@@ -58,8 +58,8 @@ if TYPE_CHECKING:
     from matplotlib.axes import Axes
     from matplotlib.figure import Figure
 
-    from sengu.experiments.figures.labels import SampleText
     from sengu.experiments.figures.point_names import NamedPoint
+    from sengu.experiments.figures.sample_text import SampleText
     from sengu.experiments.results.summary import DesignSummary
     from sengu.experiments.study.analysis.recommendation import Recommendation
     from sengu.experiments.study.result import StudyResult

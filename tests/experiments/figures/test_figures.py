@@ -21,13 +21,7 @@ from sengu.experiments.figures.convergence import (
 )
 from sengu.experiments.figures.dns_names import plot_name_states
 from sengu.experiments.figures.heat import plot_heat
-from sengu.experiments.figures.labels import (
-    TITLE_LINES,
-    SampleText,
-    set_footnote,
-    set_heading,
-    wrap_title,
-)
+from sengu.experiments.figures.labels import TITLE_LINES, set_footnote, set_heading, wrap_title
 from sengu.experiments.figures.load import plot_loads
 from sengu.experiments.figures.metrics_table import METRICS, metrics_table
 from sengu.experiments.figures.paired import plot_paired, read_paired_values
@@ -35,6 +29,7 @@ from sengu.experiments.figures.panels import split_into_panels
 from sengu.experiments.figures.pareto import build_design_points, plot_pareto
 from sengu.experiments.figures.picture import NotDrawable, PlotTarget, new_figure
 from sengu.experiments.figures.point_names import name_designs
+from sengu.experiments.figures.sample_text import SampleText
 from sengu.experiments.figures.size import em, parse_size
 from sengu.experiments.figures.style import figure_style
 from sengu.experiments.figures.tornado import plot_tornado
