@@ -231,7 +231,7 @@ def _describe_split_brain(outcome: FaultOutcome) -> str:
 
     loses_writes = round(outcome.trial_of("split brain").split_writes_lost) > 1
     if not loses_writes:
-        is_serving = row.worst.is_brief or bool(row.share)
+        is_serving = row.worst.is_brief or not row.affects_all_users
         impact = "but only one is used" if is_serving else "and users are down"
         return f"{masters} are writable {duration}, {impact}"
 
@@ -268,7 +268,7 @@ def describe_outage(outcome: FaultOutcome) -> str:
             return "no request fails"
         return f"{row.affected_users} wait {row.downtime_cell}"
 
-    is_total = outcome.masterless and not row.share
+    is_total = outcome.masterless and row.affects_all_users
     impact = "nobody can write" if is_total else f"{row.affected_users} are down"
     text = f"{impact} {describe_relapse(outcome)}{_describe_duration(row.worst)}"
 

@@ -244,7 +244,7 @@ class Finding(NamedTuple):
 
     @property
     def _spares_some_users(self) -> bool:
-        return bool(fault_row(self.outcome).share)
+        return not fault_row(self.outcome).affects_all_users
 
     @property
     def is_lasting(self) -> bool:

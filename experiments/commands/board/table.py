@@ -156,7 +156,7 @@ class FaultTable:
 def _list_harms(outcome: FaultOutcome) -> Iterator[tuple[str, str]]:
     """Yield each impact of a fault as (CSS classes, text)."""
     row = fault_row(outcome)
-    is_blip = row.share and row.worst.is_brief and row.worst.seconds <= _BLIP_S
+    is_blip = not row.affects_all_users and row.worst.is_brief and row.worst.seconds <= _BLIP_S
     if row.worst.ends and not is_blip:
         typical, worst = row.down, row.worst
         is_typical = typical.ends == worst.ends and typical.seconds >= _TYPICAL * worst.seconds
