@@ -43,7 +43,14 @@ if TYPE_CHECKING:
     from sengu.experiments.results.summary import DesignSummary
 
 
-_TYPICAL_YEAR: Final = WORST_YEAR._replace(number="unserved_minutes_p50", word="typical-year")
+_TYPICAL_YEAR: Final = WORST_YEAR._replace(
+    number="unserved_minutes_p50",
+    word="typical-year",
+    name="downtime in a typical year",
+    frame_key="downtime_min_p50",
+    heading="downtime, median {period}, min",
+    meaning="half of the {period}s have more downtime",
+)
 _PERCENTILES: Final = {_TYPICAL_YEAR: "  in a typical year", WORST_YEAR: "  1 year in 20, over"}
 
 RATE_RANGE: Final = "with uncertain rates"
