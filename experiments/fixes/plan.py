@@ -160,11 +160,24 @@ def attach_fixes(evaluator: FixEvaluator, plan: Plan) -> Iterator[Finding]:
             yield finding
             continue
 
-        remedy = _evaluate_steps(finding, plan.merge(step_number), evaluator)
+        # The steps may reduce a finding's annual harm, and yet not that of its example.
+        change = plan.merge(step_number)
+        has_example = finding.reason and replay_worst(finding, evaluator, change.settings)
+        if has_example and not reduces(finding, evaluator, change.settings):
+            yield _add_own_fix(evaluator, plan, finding)
+            continue
+
+        remedy = _evaluate_steps(finding, change, evaluator)
         annual = estimate_effect(evaluator, remedy.change.settings)
         is_rated = any(evaluator.rates.covers(outcome.mode.fault) for outcome in finding.outcomes)
         remedy = remedy._replace(annual=annual, is_unrated=not (finding.annual or is_rated))
         yield finding._replace(remedy=remedy, is_searched=True)
+
+
+def _add_own_fix(evaluator: FixEvaluator, plan: Plan, finding: Finding) -> Finding:
+    """Search for a separate fix of a finding, which must not contradict the plan."""
+    (fixed,) = add_fixes([finding], evaluator)
+    return _confirm_fix(evaluator, _drop_contradiction(fixed, plan))
 
 
 def _evaluate_steps(finding: Finding, change: ProposedChange, evaluator: FixEvaluator) -> Remedy:
