@@ -239,7 +239,7 @@ def summarise_stored(
 
     attributed = iter_attributed_points(directory, NEEDED)
     return [
-        replace(summary, harm_by_origin=_estimate_by_origin(_read_point(rows)))
+        replace(summary, harm_by_origin=_estimate_by_origin(_read_point(rows), summary))
         for summary, (_, rows) in zip(summaries, attributed, strict=True)
     ]
 
@@ -252,8 +252,25 @@ def _read_point(rows: Mapping[str, Iterator[Any]]) -> Sample:
     return read_sample(rows["runs"], rows["incidents"], rows["causes"], stores=rows["stores"])
 
 
-def _estimate_by_origin(sample: Sample) -> dict[str, dict[str, Interval]]:
+def _estimate_by_origin(sample: Sample, summary: DesignSummary) -> dict[str, dict[str, Interval]]:
+    """Return each harm by cause, from a sample whose late effects are attributed."""
     if not sample.runs:
         return {}
+
     downtime = estimate_minutes_by_cause(sample, DOWNTIME.column)
-    return {DOWNTIME.number: downtime, **harm_by_cause(sample)}
+    by_origin = {DOWNTIME.number: downtime, **harm_by_cause(sample)}
+    for name, parts in by_origin.items():
+        for cause, own in summary.by_cause(name).items():
+            if cause in parts and cause != AFTERMATH:
+                parts[cause] = _keep_upper_bound(parts[cause], own)
+    return by_origin
+
+
+def _keep_upper_bound(attributed: Interval, own: Interval) -> Interval:
+    """Return a cause's part with its late effects, which must not lower its upper bound.
+
+    Small late effects count as further events, so a few large ones can seem to be a large sample.
+    """
+    if attributed.high is None or own.high is None or attributed.high >= own.high:
+        return attributed
+    return replace(own, estimate=attributed.estimate, high=max(own.high, attributed.estimate))

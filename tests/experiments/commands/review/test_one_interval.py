@@ -78,10 +78,20 @@ def test_the_mean_of_a_design_has_one_interval(study: sengu.Results) -> None:
         # The small causes are one part of the picture.
         bars = study.figure("waterfall", designs=[summary.design]).figure.axes[0].patches
         widths = {bar.get_gid(): bar.get_width() for bar in bars}
-        cause, minutes = next(iter(summary.unserved_minutes_by_cause.items()))
+        cause, minutes = next(iter(summary.by_origin(DOWNTIME).items()))
         assert widths[f"{cause}/0"] == pytest.approx(minutes.estimate)
         lines = {line.get_gid(): line for line in study.figure("nines").figure.axes[0].lines}
         assert [*lines[f"{summary.design}/interval"].get_xdata()] == [mean.low, mean.high]
+
+
+@pytest.mark.slow
+def test_a_late_effect_lowers_no_upper_bound(study: sengu.Results) -> None:
+    """If this fails, a second more of downtime would halve the bound of a rare cause."""
+    summary = study.summary().designs[0]
+    own = summary.unserved_minutes_by_cause["host-crash"]
+    attributed = summary.by_origin(DOWNTIME)["host-crash"]
+    assert attributed.estimate > own.estimate
+    assert attributed.high >= own.high
 
 
 @pytest.mark.slow
@@ -110,7 +120,7 @@ def test_every_printed_number_has_its_interval(study: sengu.Results) -> None:
     known: dict[str, set[str]] = {}
     for summary in study.summary().designs:
         values = [(choose_formatter(name), value) for name, value in summary.numbers.items()]
-        values += [(format_minutes, value) for value in summary.unserved_minutes_by_cause.values()]
+        values += [(format_minutes, value) for value in summary.by_origin(DOWNTIME).values()]
         values += [(format_seconds, value) for value in summary.seconds_by_class.values()]
         for number, value in values:
             known.setdefault(number(value.estimate), set()).add(value.ci(number, brief=True))
