@@ -146,9 +146,8 @@ def fix_worst_flaw(evaluator: FixEvaluator, plan: Plan, findings: Sequence[Findi
             continue
 
         with show_phase("fix of the worst flaw"):
-            (fixed,) = add_fixes([flaw], evaluator)
-        consistent = _drop_contradiction(fixed, plan)
-        return replace(plan, further_flaw=_confirm_fix(evaluator, consistent))
+            fixed = _add_own_fix(evaluator, plan, flaw)
+        return replace(plan, further_flaw=fixed)
     return plan
 
 
