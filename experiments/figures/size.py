@@ -3,12 +3,13 @@
 from __future__ import annotations
 
 import re
-from typing import TYPE_CHECKING, Final, NamedTuple
+from typing import TYPE_CHECKING, Final, NamedTuple, cast
 
 import numpy as np
 
 if TYPE_CHECKING:
     from matplotlib.axes import Axes
+    from matplotlib.figure import Figure
     from matplotlib.transforms import Bbox
 
 MM: Final = 1 / 25.4
@@ -97,7 +98,7 @@ def cell_bbox(ax: Axes) -> Bbox:
     from matplotlib.transforms import Bbox
 
     # Inside a subfigure, this is the subfigure's bounding box.
-    bounds = ax.get_figure(root=False).bbox  # type: ignore[union-attr]
+    bounds = ax.figure.bbox
     spec = ax.get_subplotspec()
     if spec is None:
         return Bbox(bounds.get_points())
@@ -120,20 +121,25 @@ def em_px(ax: Axes) -> float:
     return em(ax) * figure_dpi(ax) / 72
 
 
+def _get_root_figure(ax: Axes) -> Figure:
+    figure = ax.get_figure(root=True)
+    return cast("Figure", figure)
+
+
 def figure_dpi(ax: Axes) -> float:
     """Return the resolution of the axes' figure, in dots per inch."""
-    return float(ax.get_figure(root=True).dpi)  # type: ignore[union-attr]
+    return float(_get_root_figure(ax).dpi)
 
 
 def is_print(ax: Axes) -> bool:
     """Return whether the figure is sized for a document, which may be printed in greyscale."""
-    width: float = ax.get_figure(root=True).get_figwidth()  # type: ignore[union-attr]
+    width = _get_root_figure(ax).get_figwidth()
     return abs(width - DOCUMENT.width_inches) < 1e-6
 
 
 def is_slide(ax: Axes) -> bool:
     """Return whether the figure is 16:9 and at least as wide as `SLIDE`."""
-    width, height = ax.get_figure(root=True).get_size_inches()  # type: ignore[union-attr]
+    width, height = _get_root_figure(ax).get_size_inches()
     return bool(width >= SLIDE.width_inches and abs(width / height - 16 / 9) < 0.01)
 
 
