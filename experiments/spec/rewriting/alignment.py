@@ -46,8 +46,12 @@ def collect_words(value: Any) -> set[str]:
 
 
 def _iter_words(value: Any) -> Iterator[str]:
-    if isinstance(value, dict | list | tuple):
-        for inner in value.items() if isinstance(value, dict) else value:
+    if isinstance(value, dict):
+        for key, inner in value.items():
+            yield from _iter_words(key)
+            yield from _iter_words(inner)
+    elif isinstance(value, list | tuple):
+        for inner in value:
             yield from _iter_words(inner)
     elif value is not None:
         yield str(value)
