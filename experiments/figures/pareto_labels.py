@@ -28,7 +28,7 @@ class _Offset(NamedTuple):
 
 
 class _Flaws(NamedTuple):
-    """What is wrong with a place for a label. It sorts by its fields, the worst flaw first."""
+    """The flaws of a label's position. It sorts by its fields, the worst flaw first."""
 
     is_outside: bool
     covered_markers_and_labels: int

@@ -47,7 +47,7 @@ _LINE_DISTANCES_EMS: Final = (1.6, 2.2, 3.0, 3.8)
 """The distances of a line's label, which leave room for the value between the two."""
 
 _OVERHANG_EMS: Final = 0.9
-"""How far a label may reach into the margin on the right of its panel."""
+"""The maximum overhang of a label into its panel's right margin."""
 
 
 class LabelPlacer:

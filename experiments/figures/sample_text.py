@@ -1,4 +1,4 @@
-"""What a figure says about its sample: the conditions, and the years or runs simulated."""
+"""The description of a figure's sample: its conditions, and the years or runs simulated."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ if TYPE_CHECKING:
 
 
 class SampleText(NamedTuple):
-    """What was simulated: the ``condition`` for the subtitle, and the ``size`` for the footnote."""
+    """A sample's ``condition``, for the subtitle, and its ``size``, for the footnote."""
 
     condition: str = ""
     size: str = ""

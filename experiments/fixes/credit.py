@@ -29,11 +29,11 @@ _LARGE_SHARE: Final = 0.2
 """Heuristic: a step is credited with a finding if it has this share of the gain of all steps."""
 
 Trend = Literal["falls", "seems to fall", "persists", "unknown"]
-"""What two annual estimates show of a harm. If it only seems to fall, that may be chance."""
+"""The trend of a harm between two annual estimates; "seems to fall" is not significant."""
 
 
 class Credit(NamedTuple):
-    """What the steps do to one finding. Without either flag, the evidence is too imprecise.
+    """The steps' effect on one finding. Without either flag, the evidence is too imprecise.
 
     Attributes:
         is_reduced: they reduce its harm.

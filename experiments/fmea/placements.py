@@ -19,7 +19,7 @@ if TYPE_CHECKING:
 
 
 UNTIL_MOVED: Final = "until a Sentinel moves"
-"""How long a temporary placement lasts."""
+"""The phrase for the duration of a temporary placement."""
 
 
 class Placement(NamedTuple):

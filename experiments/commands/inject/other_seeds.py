@@ -23,7 +23,7 @@ MAX_EVENTS: Final = 10_000
 _MAX_CLAUSES: Final = 3
 
 _CHECKPOINTS: Final = 200
-"""How often a running trial is compared with the budget."""
+"""The number of times that a running trial is compared with the budget."""
 
 
 class TrialMeasure(NamedTuple):

@@ -24,7 +24,7 @@ from sengu.models.assembly.configs.reading import ForeignFileError
 from sengu.models.base.files.errors import SpecError
 
 _MAX_DIFFERENCES: Final = 3
-"""How many differences between an existing draft and the new one are named."""
+"""The maximum number of listed differences between an existing draft and the new one."""
 
 
 def read_all(paths: Sequence[str]) -> FileSet:

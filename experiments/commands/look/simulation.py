@@ -54,7 +54,7 @@ CAPACITY: Final = "Not simulated: whether the remaining hosts can carry the load
 
 
 class _Assessment(NamedTuple):
-    """What the single faults and the annual model say about a design."""
+    """The results of the single faults and of the annual model for one design."""
 
     verdict: DesignVerdict
     findings: list[Finding]

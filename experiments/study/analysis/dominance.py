@@ -40,7 +40,7 @@ Advantages = Mapping[Pair, tuple[Metric, ...]]
 
 
 class Excess(NamedTuple):
-    """How much more of a metric a design has than another, and whether that is material."""
+    """A design's excess over another in one metric, and whether it is material."""
 
     design: str
     other: str

@@ -56,7 +56,7 @@ class SweepPoint:
 
 
 class Shift(NamedTuple):
-    """How one metric differs between two points.
+    """The difference in one metric between two points.
 
     Attributes:
         direction: that of the second point, compared with the first.
