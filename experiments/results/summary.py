@@ -271,6 +271,9 @@ def _keep_upper_bound(attributed: Interval, own: Interval) -> Interval:
 
     Small late effects count as further events, so a few large ones can seem to be a large sample.
     """
+    # The bound of a cause with no harm of its own is for an unseen harm, which has now been seen.
+    if not own.estimate:
+        return attributed
     if attributed.high is None or own.high is None or attributed.high >= own.high:
         return attributed
     return replace(own, estimate=attributed.estimate, high=max(own.high, attributed.estimate))
