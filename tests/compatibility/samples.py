@@ -60,6 +60,7 @@ def samples(releases: Path) -> dict[str, Any]:
         **_drift_and_boots(releases / "0.9.0", releases / "0.7.0/designs/lone.yaml"),
         **_reopened_sweep(releases / "0.10.0"),
         **_overlapping_faults(releases / "0.11.0"),
+        **_edits_and_rates(releases / "0.12.0"),
     }
 
 
@@ -286,4 +287,16 @@ def _overlapping_faults(release: Path) -> dict[str, Any]:
         "joinable_frame": stored.frame,
         "joinable_causes": stored.breakdown("cause"),
         "joinable_stores": stored.by_store,
+    }
+
+
+def _edits_and_rates(release: Path) -> dict[str, Any]:
+    stored = sengu.open_study(release / "studies/rates/results")
+    commented = sengu.design(release / "designs/commented.yaml")
+    changes = {"operator.swaps.every": "30d", "operator.swaps.takes": "10s"}
+    return {
+        "set_together": commented.set(changes).short_yaml,
+        "bounded_frame": stored.frame,
+        "bounded_stores": stored.by_store,
+        "conclusion_of_rates": stored.conclusion,
     }
