@@ -20,11 +20,13 @@ from typing import Final
 from tests.benchmarks.earlier import Usage, measure, unpack
 from tests.benchmarks.stores import build_service
 
-RELEASE: Final = "11b202d8"
+RELEASE: Final = "ea593134"
+"""The commit of the previous release, 0.12.0."""
+
 _ROOT: Final = Path(__file__).parents[2]
 
 RUNS: Final = ("release", "no-cache", "first", "repeated")
-"""The previous release, then this checkout without a cache, with an empty one, and once more."""
+"""The previous release and this checkout without a cache, then with an empty one, and once more."""
 
 COMMANDS: Final = {
     "readme": "readme.yaml --profile two-regions",
