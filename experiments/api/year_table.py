@@ -81,13 +81,6 @@ class YearColumn(NamedTuple):
         """Whether there is enough split brain to say how much of it has writes to both masters."""
         return self.written_s is not None and self.split_s >= LONG_SPLIT_BRAIN_S
 
-    def abridge(self) -> YearColumn:
-        """Return the means and the risk alone."""
-        means = {
-            metric: text for metric, text in self.estimates.items() if metric not in _PERCENTILES
-        }
-        return self._replace(estimates=means, ranges=dict.fromkeys(HARM, ""), written_s=None)
-
     def get_label(self, metric: Metric) -> str:
         """Return the label of a metric's row."""
         if metric in _PERCENTILES:

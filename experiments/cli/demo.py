@@ -1,11 +1,12 @@
 """``sengu demo``: a first result without any input, and the next commands to try.
 
-The design is that of the README. To be quick, it fixes only the worst finding; ``sengu FILE``
-searches for several steps.
+The design is that of the README. To be quick, the demo does not search for changes: it simulates
+those that ``sengu FILE`` advises, and a test checks that they are still the same.
 """
 
 from __future__ import annotations
 
+from contextlib import nullcontext
 from pathlib import Path
 from shlex import quote
 from typing import TYPE_CHECKING, Annotated, Final
@@ -13,17 +14,19 @@ from typing import TYPE_CHECKING, Annotated, Final
 import typer
 
 from sengu.experiments.api.argument_types import YEARS
+from sengu.experiments.api.progress import emit, show_annual_progress
 from sengu.experiments.cli.cache_option import add_cache_option
 from sengu.experiments.cli.options import WorkersOption, is_given
-from sengu.experiments.cli.output import show
 from sengu.experiments.cli.reporting import print_note, stream_output
 from sengu.experiments.results.atomic_write import atomic_write
 
 if TYPE_CHECKING:
+    from sengu.experiments.annual.estimate import YearlyTotal
     from sengu.experiments.api.designs import Design
-    from sengu.experiments.fmea.findings import Finding
-    from sengu.experiments.fmea.remedy import Remedy
     from sengu.experiments.results.summary import DesignSummary
+    from sengu.experiments.study.execution import Execution
+    from sengu.experiments.study.plan import Study, StudyPoint
+    from sengu.experiments.study.result import StudyResult
 
 DESIGN: Final = """\
 hosts: {a: east, b: west, c: west}
@@ -31,15 +34,48 @@ redis: {shop: {master: a, replicas: [b]}}
 sentinel: {shop: {processes: [a, b, c]}}
 applications: {web: {instances: [a, b], stores: [shop]}}
 """
+FIXED_DESIGN: Final = """\
+hosts: {a: east, b: west, c: third-site}
+redis:
+  shop:
+    master: a
+    replicas: [b, c]
+    min-replicas-to-write: 1
+    min-replicas-max-lag: 2s
+    appendonly: yes
+sentinel: {shop: {processes: [a, b, c]}}
+applications:
+  web: {instances: [a, b], stores: [shop], readiness-check: {fail-open: yes}}
+"""
+"""`DESIGN` with the changes that ``sengu FILE`` advises under `PROFILE`."""
+
 PROFILE: Final = "two-regions"
 FAULT: Final = "cut east-west at 60s for 45s"
+
 OUT: Final = Path("demo-output")
+DESIGN_FILE: Final = "demo-design.yaml"
+FIXED_FILE: Final = "demo-fixed.yaml"
 
 MIN_YEARS: Final = 5
 SAVED_YEARS: Final = 10
 """The whole years that are saved for ``sengu incidents``: one service life."""
 
-_INTRODUCTION: Final = "Redis in two regions: the master in east, a replica in west, 3 Sentinels."
+_ORIGINAL: Final = "original"
+_FINDINGS_SHOWN: Final = 2
+
+_INTRODUCTION: Final = (
+    "The original design: a Redis master on host a (east), a replica on b (west), "
+    "Sentinels on a, b and c (west), and the application web on a and b."
+)
+_FIX: Final = (
+    "The fix: four changes that `sengu FILE` found for this design.",
+    "1  Put c at a third site.",
+    "2  Give web's load balancer a readiness check that writes to Redis.",
+    "3  Add a replica on c; set min-replicas-to-write 1 and min-replicas-max-lag 2.",
+    "4  Set appendonly to yes.",
+    "It needs a third site, a third Redis and that load balancer. The master refuses "
+    "writes while no replica is in sync, and disk stalls now cause downtime.",
+)
 
 _Years = Annotated[
     int,
@@ -71,76 +107,134 @@ def demo(
 
     Example: `sengu demo`
     """
-    from sengu.experiments.api.designs import Design, parse_design
+    from sengu.experiments.api.designs import parse_design
     from sengu.experiments.api.planning import StudyRequest, build_study
-    from sengu.experiments.api.studies import build_execution, derive_exit_status, simulate_designs
+    from sengu.experiments.api.studies import build_execution, derive_exit_status, simulate_study
     from sengu.experiments.commands.inject.question import inject
     from sengu.experiments.commands.run.answer import Results
     from sengu.experiments.study.claiming import claim_directory
     from sengu.experiments.study.spec_json import SPEC
 
-    design, file = parse_design(DESIGN).named("original"), out / "demo-design.yaml"
-    # The demo has no --force: it replaces its own earlier results, and never another study.
-    force = out == OUT or (out / "incident.png").exists() or not (out / SPEC).exists()
+    original = parse_design(DESIGN).named(_ORIGINAL)
+    fixed = parse_design(FIXED_DESIGN).named("fixed")
     is_whole = is_given(context, "years")
     request = StudyRequest(years) if is_whole else StudyRequest(SAVED_YEARS, method="annual")
-    claim_directory(out, force=force, study=build_study(design, PROFILE, request))
+    study = build_study([original, fixed], PROFILE, request)
+
+    # The demo has no --force: it replaces its own earlier results, and never another study.
+    force = out == OUT or (out / DESIGN_FILE).exists() or not (out / SPEC).exists()
+    claim_directory(out, force=force, study=study)
     execution = build_execution(workers)
+
     with stream_output():
-        show([_INTRODUCTION, ""])
-        out.mkdir(parents=True, exist_ok=True)
-        with atomic_write(file) as temporary:
-            temporary.write_text(DESIGN, encoding="utf-8")
-        inject(design, FAULT, until="300s").figure().save(out / "incident.png")
-        finding = _find_worst(design, execution.workers)
-        assert finding.remedy is not None
-        fix = finding.remedy._replace(annual=None, gain="")
-        designs = design, Design.of(design, fix.change.settings).named("fixed")
-        result, _ = simulate_designs(designs, PROFILE, request, execution, out, force=force)
-    Results(result).figure("ccdf").save(out / "downtime.png")
-    _print_answer(result.estimates.summaries, finding, fix, file)
+        emit(_INTRODUCTION)
+        _save_designs(out)
+
+        if is_whole:
+            result = simulate_study(study, execution, out, force=force)
+        else:
+            result = _estimate_in_order(study, execution, out, force=force)
+
+        year = result.estimates.totals.get((_ORIGINAL, PROFILE))
+        main_reason, *other_reasons = _list_reasons(original, year, execution.workers)
+        emit("", f"Why it fails: {main_reason}", *other_reasons)
+        emit("", *_FIX)
+        _print_comparison(result.estimates.summaries)
+
+        inject(original, FAULT, until="300s").figure().save(out / "incident.png")
+        Results(result).figure("ccdf").save(out / "downtime.png")
+        _print_next_steps(out)
+
     status = derive_exit_status(result)
     for line in status.why:
         print_note(line)
     raise typer.Exit(status.exit_code)
 
 
-def _find_worst(design: Design, workers: int) -> Finding:
-    """Return the worst weakness of a design, with its fix."""
+def _save_designs(out: Path) -> None:
+    out.mkdir(parents=True, exist_ok=True)
+    for name, text in {DESIGN_FILE: DESIGN, FIXED_FILE: FIXED_DESIGN}.items():
+        with atomic_write(out / name) as temporary:
+            temporary.write_text(text, encoding="utf-8")
+
+
+def _estimate_in_order(
+    study: Study, execution: Execution, out: Path, *, force: bool
+) -> StudyResult:
+    """Save a study of the annual model, and print the original's year as soon as it is known.
+
+    All workers share one design at a time, so that the original does not wait for the fixed one.
+    """
+    from sengu.experiments.api.studies import finish_study
+    from sengu.experiments.study.annual_tables import TableMaps, estimate_study
+    from sengu.experiments.study.context import StudyContext
+    from sengu.experiments.study.worker_map import worker_map
+
+    years = finish_study(study, execution, out, force=force)
+    with (
+        show_annual_progress(len(study.points)) as progress,
+        worker_map(execution.workers) as map_over,
+    ):
+        maps = TableMaps(progress, map_incidents=map_over, on_estimate=_print_original_year)
+        return estimate_study(years, StudyContext(), lambda tables: nullcontext(maps))
+
+
+def _print_original_year(point: StudyPoint, year: YearlyTotal) -> None:
+    from sengu.experiments.api.annual_table import HEADLINE, write_mean
+
+    if point.design_name != _ORIGINAL:
+        return
+
+    means = [f"{label} {write_mean(year, harm).estimate}" for harm, label in HEADLINE.items()]
+    emit(f"Its average year: {', '.join(means)}.")
+
+
+def _list_reasons(design: Design, year: YearlyTotal | None, workers: int) -> list[str]:
+    """Describe the worst findings of a design. Without a year, single faults alone rank them."""
     from sengu.experiments.commands.faults.answer import analyse_design
-    from sengu.experiments.fixes.remedies import complete_findings
-    from sengu.experiments.fmea.analysis import find_weaknesses
+    from sengu.experiments.fmea.analysis import analyse, find_weaknesses
     from sengu.experiments.fmea.evaluator import FixEvaluator
     from sengu.experiments.spec.catalogue import load_profile
     from sengu.experiments.study.worker_map import worker_map
 
-    outcomes = analyse_design(design, workers=workers).outcomes
+    _, profile = load_profile(PROFILE)
+    outcomes = analyse_design(design, workers=workers, profile=profile).outcomes
     with worker_map(workers) as map_over:
-        evaluator = FixEvaluator(design, map_over, outcomes, profile=load_profile(PROFILE)[1])
-        return next(complete_findings(find_weaknesses(evaluator, outcomes), evaluator))
+        evaluator = FixEvaluator(design, map_over, outcomes, profile=profile)
+        weaknesses = find_weaknesses(evaluator, outcomes)
+        findings = analyse(evaluator, outcomes, weaknesses, year).findings
+
+    return [f"{finding.title} Cause: {finding.cause}" for finding in findings[:_FINDINGS_SHOWN]]
 
 
-def _print_answer(
-    summaries: list[DesignSummary], finding: Finding, fix: Remedy, file: Path
-) -> None:
-    """Print the figures without and with the fix, the cause, the fix and the next commands."""
+def _print_comparison(summaries: list[DesignSummary]) -> None:
+    """Print both designs' figures; the labels are short, so that no row wraps at 80 columns."""
+    from sengu.experiments.api.year_table import read_summary
+    from sengu.experiments.results.metrics import DOWNTIME, LONG_SPLIT_BRAIN_S, STORE_METRICS
+    from sengu.experiments.results.number_table import compact_table
+
+    heads = [f"Annual mean, {PROFILE}", *(f"{summary.design} (95 % CI)" for summary in summaries)]
+    original, fixed = (read_summary(summary) for summary in summaries)
+    original = original._replace(risk_label="split-brain risk")
+    rows = [
+        [original.get_label(metric), original.estimates[metric], fixed.estimates[metric]]
+        for metric in (DOWNTIME, *STORE_METRICS)
+    ]
+
+    risk = f"The risk is that of a split brain of over {LONG_SPLIT_BRAIN_S:g} s."
+    table = compact_table(heads, *rows, text_columns=None)
+    emit("", table, f"{risk} Operator mistakes are excluded.")
+
+
+def _print_next_steps(out: Path) -> None:
     from sengu.experiments.api.display import Verbatim
-    from sengu.experiments.api.year_table import read_summary, year_table
 
-    designs = {summary.design: read_summary(summary).abridge() for summary in summaries}
-    out, arguments = file.parent, f"{quote(str(file))} --profile {PROFILE}"
-    show(
-        [
-            year_table(PROFILE, designs),
-            "In brackets: 95 % confidence interval. Operator mistakes are excluded.",
-            "",
-            f"Why it fails: {finding.title} {finding.cause}",
-            f"The fix: {fix.text}",
-            "",
-            f"In {out}, incident.png shows that fault, and downtime.png the bad years.",
-            "Next, see all findings, write a page to share, or list the worst incidents:",
-            Verbatim(f"  sengu {arguments}"),
-            Verbatim(f"  sengu review {arguments}"),
-            Verbatim(f"  sengu incidents {quote(str(out))}"),
-        ]
+    arguments = f"{quote(str(out / DESIGN_FILE))} --profile {PROFILE}"
+    emit(
+        "",
+        f"In {out}: {FIXED_FILE}, incident.png (a partition) and downtime.png.",
+        "Next, see all findings, write a page to share, or list the worst incidents:",
+        Verbatim(f"  sengu {arguments}"),
+        Verbatim(f"  sengu review {arguments}"),
+        Verbatim(f"  sengu incidents {quote(str(out))}"),
     )

@@ -1,4 +1,4 @@
-"""``sengu demo`` answers on one screen, and its next steps work."""
+"""``sengu demo`` answers on one screen, with the fix of ``sengu FILE``, and its next steps work."""
 
 import re
 import shlex
@@ -6,8 +6,22 @@ from pathlib import Path
 
 import pytest
 
+from sengu import parse_design
 from sengu.experiments.cli import demo, main
+from sengu.experiments.study import annual_tables
 from tests.support.paths import ROOT
+
+
+@pytest.fixture(scope="module")
+def _few_trials() -> None:
+    """Override this directory's fixture: the screen and the advice must be those of a real run."""
+
+
+@pytest.fixture(autouse=True)
+def in_a_small_terminal(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    """Run each test in an empty directory, with 80 columns."""
+    monkeypatch.chdir(tmp_path)
+    monkeypatch.setenv("COLUMNS", "80")
 
 
 def test_the_demo_has_the_design_of_the_readme() -> None:
@@ -16,19 +30,83 @@ def test_the_demo_has_the_design_of_the_readme() -> None:
 
 
 @pytest.mark.slow
-@pytest.mark.usefixtures("few_trials")
-def test_the_demo_fits_one_screen(
-    tmp_path: Path, capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_the_demo_fits_one_screen(capsys: pytest.CaptureFixture[str]) -> None:
     """If this fails, the answer would scroll away, or a suggested command would be refused."""
-    monkeypatch.chdir(tmp_path)
-    monkeypatch.setenv("COLUMNS", "80")
     assert main(["demo", "--workers", "1"]) == 0
+
     printed = capsys.readouterr().out
-    assert re.search(r"(?s)original.*fixed.*split-brain risk.*Why it fails: .*The fix: ", printed)
-    assert "on these faults" not in " ".join(printed.split()), "the table has the annual gain"
-    assert len(printed.splitlines()) <= 30 and max(map(len, printed.splitlines())) <= 80
-    assert {"downtime.png", "incident.png", "demo-design.yaml"} <= {
-        p.name for p in demo.OUT.iterdir()
-    }
-    assert main(shlex.split(printed.splitlines()[-1])[1:]) == 0
+    lines = printed.splitlines()
+    assert re.search(r"(?s)Why it fails: .*The fix: .*original.*fixed.*split-brain risk", printed)
+    assert len(lines) <= 30
+    assert max(map(len, lines)) <= 80
+
+    # The first cause is that of the split brain, and the second that of the downtime.
+    causes = "Cause: Sentinel promotes b .* Cause: web on a cannot reach the master on b"
+    assert re.search(causes, " ".join(lines))
+
+    saved = {path.name for path in demo.OUT.iterdir()}
+    assert saved >= {"downtime.png", "incident.png", "demo-design.yaml", "demo-fixed.yaml"}
+    assert (demo.OUT / "demo-fixed.yaml").read_text(encoding="utf-8") == demo.FIXED_DESIGN
+    assert main(shlex.split(lines[-1])[1:]) == 0
+
+
+@pytest.mark.slow
+def test_the_original_is_simulated_once_and_printed_first(
+    capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
+) -> None:
+    """If this fails, a newcomer would wait for both designs, or twice for the original."""
+    tabulate = annual_tables.tabulate
+    simulated = []
+
+    def stop_at_the_fix(task: annual_tables.TableTask, **options: object) -> object:
+        simulated.append(task.point.design_name)
+        if task.point.design_name == "fixed":
+            raise KeyboardInterrupt
+        return tabulate(task, **options)
+
+    monkeypatch.setattr(annual_tables, "tabulate", stop_at_the_fix)
+    assert main(["demo", "--workers", "1", "--no-cache", "--out", "first"]) == 130
+
+    assert simulated == ["original", "fixed"]
+    assert re.search(r"Its average year: downtime \d.*split brain \d", capsys.readouterr().out)
+    assert not list(Path("first").glob("*.png"))
+
+    # The interrupted demo is replaced by the next one, even if that has other options.
+    assert main(["demo", "--workers", "1", "--years", "5", "--out", "first"]) == 0
+    assert "Why it fails: " in capsys.readouterr().out
+
+
+@pytest.mark.slow
+def test_the_fix_is_the_advice_of_sengu_file(capsys: pytest.CaptureFixture[str]) -> None:
+    """If this fails, the demo would credit `sengu FILE` with other changes, or hide their costs."""
+    Path("my-design.yaml").write_text(demo.DESIGN, encoding="utf-8")
+    assert main(["my-design.yaml", "--profile", demo.PROFILE]) == 0
+    printed = capsys.readouterr().out
+    advice = " ".join(printed.split())
+
+    (command,) = re.findall(r"To try them: sengu (.+) > improved.yaml", printed)
+    assert main(shlex.split(command)) == 0
+    advised = parse_design(capsys.readouterr().out)
+    assert advised.spec == parse_design(demo.FIXED_DESIGN).spec
+
+    assert re.findall(r"(?m)^(\d)  ", printed) == ["1", "2", "3", "4"]
+    assert re.findall(r"Needs: ([^.,]+)", advice) == [
+        "1 more site",
+        "a load balancer in front of web",
+    ]
+    assert re.findall(r"The steps raise (.+?) from none", advice) == [
+        "the downtime due to disk-stall"
+    ]
+
+
+@pytest.mark.parametrize(("design", "refuses"), [(demo.DESIGN, False), (demo.FIXED_DESIGN, True)])
+def test_only_the_fixed_master_refuses_writes_without_a_replica(
+    design: str, refuses: bool, capsys: pytest.CaptureFixture[str]
+) -> None:
+    """If this fails, the demo would name a cost that its fix does not add."""
+    Path("design.yaml").write_text(design, encoding="utf-8")
+    replicas = parse_design(design).spec.redis["shop"].replicas
+    faults = [f"--fault=hang redis@{host} at 60s for 1min" for host in replicas]
+
+    assert main(["inject", "design.yaml", *faults]) == 0
+    assert capsys.readouterr().out.startswith("Users were down for ") == refuses
