@@ -30,6 +30,8 @@ class Tab:
             ends = os.dup(commands_read), os.dup(replies_write)
             for end, number in zip(ends, (3, 4), strict=True):
                 os.dup2(end, number)
+                # If the duplicate already has this number, dup2 leaves it to be closed on exec.
+                os.set_inheritable(number, True)
 
         assert CHROMIUM is not None
         self._browser = subprocess.Popen(
