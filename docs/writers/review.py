@@ -2,44 +2,36 @@
 
 from __future__ import annotations
 
-import os
-import subprocess
 from pathlib import Path
 from tempfile import TemporaryDirectory
 from typing import Final
 
 import sengu
 from docs.writers.markdown import ROOT
-from tests.support.chromium import CHROMIUM
+from sengu.experiments.cli.demo import DESIGN, PROFILE
+from tests.support.chromium import Tab
 
 PICTURE: Final = ROOT / "docs/images/review.png"
 
-DESIGN: Final = """\
-hosts: {a: east, b: west, c: west}
-redis: {shop: [a, b]}
-sentinel: {shop: [a, b, c]}
-applications: {web: [a, b]}
-"""
-
-_SIZE: Final = "1060,1130"
-"""The window size in pixels; it shows the page down to its first finding."""
+_WIDTH_PX: Final = 1060
+_HIDE_SCROLLBAR: Final = "document.documentElement.style.overflow = 'hidden'"
+_TOP_OF_SECOND_FINDING: Final = (
+    "document.querySelector('#findings article + article').getBoundingClientRect().top"
+)
 
 
 def write() -> None:
-    """Review the README's design, and capture the top of the page."""
+    """Review the README's design, and capture the page down to the end of its first finding."""
     with TemporaryDirectory() as name:
-        design, out = Path(name) / "my-design.yaml", Path(name) / "page.html"
-        design.write_text(DESIGN)
-        _capture(sengu.review(design, incidents=0, out=out), Path(name) / "profile")
+        directory = Path(name)
+        design = directory / "my-design.yaml"
+        design.write_text(DESIGN, encoding="utf-8")
+        page = sengu.review(design, PROFILE, incidents=0, out=directory / "page.html")
 
+        with Tab(page.as_uri(), directory / "measuring", width=_WIDTH_PX) as tab:
+            tab.find(_HIDE_SCROLLBAR)
+            height_px = int(tab.find(_TOP_OF_SECOND_FINDING))
 
-def _capture(page: Path, profile: Path) -> None:
-    assert CHROMIUM is not None, "no Chromium is installed"
-    is_root = hasattr(os, "geteuid") and os.geteuid() == 0
-    flags = [
-        *("--headless", "--disable-gpu", "--disable-quic", "--no-first-run", "--hide-scrollbars"),
-        *("--disable-background-networking", "--disable-component-update", "--disable-sync"),
-        *["--no-sandbox"] * is_root,
-        *(f"--user-data-dir={profile}", f"--window-size={_SIZE}", f"--screenshot={PICTURE}"),
-    ]
-    subprocess.run([CHROMIUM, *flags, page.as_uri()], check=True, capture_output=True, timeout=60)
+        with Tab(page.as_uri(), directory / "capturing", width=_WIDTH_PX, height=height_px) as tab:
+            tab.find(_HIDE_SCROLLBAR)
+            tab.picture(PICTURE)
