@@ -33,7 +33,7 @@ from sengu.experiments.figures.timeline_marks import (
     merge_repeats,
     place_labels,
 )
-from sengu.experiments.results.formatting import format_elapsed, short_number
+from sengu.experiments.results.formatting import format_elapsed
 from sengu.experiments.results.metrics import LONG_SPLIT_BRAIN_S
 from sengu.experiments.simulation.timeline.timeline import Timeline, record_timeline
 from sengu.experiments.simulation.trials.harm import harm_of
@@ -317,9 +317,10 @@ def harm_title(down_s: float, split_brain_s: float, writes_lost: float) -> str:
     if split_brain_s > negligible_split_s:
         harms.append(f"split brain for {format_elapsed(split_brain_s)}")
     if loses_writes:
-        digits = 2 if writes_lost >= 10 else 1
-        noun = "writes" if writes_lost >= 1.5 else "write"
-        harms.append(f"{short_number(writes_lost, digits)} {noun} lost")
+        # The count is not rounded further, so that it equals the label in the master's lane.
+        count = round(writes_lost)
+        noun = "write" if count == 1 else "writes"
+        harms.append(f"{count:,} {noun} lost")
     return join_words(harms) or "no impact on users"
 
 

@@ -48,6 +48,19 @@ def test_downtime_includes_outages_during_a_split_brain() -> None:
     assert row["unserved_s"] >= (users["end_s"] - users["start_s"]).sum() > row["down_s"]
 
 
+def test_the_title_and_the_label_count_the_same_lost_writes() -> None:
+    """If this fails, a timeline says "2,900 writes lost" above a label with 2,850."""
+    document = {
+        "hosts": {"a": "east", "b": "west", "c": "west"},
+        "redis": {"shop": ["a", "b"]},
+        "sentinel": {"shop": ["a", "b", "c"]},
+        "applications": {"web": ["a", "b"]},
+    }
+    (ax,) = inject(design(document), "cut east-west at 60s for 45s").figure().figure.axes
+    (label,) = (text.get_text() for text in ax.texts if text.get_text().endswith("writes lost"))
+    assert " ".join(ax.get_title("left").split()).endswith(f" and {label}")
+
+
 def test_an_untitled_design_is_shown_by_its_name() -> None:
     """If this fails, a figure has a generated subtitle such as "web, shop in redis"."""
     document = {
