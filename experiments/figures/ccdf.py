@@ -360,7 +360,7 @@ def _compose_title(
     if unit.text(least) == unit.text(most):
         return choose_title(claim, description)
     return choose_title(
-        f"{subject} over {unit.text(most)} down with {worst}, {unit.number(least)} with {best}",
+        f"{subject} over {unit.text(most)} down with {worst}, {unit.text(least)} with {best}",
         f"{subject} over {unit.range(least, most)} of downtime, depending on the case",
         description,
     )

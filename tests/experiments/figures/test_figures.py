@@ -629,7 +629,7 @@ def test_years_without_downtime_are_stated_in_the_legend() -> None:
     assert weak.startswith("weak: p95 94 min (95 % CI 89 to 99 min)")
     assert calm.endswith("no downtime in 100 % of the years")
     title = " ".join(ax.get_title("left").split())
-    assert title == "1 year in 20 has over 94 min down with weak, 0 with calm"
+    assert title == "1 year in 20 has over 94 min down with weak, 0 min with calm"
 
 
 def test_failed_runs_are_not_years_without_downtime() -> None:
