@@ -349,19 +349,27 @@ def describe_assumptions(design: Design) -> str:
 
 def get_display_title(design: Design) -> str:
     """Return the title in a design's file, with any later changes; without one, its name."""
-    is_generated = any(assumption.path == ("title",) for assumption in design.assumptions)
-    return design.name if is_generated else _append_changes(design.title, design._changes)
+    return design.name if _is_untitled(design) else _append_changes(design.title, design._changes)
 
 
-def caption_changed_design(design: Design, settings: Sequence[str]) -> str:
-    """Return a caption that distinguishes a design from its file; empty if nothing was changed."""
+def caption_design(design: Design, settings: Sequence[str]) -> str:
+    """Return a caption for a changed or untitled design; empty if the title in its file will do."""
+    titles = [setting for setting in settings if setting.startswith("title=")]
+    retitled = Design.of(design, titles)
+    if _is_untitled(retitled):
+        return _append_changes(design.name, settings)
+
     changes = [*design._changes, *settings]
     if not changes:
         return ""
-    titles = [setting for setting in settings if setting.startswith("title=")]
-    title = _append_changes(Design.of(design, titles).title, changes)
+
+    title = _append_changes(retitled.title, changes)
     is_renamed = design.name.partition(", ")[0] != design._document.name
     return f"{design.name} ({title})" if is_renamed else title
+
+
+def _is_untitled(design: Design) -> bool:
+    return any(assumption.path == ("title",) for assumption in design.assumptions)
 
 
 def _append_changes(title: str, overrides: Sequence[str]) -> str:

@@ -35,7 +35,7 @@ class StudyContext:
         outages: for a sweep, the outage per failover at each point.
         base: for a sweep, the name of its design.
         paths: for a sweep, the varied keys.
-        caption: for a sweep of a changed design, the text that replaces the design's title.
+        caption: for a sweep of a changed or untitled design, the text that replaces its title.
     """
 
     long_split_brain_s: float = LONG_SPLIT_BRAIN_S

@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING
 
 from sengu.experiments.api.argument_types import DesignLike, ProfileLike, Varied
 from sengu.experiments.api.arguments import ArgumentError, attribute_errors_to
-from sengu.experiments.api.designs import Design, Profile, caption_changed_design
+from sengu.experiments.api.designs import Design, Profile, caption_design
 from sengu.experiments.api.display import format_notes
 from sengu.experiments.api.latent_faults import describe_study_latent_faults
 from sengu.experiments.api.missing_operators import describe_missing_operators
@@ -112,7 +112,7 @@ def run_sweep(
         needs_outages=designs_differ or FAILOVER_OUTAGE in metrics,
         base=design.name,
         paths=tuple(paths),
-        caption=caption_changed_design(design, request.settings),
+        caption=caption_design(design, request.settings),
     )
     result = simulate_study(study, execution, out, context, force=force)
 

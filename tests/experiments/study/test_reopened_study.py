@@ -188,6 +188,19 @@ def test_a_changed_design_is_not_captioned_as_the_original(tmp_path) -> None:
     assert "Design: eager (Shop, with quorum=1, boot=9s)." in " ".join(texts)
 
 
+@pytest.mark.parametrize(
+    ("settings", "caption"),
+    [([], "mine"), (["hosts.a.boot=9s"], "mine, with boot=9s"), (["title=Shop"], "mine (Shop)")],
+)
+def test_an_untitled_design_is_captioned_by_its_name(settings, caption) -> None:
+    """A figure would have a generated caption such as "web, shop in redis"."""
+    untitled = sengu.design({key: SHOP[key] for key in SHOP if key != "title"}, "mine")
+    rates = {"profile.faults.alone.mtbf": ["1y", "2y"]}
+    swept = sengu.sweep(untitled, PROFILE, rates, years=1, settings=settings)
+    texts = [text.get_text() for text in swept.figure().figure.axes[0].texts]
+    assert f"Design: {caption}." in " ".join(" ".join(texts).split())
+
+
 def test_all_tables_of_a_sweep_can_be_joined(by_model) -> None:
     """The same query would find rows in one table, and silently none in another."""
     frame = by_model.frame
