@@ -162,6 +162,13 @@ _SENTINELS: Final = {
     "sentinel": {"db": {"processes": {"s1": "a", "s2": "a"}, "quorum": 1}},
     "applications": {"app": {"instances": ["c"], "stores": {"db": "fixed"}}},
 }
+_SENTINELS_ON_TWO_HOSTS: Final = {
+    "hosts": {"a": "east", "b": "west"},
+    "redis": {"db": ["a", "b"]},
+    "sentinel": {"db": {"processes": {"s1": "a", "s2": "b", "s3": "b"}}},
+    "applications": {"app": ["a", "b"]},
+}
+_SPARE_SITE: Final = ("hosts.c={site: north}", "applications.app.instances=[a, b, c]")
 _REDIS_ALONE: Final = {
     "hosts": {"a": "east"},
     "redis": {"db": {"master": "a", "appendonly": "yes"}},
@@ -222,6 +229,8 @@ DESIGNS: Final[Mapping[str, tuple[object, tuple[str, ...]]]] = {
     "one-endpoint": (_ONE_ENDPOINT, ()),
     "nscd": ("deck-names", ("names.resolver.nscd=yes",)),
     "two-sentinels": (_SENTINELS, ()),
+    "no-spare-host": (_SENTINELS_ON_TWO_HOSTS, ()),
+    "spare-site": (_SENTINELS_ON_TWO_HOSTS, _SPARE_SITE),
     "one-redis": (_REDIS_ALONE, ()),
     "monitored": (_MONITORED, ("mysqlfailover.monitor.master-fail-retry=30s",)),
     "monitored-across-sites": (_MONITORED, ("hosts.b.site=west", "mysql.db.read-only=yes")),
