@@ -157,7 +157,7 @@ def _describe_table(
     if any(record.is_marked(point, metric) for point in record.points for metric in shown):
         yield f"* Differs clearly from {record.reference.name}."
         if missing := [name for name in record.parameters if name not in record.current]:
-            yield f"The current {join_words(missing, 'or')} is not among the values."
+            yield f"The current {join_words(missing, 'or')} is another value or unset."
 
     yield from define_metrics(sweep, columns)
     if FAILOVER_OUTAGE in shown:

@@ -92,7 +92,7 @@ def render_differences(sweep: SweptPoints, metrics: Sequence[Metric]) -> Table:
         notes.append("(!) Significant, and large enough to matter.")
     for name in swept_values(reference.design):
         if name not in sweep.current:
-            notes.append(f"The current {name} is not among the values, so the first is used.")
+            notes.append(f"The current {name} is another value or unset, so the first is used.")
 
     title = f"Paired difference from {reference.design}"
     format_cell = partial(_format_difference, sweep, reference)

@@ -88,7 +88,7 @@ def test_the_first_value_replaces_a_missing_current_one(capsys: pytest.CaptureFi
     assert main([*SWEEP, *vary, "--figure", "two.svg"]) == 0
     printed = " ".join(capsys.readouterr().out.split())
     assert "* Differs clearly from appendonly=no, boot=10min" in printed
-    assert "The current boot is not among the values" in printed
+    assert "The current boot is another value or unset" in printed
     assert "(current)" not in printed
     assert {"yes", "no", "(current)"} <= {*read_texts("two.svg")}
 
