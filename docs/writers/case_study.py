@@ -11,27 +11,32 @@ from typing import Final
 from docs.writers.markdown import ROOT
 
 _IMAGES: Final = ROOT / "docs/images"
-_FIGURES: Final = {
-    "shapes.png": "01-failure-distributions",
-    "quorums.png": "02-sentinel-quorum",
-    "pings.png": "03-mysqlfailover-pings",
-    "intervals.png": "04-consul-check-interval",
-    "orders.png": "05-hosts-order",
-    "cloud.png": "09-clean-lab-against-cloud",
-    "10-repair.png": "10-repair",
-    "switching.png": "11-routine-switching",
+_FIGURES: Final[dict[str, tuple[str | None, ...]]] = {
+    "01-failure-distributions": (None, "shapes.png"),
+    "02-sentinel-quorum": ("quorums.png",),
+    "03-mysqlfailover-pings": ("pings.png",),
+    "04-consul-check-interval": ("intervals.png",),
+    "05-hosts-order": ("orders.png",),
+    "09-clean-lab-against-cloud": ("cloud.png", "short-partition.png"),
+    "10-repair": ("10-repair.png", "conclusion.png"),
+    "11-routine-switching": ("switching.png",),
 }
+"""The file of each figure of a notebook, in order; None if the page does not show the figure."""
+
 _DIAGRAM: Final = re.compile(r'data:image/svg\+xml;base64,([^"]+)')
 
 
 def read_pictures() -> dict[Path, bytes]:
-    """Return the content of each picture: the baseline's diagram, and each notebook's figure."""
+    """Return the content of each picture: the baseline's diagram, and the notebooks' figures."""
     html = "".join(_read_outputs("01-failure-distributions", "text/html"))
     (diagram,) = _DIAGRAM.findall(html)
     pictures = {_IMAGES / "baseline.svg": b64decode(diagram)}
-    for name, notebook in _FIGURES.items():
-        (figure,) = _read_outputs(notebook, "image/png")
-        pictures[_IMAGES / name] = b64decode(figure)
+
+    for notebook, names in _FIGURES.items():
+        figures = _read_outputs(notebook, "image/png")
+        for name, figure in zip(names, figures, strict=True):
+            if name is not None:
+                pictures[_IMAGES / name] = b64decode(figure)
     return pictures
 
 

@@ -40,6 +40,7 @@ PAGES = sorted(
     [
         *ROOT.glob("*.md"),
         *DOCS.rglob("*.md"),
+        ROOT / "notebooks" / "README.md",
         ROOT / "tests" / "README.md",
         *(ROOT / "tests" / "fidelity").rglob("*.md"),
     ]

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import ast
 import re
+import shlex
 from base64 import b64decode
 from pathlib import Path
 from typing import Any
@@ -12,7 +13,10 @@ from xml.etree import ElementTree
 import nbformat
 import pytest
 
+from sengu import design, parse_design
+from sengu.experiments.cli import main
 from tests.support.notebook_execution import NOTEBOOKS, execute_notebook
+from tests.support.paths import ROOT
 
 NAMES = [
     "01-failure-distributions",
@@ -88,6 +92,25 @@ def test_a_design_is_displayed_as_an_image() -> None:
 def test_no_notebook_is_missing() -> None:
     """A notebook that the documentation refers to would be missing."""
     assert [path.stem for path in NOTEBOOKS] == NAMES
+
+
+def test_the_index_lists_every_notebook() -> None:
+    """A reader would not find a notebook, or would not know where it belongs."""
+    index = (ROOT / "notebooks/README.md").read_text(encoding="utf-8")
+    assert sorted(re.findall(r"\]\(([\w-]+)\.ipynb\)", index)) == NAMES
+
+
+@pytest.mark.slow
+def test_the_advised_design_is_the_advice_of_sengu_file(
+    monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
+) -> None:
+    """The case study would credit `sengu FILE` with changes that it does not advise."""
+    monkeypatch.chdir(ROOT / "notebooks")
+    main(["baseline.yaml", "--profile", "two-regions"])
+    (command,) = re.findall(r"To try them: sengu (.+) > improved.yaml", capsys.readouterr().out)
+
+    assert main(shlex.split(command)) == 0
+    assert parse_design(capsys.readouterr().out).spec == design("advised.yaml").spec
 
 
 @pytest.mark.slow
