@@ -373,9 +373,10 @@ def _render_evidence() -> dict[str, str]:
     evidences.sort(key=lambda evidence: ([*Level].index(evidence.level), evidence.program.lower()))
     counts = Counter(row.level for row in evidences)
     levels = (
-        f"{counts[Level.PREDICTED]} models **predicted** measurements of real servers, "
-        f"{counts[Level.FITTED]} were **fitted** to them, "
-        f"and {counts[Level.SOURCE_ONLY]} follow **only the source**."
+        f"Of sengu's {len(evidences)} models of programs, "
+        f"{counts[Level.PREDICTED]} **predicted** measurements of real servers, "
+        f"and {counts[Level.FITTED]} were **fitted** to such measurements. "
+        f"The other {counts[Level.SOURCE_ONLY]} follow **only source code or manuals**."
     )
     return {"evidence": table(("model", "level", "basis"), evidences), "levels": levels}
 

@@ -96,7 +96,7 @@ CLOUDNATIVE_PG: Final = System(
     evidence=Evidence(
         "CloudNativePG",
         Level.SOURCE_ONLY,
-        "The operator was never run. The model was compared with four published timings.",
+        "CloudNativePG was never run. The model was compared with four published timings.",
     ),
     faults=FaultCoverage(unmodelled="loss delay slow fsync stall latent"),
     omits=(

@@ -72,8 +72,9 @@ GALERA: Final = System(
     evidence=Evidence(
         "Galera",
         Level.PREDICTED,
-        "The write outage after a crash and restart on 26.4.23 was predicted in 11 of 12 trials "
-        "with new timeouts. Merge and state transfer times are fitted; disk stalls are unmeasured.",
+        "On Galera 26.4.23, the write outage after a crash and restart was correctly predicted in "
+        "11 of 12 trials, with timeouts that the model was not fitted to. Merge and state transfer "
+        "times are fitted; disk stalls are unmeasured.",
     ),
     faults=FaultCoverage(
         simulated="slow stall", unmodelled="loss delay fsync latent", rejected="replication"

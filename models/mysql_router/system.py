@@ -19,7 +19,7 @@ MYSQL_ROUTER: Final = System(
     evidence=Evidence(
         "MySQL Router",
         Level.SOURCE_ONLY,
-        "Router was never run; the group trials used a client that imitates it.",
+        "Router was never run; the Group Replication trials used a client that imitates it.",
     ),
     faults=FaultCoverage(unmodelled="loss delay slow fsync stall latent"),
     omits="Read-only ports and ClusterSet are left out.",
