@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING, Final
 
 from sengu.experiments.commands.tune.choices import BEST, CURRENT
 from sengu.experiments.commands.tune.measuring import Measured
+from sengu.experiments.commands.tune.wording import lasts_until_repair
 from sengu.experiments.figures.labels import apply_layout, set_footnote, set_heading
 from sengu.experiments.figures.palette import DESIGNS, INK, MUTED, WHITE
 from sengu.experiments.figures.panel_unit import PanelUnit
@@ -68,17 +69,24 @@ def _compose_title(choices: Mapping[str, Measured], unit: PanelUnit) -> str:
         return "No tested timeouts beat the current ones"
 
     failovers = judge_harm("needless_failovers", current, best)
-    before = unit.text(current.wait_s)
-    after = unit.text(best.wait_s)
+    before = _format_wait(current, unit)
+    after = _format_wait(best, unit)
     if before != after and best.wait_s < current.wait_s:
         if failovers == "worse":
             return "The best timeouts shorten the outage, but add needless failovers"
+        if lasts_until_repair(current.wait_s):
+            return f"The best timeouts cut the outage to {after}"
         return f"The best timeouts cut the outage from {before} to {after}"
     if failovers != "better":
         return "Outage and needless failovers by timeouts"
     if before == after:
         return "The best timeouts avoid needless failovers"
     return "The best timeouts avoid needless failovers, but lengthen the outage"
+
+
+def _format_wait(candidate: Measured, unit: PanelUnit) -> str:
+    """Format an outage. Without a failover, its length is only the trial's time to repair."""
+    return "no failover" if lasts_until_repair(candidate.wait_s) else unit.text(candidate.wait_s)
 
 
 def _get_coordinates(candidates: Sequence[Measured]) -> tuple[list[float], list[float]]:
@@ -92,7 +100,8 @@ def _label_points(ax: Axes, choices: Mapping[str, Measured], unit: PanelUnit) ->
     taken: list[Bbox] = []
     for name, candidate in choices.items():
         point = (candidate.wait_s, candidate.mean_of("needless_failovers"))
-        label = ax.annotate(f"{name}: {unit.text(candidate.wait_s)}", point, (0, 0), ha="center",
+        text = f"{name}: {_format_wait(candidate, unit)}"
+        label = ax.annotate(text, point, (0, 0), ha="center",
                             va="center", textcoords="offset points", zorder=5, in_layout=False,
                             weight="bold" if name in _COLOURS else "normal")  # fmt: skip
         for up_ems in (1.4, -1.4, 2.8, 4.2):

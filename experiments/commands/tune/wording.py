@@ -38,9 +38,14 @@ _NOTE: Final = (
 )
 
 
+def lasts_until_repair(outage_s: float) -> bool:
+    """Return whether the outage after a master's host fails ends only when that host is back."""
+    return outage_s > _UNTIL_REPAIR_S
+
+
 def format_outage(seconds: float) -> str:
     """Format the outage after a master's host fails, which may last until the repair."""
-    return "until it is back" if seconds > _UNTIL_REPAIR_S else format_seconds(seconds)
+    return "until it is back" if lasts_until_repair(seconds) else format_seconds(seconds)
 
 
 def _describe_outage(result: Measured) -> str:
@@ -76,9 +81,11 @@ def describe_result(
     split_brain_clause = (
         f", {format_mean(best, 'split_brain_s')} of split brain" if has_split_brain else ""
     )
+    failover_count = format_mean(best, "needless_failovers")
+    failover_noun = "failover" if failover_count == "1" else "failovers"
     year_sentence = (
         f"An average year has {format_mean(best, 'down_s')} of downtime{split_brain_clause} and "
-        f"{format_mean(best, 'needless_failovers')} needless failovers"
+        f"{failover_count} needless {failover_noun}"
     )
     if best is baseline:
         verdict = f"No tested values beat the current ones: {_describe_values(timeouts, baseline)}."

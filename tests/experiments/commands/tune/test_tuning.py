@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import re
+
 import pytest
 
 import sengu
@@ -54,6 +56,18 @@ def test_the_known_best_value_is_found() -> None:
     assert tuning.best.mean_of("needless_failovers") == 0
     assert 15 < tuning.best.wait_s < 20
     assert str(tuning).startswith("Set sentinel down-after-milliseconds 15000.\n")
+
+
+@pytest.mark.usefixtures("few_trials")
+def test_the_figure_gives_no_length_to_an_outage_without_a_failover() -> None:
+    """If this fails, the trial's time to repair would be drawn as a failover of 30 min."""
+    stuck = sengu.design(TOY).set("sentinel.shop.quorum", 3)
+    crashes = {"faults": {"crash": {"fault": "down", "on": ["a"], "mtbf": "1y", "lasts": "1h"}}}
+    tuning = sengu.tune(stuck, profile=crashes, vary="sentinel.shop.quorum=2,3", workers=1)
+
+    (ax,) = tuning.figure().figure.axes
+    assert "today: no failover" in [text.get_text() for text in ax.texts]
+    assert re.fullmatch(r"The best timeouts cut the outage to [\d.]+ \w+", ax.get_title("left"))
 
 
 @pytest.mark.usefixtures("few_trials")
