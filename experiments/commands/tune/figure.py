@@ -49,7 +49,8 @@ def plot_choices(
                     gid=name)  # fmt: skip
         ax.margins(_MARGIN)
         ax.set_ylim(bottom=-0.04 * ax.get_ylim()[1])
-        unit = PanelUnit.fit(FAILOVER_OUTAGE, (choice.wait_s for choice in choices.values()))
+        shortest_s = min(choice.wait_s for choice in choices.values())
+        unit = PanelUnit.fit(FAILOVER_OUTAGE, [shortest_s])
         ax.set_xlabel(unit.add_unit("Outage when the master's host dies"))
         ax.set_ylabel("Needless failovers a year")
         unit.set_ticks(ax.xaxis)
