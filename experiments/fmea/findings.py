@@ -191,12 +191,12 @@ class Finding(NamedTuple):
         return self.incident.cause.keep_options() if self.incident else self.reason
 
     @property
-    def root_cause(self) -> RootCause:
-        """A key that is equal for findings that lack the same safeguard."""
-        return self._find_root(self._unverified_cause)
+    def root_cause(self) -> tuple[object, ...]:
+        """A key that is equal for findings that lack the same safeguard; see `RootCause`."""
+        return tuple(self._find_root(self._unverified_cause))
 
     @property
-    def root_causes(self) -> set[RootCause]:
+    def root_causes(self) -> set[tuple[object, ...]]:
         """The `root_cause`, and the same key for the cause of each data store that it names."""
         roots = {self.root_cause}
         for factor in self._unverified_cause.factors:
