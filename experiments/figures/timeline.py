@@ -317,10 +317,8 @@ def harm_title(down_s: float, split_brain_s: float, writes_lost: float) -> str:
     if split_brain_s > negligible_split_s:
         harms.append(f"split brain for {format_elapsed(split_brain_s)}")
     if loses_writes:
-        # The count is not rounded further, so that it equals the label in the master's lane.
-        count = round(writes_lost)
-        noun = "write" if count == 1 else "writes"
-        harms.append(f"{count:,} {noun} lost")
+        # The count is exact, like the labels in the masters' lanes.
+        harms.append(f"{pluralise(round(writes_lost), 'write')} lost")
     return join_words(harms) or "no impact on users"
 
 
