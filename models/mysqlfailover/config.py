@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterator, Mapping, Sequence
-from typing import TYPE_CHECKING, Any, Final
+from typing import TYPE_CHECKING, Any, Final, NamedTuple
 
 from sengu.models.base.fencing.names import MAKE_WRITABLE
 from sengu.models.base.files.addresses import Address, address_of
@@ -80,21 +80,34 @@ def _unresolved_login_paths(deployment: Deployment, call: Directive) -> list[str
     ]
 
 
-def find_shared_server(deployment: Deployment, monitor: Config) -> tuple[str, Mark] | None:
-    """Return the MySQL server on whose host a monitor runs, and the position that shows it."""
+class SharedServer(NamedTuple):
+    """A MySQL server on the host of its monitor, and the position that shows it."""
+
+    host: str
+    mark: Mark
+    is_master: bool
+
+
+def find_shared_server(deployment: Deployment, monitor: Config) -> SharedServer | None:
+    """Return the MySQL server on whose host a monitor runs."""
+    master = monitor.root.section("master")
     if deployment.is_design:
         line = monitor.root.last(_ON_SERVER)
-        return (line.value, line.mark) if line else None
+        if line is None:
+            return None
+        return SharedServer(line.value, line.mark, is_master=master.value == f"{line.value}:3306")
+
     inventory = deployment.inventory
     hosts = deployment.places.get("mysqlfailover") or [inventory.find_host_for_file(monitor)]
     for group in inventory.groups_of("mysql"):
         for server in group.hosts:
             if hosts[0] in inventory.aliases(server):
-                return server, monitor.root.section("master").mark
+                return SharedServer(server, master.mark, is_master=server == group.hosts[0])
+
     for line in (*monitor.root.each("master"), *monitor.root.each("slaves")):
         for word in line.words[1:]:
             if is_local(word) and not is_placeholder(word):
-                return host_of(word), line.mark
+                return SharedServer(host_of(word), line.mark, is_master=line.words[0] == "master")
     return None
 
 

@@ -6,7 +6,7 @@ from collections.abc import Iterator
 from typing import TYPE_CHECKING, Final
 
 from sengu.models.base.files.directives import Directive
-from sengu.models.base.files.findings import Breach, rule
+from sengu.models.base.files.findings import Breach, Level, rule
 from sengu.models.mysql.config import GTID_OPTIONS, is_mariadb, is_on, mysql_servers
 from sengu.models.mysql.instructions import READ_ONLY_WARNING, format_gtid_warning
 from sengu.models.mysqlfailover.config import MYSQLFAILOVER_FILES, find_shared_server
@@ -104,15 +104,16 @@ def promoted_slave_stays_read_only(deployment: Deployment) -> Iterator[Breach]:
 
 
 @rule(
-    "notice",
+    "warning",
     "mysqlfailover runs on a server that it watches",
     happens="If that host fails while it is the master, the monitor is lost with it, so no replica "
-    "is promoted. A replica's host is safe only until that replica is promoted.",
+    "is promoted. A replica's host is only a notice: it is safe until that replica is promoted.",
     source=f"{_TOOL}/command/failover_daemon.py",
 )
 def monitor_on_watched_server(deployment: Deployment) -> Iterator[Breach]:
     """Find a monitor on the host of its master or of a replica."""
     for monitor in deployment.of(MYSQLFAILOVER_FILES):
         if shared := find_shared_server(deployment, monitor):
-            host, mark = shared
-            yield Breach(mark, f"mysqlfailover and MySQL on {host}", "a host without these servers")
+            values = f"mysqlfailover and MySQL on {shared.host}"
+            level: Level = "warning" if shared.is_master else "notice"
+            yield Breach(shared.mark, values, "a host without these servers", level=level)

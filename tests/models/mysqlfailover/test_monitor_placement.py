@@ -18,8 +18,10 @@ applications: {web: {instances: [ops]}}
 """
 
 
-@pytest.mark.parametrize("host", ["db1", "db2", "ops"])
-def test_a_shared_host_is_a_notice(tmp_path: Path, host: str) -> None:
+@pytest.mark.parametrize(
+    ("host", "expected"), [("db1", ["warning"]), ("db2", ["notice"]), ("ops", [])]
+)
+def test_a_shared_host_is_reported(tmp_path: Path, host: str, expected: list[str]) -> None:
     """If this fails, a monitor that dies with the master passes the check."""
     by_directory = write(tmp_path / "a", SERVERS | {f"{host}/etc/start.sh": COMMAND})
     by_option = write(tmp_path / "b", SERVERS | {"start.sh": COMMAND})
@@ -30,12 +32,12 @@ def test_a_shared_host_is_a_notice(tmp_path: Path, host: str) -> None:
         sengu.check(tmp_path / "design.yaml"),
     ):
         levels = [f.rule.level for f in findings if f.rule.name == "monitor-on-watched-server"]
-        assert levels == ([] if host == "ops" else ["notice"])
+        assert levels == expected
 
 
 @pytest.mark.parametrize("host", ["db1", "ops"])
 def test_the_monitor_is_lost_with_its_host(host: str) -> None:
-    """If this fails, the notice describes a consequence that the simulation does not have."""
+    """If this fails, the warning describes a consequence that the simulation does not have."""
     design = sengu.parse_design(DESIGN % host)
     outcome = sengu.inject(design, "down db1 at 60s", until="10min")
     assert (outcome.json()["unserved_s"] > 500) == (host == "db1")
