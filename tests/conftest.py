@@ -9,7 +9,8 @@ from collections.abc import Callable, Iterator
 from contextlib import ExitStack, suppress
 
 import pytest
-from hypothesis import settings
+from hypothesis import given, settings
+from hypothesis import strategies as st
 
 from sengu.experiments.annual.batches import forget_outcomes
 from sengu.experiments.api import progress
@@ -17,14 +18,13 @@ from sengu.experiments.simulation.recording.garbage import collect_between_runs,
 from sengu.sim.state import enforce_rules
 from tests.support.estimates import Command
 from tests.support.few_trials import one_trial_each
+from tests.support.machine import isolate_from_machine
 
 pytest_plugins = ["tests.support.tiers"]
 
 # A background job inherits an ignored SIGINT, and tests that interrupt a study would hang.
 signal.signal(signal.SIGINT, signal.default_int_handler)
-# With any of these, typer and rich write colour codes into captured output.
-for variable in ("GITHUB_ACTIONS", "FORCE_COLOR", "PY_COLORS"):
-    os.environ.pop(variable, None)
+isolate_from_machine()
 # Make models raise if they violate a rule of observable state.
 enforce_rules()
 # Hypothesis uses the same examples everywhere, and has no deadline that a busy machine could miss.
@@ -47,6 +47,10 @@ def pytest_configure(config: pytest.Config) -> None:
 
 def pytest_collection_finish() -> None:
     """Collect garbage as a study's worker does, which saves a fifth of the time."""
+    # In its first test, Hypothesis warns unless `gc.get_referrers` finds the owner of its random
+    # generator. That function does not see frozen objects, so the first test runs now.
+    given(st.none())(lambda value: None)()
+
     freeze_modules()
     collect_between_runs()
 

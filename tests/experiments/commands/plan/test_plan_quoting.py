@@ -14,6 +14,7 @@ from sengu.experiments.commands.plan.shell_quoting import (
     mark_local_word,
     mark_remote_word,
 )
+from tests.support.machine import require_program
 
 SSH = 'ssh() { shift; bash -c "$*"; }; '
 """Like ssh: joins its arguments, and gives them to another shell."""
@@ -22,7 +23,7 @@ ODD = ["/run/ha proxy/$(echo ran).sock", "it's", 'a"b`echo ran`\\', "ü; echo ra
 
 
 def _run(command: str) -> str:
-    words = ["bash", "-c", SSH + command]
+    words = [require_program("bash"), "-c", SSH + command]
     return subprocess.run(words, capture_output=True, text=True, check=True).stdout
 
 

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import shutil
 import subprocess
 from pathlib import Path
 
@@ -18,6 +17,7 @@ from sengu.experiments.commands.tune.patch import (
 from sengu.models.assembly.configs.deployment import Deployment
 from sengu.models.assembly.configs.reading import parse_configs, read_configs
 from sengu.models.base.files.edits import format_like
+from tests.support.machine import require_program
 
 PATRONI = """\
 scope: shop
@@ -70,7 +70,7 @@ def apply_patch(folder: Path, files: dict[str, str], changes: dict[str, str]) ->
         for edit in find_timeout_edits(deployment, path.split("."), value)
     )
     if patch.text:
-        assert shutil.which("patch"), "the tests need patch"
+        require_program("patch")
         subprocess.run(
             ["patch", "-p0", "--binary"], input=patch.text, cwd=patch.folder, check=True,
             capture_output=True,
