@@ -32,8 +32,6 @@ def use_system_fonts(figure: Figure) -> None:
         return
 
     fonts, uncovered = _find_covering_fonts(letters)
-    # Many of these fonts have no bold face, and matplotlib would log a warning for each.
-    logging.getLogger("matplotlib.font_manager").setLevel(logging.ERROR)
     for text, missing in missing_by_text.items():
         if missing:
             text.set_fontfamily([FONT, *fonts])
@@ -44,6 +42,16 @@ def use_system_fonts(figure: Figure) -> None:
             "Noto Sans CJK, to see these characters in the figure",
             stacklevel=3,
         )
+
+
+def choose_fonts(text: str) -> list[str]:
+    """Return the font families in which a text is drawn: `FONT`, then its fallbacks."""
+    letters = frozenset(_missing_characters(text))
+    if not letters:
+        return [FONT]
+
+    fallbacks, _ = _find_covering_fonts(letters)
+    return [FONT, *fallbacks]
 
 
 def _all_texts(figure: Figure) -> Iterable[Text]:
@@ -74,19 +82,27 @@ def _is_missing(letter: str) -> bool:
 
 def _find_covering_fonts(letters: frozenset[str]) -> tuple[list[str], set[str]]:
     """Return a set of fonts that covers the characters, and any characters left uncovered."""
-    from matplotlib.font_manager import get_font
+    # Many of these fonts have no bold face, and matplotlib would log a warning for each.
+    logging.getLogger("matplotlib.font_manager").setLevel(logging.ERROR)
 
     names = []
     missing = set(letters)
     for name, path in chain(_upright_fonts(), _rescan_fonts()):
-        font = get_font(path)
-        covered = {letter for letter in missing if font.get_char_index(ord(letter))}
+        code_points = _read_code_points(path)
+        covered = {letter for letter in missing if ord(letter) in code_points}
         if covered:
             names.append(name)
             missing -= covered
         if not missing:
             break
     return names, missing
+
+
+@cache
+def _read_code_points(path: str) -> frozenset[int]:
+    from matplotlib.font_manager import get_font
+
+    return frozenset(get_font(path).get_charmap())
 
 
 def _rescan_fonts() -> Iterator[tuple[str, str]]:

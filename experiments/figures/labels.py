@@ -200,13 +200,21 @@ def _name_scale(axis: Axis) -> str:
 
 def _fit_title(title: str, available_px: float, ax: Axes) -> tuple[str, float]:
     """Return a title and its relative font size. It is wrapped only if shrinking is not enough."""
-    width_px = max(text_width_px(line, ax, 1.0, "bold") for line in title.split("\n"))
-    scale = min(_LARGEST_TITLE, FILL_SHARE * available_px / max(width_px, 1.0))
+    scale = min(_LARGEST_TITLE, _find_filling_scale(title, available_px, ax))
     if scale >= _SMALLEST_TITLE and title.count("\n") < TITLE_LINES:
         return title, scale
 
     max_chars = count_fitting_characters(title, available_px, ax, LARGE, "bold")
-    return wrap_title(title, max_chars), LARGE
+    wrapped = wrap_title(title, max_chars)
+
+    # In mixed scripts, one line can have much wider characters than the average.
+    return wrapped, min(LARGE, _find_filling_scale(wrapped, available_px, ax))
+
+
+def _find_filling_scale(title: str, available_px: float, ax: Axes) -> float:
+    """Return the relative font size at which a title's longest line fills the width."""
+    width_px = max(text_width_px(line, ax, 1.0, "bold") for line in title.split("\n"))
+    return FILL_SHARE * available_px / max(width_px, 1.0)
 
 
 def _wrap_paragraphs(

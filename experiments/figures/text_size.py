@@ -9,9 +9,10 @@ from collections.abc import Sequence
 from functools import lru_cache
 from typing import TYPE_CHECKING
 
+from sengu.experiments.figures.fonts import choose_fonts
 from sengu.experiments.figures.size import SMALL, em, figure_dpi, is_narrow
-from sengu.experiments.figures.style import FONT, figure_style
-from sengu.experiments.results.wrapping import count_columns, is_wide, wrap
+from sengu.experiments.figures.style import figure_style
+from sengu.experiments.results.wrapping import count_columns, wrap
 
 if TYPE_CHECKING:
     from matplotlib.axes import Axes
@@ -99,17 +100,15 @@ def _width_ems(text: str, weight: str) -> float:
     from matplotlib.font_manager import FontProperties
     from matplotlib.textpath import TextPath
 
-    # FONT lacks wide characters, which take a full em in the fallback font.
-    narrow = "".join(letter for letter in text if not is_wide(letter))
-    wide_ems = len(text) - len(narrow)
-    if not narrow.strip():
-        return wide_ems
+    if not text.strip():
+        return 0.0
 
+    # A character that no font has is drawn as a box, which is wider than any letter.
     with figure_style():
-        path = TextPath((0, 0), narrow, size=100, prop=FontProperties(family=FONT, weight=weight))
+        font = FontProperties(family=choose_fonts(text), weight=weight)
+        path = TextPath((0, 0), text, size=100, prop=font)
 
     # The control points bound each glyph, and are ten times faster than the exact extents.
     is_control_point = np.asarray(path.codes) != path.CLOSEPOLY
     xs = np.asarray(path.vertices)[is_control_point, 0]
-    narrow_ems = float(np.ptp(xs)) / 100 if len(xs) else 0.0
-    return narrow_ems + wide_ems
+    return float(np.ptp(xs)) / 100 if len(xs) else 0.0
