@@ -12,6 +12,7 @@ from sengu.experiments.api.argument_types import Output
 from sengu.experiments.api.arguments import ArgumentError, report_write_errors
 from sengu.experiments.results.atomic_write import is_special_file, temporary_path
 from sengu.experiments.results.checksums import checksum
+from sengu.experiments.results.paths import path_exists
 from sengu.models.base.overwrite_guard import InputIsOutput, declare_outputs
 
 PICTURE_SUFFIXES: Final = (".png", ".svg", ".pdf")
@@ -58,7 +59,7 @@ def _require_writable(argument: str, path: Path, kind: Output) -> None:
         raise ArgumentError(argument, f"{path} is a directory; specify a file in it")
     if is_special_file(path):
         return
-    if path.exists() and _is_part_of_study(path.resolve()):
+    if path_exists(path) and _is_part_of_study(path.resolve()):
         raise ArgumentError(argument, f"{path} is part of a stored study; choose another file")
     # Test by writing: permissions do not reveal a read-only file system to root.
     probe = temporary_path(path)

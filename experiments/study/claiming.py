@@ -9,6 +9,7 @@ from tempfile import TemporaryDirectory
 
 from sengu.experiments.results.checksums import COMPLETE
 from sengu.experiments.results.parquet import read_column_names
+from sengu.experiments.results.paths import path_exists
 from sengu.experiments.results.schema import ResultsError
 from sengu.experiments.study.chunk_files import count_saved_runs
 from sengu.experiments.study.errors import StudyRefused, describe_choices
@@ -30,7 +31,7 @@ def claim_directory(directory: Path, *, force: bool = False, study: Study | None
     Raises StudyRefused if ``directory`` is not a writable directory or, unless ``force`` is set, if
     it contains anything other than all or part of this study.
     """
-    if directory.exists() and not directory.is_dir():
+    if path_exists(directory) and not directory.is_dir():
         raise StudyRefused(f"{directory} is a file, not a directory")
     if not is_utf_8(str(directory)):
         raise StudyRefused(f"{directory}: the name is not valid UTF-8; choose another directory")

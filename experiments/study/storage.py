@@ -18,6 +18,7 @@ from typing import Any, Final
 from sengu.experiments.results.atomic_write import atomic_write, remove_unfinished
 from sengu.experiments.results.checksums import COMPLETE, TABLES_KEY, checksum, digest
 from sengu.experiments.results.parquet import TableWriter, count_rows
+from sengu.experiments.results.paths import path_exists
 from sengu.experiments.results.schema import TABLES, ResultsError
 from sengu.experiments.study.chunk_files import (
     CHUNKS,
@@ -52,7 +53,7 @@ FILES: Final = (COMPLETE, SPEC, *TABLE_FILES)
 def is_unfinished(directory: Path) -> bool:
     """Return whether ``directory`` contains a study that was started but not completed."""
     return (
-        (directory / SPEC).is_file()
+        path_exists(directory / SPEC)
         and (directory / CHUNKS).is_dir()
         and not (directory / COMPLETE).exists()
     )

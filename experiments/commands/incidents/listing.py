@@ -13,6 +13,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Any, Final
 
 from sengu.experiments.results.metrics import HARM_COLUMNS
+from sengu.experiments.results.paths import path_exists
 from sengu.experiments.results.schema import INCIDENTS
 from sengu.experiments.spec.phrases import join_first
 from sengu.models.base.errors import SenguError
@@ -196,7 +197,7 @@ def _read_batches(directory: Path) -> Iterator[Any]:
     from sengu.experiments.results.parquet import iter_batches
     from sengu.experiments.results.schema import ResultsError
 
-    if not (directory / "incidents.parquet").is_file():
+    if not path_exists(directory / "incidents.parquet"):
         unfinished = (directory / "spec.json").is_file()
         reason = "the study is not finished" if unfinished else "this is not a results directory"
         raise IncidentError(f"{directory}: no incidents.parquet: {reason}")
