@@ -10,6 +10,18 @@ endif
 
 BIN := .venv/bin
 
+# Python compiles a module when it is first imported; pip would compile all of them.
+# Without a wheel for a new Python, pip would build these libraries for a long time, and mostly fail.
+PINS := constraints.txt
+INSTALL := $(BIN)/pip install -q --no-compile --only-binary numpy,scipy,pandas,pyarrow,matplotlib,pydantic-core \
+	$(if $(PINS),-c $(PINS)) -e
+EXPLAIN_FAILURE = { \
+	echo "The installation failed with $$($(BIN)/python --version); the message of pip is above." >&2; \
+	echo "The pinned versions support Python 3.11 to 3.14. With a newer Python, run make clean, and then" >&2; \
+	echo "  make $(MAKECMDGOALS) PYTHON=python3.14   (an older Python), or" >&2; \
+	echo "  make $(MAKECMDGOALS) PINS=               (the newest libraries, which are untested)" >&2; \
+	exit 1; }
+
 # Figures are written to files, also on machines without a display.
 export MPLBACKEND := Agg
 # Processes do the parallel work. BLAS threads only compete with them: on a busy machine two tests
@@ -107,7 +119,6 @@ clean: ## remove .venv, caches and output
 		.import_linter_cache .hypothesis .coverage .coverage.* htmlcov
 	find sim models experiments sengu tests docs -name __pycache__ -type d -prune -exec rm -rf {} +
 
-# Python compiles a module when it is first imported; pip would compile all of them.
 .venv/.sengu: pyproject.toml constraints.txt
 	@$(or $(PYTHON),false) -c '$(CAN_RUN)' || { \
 		echo "sengu needs Python 3.11 or later; found: $$($(or $(PYTHON),python3) --version 2>&1)." >&2; \
@@ -115,22 +126,22 @@ clean: ## remove .venv, caches and output
 		exit 1; }
 	@echo "Installing sengu into .venv ..."
 	@$(PYTHON) -m venv .venv
-	@$(BIN)/pip install -q --no-compile -c constraints.txt -e .
+	@$(INSTALL) . || $(EXPLAIN_FAILURE)
 	@touch $@
 
 .venv/.test: .venv/.sengu
 	@echo "Installing the test tools into .venv ..."
-	@$(BIN)/pip install -q --no-compile -c constraints.txt -e ".[test]"
+	@$(INSTALL) ".[test]" || $(EXPLAIN_FAILURE)
 	@touch $@
 
 .venv/.dev: .venv/.test
 	@echo "Installing the development tools into .venv ..."
-	@$(BIN)/pip install -q --no-compile -c constraints.txt -e ".[dev]"
+	@$(INSTALL) ".[dev]" || $(EXPLAIN_FAILURE)
 	@touch $@
 
 .venv/.lab: .venv/.sengu
 	@echo "Installing JupyterLab into .venv ..."
-	@$(BIN)/pip install -q --no-compile -c constraints.txt -e ".[lab]"
+	@$(INSTALL) ".[lab]" || $(EXPLAIN_FAILURE)
 	@touch $@
 
 # The other simulators have their own dependencies, so they get a separate environment.

@@ -11,6 +11,7 @@ from pathlib import Path
 
 import pytest
 
+from tests.support.machine import require_program
 from tests.support.paths import ROOT
 from tests.support.tiers import LIST, Timing, format_list, read_list, select_long
 
@@ -83,8 +84,23 @@ def test_ci_runs_both_tiers_and_lint(arguments: list[str], targets: str, tmp_pat
         (tmp_path / program).write_text('#!/bin/sh\necho "$@"\n')
         (tmp_path / program).chmod(0o755)
     environment = os.environ | {"PATH": f"{tmp_path}{os.pathsep}{os.environ['PATH']}"}
-    words = ["bash", ROOT / ".ci/run", *arguments]
+    words = [require_program("bash"), ROOT / ".ci/run", *arguments]
     assert subprocess.check_output(words, env=environment, text=True).split() == targets.split()
+
+
+@pytest.mark.skipif(os.name == "nt", reason="needs bash")
+def test_ci_runs_the_quick_tests_before_it_installs_anything(tmp_path: Path) -> None:
+    """If this fails, CI would not notice that `make test` needs Chromium or its fonts."""
+    log = tmp_path / "log"
+    scripts = {"make": 'echo make "$@" >> "$LOG"', "apt-get": 'echo "$1" >> "$LOG"', "id": "echo 0"}
+    for program, script in scripts.items():
+        (tmp_path / program).write_text(f"#!/bin/sh\n{script}\n")
+        (tmp_path / program).chmod(0o755)
+    (tmp_path / "dirname").symlink_to(require_program("dirname"))
+
+    environment = {"PATH": str(tmp_path), "LOG": str(log)}
+    subprocess.run([require_program("bash"), ROOT / ".ci/run"], env=environment, check=True)
+    assert log.read_text().splitlines() == ["make test", "update", "install", "make lint long"]
 
 
 def test_every_user_of_a_costly_fixture_is_long(project: Path) -> None:
