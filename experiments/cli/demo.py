@@ -164,26 +164,35 @@ def _estimate_in_order(
     """Save a study of the annual model, and print the original's year as soon as it is known.
 
     All workers share one design at a time, so that the original does not wait for the fixed one.
+    As in ``sengu FILE``, the fixed one is estimated at the original's absolute precision.
     """
     from sengu.experiments.api.studies import finish_study
-    from sengu.experiments.study.annual_tables import TableMaps, estimate_study
+    from sengu.experiments.study.annual_study import read_levels
+    from sengu.experiments.study.annual_tables import TableMaps, TableTask, estimate_study
     from sengu.experiments.study.context import StudyContext
     from sengu.experiments.study.worker_map import worker_map
+
+    levels: list[float] = []
+
+    def on_estimate(point: StudyPoint, year: YearlyTotal) -> None:
+        if point.design_name == _ORIGINAL:
+            levels.extend(read_levels(year))
+            _print_original_year(year)
+
+    def revise(task: TableTask) -> TableTask:
+        return task._replace(min_levels=tuple(levels))
 
     years = finish_study(study, execution, out, force=force)
     with (
         show_annual_progress(len(study.points)) as progress,
         worker_map(execution.workers) as map_over,
     ):
-        maps = TableMaps(progress, map_incidents=map_over, on_estimate=_print_original_year)
+        maps = TableMaps(progress, map_incidents=map_over, on_estimate=on_estimate, revise=revise)
         return estimate_study(years, StudyContext(), lambda tables: nullcontext(maps))
 
 
-def _print_original_year(point: StudyPoint, year: YearlyTotal) -> None:
+def _print_original_year(year: YearlyTotal) -> None:
     from sengu.experiments.api.annual_table import HEADLINE, write_mean
-
-    if point.design_name != _ORIGINAL:
-        return
 
     means = [f"{label} {write_mean(year, harm).estimate}" for harm, label in HEADLINE.items()]
     emit(f"Its average year: {', '.join(means)}.")

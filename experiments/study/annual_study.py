@@ -49,7 +49,7 @@ def estimate_year(
     study = Study((point,), years, seed, life_runs=SERVICE_LIFE_YEARS, estimator="annual")
     planned = PlannedYears(study, partial(_simulate_years, on_progress=on_progress))
     workers = TableMaps(TaskProgress(1, on_progress), map_incidents=map_over)
-    levels = tuple(map(relative_to.mean_of, MEASURED[: LONG + 1])) if relative_to else ()
+    levels = read_levels(relative_to) if relative_to else ()
     result = estimate_study(
         planned,
         StudyContext(),
@@ -61,6 +61,11 @@ def estimate_year(
     if result.estimates.totals:
         return result.estimates.totals[point.design_name, point.profile_name]
     return read_total(result.simulate_years(), sources)
+
+
+def read_levels(year: YearlyTotal) -> tuple[float, ...]:
+    """Return the ``min_levels`` that give another estimate the absolute precision of this one."""
+    return tuple(year.mean_of(harm) for harm in MEASURED[: LONG + 1])
 
 
 def _simulate_years(study: Study, on_progress: OnProgress) -> StoredYears:

@@ -63,13 +63,15 @@ _SOURCE_FIELDS: Final = (
 class TableMaps(NamedTuple):
     """The maps that simulate several tables at once, or spread the incidents of each table.
 
-    ``on_estimate`` is called with each point's estimate as soon as that is final.
+    ``on_estimate`` is called with each point's estimate as soon as that is final. ``revise`` may
+    change a task just before it starts; with the built-in `map`, earlier estimates are known then.
     """
 
     progress: TaskProgress
     map_tables: MapInOrder = map
     map_incidents: MapInOrder = map
     on_estimate: Callable[[StudyPoint, YearlyTotal], object] = lambda point, year: None
+    revise: Callable[[TableTask], TableTask] = lambda task: task
 
 
 StartWorkers = Callable[[int], AbstractContextManager[TableMaps]]
@@ -208,12 +210,12 @@ def _estimate_points(
 ) -> list[YearlyTotal]:
     """Return each point's estimate. Only the ``missing`` tables are sent to the workers."""
     work = partial(tabulate, on_progress=workers.progress, map_over=workers.map_incidents)
-    new = iter(workers.map_tables(work, list(missing.values())))
+    new = iter(workers.map_tables(work, map(workers.revise, missing.values())))
 
     estimates: dict[int, YearlyTotal] = {}
     for group, task in workers.progress.track(tasks.items()):
         if isinstance(task, TableTask):
-            tabulation = next(new) if group in missing else work(task)
+            tabulation = next(new) if group in missing else work(workers.revise(task))
             if tabulation.fallback:
                 # A shared table is simulated at its highest rates.
                 busiest = group[np.argmax([count_faults(sources) for sources in task.sources])]
