@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from abc import ABC, abstractmethod
+from bisect import bisect_left
 from collections import Counter, defaultdict
 from collections.abc import Callable, Mapping, Sequence
 from copy import copy
@@ -33,6 +34,9 @@ _MAX_TALLIES: Final = 8
 
 _AT_LEAST_ONE: Final = 0.5
 """The amount that a count exceeds if it is one or more."""
+
+_BOUND_GRID: Final = np.append(0.0, np.geomspace(1e-9, 1.0, 2000))
+"""Shares of the largest possible bound of a quantile, in steps of 1 %."""
 
 Measure = Callable[[Floats], Floats]
 """Maps harm vectors to one value each."""
@@ -74,6 +78,10 @@ class HarmDistribution(ABC):
     def quantile(self, p: float) -> Interval:
         """Return a quantile of the annual downtime, in seconds."""
 
+    def quantile_s(self, p: float) -> float:
+        """Return the estimate of `quantile`, without the cost of its interval."""
+        return max(0.0, float(np.quantile(self.totals(), p, method="inverted_cdf")))
+
     def risk(self, longer_than_s: float = LONG_SPLIT_BRAIN_S) -> Interval:
         """Return the probability that a year has a long split brain."""
         count = partial(count_long_split_brains, longer_than_s=longer_than_s)
@@ -109,6 +117,52 @@ class _Tally(NamedTuple):
     p: float
     error: float
     ordered: Floats
+
+
+class _Periods:
+    """The sums of a value of each row in the drawn periods, to be compared with any amount."""
+
+    def __init__(self, years: DrawnYears, values: Floats, per_year: int) -> None:
+        self._frequencies = years.model.frequencies
+        self._values = values
+        self._per_year = per_year
+        self.totals = np.zeros(1)
+        if not values.any():
+            return  # No years need to be drawn.
+
+        lives = years.lives
+        is_harmful = values[lives.rows] != 0
+        self._drawn = values[lives.rows[is_harmful]]
+        self._sizes = np.abs(self._drawn)
+        self._periods = (lives.times[is_harmful] * per_year).astype(np.int64)
+        self.totals = years._sum_by_period(values, per_year)
+        self._ordered = np.sort(self.totals)
+
+    def tally(self, amount: float) -> _Tally:
+        """Count the periods whose sum exceeds an amount.
+
+        The number of incidents that exceed it alone is a control variate, which makes a small
+        probability exact.
+        """
+        if not self._values.any():
+            return _Tally(p=float(amount < 0), error=0.0, ordered=self.totals)
+
+        p_within = np.mean(self.totals <= amount)
+        exceeds_alone = np.sign(self._values) * (np.abs(self._values) > amount)
+        control_mean = self._frequencies @ (p_within * exceeds_alone) / self._per_year
+
+        large = np.flatnonzero(self._sizes > amount)
+        weights = p_within * np.sign(self._drawn[large])
+        controls = np.bincount(self._periods[large], weights, minlength=self.totals.size)
+        residuals = (self.totals > amount) - controls
+
+        # Batch means: the periods of one life are correlated, but the lives are independent.
+        by_life = residuals.reshape(-1, SERVICE_LIFE_YEARS * self._per_year).mean(axis=1)
+        return _Tally(
+            p=float(by_life.mean() + control_mean),
+            error=float(by_life.std() / by_life.size**0.5),
+            ordered=self._ordered,
+        )
 
 
 class DrawnYears(HarmDistribution):
@@ -183,13 +237,19 @@ class DrawnYears(HarmDistribution):
         return self.probability(amount, per_year, measure).interval(self._size, largest=1.0)
 
     def probability(self, amount: float, per_year: int, measure: Measure) -> Estimate:
-        """Return `exceedance` as an estimate.
+        """Return `exceedance` as an estimate."""
+        tally = self._cached_tally(measure(self.harms), amount, per_year)
+        return self._add_errors(tally, amount, per_year, measure)
+
+    def _add_errors(
+        self, tally: _Tally, amount: float, per_year: int, measure: Measure
+    ) -> Estimate:
+        """Return a tally with the errors of the sample of incidents.
 
         An incident's influence is the probability that it tips a period over the amount (the Mecke
         formula).
         """
         model = self.model
-        tally = self._cached_tally(measure(self.harms), amount, per_year)
         within = np.searchsorted(tally.ordered, amount, side="right")
 
         def influence(harms: Floats) -> Floats:
@@ -211,40 +271,48 @@ class DrawnYears(HarmDistribution):
         if key not in self._tallies:
             if len(self._tallies) == _MAX_TALLIES:
                 self._tallies.clear()
-            self._tallies[key] = self._tally(values, amount, per_year)
+            self._tallies[key] = _Periods(self, values, per_year).tally(amount)
         return self._tallies[key]
 
-    def _tally(self, values: Floats, amount: float, per_year: int) -> _Tally:
-        """Count the periods in which the sum of some values exceeds an amount.
-
-        The number of incidents that exceed it alone is a control variate, which makes a small
-        probability exact.
-        """
-        if not values.any():
-            return _Tally(p=float(amount < 0), error=0.0, ordered=np.zeros(1))
-        totals = self._sum_by_period(values, per_year)
-        exceeds_alone = np.sign(values) * (np.abs(values) > amount)
-        control = np.mean(totals <= amount) * exceeds_alone
-        control_mean = self.model.frequencies @ control / per_year
-        residuals = (totals > amount) - self._sum_by_period(control, per_year)
-        # Batch means: the periods of one life are correlated, but the lives are independent.
-        by_life = residuals.reshape(-1, SERVICE_LIFE_YEARS * per_year).mean(axis=1)
-        return _Tally(
-            p=float(by_life.mean() + control_mean),
-            error=float(by_life.std() / by_life.size**0.5),
-            ordered=np.sort(totals),
-        )
-
     def quantile(self, p: float) -> Interval:
-        """Return a quantile, with the interval of its probability mapped back (Woodruff, 1952)."""
-        totals = np.maximum(self.totals(), 0.0)
-        value = float(np.quantile(totals, p, method="inverted_cdf"))
-        above = self.exceedance(value)
-        levels = p + np.array([above.low or 0.0, above.high or 0.0]) - above.estimate
-        low, high = np.quantile(totals, np.clip(levels, 0, 1), method="inverted_cdf").tolist()
+        """Return a quantile, with the interval that inverts `exceedance`.
+
+        It contains the amounts that may be exceeded with a probability of ``1 - p``.
+        """
+        years = _Periods(self, downtime_of(self.harms), per_year=1)
+
+        def bound_exceedance(amount: float) -> Interval:
+            tally = years.tally(amount)
+            return self._add_errors(tally, amount, 1, downtime_of).interval(self._size)
+
+        def may_be_rare_enough(amount: float) -> bool:
+            return (bound_exceedance(amount).low or 0.0) <= 1 - p
+
+        def is_rare_enough(amount: float) -> bool:
+            return (bound_exceedance(amount).high or 0.0) <= 1 - p
+
+        value = self.quantile_s(p)
+        amounts = self._list_bounds(years.totals)
+        low = _find_first(amounts[amounts <= value], may_be_rare_enough)
+        high = _find_first(amounts[amounts >= value], is_rare_enough)
+
         method = "drawn years, multiplier bootstrap"
         return Interval(value, low, high, method, n=self._size, events=None, period=INCIDENT)
+
+    def _list_bounds(self, totals_s: Floats) -> Floats:
+        """Return the possible bounds of a quantile, in ascending order.
+
+        An outcome that the sample missed may put a bound between the drawn years, or above all.
+        """
+        drawn_s = np.maximum(totals_s, 0.0)
+        missed_s = downtime_of(self.model.hidden_harms).max(initial=0.0)
+        return np.union1d(drawn_s, (drawn_s.max() + missed_s) * _BOUND_GRID)
 
     @property
     def _size(self) -> int:
         return self.model.table.size
+
+
+def _find_first(amounts: Floats, predicate: Callable[[float], bool]) -> float:
+    """Bisect for the first amount that satisfies a predicate; the last one if none does."""
+    return float(amounts[bisect_left(amounts, True, hi=amounts.size - 1, key=predicate)])

@@ -105,7 +105,7 @@ def describe_spread(year: YearlyTotal) -> str:
     """Describe the downtime of a typical and of a bad year."""
     if year.distribution is None or not year.in_trouble_s:
         return ""
-    median_s, bad_s = (year.distribution.quantile(p).estimate for p in (0.5, 0.95))
+    median_s, bad_s = (year.distribution.quantile_s(p) for p in (0.5, 0.95))
     text = f"A typical year has {f'{format_seconds(median_s)} of' if median_s else 'no'} downtime"
     is_worse = format_seconds(bad_s) != format_seconds(median_s)
     return f"{text}, 1 year in 20 over {format_seconds(bad_s)}." if is_worse else f"{text}."

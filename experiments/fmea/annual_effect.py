@@ -50,7 +50,7 @@ def measure_year(year: YearlyTotal, harm: str) -> float:
         return year.mean_of(harm)
     if not year.distribution:
         return 0.0
-    return year.distribution.quantile(0.95).estimate
+    return year.distribution.quantile_s(0.95)
 
 
 def weigh_year(year: YearlyTotal) -> float:
