@@ -9,7 +9,7 @@ from __future__ import annotations
 import gzip
 import json
 import zlib
-from collections.abc import Callable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from contextlib import AbstractContextManager, nullcontext
 from dataclasses import asdict, replace
 from functools import partial
@@ -34,6 +34,7 @@ from sengu.experiments.cache.memoize import is_cached
 from sengu.experiments.results.atomic_write import atomic_write
 from sengu.experiments.results.checksums import digest
 from sengu.experiments.simulation.maps import MapInOrder
+from sengu.experiments.spec.phrases import join_words
 from sengu.experiments.study.analysis.model_estimates import ModelEstimates
 from sengu.experiments.study.context import StudyContext
 from sengu.experiments.study.pace import TaskProgress
@@ -100,8 +101,11 @@ class Tabulation(NamedTuple):
     version: str = ""
 
 
-def group_points(points: Sequence[StudyPoint]) -> list[list[int]]:
-    """Return the indices of the points that share each table."""
+def group_points(points: Sequence[StudyPoint], *, ignore_order: bool = False) -> list[list[int]]:
+    """Return the indices of the points that share each table.
+
+    ``ignore_order`` gives the groups of sengu 0.13.0 and earlier, which ignored the order of hosts.
+    """
     groups: list[tuple[object, list[int]]] = []
     for number, point in enumerate(points):
         faults = {
@@ -109,7 +113,8 @@ def group_points(points: Sequence[StudyPoint]) -> list[list[int]]:
             for cause, fault in point.profile.faults.items()
         }
         rest = point.profile.model_copy(update={"faults": {}})
-        key = point.profile_name, faults, rest, point.design
+        design = dict(point.design) if ignore_order else point.design
+        key = point.profile_name, faults, rest, design
         group = next((members for other, members in groups if other == key), None)
         if group is None:
             groups.append((key, [number]))
@@ -153,8 +158,33 @@ def estimate_study(
         by_point = dict(zip(names, totals, strict=True))
         versions = [task.version for task in tasks.values() if isinstance(task, Tabulation)]
         estimates = ModelEstimates(by_point, context.long_split_brain_s, versions)
-        return StudyResult(years, estimates, context)
+        known_errors = tuple(_describe_wrongly_shared(study, tasks))
+        return StudyResult(years, estimates, context, known_errors=known_errors)
     return StudyResult.from_years(years, context, fallback=reason)
+
+
+def _describe_wrongly_shared(study: Study, groups: Iterable[Sequence[int]]) -> Iterator[str]:
+    """Yield a warning for each stored table that serves designs with different orders of hosts."""
+    for group in groups:
+        first, *others = (study.points[index] for index in group)
+        names = [point.design_name for point in others if point.design != first.design]
+        if names:
+            yield (
+                f"Warning: the stored figures of {join_words(names)} were computed with the order "
+                f"of hosts of {first.design_name}, so they cannot show whether the order has an "
+                "effect. Repeat the study in a new directory."
+            )
+
+
+def _list_groups(study: Study, directory: Path | None) -> list[list[int]]:
+    """Return the groups of points. Those that share a stored table stay together."""
+    groups = group_points(study.points)
+    for merged in group_points(study.points, ignore_order=True):
+        points = [study.points[index] for index in merged]
+        if merged not in groups and _load(directory, merged[0], points):
+            others = [group for group in groups if group[0] not in merged]
+            groups = sorted([*others, merged])
+    return groups
 
 
 def _plan_tables(
@@ -168,7 +198,7 @@ def _plan_tables(
     """Return the stored table of each group of points, or else the task that simulates it."""
     tasks: dict[tuple[int, ...], Tabulation | TableTask] = {}
     refusals: list[tuple[str, StudyPoint]] = []
-    for group in map(tuple, group_points(study.points)):
+    for group in map(tuple, _list_groups(study, directory)):
         points = [study.points[index] for index in group]
         if stored := _load(directory, group[0], points):
             tasks[group] = stored

@@ -56,6 +56,7 @@ class StudyResult:
         short_runs: a small study of the same points, which measures the load without whole years.
         effects: the table of a new sensitivity analysis; a saved one has it in its directory.
         arguments: `StudyPoint.arguments` of a new study by design and profile; they are not saved.
+        known_errors: warnings about wrong estimates that an earlier version stored.
     """
 
     years: StoredYears | PlannedYears
@@ -64,6 +65,7 @@ class StudyResult:
     short_runs: WholeYears | None = None
     effects: pd.DataFrame | None = None
     arguments: Mapping[tuple[str, str], tuple[str, ...]] = field(default_factory=dict)
+    known_errors: tuple[str, ...] = ()
 
     @classmethod
     def from_years(
@@ -139,12 +141,13 @@ class StudyResult:
         """Say which other version of sengu computed the estimates, and any known error in them."""
         versions = self.estimates.versions if self.estimates.totals else [self.document["version"]]
         others = {str(version) for version in versions} - {program_version()}
+        errors = [*self.known_errors, *describe_narrow_intervals(self)]
         if not others:
-            return describe_narrow_intervals(self)
+            return errors
         return [
             f"These figures were computed by sengu {' and '.join(sorted(others))}, and may differ "
             "in this version. To compute them again, repeat the study with --out NEW_DIRECTORY.",
-            *describe_narrow_intervals(self),
+            *errors,
         ]
 
     def annual_json(self, **more: object) -> dict[str, object]:

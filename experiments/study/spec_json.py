@@ -216,12 +216,22 @@ def describe_changes(
     document = {**document, "estimator": study.estimator}
     if may_have_fewer_years and document.get("years", math.inf) < study.replications:
         document = {**document, "years": study.replications}
-    stored = _drop_descriptions(
-        _round_trip_document(_drop_idle_faults(study_from_document(document, directory)))
-    )
-    return summarise_differences(
-        stored, _drop_descriptions(_round_trip_document(_drop_idle_faults(study)))
-    )
+    stored = study_from_document(document, directory)
+    old = _drop_descriptions(_round_trip_document(_drop_idle_faults(stored)))
+    new = _drop_descriptions(_round_trip_document(_drop_idle_faults(study)))
+    if changes := summarise_differences(old, new):
+        return changes
+
+    # Documents are equal whatever the order of their keys.
+    return summarise_differences(_list_line_orders(stored), _list_line_orders(study))
+
+
+def _list_line_orders(study: Study) -> Document:
+    return {
+        f"the order of {service} in {point.design_name}": ", ".join(hosts)
+        for point in study.points
+        for service, hosts in point.design.line_order.items()
+    }
 
 
 def _drop_idle_faults(study: Study) -> Study:

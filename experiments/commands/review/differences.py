@@ -173,6 +173,11 @@ def _compare_programs(first: DesignSpec, other: DesignSpec) -> Iterator[str]:
         elif sorted(old) != sorted(new):
             yield f"{system.plural} on {', '.join(new)}"
 
+    for service, new in other.line_order.items():
+        old = first.line_order.get(service, [])
+        if old != new and sorted(old) == sorted(new):
+            yield f"{service} in the order {', '.join(new)}"
+
 
 def _group_hosts_by_system(design: DesignSpec) -> dict[System, list[str]]:
     hosts: dict[System, list[str]] = {}

@@ -260,12 +260,7 @@ def _build_names(infra: Infrastructure, consul: ConsulCluster | None) -> Names |
     spec = infra.design.names
     if spec is None or consul is None:
         return None
-    hosts, applications = infra.design.hosts, infra.design.applications
-    hosts_by_service = {
-        name: [*applications[service.of].instances.values()]
-        for name, service in consul.spec.services.items()
-        if service.of in applications
-    }
+    hosts = infra.design.hosts
     return build_names(
         infra.kernel,
         spec,
@@ -273,7 +268,7 @@ def _build_names(infra: Infrastructure, consul: ConsulCluster | None) -> Names |
         infra.table,
         consul,
         lambda host: hosts[host].address,
-        hosts_by_service,
+        infra.design.hosts_by_service,
     )
 
 

@@ -7,7 +7,7 @@ from contextlib import suppress
 from difflib import SequenceMatcher
 from typing import Any, NamedTuple
 
-from sengu.experiments.spec.rewriting.source import Span, format_canonical, is_same
+from sengu.experiments.spec.rewriting.source import OrderedTable, Span, format_canonical, is_same
 from sengu.models.base.spec.host_ranges import expand_range, is_range
 
 
@@ -61,15 +61,27 @@ def _iter_words(value: Any) -> Iterator[str]:
 
 
 def align(span: Span, value: Any) -> Alignment | None:
-    """Align a collection with its new value; None if no item of it remains."""
-    if not span.items or type(value) is not type(span.value):
+    """Align a collection with its new value; None if it must be written anew."""
+    if not span.items or not isinstance(value, type(span.value)):
         return None
+    if span.form == "block" and _is_reordered(span.value, value):
+        return None  # In new lines, each comment follows its item.
 
     if isinstance(value, dict):
         alignment = _align_mapping(span.value, value)
     else:
         alignment = _align_list(span.value, value)
-    return alignment if any(alignment.successors) else None
+
+    keys = [entry.key for entries in alignment.successors for entry in entries]
+    if isinstance(value, OrderedTable) and keys != [*value]:
+        return None
+    return alignment if keys else None
+
+
+def _is_reordered(old: Any, new: Any) -> bool:
+    """Return whether a list has the same names in another order."""
+    are_names = isinstance(new, list) and all(isinstance(item, str) for item in (*old, *new))
+    return are_names and old != new and sorted(old) == sorted(new)
 
 
 def _align_mapping(old: dict[str, Any], new: dict[str, Any]) -> Alignment:

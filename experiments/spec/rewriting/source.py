@@ -69,9 +69,27 @@ class Item:
         yield from self.span.walk()
 
 
+class OrderedTable(dict[str, Any]):
+    """A mapping whose keys must be written in this order."""
+
+
 def is_same(first: Any, second: Any) -> bool:
-    """Return whether two values are equal, and have the same types: ``true`` is not 1."""
-    return bool(first == second) and format_canonical(first) == format_canonical(second)
+    """Return whether two values are equal, and have the same types: ``true`` is not 1.
+
+    The order of keys counts only where ``second`` has an `OrderedTable`.
+    """
+    is_equal = first == second and format_canonical(first) == format_canonical(second)
+    return is_equal and _has_order_of(first, second)
+
+
+def _has_order_of(first: Any, second: Any) -> bool:
+    if isinstance(second, list):
+        return all(map(_has_order_of, first, second))
+    if not isinstance(second, dict):
+        return True
+    if isinstance(second, OrderedTable) and [*first] != [*second]:
+        return False
+    return all(_has_order_of(first[key], inner) for key, inner in second.items())
 
 
 def format_canonical(value: Any) -> str:

@@ -13,7 +13,7 @@ from typing import Any, Final
 
 from sengu.experiments.spec.nodes import to_node, to_plain
 from sengu.experiments.spec.ranges import expand_node_ranges
-from sengu.experiments.spec.rewriting.source import format_canonical, is_same
+from sengu.experiments.spec.rewriting.source import OrderedTable, format_canonical, is_same
 from sengu.experiments.spec.short_forms import (
     HOST_LIST_TABLES,
     expand_node,
@@ -57,6 +57,12 @@ class _Place:
     def key(self) -> str:
         return self.path[-1] if self.path else ""
 
+    @property
+    def is_ordered(self) -> bool:
+        """Whether this is a table whose order a hosts file may follow."""
+        is_instances = self.path[:1] == ("applications",) and self.path[2:] == ("instances",)
+        return is_instances and not self.may_renumber
+
     def enter(self, key: str) -> _Place:
         return replace(self, shape=child_shape(self.shape, key), path=(*self.path, key))
 
@@ -76,12 +82,14 @@ class _Place:
             expanded = self.expand(written)
         except SpecError:
             return False
-        return is_same(expanded, target) or is_same(self._reduce(expanded), self._reduce(target))
+        return is_same(self._reduce(expanded), self._reduce(target))
 
     def _reduce(self, value: Any) -> Any:
         """Return an expanded value without the differences that do not matter."""
         if not isinstance(value, dict):
             return value
+        if self.is_ordered:
+            return OrderedTable(value)
         if self.may_renumber and self.key in _NUMBERED_TABLES:
             return sorted(map(format_canonical, value.values()))
         return {self.respell(key): self.enter(key)._reduce(inner) for key, inner in value.items()}
@@ -158,8 +166,13 @@ def _propose_table(written: Any, target: Tree, place: _Place) -> Iterator[Any]:
         yield named
     elif place.path == ("hosts",) and _is_by_site(written):
         yield from _propose_sites(written, target, place)
+    elif isinstance(written, dict) and place.is_ordered:
+        yield OrderedTable(_express_mapping(written, target, place))
+        yield OrderedTable(target)
     elif isinstance(written, dict):
         yield _express_mapping(written, target, place)
+    elif place.is_ordered:
+        yield from _propose_list(written, [*target.values()])
     elif place.key in _NUMBERED_TABLES:
         yield from _propose_members(written, [*target.values()])
     elif place.key in HOST_LIST_TABLES:  # Hosts in order of priority.

@@ -146,6 +146,12 @@ class DesignSpec(StrictModel):
     outage.
     """
 
+    def __eq__(self, other: object) -> bool:
+        """Return whether two designs are equal. The order of keys counts only in `line_order`."""
+        if not isinstance(other, DesignSpec):
+            return NotImplemented
+        return super().__eq__(other) and self.line_order == other.line_order
+
     @property
     def assumed_hosts(self) -> frozenset[str]:
         """The hosts of a drafted design that are not mentioned in any configuration file."""
@@ -186,6 +192,22 @@ class DesignSpec(StrictModel):
     def has_shuffled_lines(self) -> bool:
         """Whether each host has its own random order of the lines in its hosts file."""
         return self.names is not None and self.names.consul_template.order == "shuffled"
+
+    @property
+    def hosts_by_service(self) -> dict[str, list[str]]:
+        """The hosts of each Consul service of an application, in the order of the file."""
+        services = self.consul.services if self.consul is not None else {}
+        return {
+            name: [*self.applications[service.of].instances.values()]
+            for name, service in services.items()
+            if service.of in self.applications
+        }
+
+    @property
+    def line_order(self) -> dict[str, list[str]]:
+        """`hosts_by_service` if hosts files follow its order; otherwise empty."""
+        is_as_listed = self.names is not None and self.names.consul_template.order == "as-listed"
+        return self.hosts_by_service if is_as_listed else {}
 
     @property
     def names_hosts(self) -> tuple[str, ...]:
