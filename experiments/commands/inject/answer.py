@@ -20,7 +20,11 @@ from sengu.experiments.api.designs import Design, Profile, get_display_title
 from sengu.experiments.api.display import Verbatim
 from sengu.experiments.api.progress import is_command_line, show_progress
 from sengu.experiments.commands.inject.milestones import list_columns, outcome
-from sengu.experiments.commands.inject.other_seeds import describe_other_seeds, run_other_seeds
+from sengu.experiments.commands.inject.other_seeds import (
+    describe_few_seeds,
+    describe_other_seeds,
+    run_other_seeds,
+)
 from sengu.experiments.commands.inject.remarks import list_remarks
 from sengu.experiments.commands.inject.report import TrialReport
 from sengu.experiments.commands.inject.tables import (
@@ -266,10 +270,13 @@ class Trials(Answer):
 
     @cached_property
     def _other_seeds(self) -> str:
-        """A sentence on how other seeds end, if a single trial is not like all of them."""
+        """A remark if other seeds end differently than a single trial, or if few were tried."""
         if len(self.rows) > 1:
             return ""
-        return describe_other_seeds(self.rows[0], run_other_seeds(self._configs[0]))
+
+        others = run_other_seeds(self._configs[0])
+        lines = [describe_other_seeds(self.rows[0], others), describe_few_seeds(len(others))]
+        return "\n".join(line for line in lines if line)
 
     def parts(self) -> Iterable[Table | str]:
         table = build_main_table(self.rows, self._title)

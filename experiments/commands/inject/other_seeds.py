@@ -20,6 +20,9 @@ MAX_SEEDS: Final = 19
 MAX_EVENTS: Final = 10_000
 """Heuristic: the events of all further trials. A trial of a built-in design has 20 to 400."""
 
+_FEW_SEEDS: Final = 10
+"""Heuristic: fewer seeds miss an ending that one trial in five has more than once in ten times."""
+
 _MAX_CLAUSES: Final = 3
 
 _CHECKPOINTS: Final = 200
@@ -48,7 +51,7 @@ class TrialMeasure(NamedTuple):
         return self.read(row) > 2 * self.read(other) + self.margin
 
 
-SPLIT_BRAIN: Final = TrialMeasure("split_brain_s")
+SPLIT_BRAIN: Final = TrialMeasure("split_brain_s", margin=60)
 LASTING_SPLIT_BRAIN: Final = TrialMeasure("split_brain_at_end")
 LASTING_OUTAGE: Final = TrialMeasure("unserved_at_end")
 LOST_WRITES: Final = TrialMeasure("lost_in_the_end", least=2, margin=100)
@@ -136,19 +139,37 @@ def describe_other_seeds(row: Milestones, others: Mapping[int, Milestones]) -> s
         return ""
 
     shown = differences[:_MAX_CLAUSES]
-    clauses = [f"{len(difference.values)} {_describe(difference)}" for difference in shown]
+    clauses = [f"{len(difference.values)} {_describe(difference, row)}" for difference in shown]
     return (
         f"Other seeds end differently. Of {len(others)} more, {'; '.join(clauses)}. "
         f"To see one: --seed {choose_seed(differences)}"
     )
 
 
-def _describe(difference: Difference) -> str:
+def describe_few_seeds(count: int) -> str:
+    """Warn that too few other seeds were tried to call a trial typical; empty if enough were."""
+    if count >= _FEW_SEEDS:
+        return ""
+
+    if count == 0:
+        tried = "No other seed was"
+    elif count == 1:
+        tried = "Only 1 other seed was"
+    else:
+        tried = f"Only {count} other seeds were"
+    return f"{tried} tried, so this trial may not be typical. To try more: --repeat {MAX_SEEDS + 1}"
+
+
+def _describe(difference: Difference, row: Milestones) -> str:
     """Return a predicate for the number of trials, such as "had a split brain"."""
     measure, is_worse, values = difference
     largest = max(values.values())
     if measure == SPLIT_BRAIN:
-        return "had a split brain" if is_worse else "had no split brain"
+        if is_worse and measure.read(row):
+            return f"had a longer split brain (up to {format_elapsed(largest)})"
+        if is_worse:
+            return "had a split brain"
+        return "had far less split brain" if largest else "had no split brain"
     if measure == LASTING_SPLIT_BRAIN:
         return "ended with two masters" if is_worse else "ended without a split brain"
     if measure == LASTING_OUTAGE:

@@ -50,6 +50,12 @@ def test_the_suggested_seed_shows_the_split_brain() -> None:
         ({"unserved_s": 6.0}, {"unserved_s": 0.0}, "had no downtime"),
         ({}, {"lost_in_the_end": 40.0}, "lost more writes (up to 40)"),
         ({}, {"unserved_at_end": 1}, "ended with users still down"),
+        (
+            {"split_brain_s": 5.0},
+            {"split_brain_s": 80.0},
+            "had a longer split brain (up to 1 min 20 s)",
+        ),
+        ({"split_brain_s": 80.0}, {"split_brain_s": 5.0}, "had far less split brain"),
         ({"split_brain_s": 5.0}, {}, "had no split brain"),
     ],
 )
@@ -57,6 +63,21 @@ def test_only_another_ending_is_mentioned(row: Milestones, other: Milestones, wo
     """If this fails, every trial gets the sentence, or a much worse one does not."""
     sentence = f"Other seeds end differently. Of 2 more, 1 {words}. To see one: --seed 8"
     assert describe_other_seeds(row, {7: row, 8: other}) == (sentence if words else "")
+
+
+@pytest.mark.parametrize(
+    ("count", "remark"),
+    [(0, "No other seed was"), (1, "Only 1 other seed was"), (9, "Only 9 other"), (10, "")],
+)
+def test_few_seeds_are_mentioned(count: int, remark: str, monkeypatch: pytest.MonkeyPatch) -> None:
+    """If this fails, one agreeing seed looks like nineteen."""
+    trial = sengu.inject(DESIGN, PARTITION)
+    agreeing = dict.fromkeys(range(1, count + 1), trial.rows[0])
+    monkeypatch.setattr(answer, "run_other_seeds", lambda config: agreeing)
+
+    text = " ".join(str(trial).split())
+    assert remark in text
+    assert ("may not be typical" in text) == bool(remark)
 
 
 def test_the_work_is_bounded_by_events() -> None:
