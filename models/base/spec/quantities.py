@@ -28,7 +28,7 @@ _RATE: Final = re.compile(
     r"(?P<count>[-+]?[0-9]*\.?[0-9]+(?:[eE][-+]?[0-9]{1,3})?)\s*/\s*"
     r"(?P<number>[0-9]*\.?[0-9]*)\s*(?P<unit>[a-z]+)"
 )
-LETTERS: Final = "A-Za-zÀ-ÖØ-öø-ɏͰ-ͽΆΈ-ҁҊ-ԯぁ-ゖァ-ヺ一-鿿가-힣"
+LETTERS: Final = "A-Za-zÀ-ÖØ-öø-ɏͰ-ͽΆΈ-ҁҊ-ԯ々-〇ぁ-ゖゝゞァ-ヺー-ヾ一-鿿가-힣"
 """The letters allowed in names, as a character class for both Python and JSON Schema.
 
 It covers Latin with accents, Greek, Cyrillic, Japanese, Chinese and Korean. Right-to-left scripts
