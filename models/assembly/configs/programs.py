@@ -129,6 +129,10 @@ _DESIGN_KEYS: Final = key_pattern(
 )
 """The keys of designs and profiles, which could otherwise be mistaken for a program's file."""
 
+_REQUIRED_BLOCKS: Final = ("hosts", "applications")
+
+_TOP_LEVEL_KEY: Final = re.compile(r"""^["']?([\w-]+)["']?[ \t]*:""", re.MULTILINE)
+
 _ANY_KEY: Final = key_pattern(r"[\w-]+")
 
 _ADDRESS: Final = re.compile(r"[0-9]{1,3}(?:\.[0-9]{1,3}){3}|[0-9a-fA-F]*:[0-9a-fA-F:]*[%\w]*")
@@ -181,9 +185,19 @@ def program_of(text: str, name: str) -> ConfiguredProgram | None:
     best = max(scores, key=lambda program: scores[program])
     if _count_words(_DESIGN_KEYS, text) >= 2:
         return None
+    # An application's settings can have any keys, but a design has no connection string.
+    if best is not APPLICATION_FILES and _is_incomplete_design(text):
+        return None
     if not scores[best] and _CONSUL_PART.search(name) and re.search(r"\bdns\b|domain\b", text):
         return CONSUL_FILES
     return best if scores[best] else _detect_by_lines(text)
+
+
+def _is_incomplete_design(text: str) -> bool:
+    """Return whether a text has a system's block, and one of those that each design requires."""
+    # Patroni's file has `postgresql` and `etcd` too, but neither required block at its top level.
+    keys = set(_TOP_LEVEL_KEY.findall(text))
+    return not keys.isdisjoint(_REQUIRED_BLOCKS) and not keys.isdisjoint(_SYSTEMS)
 
 
 def _detect_by_lines(text: str) -> ConfiguredProgram | None:
