@@ -51,7 +51,8 @@ class Pool(Entity):
         reads: The pool through which the same instance reads from replicas, if any.
         has_free_slots: Whether new connections no longer wait, since their proxy refuses them.
         awaits_slots: Whether requests are blocked until a cluster client has its slot map.
-        blocked_timeouts: The consecutive timeouts on a server that blocks writes.
+        blocked_timeouts: The consecutive timeouts on a server that blocks writes or, with
+            ``may_sleep``, on one that hangs.
         may_sleep: Whether identical retries are skipped by a `RetrySleep`, which is ``sleep``.
         held_ns: Returns how long the store blocks a request that arrives just before a planned
             swap.
@@ -78,7 +79,7 @@ class Pool(Entity):
     has_free_slots: bool = state(False)
     awaits_slots: bool = state(False)
     blocked_timeouts: int = state(0)
-    may_sleep: bool = hidden(False)
+    may_sleep: bool = state(False)
     sleep: RetrySleep | None = hidden(None)
     attempts: int = hidden(0)
     trying_since_ns: int = hidden(0)
@@ -282,11 +283,19 @@ class Pool(Entity):
 
     def _is_retry_futile(self) -> bool:
         """Return whether yet another timeout would only reconnect to the same blocked server."""
-        return (
-            self.blocked_timeouts >= MAX_FUTILE_TIMEOUTS
-            and self.resolution.servers == (self.reached_server,)
-            and self._predict_best_attempt(self.resolution).succeeds
-        )
+        if self.blocked_timeouts < MAX_FUTILE_TIMEOUTS:
+            return False
+        server = self.reached_server or self._find_hung_server()
+        is_only_server = self.resolution.servers == (server,)
+        return is_only_server and self._predict_best_attempt(self.resolution).succeeds
+
+    def _find_hung_server(self) -> Server | None:
+        """Return the connected server if its process hangs, and retries may be skipped."""
+        if self.connection is None or not self.may_sleep:
+            return None
+        process = self.connection.server.process
+        is_hung = process.alive and process.host.running and not process.running
+        return self.connection.server if is_hung else None
 
     @property
     def repeats_retries(self) -> bool:
@@ -606,13 +615,19 @@ class Pool(Entity):
             broken = self.is_broken  # The pool may be between two connections.
         if broken:
             reason = "read-only" if self._is_rejected else "closed"
-            if self.stalled.due and self.connection and self._is_blocked_by(self.connection):
+            if self.stalled.due and self._may_time_out_again():
                 self.blocked_timeouts += 1
             self.disconnect("timeout" if self.stalled.due else reason)
             # While a pool was trying its idle connections, it has already opened new ones.
             self.waited_for_silent = (self.spec.workers or self.spec.min_idle) < self.spec.min_idle
             if reason == "read-only" and self.spec.pool_size == 1:
                 self._await_blocked_request()
+
+    def _may_time_out_again(self) -> bool:
+        """Return whether the server would accept a new connection, and leave it waiting too."""
+        if self.connection is None:
+            return False
+        return self._is_blocked_by(self.connection) or self._find_hung_server() is not None
 
     def _await_blocked_request(self) -> None:
         """Delay reconnecting until the old master of a swap has answered the blocked request."""

@@ -14,6 +14,7 @@ from sengu.experiments.simulation.recording.incident_shortcuts import (
 )
 from sengu.experiments.simulation.trials.trial import Trial, build_idle_trial, run_trial
 from tests.benchmarks.stores import build_service
+from tests.support.paths import ROOT
 from tests.support.short_trials import run_faults
 
 DESIGN = json.dumps(build_service(2, 16))
@@ -52,6 +53,16 @@ def test_shortcuts_change_only_the_events(faults: tuple[str, ...]) -> None:
     assert len(clients) == 10
     new_paths = fast.world.network.paths.keys() - build_idle_trial(slow.config).world.network.paths
     assert not any(clients.issuperset(pair) for pair in new_paths)
+
+
+@pytest.mark.parametrize("ending", [(), ("kill mysql@db01 at 50min",), ("down db01 at 50min",)])
+def test_retries_on_a_hung_server_stop_and_resume(ending: tuple[str, ...]) -> None:
+    """If this fails, a pool retries for hours, or misses the end of the hang."""
+    design = (ROOT / "experiments/designs/deck-mysql.yaml").read_text(encoding="utf-8")
+    slow = run_faults(design, "hang mysql@db01 at 10s for 1h", *ending, until_s=4000)
+    fast = run_trial(slow.config, enable)
+    assert fast.unserved_s == pytest.approx(slow.unserved_s, rel=0.01)
+    assert fast.world.kernel.events < slow.world.kernel.events / 2
 
 
 def test_cached_sums_agree_with_the_naive_engine() -> None:
