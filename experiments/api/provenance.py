@@ -8,6 +8,9 @@ from contextvars import ContextVar
 from typing import TYPE_CHECKING, Final
 
 from sengu.experiments.api.progress import print_status_once
+from sengu.experiments.spec.blocking_errors import (
+    list_blocking_errors,
+)
 
 if TYPE_CHECKING:
     from sengu.models.assembly.design.provenance import ProvenanceSpec
@@ -22,6 +25,8 @@ def report_provenance(provenance: ProvenanceSpec | None) -> None:
     if (collected := _COLLECTED.get()) is not None and provenance not in collected:
         collected.append(provenance)
     print_status_once(provenance.summary_line)
+    for error in list_blocking_errors(provenance):
+        print_status_once(f"{error.sentence} The results hold only once this is fixed.")
     for line in provenance.not_simulated:
         print_status_once(f"not simulated: {line}")
 

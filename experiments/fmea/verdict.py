@@ -19,6 +19,11 @@ from sengu.experiments.fmea.survival import (
 from sengu.experiments.fmea.verdict_table import VerdictTable, build_verdict_table
 from sengu.experiments.fmea.violations import list_violations
 from sengu.experiments.fmea.weaknesses import measure_severity
+from sengu.experiments.spec.blocking_errors import (
+    BlockingError,
+    format_condition,
+    list_blocking_errors,
+)
 from sengu.experiments.spec.phrases import join_first, join_words
 from sengu.models.base.files.findings import finding_sort_key
 
@@ -34,20 +39,30 @@ class DesignVerdict(NamedTuple):
     """The losses that a design survives, and its worst single fault.
 
     Attributes:
-        text: the verdict, with the fatal faults and its qualifiers.
+        simulated: the verdict of the trials, with the fatal faults and its qualifiers.
         table: the single faults that support it.
         fatal: the losses that it does not survive.
         is_sound: it has no flaw; see `design_verdict`.
         worst_flaw: its worst flaw, if a trial shows one.
         failover: the failover time as a sentence, for places without the table; it may be empty.
+        errors: the unsimulated errors that can prevent a failover; all else assumes their fixes.
     """
 
-    text: str
+    simulated: str
     table: VerdictTable
     fatal: FatalLosses
     is_sound: bool = False
     worst_flaw: Finding | None = None
     failover: str = ""
+    errors: tuple[BlockingError, ...] = ()
+
+    @property
+    def text(self) -> str:
+        """The whole verdict: any errors that outrank the trials, and then their result."""
+        if not self.errors:
+            return self.simulated
+        errors = " ".join(error.sentence for error in self.errors)
+        return f"{errors} {format_condition(self.errors)}: {self.simulated}"
 
     @property
     def summary(self) -> str:
@@ -69,6 +84,10 @@ def design_verdict(
     neither it nor its ``files`` break a rule of `sengu check`, and sengu invented no part of it.
     The ``rated`` findings of the annual estimate matter only if the table shows no flaw.
     """
+    errors = list_blocking_errors(design.provenance, files)
+    if design.provenance and errors:
+        design = design.model_copy(update={"provenance": design.provenance.drop_assumed_fixes()})
+
     single_rated = [finding for finding in rated if not finding.is_pair]
 
     # No design survives the loss of its only site.
@@ -86,8 +105,8 @@ def design_verdict(
     table = build_verdict_table(design, outcomes, weaknesses, cases)
 
     # A design without a flaw may still have something else that keeps it from being sound.
-    objection = "" if flaws else _describe_objection(design, files, single_rated)
-    is_sound = not (flaws or is_fragile or objection)
+    objection = "" if flaws else _describe_objection(design, files, single_rated, errors)
+    is_sound = not (flaws or is_fragile or objection or errors)
 
     survival = describe_survival(design, fatal, flaws)
     if is_sound:
@@ -102,7 +121,8 @@ def design_verdict(
             sentences.append("It can lose all data.")
 
     return DesignVerdict(
-        text=" ".join(sentences),
+        simulated=" ".join(sentences),
+        errors=errors,
         table=table,
         fatal=fatal,
         is_sound=is_sound,
@@ -144,10 +164,18 @@ def _qualify_survival(design: DesignSpec, survival: str, fatal: FatalLosses) -> 
 
 
 def _describe_objection(
-    design: DesignSpec, files: Deployment | None, rated: Sequence[Finding]
+    design: DesignSpec,
+    files: Deployment | None,
+    rated: Sequence[Finding],
+    errors: Sequence[BlockingError],
 ) -> str:
     """Say why a design is not sound although no trial shows a flaw; empty if nothing says so."""
-    violations = list_violations(design, files)
+    reported = {error.rule for error in errors}
+    violations = [
+        violation
+        for violation in list_violations(design, files)
+        if violation.rule.name not in reported
+    ]
     if violations:
         return _describe_violation(min(violations, key=finding_sort_key))
 

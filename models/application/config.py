@@ -332,7 +332,8 @@ def _route_client(draft: Draft, writers: list[Connection], store: Group) -> None
         guesses = draft.guesses if _is_patroni_leader(draft, hosts[0]) else draft.decisive
         reason = "its Consul registration is not simulated"
         if find_replica_service(draft, connection, store):
-            guesses, reason = draft.decisive, "in fact, replicas pass its check too"
+            guess = f"that no replica passes the check of {hosts[0]}"
+            draft.ledger.assume_fixed("replicas-pass-the-check", or_guess=guess)
         guesses.append(f"that {hosts[0]} ({origin}) follows the primary immediately ({reason})")
     if kind in ("consul", "sentinels"):
         draft.stores[store.name] = {"resolver": Sourced(follows_primary, origin)}

@@ -47,6 +47,7 @@ def _find_in_design(deployment: Deployment, word: str, if_drafted: Level) -> Ite
     happens="Clients cannot find the master once their connections close, or after a failover. For "
     "configuration files this is a notice, because a file may be missing.",
     source=_CONSUL_DNS,
+    effect="simulated",
 )
 def name_not_published(deployment: Deployment) -> Iterator[Breach]:
     """Find names in Consul that no service definition, agent or script provides."""
@@ -76,6 +77,7 @@ def name_not_published(deployment: Deployment) -> Iterator[Breach]:
     happens="Lookups of Consul's names through this dnsmasq fail, so its clients find no server, "
     "even when nothing has failed.",
     source=_CONSUL_DNS,
+    effect="blocks failover",
 )
 def forwarder_misses_consul(deployment: Deployment) -> Iterator[Breach]:
     """Find the ``server`` lines of dnsmasq that contradict the files of their agent."""
@@ -92,6 +94,7 @@ def forwarder_misses_consul(deployment: Deployment) -> Iterator[Breach]:
     happens="The service's check only tests that a server answers. A new connection may go to a "
     "replica, which refuses every write, even when nothing has failed.",
     source=_CONSUL_DNS,
+    effect="simulated",
 )
 def replicas_pass_the_check(deployment: Deployment) -> Iterator[Breach]:
     """Find the services to which clients write, and whose checks are pings or TCP connections."""

@@ -77,7 +77,7 @@ def _describe_hang(connection: Connection) -> tuple[str, str, str]:
     )
 
 
-@rule("error", _HANG_TITLE, happens=_HANG_CONSEQUENCE, source=KERNEL_DOCS)
+@rule("error", _HANG_TITLE, happens=_HANG_CONSEQUENCE, source=KERNEL_DOCS, effect="simulated")
 def no_socket_timeout(deployment: Deployment) -> Iterator[Breach]:
     """Find JDBC drivers without ``socketTimeout``, unless the database is on the same host."""
     return _find_missing_read_timeouts(deployment, java=True)
@@ -95,6 +95,7 @@ def no_answer_timeout(deployment: Deployment) -> Iterator[Breach]:
     happens="The application waits for hours if the database stops responding. Other drivers use "
     "milliseconds here.",
     source="https://jdbc.postgresql.org/documentation/use/#connection-parameters",
+    effect="simulated",
 )
 def timeout_in_milliseconds(deployment: Deployment) -> Iterator[Breach]:
     """Find timeouts that are in seconds but look like milliseconds (multiples of 1000)."""
@@ -116,6 +117,7 @@ def timeout_in_milliseconds(deployment: Deployment) -> Iterator[Breach]:
     happens="Ordinary requests time out, or the pool rejects such a short value and uses its "
     "default.",
     source="https://github.com/brettwooldridge/HikariCP#gear-configuration-knobs-baby",
+    effect="allows failover",
 )
 def timeout_in_seconds(deployment: Deployment) -> Iterator[Breach]:
     """Find durations in milliseconds that are so short that seconds were probably intended."""
@@ -140,6 +142,7 @@ def timeout_in_seconds(deployment: Deployment) -> Iterator[Breach]:
     happens="The driver uses the first host that responds. After a failover that can be a replica, "
     "or a host to which the driver itself allows no writes. Every write then fails.",
     source="https://jdbc.postgresql.org/documentation/use/#connection-fail-over",
+    effect="simulated",
 )
 def takes_any_host(deployment: Deployment) -> Iterator[Breach]:
     """Find connections to several hosts whose driver does not look for the primary.
@@ -234,6 +237,7 @@ _FAILOVER: Final = "https://dev.mysql.com/doc/connector-j/en/connector-j-config-
     happens="With loadbalance, the driver picks hosts regardless of their role, by default at "
     "random. Most writes then fail, even when nothing is down. This is not simulated.",
     source="https://github.com/mysql/mysql-connector-j/blob/9.1.0/src/main/user-impl/java/com/mysql/cj/jdbc/ha/LoadBalancedConnectionProxy.java",
+    effect="blocks failover",
 )
 def balances_over_replicas(deployment: Deployment) -> Iterator[Breach]:
     """Find deployments without Galera whose MySQL connections are all load-balanced."""
@@ -311,6 +315,7 @@ def no_connect_timeout(deployment: Deployment) -> Iterator[Breach]:
     "This option in the URL makes every connection fail",
     happens="SQLAlchemy passes the value on as a string, but asyncpg needs a number.",
     source="https://magicstack.github.io/asyncpg/current/api/index.html",
+    effect="blocks failover",
 )
 def timeout_as_text(deployment: Deployment) -> Iterator[Breach]:
     """Find ``timeout`` in a SQLAlchemy URL for asyncpg."""

@@ -72,6 +72,7 @@ def instance_fenced(deployment: Deployment) -> Iterator[Breach]:
     happens="If the primary fails, no replica is promoted. The simulation assumes that the "
     "annotation is removed.",
     source=f"{_DOCS}/labels_annotations",
+    effect="blocks failover",
 )
 def reconciliation_disabled(deployment: Deployment) -> Iterator[Breach]:
     """Find the annotation ``cnpg.io/reconciliationLoop: disabled``."""

@@ -24,6 +24,7 @@ _SOURCE: Final = "https://github.com/hashicorp/consul/blob/v1.19.2/agent"
     happens="The agent does not start, so its host and its services are missing from DNS.",
     source="https://github.com/hashicorp/consul/blob/main/agent/structs/check_definition.go",
     prevents_start=True,
+    effect="blocks failover",
 )
 def duration_without_unit(deployment: Deployment) -> Iterator[Breach]:
     """Find checks whose ``interval`` or ``timeout`` is a bare number other than 0."""
@@ -40,6 +41,7 @@ def duration_without_unit(deployment: Deployment) -> Iterator[Breach]:
     happens="Exit code 1 is only a warning, and an instance with a warning stays in DNS. Clients "
     "connect to any Redis server, even when nothing has failed.",
     source=f"{_SOURCE}/checks/check.go",
+    effect="simulated",
 )
 def role_check_only_warns(deployment: Deployment) -> Iterator[Breach]:
     """Find role checks that exit with 1, unless each agent that answers has ``only_passing``."""
@@ -64,6 +66,7 @@ def role_check_only_warns(deployment: Deployment) -> Iterator[Breach]:
     happens="The role check of a replica is always critical, so its agent removes the service. "
     "After a failover the name has no address until an operator reloads that agent.",
     source=f"{_SOURCE}/agent.go",
+    effect="simulated",
 )
 def replica_deregistered(deployment: Deployment) -> Iterator[Breach]:
     """Find ``deregister_critical_service_after`` in a role check that can be critical."""

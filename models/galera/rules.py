@@ -29,6 +29,7 @@ _DOCS: Final = "https://galeracluster.com/library/documentation"
     happens="The node tries to bootstrap a new cluster. After a crash, Galera refuses that "
     "(safe_to_bootstrap: 0), and the server stays down until an operator intervenes.",
     source="https://github.com/codership/galera/blob/4.x/galera/src/replicator_smm.cpp",
+    effect="simulated",
 )
 def begins_a_new_cluster(deployment: Deployment) -> Iterator[Breach]:
     """Find ``--wsrep-new-cluster``, or a ``wsrep_cluster_address`` without other nodes."""
@@ -94,6 +95,7 @@ def copy_stops_the_donor(deployment: Deployment) -> Iterator[Breach]:
     happens="When the partition heals, the nodes of one side abort, and the writes that they "
     "accepted are lost.",
     source=f"{_DOCS}/galera-parameters.html#pc-ignore-sb",
+    effect="simulated",
 )
 def both_parts_go_on(deployment: Deployment) -> Iterator[Breach]:
     """Find ``pc.ignore_sb`` or ``pc.ignore_quorum``."""

@@ -35,6 +35,7 @@ def _find_explicit_setting(server: Directive, name: str) -> Directive | None:
     happens="The server accepts writes on its own instead of joining the existing group. Both "
     "groups have the same name, and the writes to one of them are lost.",
     source=f"{_MANUAL}/group-replication-bootstrap.html",
+    effect="blocks failover",
 )
 def begins_a_second_group(deployment: Deployment) -> Iterator[Breach]:
     """Find ``group_replication_bootstrap_group = ON``, which is only for the first start."""

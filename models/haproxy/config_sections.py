@@ -102,9 +102,12 @@ def route_clients(draft: Draft, sections: Iterable[Section]) -> None:
             origin = draft.place(backend.section)
             backups = options["backup"].value if "backup" in options else []
             options["backup"] = Sourced([*backups, *missing], f"{ASSUMED}: not in {origin}")
-            guess = f"that HAProxy's {backend.name} fails over to {', '.join(missing)}"
-            guesses = draft.decisive if _may_be_needed(draft, store, missing) else draft.guesses
-            guesses.append(f"{guess} (not in {origin})")
+            hosts = ", ".join(missing)
+            guess = f"that HAProxy's {backend.name} fails over to {hosts} (not in {origin})"
+            if _may_be_needed(draft, store, missing):
+                draft.ledger.assume_fixed("leader-out-of-reach", or_guess=guess)
+            else:
+                draft.guesses.append(guess)
 
 
 def _may_be_needed(draft: Draft, store: str, hosts: Sequence[str]) -> bool:

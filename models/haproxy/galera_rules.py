@@ -30,6 +30,7 @@ def _galera_backends(deployment: Deployment) -> Iterator[Backend]:
     happens="A node outside the primary component accepts logins, but answers each query with "
     "error 1047. HAProxy considers the node healthy, so the requests sent there fail.",
     source="https://github.com/olafz/percona-clustercheck",
+    effect="simulated",
 )
 def login_tells_nothing(deployment: Deployment) -> Iterator[Breach]:
     """Find checks that connect or log in, but do not test whether the node is synced."""

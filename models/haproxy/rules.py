@@ -95,6 +95,7 @@ def proxy_slower_than_lease(deployment: Deployment) -> Iterator[Breach]:
     happens="HAProxy routes only new connections to the new leader. Open connections hang if the "
     "old host is unresponsive, and their writes are rejected if it has become a replica.",
     source="https://github.com/patroni/patroni/issues/421",
+    effect="simulated",
 )
 def sessions_stay(deployment: Deployment) -> Iterator[Breach]:
     """Find leader backends without ``on-marked-down shutdown-sessions``."""
@@ -118,6 +119,7 @@ def sessions_stay(deployment: Deployment) -> Iterator[Breach]:
     happens="The check also passes on replicas, so clients reach any server. Writes fail on those "
     "that are read-only.",
     source="https://patroni.readthedocs.io/en/latest/rest_api.html",
+    effect="simulated",
 )
 def writes_go_to_replicas(deployment: Deployment) -> Iterator[Breach]:
     """Find backends where several servers pass the check, if no backend selects the leader."""
@@ -197,6 +199,7 @@ def _server_options(deployment: Deployment, backend: Backend, *, leader_only: bo
     "HAProxy's check does not reach Patroni",
     happens="No server passes the check, so HAProxy marks all of them down.",
     source="https://patroni.readthedocs.io/en/latest/yaml_configuration.html",
+    effect="blocks failover",
 )
 def check_misses_patroni(deployment: Deployment) -> Iterator[Breach]:
     """Find checks that use a port other than ``restapi.listen``, or a path unknown to Patroni."""
@@ -223,6 +226,7 @@ def check_misses_patroni(deployment: Deployment) -> Iterator[Breach]:
     happens="A server without 'check' always counts as up. Clients are routed to dead hosts, and "
     "to replicas as well as to the leader.",
     source=f"{_MANUAL}#5.2-check",
+    effect="blocks failover",
 )
 def servers_not_checked(deployment: Deployment) -> Iterator[Breach]:
     """Find multi-server database backends in which a server has no ``check``."""
@@ -255,6 +259,7 @@ def servers_not_checked(deployment: Deployment) -> Iterator[Breach]:
     "HAProxy uses HTTP mode for a database",
     happens="HAProxy rejects the database protocol, so no client can connect.",
     source=f"{_MANUAL}#4.2-mode",
+    effect="blocks failover",
 )
 def database_behind_http(deployment: Deployment) -> Iterator[Breach]:
     """Find ``mode http`` in the backend of a data store, or in its ``defaults``."""
@@ -272,6 +277,7 @@ def database_behind_http(deployment: Deployment) -> Iterator[Breach]:
     happens="After a failover to this server, HAProxy has no route to it. Writes fail until an "
     "operator adds it.",
     source=f"{_MANUAL}#4.2-server",
+    effect="blocks failover",
 )
 def leader_out_of_reach(deployment: Deployment) -> Iterator[Breach]:
     """Find leader backends that list some servers of a cluster, but not all."""

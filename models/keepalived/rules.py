@@ -87,6 +87,7 @@ def equal_priority(deployment: Deployment) -> Iterator[Breach]:
     happens="A failed script only lowers the priority, and no other host takes over. Clients keep "
     "connecting to the host whose HAProxy or database is dead, until an operator intervenes.",
     source="https://github.com/acassen/keepalived/issues/2599",
+    effect="simulated",
 )
 def weight_moves_nothing(deployment: Deployment) -> Iterator[Breach]:
     """Find a weight that is smaller than the gap in priority, or is combined with ``nopreempt``.
@@ -180,6 +181,7 @@ def _advise_script(config: Config, mark: Mark, values: str, instead: str) -> Bre
     happens="Each host ignores the other's advertisements and keeps the address. Clients reach "
     "either host, depending on their ARP cache.",
     source="https://github.com/acassen/keepalived/issues/2370",
+    effect="blocks failover",
 )
 def both_have_the_address(deployment: Deployment) -> Iterator[Breach]:
     """Find a different ``virtual_router_id``, or a different ``advert_int`` in VRRP version 2."""

@@ -75,6 +75,7 @@ _CHART_ALTERNATIVES: Final = {
     happens="A pod that finds no Sentinel and no saved sentinel.conf makes itself the master. "
     "After all pods restart, several remain masters and accept writes. This is not simulated.",
     source="https://github.com/bitnami/charts/blob/main/bitnami/redis/templates/scripts-configmap.yaml",
+    effect="allows failover",
 )
 def pods_start_as_masters(deployment: Deployment) -> Iterator[Breach]:
     """Find Bitnami's chart with parallel pod starts and Sentinels without a volume."""
@@ -174,6 +175,7 @@ def pods_on_one_node(deployment: Deployment) -> Iterator[Breach]:
     happens="The budget allows no eviction, so kubectl drain retries forever and node upgrades "
     "stall.",
     source=f"{_DOCS}/tasks/run-application/configure-pdb/",
+    effect="allows failover",
 )
 def no_eviction_allowed(deployment: Deployment) -> Iterator[Breach]:
     """Find a ``minAvailable`` that equals the number of pods, or a ``maxUnavailable`` of 0."""

@@ -116,6 +116,7 @@ def errors_skipped(deployment: Deployment) -> Iterator[Breach]:
     happens="A replica with its master's ID stops at once with an error. Two replicas with the "
     "same ID keep disconnecting each other from the master.",
     source="https://dev.mysql.com/doc/refman/8.0/en/replication-options.html#sysvar_server_id",
+    effect="blocks failover",
 )
 def same_server_id(deployment: Deployment) -> Iterator[Breach]:
     """Find the same ``server_id`` in two files or containers."""
@@ -142,6 +143,7 @@ def same_server_id(deployment: Deployment) -> Iterator[Breach]:
     "silently replicates asynchronously.",
     source="https://dev.mysql.com/doc/refman/8.0/en/replication-semisync-installation.html",
     prevents_start=True,
+    effect="blocks failover",
 )
 def plugin_has_other_words(deployment: Deployment) -> Iterator[Breach]:
     """Find semi-sync options that the loaded plugin lacks. The fix uses the newer names."""
@@ -154,4 +156,11 @@ def plugin_has_other_words(deployment: Deployment) -> Iterator[Breach]:
                 if side in ("source", "replica"):
                     instead = f"semisync_{side}.so"
                 warnings = (SEMI_SYNC_WARNING,) if side in ("master", "source") else ()
-                yield Breach(line.mark, values, instead, may_start=line.is_loose, warnings=warnings)
+                yield Breach(
+                    line.mark,
+                    values,
+                    instead,
+                    may_start=line.is_loose,
+                    warnings=warnings,
+                    effect="allows failover" if line.is_loose else None,
+                )

@@ -20,6 +20,7 @@ if TYPE_CHECKING:
     "After a failover that may be a secondary, which rejects every write.",
     source="https://dev.mysql.com/doc/mysql-router/8.0/en/"
     "mysql-router-configuration-file-example.html",
+    effect="simulated",
 )
 def router_knows_no_primary(deployment: Deployment) -> Iterator[Breach]:
     """Find ``destinations`` that list a group's members while no route selects the primary."""

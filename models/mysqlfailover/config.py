@@ -117,7 +117,7 @@ def _add(draft: Draft) -> None:
     if not monitors or "mysql" not in draft.blocks:
         return
     draft.placeable.add("mysqlfailover")  # also if it is left out below
-    if failures := draft.start_failures.of_rule("monitor-needs-gtids"):
+    if failures := draft.ledger.of_rule("monitor-needs-gtids"):
         draft.start_failures.leave_out_manager("mysqlfailover", failures)
     if failures or len(draft.servers_of(STORE)) < 2:
         draft.origin(*monitors[0].root.inside)

@@ -23,6 +23,7 @@ _TOOL: Final = "https://github.com/mysql/mysql-utilities/blob/release-1.6.5/mysq
     happens="The monitor exits with an error, so no replica is promoted when the master fails.",
     source=f"{_TOOL}/command/failover_daemon.py",
     prevents_start=True,
+    effect="blocks failover",
 )
 def monitor_needs_gtids(deployment: Deployment) -> Iterator[Breach]:
     """Find servers that mysqlfailover cannot work with.
@@ -70,6 +71,7 @@ def _unmet_requirements(server: Directive, deployment: Deployment) -> Iterator[B
     "mysqlfailover refuses these options together",
     happens="The monitor exits at once, so no replica is promoted when the master fails.",
     source=f"{_TOOL.removesuffix('/mysql/utilities')}/scripts/mysqlfailover.py",
+    effect="blocks failover",
 )
 def fail_check_with_retry(deployment: Deployment) -> Iterator[Breach]:
     """Find ``--exec-fail-check`` together with ``--master-fail-retry``."""
@@ -86,6 +88,7 @@ def fail_check_with_retry(deployment: Deployment) -> Iterator[Breach]:
     happens="mysqlfailover promotes a replica without changing read_only. Writes fail until an "
     "operator turns it off.",
     source=f"{_TOOL}/common/topology.py",
+    effect="blocks failover",
 )
 def promoted_slave_stays_read_only(deployment: Deployment) -> Iterator[Breach]:
     """Find ``read_only`` on a server that mysqlfailover may promote."""

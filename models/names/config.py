@@ -67,7 +67,8 @@ def _add(draft: Draft) -> None:
         return
     if mismatch := next(find_mismatches(draft), None):
         place = draft.place(mismatch.forwarder.line)
-        draft.decisive.append(f"that Consul's names resolve, despite {place}")
+        guess = f"that Consul's names resolve, despite {place}"
+        draft.ledger.assume_fixed("forwarder-misses-consul", or_guess=guess)
     lines = [line for config in draft.deployment.of(HOSTS_TEMPLATES) for line in config.root.inside]
     if not (draft.deployment.of(CONSUL_TEMPLATE_FILES) or draft.deployment.of(DNSMASQ_FILES)):
         lines = []

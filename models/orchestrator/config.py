@@ -144,11 +144,11 @@ def _add(draft: Draft) -> None:
         group["gtid-mode"] = Sourced("yes", ASSUMED)
     modes = (server.last("gtid-mode") for server in mysql_servers(draft.deployment))
     if gtid_off := next((line for line in modes if line and line.value.upper() == "OFF"), None):
-        draft.decisive.append(f"that GTIDs are on, despite {draft.place(gtid_off)}")
+        guess = f"that GTIDs are on, despite {draft.place(gtid_off)}"
+        draft.ledger.assume_fixed("failover-needs-gtids", or_guess=guess)
     elif statement := find_missing_auto_position(draft.deployment):
-        draft.decisive.append(
-            f"that replicas use auto-positioning, despite {draft.place(statement.line)}"
-        )
+        guess = f"that replicas use auto-positioning, despite {draft.place(statement.line)}"
+        draft.ledger.assume_fixed("failover-needs-gtids", or_guess=guess)
     if not root.inside:
         draft.decisive.append("that Orchestrator recovers this cluster (its file was not provided)")
     nodes = draft.groups["orchestrator", STORE]

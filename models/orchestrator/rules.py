@@ -66,6 +66,7 @@ def _monitored_servers(deployment: Deployment) -> list[Directive]:
     happens="Orchestrator detects the dead source but waits for an operator, because it recovers "
     "only the clusters in RecoverMasterClusterFilters.",
     source=f"{_DOCS}/configuration-recovery.md",
+    effect="simulated",
 )
 def no_cluster_is_recovered(deployment: Deployment) -> Iterator[Breach]:
     """Find recovery filters that are empty (the default) or copied from the sample file."""
@@ -83,6 +84,7 @@ def no_cluster_is_recovered(deployment: Deployment) -> Iterator[Breach]:
     happens="Orchestrator repoints the other replicas but leaves the new source read-only, and no "
     "hook finishes the promotion.",
     source=f"{_DOCS}/configuration-recovery.md",
+    effect="simulated",
 )
 def promotion_not_applied(deployment: Deployment) -> Iterator[Breach]:
     """Find ``ApplyMySQLPromotionAfterMasterFailover: false`` without a post-failover hook."""
@@ -99,6 +101,7 @@ def promotion_not_applied(deployment: Deployment) -> Iterator[Breach]:
     happens="Without GTIDs and auto-positioning, Orchestrator cannot determine where each replica "
     "must resume. It promotes one replica, and the others stop replicating.",
     source=f"{_DOCS}/topology-recovery.md",
+    effect="blocks failover",
 )
 def failover_needs_gtids(deployment: Deployment) -> Iterator[Breach]:
     """Find a lack of ``gtid_mode`` or auto-positioning, except with Pseudo-GTID."""

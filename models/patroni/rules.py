@@ -60,6 +60,7 @@ def _first_mark(config: Config, *times: TimeSetting) -> Mark:
     "primary is demoted. Patroni 3.2.0 and later shorten the other two timers and log a warning; "
     "older versions do not.",
     source=f"{_DOCS}/dynamic_configuration.html",
+    effect="simulated",
 )
 def lease_shorter_than_loop(deployment: Deployment) -> Iterator[Breach]:
     """Find ``ttl < loop_wait + 2 * retry_timeout``."""
@@ -201,6 +202,7 @@ def crashed_primary_keeps_role(deployment: Deployment) -> Iterator[Breach]:
     happens="Patroni only monitors. If the primary fails, no replica is promoted until an operator "
     "resumes the cluster.",
     source=f"{_DOCS}/pause.html",
+    effect="simulated",
 )
 def failover_paused(deployment: Deployment) -> Iterator[Breach]:
     """Find ``pause: true``, which ``patronictl pause`` sets."""

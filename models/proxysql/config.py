@@ -139,7 +139,8 @@ def _add(draft: Draft) -> None:
             draft.doubts.append(f"{label}: {reason}")
             return
         draft.blocks[block][STORE]["read-only"] = Sourced("replicas", ASSUMED)
-        draft.decisive.append("that the replicas are read-only, which ProxySQL relies on")
+        guess = "that the replicas are read-only, which ProxySQL relies on"
+        draft.ledger.assume_fixed("replica-is-a-writer", or_guess=guess)
     scripts = draft.deployment.of(ADMIN_SQL)
     files = draft.deployment.of(PROXYSQL_FILES) or scripts
     static = [file for file in files if _writers(file) and not _hostgroups(file)]

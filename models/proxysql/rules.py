@@ -22,6 +22,7 @@ if TYPE_CHECKING:
     happens="ProxySQL treats every server that is not read-only as a writer, and two of these "
     "servers start writable. Writes to the replica never reach the source.",
     source="https://github.com/sysown/proxysql/blob/v2.7/lib/MySQL_HostGroups_Manager.cpp",
+    effect="blocks failover",
 )
 def replica_is_a_writer(deployment: Deployment) -> Iterator[Breach]:
     """Find several servers without ``read_only`` behind replication hostgroups."""
@@ -44,6 +45,7 @@ def replica_is_a_writer(deployment: Deployment) -> Iterator[Breach]:
     happens="ProxySQL's monitor checks no server, so writes go to the old writer after a "
     "failover. The simulation assumes that the monitor runs.",
     source="https://github.com/sysown/proxysql/blob/v2.7/lib/MySQL_Monitor.cpp",
+    effect="blocks failover",
 )
 def monitor_disabled(deployment: Deployment) -> Iterator[Breach]:
     """Find hostgroups that depend on the monitor while ``monitor_enabled`` or ``active`` is off."""

@@ -21,6 +21,7 @@ _SOURCE: Final = "https://redis.io/docs/latest/operate/oss_and_stack/reference/c
     happens="A failover needs the votes of more than half of the masters. Too few remain, so no "
     "replica is promoted, and the other shards stop too.",
     source=_SOURCE,
+    effect="simulated",
 )
 def most_masters_on_one_host(deployment: Deployment) -> Iterator[Breach]:
     """Find a host whose loss leaves the remaining masters without a majority."""
@@ -39,6 +40,7 @@ def most_masters_on_one_host(deployment: Deployment) -> Iterator[Breach]:
     happens="When that host is lost, the shard is down until it returns. The other shards stop "
     "too, unless cluster-require-full-coverage is no.",
     source=_SOURCE,
+    effect="simulated",
 )
 def no_replica_elsewhere(deployment: Deployment) -> Iterator[Breach]:
     """Find shards without a replica on another host."""

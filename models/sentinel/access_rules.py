@@ -44,6 +44,7 @@ def _passwords_differ(first: Directive, second: Directive) -> bool:
     happens="The other servers require a password, and this server's masterauth is missing or "
     "wrong. It falls behind, which leaves no replica for the next failover.",
     source=f"{_DOCS}/sentinel.md#configuring-sentinel-instances-with-authentication",
+    effect="blocks failover",
 )
 def master_cannot_log_in(deployment: Deployment) -> Iterator[Breach]:
     """Find ``requirepass`` without a matching ``masterauth`` on a replicated server."""
@@ -67,6 +68,7 @@ def master_cannot_log_in(deployment: Deployment) -> Iterator[Breach]:
     happens="Redis rejects the PING, so Sentinel considers a healthy master down, discovers no "
     "replica, and never promotes one.",
     source=f"{_DOCS}/sentinel.md#configuring-sentinel-instances-with-authentication",
+    effect="blocks failover",
 )
 def sentinel_cannot_log_in(deployment: Deployment) -> Iterator[Breach]:
     """Find ``requirepass`` on the servers without ``sentinel auth-pass`` for their master."""
@@ -90,6 +92,7 @@ def sentinel_cannot_log_in(deployment: Deployment) -> Iterator[Breach]:
     happens="Replicas and Sentinels on other hosts cannot reach the process, so it takes no part "
     "in replication or failover.",
     source="https://github.com/redis/redis/blob/7.0/redis.conf",
+    effect="blocks failover",
 )
 def listens_at_localhost(deployment: Deployment) -> Iterator[Breach]:
     """Find a ``bind`` with only loopback addresses while the master is on another host."""
@@ -122,6 +125,7 @@ _PROTECTED_MODE_ADVICE: Final = (
     happens="Without a password, the process answers only its own host. Sentinels cannot agree "
     "that the master is down, replicas cannot connect, and there is no failover.",
     source="https://github.com/redis/redis/issues/4405",
+    effect="blocks failover",
 )
 def protected_mode_refuses_peers(deployment: Deployment) -> Iterator[Breach]:
     """Find Sentinels and replicated servers that run in protected mode."""
@@ -144,6 +148,7 @@ def protected_mode_refuses_peers(deployment: Deployment) -> Iterator[Breach]:
     "discover each other and cannot reach their quorum. This happens when a file is copied after "
     "a first start.",
     source="https://github.com/redis/redis/issues/5742",
+    effect="blocks failover",
 )
 def same_sentinel_id(deployment: Deployment) -> Iterator[Breach]:
     """Find a ``sentinel myid`` that Sentinels on different hosts share."""
@@ -158,6 +163,7 @@ def same_sentinel_id(deployment: Deployment) -> Iterator[Breach]:
     happens="From Redis 6.2 on, Sentinel accepts only IP addresses unless resolve-hostnames is on.",
     source="https://github.com/redis/redis/blob/6.2.0/src/sentinel.c",
     prevents_start=True,
+    effect="blocks failover",
 )
 def hostname_not_resolved(deployment: Deployment) -> Iterator[Breach]:
     """Find a host name in ``sentinel monitor`` without ``resolve-hostnames yes``."""
@@ -177,6 +183,7 @@ def hostname_not_resolved(deployment: Deployment) -> Iterator[Breach]:
     happens="Sentinel monitors and promotes servers with this command. Redis rejects it, so every "
     "failover is aborted.",
     source="https://github.com/redis/redis/blob/7.0/sentinel.conf",
+    effect="blocks failover",
 )
 def command_renamed(deployment: Deployment) -> Iterator[Breach]:
     """Find a server's ``rename-command`` that is missing from every Sentinel's configuration."""
@@ -193,6 +200,7 @@ def command_renamed(deployment: Deployment) -> Iterator[Breach]:
     happens="Sentinels discover each other through the master, so these never find each other. "
     "None of them has a majority, and no replica is promoted.",
     source=f"{_DOCS}/sentinel.md#sentinels-and-replicas-auto-discovery",
+    effect="blocks failover",
 )
 def sentinels_disagree(deployment: Deployment) -> Iterator[Breach]:
     """Find Sentinels that have not discovered each other and monitor different masters."""

@@ -286,14 +286,10 @@ def _report_monitored_address(draft: Draft, monitored: MonitoredMaster) -> None:
     """Report what the model assumes of the monitored address: it resolves, and is a master's."""
     if line := find_monitored_replica(draft.deployment, monitored.monitor):
         host = monitored.monitor.words[3]
-        draft.decisive.append(f"that {host} is the master, despite {draft.place(line)}")
+        guess = f"that {host} is the master, despite {draft.place(line)}"
+        draft.ledger.assume_fixed("sentinel-monitors-replica", or_guess=guess)
     names = [name for file in monitored.files if (name := find_vanishing_name(draft, file))]
-    if fatal := next((name for name in names if name.failing_release), None):
-        draft.decisive.append(
-            f"that the name {fatal.name} outlives its server (otherwise Sentinel "
-            f"{fatal.failing_release} cannot fail over, {draft.place(fatal.line)})"
-        )
-    elif names:
+    if names and not any(name.failing_release for name in names):  # that is an error
         draft.omitted.append(f"{draft.place(names[0].line)}: Sentinel's lookups of host names")
 
 
@@ -318,7 +314,7 @@ def _choose_quorum(draft: Draft, sentinels: Sequence[ServerSettings]) -> Sourced
 
 
 def _is_blocked(draft: Draft, monitored: MonitoredMaster) -> bool:
-    """Return whether a setting prevents failovers; report uncertain cases as assumptions."""
+    """Return whether a setting prevents all failovers. The ledger reports the other cases."""
     deployment, servers = draft.deployment, draft.deployment.of(REDIS_FILES)
     failures = draft.start_failures
     running = [config for config in monitored.files if not failures.in_file(config)]
@@ -339,13 +335,13 @@ def _is_blocked(draft: Draft, monitored: MonitoredMaster) -> bool:
     reason = f"{blockers[0].values}, {draft.place(blockers[0].line)}"
     affected = [blocker.config for blocker in blockers]
     if all(b.config.instance and b.line.words[1:2] == ("monitor",) for b in blockers):
-        failures.dismiss(failures.of_rule("hostname-not-resolved"))
-        draft.decisive.append(f"that the Sentinels start ({reason})")
-        return False
+        return False  # the entrypoint of a container may replace the host name
     if any(files and all(file in affected for file in files) for files in (running, servers)):
         draft.guesses.append(f"that an operator promotes a replica ({reason})")
+        marks = {blocker.line.mark for blocker in blockers}
+        errors = draft.ledger.findings
+        draft.ledger.mark_simulated(error for error in errors if error.breach.mark in marks)
         return True
-    draft.decisive.append(f"that the Sentinels can fail over ({reason})")
     return False
 
 

@@ -42,6 +42,7 @@ def hostname_may_vanish(deployment: Deployment) -> Iterator[Breach]:
     happens="A stopped container or a deleted pod loses its DNS name. The Sentinels ask each other "
     "about the master by that name, so they never agree that it is down. This is not simulated.",
     source="https://github.com/redis/redis/blob/6.2.6/src/sentinel.c",
+    effect="blocks failover",
 )
 def hostname_blocks_failover(deployment: Deployment) -> Iterator[Breach]:
     """Find ``announce-hostnames yes`` in these releases, if the master is a container or a pod."""
@@ -59,6 +60,7 @@ def hostname_blocks_failover(deployment: Deployment) -> Iterator[Breach]:
     "have saved known-replica lines, this is a warning: writes fail whenever that server starts "
     "with this file, until they have replaced it. This is not simulated.",
     source="https://github.com/redis/redis/blob/7.0.15/src/sentinel.c",
+    effect="blocks failover",
 )
 def sentinel_monitors_replica(deployment: Deployment) -> Iterator[Breach]:
     """Find a monitored master whose own file has ``replicaof``."""

@@ -32,6 +32,7 @@ _DOCS: Final = "https://github.com/redis/redis-doc/blob/master/docs/management"
     "fails together with that host or later, no replica is promoted, and writes fail until an "
     "operator intervenes.",
     source=f"{_DOCS}/sentinel.md#fundamental-things-to-know-about-sentinel-before-deploying",
+    effect="simulated",
 )
 def too_few_sentinels_left(deployment: Deployment) -> Iterator[Breach]:
     """Find groups that lose their quorum or majority if the host with the most Sentinels fails."""
@@ -58,6 +59,7 @@ def too_few_sentinels_left(deployment: Deployment) -> Iterator[Breach]:
     "the master. Only the Sentinels on the master's host can reach the master, and they are lost "
     "if that host fails.",
     source=f"{_DOCS}/sentinel.md#obtaining-the-address-of-the-current-master",
+    effect="blocks failover",
 )
 def master_at_localhost(deployment: Deployment) -> Iterator[Breach]:
     """Find a loopback address in ``sentinel monitor``."""
@@ -170,6 +172,7 @@ def _uses_old_names(deployment: Deployment, config: Config) -> bool:
     happens="Sentinel skips replicas with priority 0. If the master fails, writes fail until it is "
     "back.",
     source="https://github.com/redis/redis/blob/7.0/redis.conf",
+    effect="simulated",
 )
 def no_replica_to_promote(deployment: Deployment) -> Iterator[Breach]:
     """Find ``replica-priority 0`` on every replica."""
@@ -195,6 +198,7 @@ def no_replica_to_promote(deployment: Deployment) -> Iterator[Breach]:
     happens="The server returns without data before any Sentinel notices. The replicas copy the "
     "empty data set, so all data is lost on all hosts.",
     source=f"{_DOCS}/replication.md#safety-of-replication-when-master-has-persistence-turned-off",
+    effect="simulated",
 )
 def restart_loses_everything(deployment: Deployment) -> Iterator[Breach]:
     """Find replicated servers that have no persistence and are restarted after a crash."""

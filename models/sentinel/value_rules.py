@@ -50,6 +50,7 @@ def _lines(deployment: Deployment) -> Iterator[Directive]:
     "own line: a # after a value counts as more arguments.",
     source=f"{_SOURCE}/config.c",
     prevents_start=True,
+    effect="blocks failover",
 )
 def refused_line(deployment: Deployment) -> Iterator[Breach]:
     """Find trailing comments, an incomplete ``monitor``, and misspelled statements."""
@@ -83,6 +84,7 @@ def refused_line(deployment: Deployment) -> Iterator[Breach]:
     "Masters are then constantly marked down, or Sentinel does not start.",
     source=f"{_SOURCE}/sentinel.c",
     prevents_start=True,
+    effect="blocks failover",
 )
 def number_cut_off(deployment: Deployment) -> Iterator[Breach]:
     """Find numeric values that contain characters other than digits.

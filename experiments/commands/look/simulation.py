@@ -17,7 +17,11 @@ from sengu.experiments.api.year_table import read_year, year_table
 from sengu.experiments.commands.faults.answer import Faults, analyse_design
 from sengu.experiments.commands.look.brief_findings import format_by_fault
 from sengu.experiments.commands.look.brief_year import format_year
-from sengu.experiments.commands.look.violations import format_headlines, select_warnings
+from sengu.experiments.commands.look.violations import (
+    format_blocking_errors,
+    format_headlines,
+    select_warnings,
+)
 from sengu.experiments.fixes.causes import find_causes
 from sengu.experiments.fixes.plan import Plan, plan_changes
 from sengu.experiments.fixes.proposals import format_command
@@ -29,6 +33,9 @@ from sengu.experiments.fmea.safeguards import describe_safeguards
 from sengu.experiments.fmea.source_table import format_sources
 from sengu.experiments.fmea.table import format_findings
 from sengu.experiments.results.formatting import format_percent
+from sengu.experiments.spec.blocking_errors import (
+    list_blocking_errors,
+)
 from sengu.experiments.spec.phrases import join_words, pluralise
 from sengu.experiments.study.analysis.assumed_rates import (
     describe_mistakes,
@@ -99,6 +106,8 @@ class FirstLook:
         refuse_large_design(self._design.name, self._design.spec)
         (point,) = build_study(self._design, self._profile, StudyRequest(years=1)).points
         emit(*format_notes([*describe_frequent_faults(point)]), "")
+        errors = list_blocking_errors(self._design.spec.provenance, self._design.deployment)
+        emit(*format_blocking_errors(errors))
 
         profile = self._profile.spec
         faults = analyse_design(
@@ -245,8 +254,8 @@ class FirstLook:
 
 def _format_verdict(verdict: DesignVerdict, everything: bool) -> list[Table | str]:
     if everything:
-        return [verdict.text, *verdict.table.parts()]
-    return [f"{verdict.text} {verdict.failover}".rstrip()]
+        return [verdict.simulated, *verdict.table.parts()]
+    return [f"{verdict.simulated} {verdict.failover}".rstrip()]
 
 
 def _summarise_findings(

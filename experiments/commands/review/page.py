@@ -41,6 +41,9 @@ from sengu.experiments.fixes.proposals import (
 from sengu.experiments.fmea.table import finding_command
 from sengu.experiments.results.formatting import format_odds, format_seconds
 from sengu.experiments.results.wrapping import keep_units_attached
+from sengu.experiments.spec.blocking_errors import (
+    format_condition,
+)
 from sengu.experiments.study.analysis.assumed_rates import (
     describe_frequency,
     describe_profile_guess,
@@ -72,6 +75,7 @@ _HELPERS: Final = {
     "describe_profile_guess": describe_profile_guess,
     "design_table": design_table,
     "format_command": format_command,
+    "format_condition": format_condition,
     "format_odds": format_odds,
     "format_seconds": format_seconds,
     "describe_assumptions": describe_assumptions,

@@ -28,6 +28,7 @@ machines.py       the names and addresses of each host
 inventory.py      which program runs on which hosts; shared by the rules and the draft
 draft.py          the design that the systems build from the inventory
 comparison.py     merges the options of a group's servers, and reports their differences
+error_ledger.py    the lint errors that the draft does not simulate
 start_failures.py  leaves programs that do not start out of the draft
 overlooked.py     timers in files that no reader understood
 summary.py        the "Read as" line: programs, hosts and guesses

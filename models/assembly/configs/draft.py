@@ -13,6 +13,7 @@ from typing import TYPE_CHECKING, Any
 from sengu.models.application.config import APPLICATION_FILES
 from sengu.models.application.destinations import STORE_BLOCKS
 from sengu.models.assembly.configs.comparison import choose, merge_options, server_settings
+from sengu.models.assembly.configs.error_ledger import ErrorLedger
 from sengu.models.assembly.configs.host_assignment import require_known_programs
 from sengu.models.assembly.configs.inventory import Inventory
 from sengu.models.assembly.configs.programs import PROGRAMS_IN_DESIGN_ORDER
@@ -51,6 +52,7 @@ class Draft(Inventory):
         differences: the options that differ between the servers of a group.
         zones: the zone of each host that a manifest pins or spreads.
         sites_note: how the sites were inferred, if the user did not specify them.
+        ledger: the lint errors, and which of them are not simulated.
         start_failures: the findings that keep a program from starting.
     """
 
@@ -77,11 +79,12 @@ class Draft(Inventory):
                 self.doubts.append(
                     f"{self.place(minimum.line)}: '{minimum.line.words[0]}' {conflict}"
                 )
-        self.start_failures = StartFailures(self)
+        self.ledger = ErrorLedger(self)
+        self.start_failures = StartFailures(self, self.ledger)
         if not self.errors:
             self.start_failures.leave_out_replicas()
             self.run(program.add for program in PROGRAMS_IN_DESIGN_ORDER)
-        self.uncertain += self.start_failures.describe_remaining()
+        self.ledger.report_unsimulated()
         if not self.errors:
             self.run([require_known_programs])
             self._complete_paths()

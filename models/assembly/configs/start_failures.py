@@ -1,18 +1,16 @@
 """Leave out of a draft the programs that, according to a lint rule, do not start.
 
 A design must serve requests while nothing fails. It therefore keeps a program that it needs, such
-as the primary, and the draft is marked as inconclusive.
+as the primary, and the draft assumes that the error is fixed.
 """
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Sequence
 from dataclasses import replace
 from typing import TYPE_CHECKING, Final
 
-from sengu.models.assembly.configs.rules.registry import FILE_RULES
-from sengu.models.base.files.directives import Directive
-from sengu.models.base.files.findings import Finding, find
+from sengu.models.base.files.findings import Finding
 from sengu.models.base.files.groups import Group
 from sengu.models.base.files.hosts import own_aliases
 from sengu.models.base.files.sourced import as_name
@@ -20,6 +18,7 @@ from sengu.models.base.files.values import is_enabled, read_int
 
 if TYPE_CHECKING:
     from sengu.models.assembly.configs.config import Config
+    from sengu.models.assembly.configs.error_ledger import ErrorLedger
     from sengu.models.assembly.configs.inventory import Inventory
 
 _REPLICATED_STORES: Final = ("redis", "mysql", "postgresql")
@@ -54,20 +53,11 @@ class StartFailures:
     ``left_out`` has the block and the host of each member that was removed.
     """
 
-    def __init__(self, inventory: Inventory) -> None:
+    def __init__(self, inventory: Inventory, ledger: ErrorLedger) -> None:
         self._inventory = inventory
-        self._findings = [
-            Finding(rule, breach)
-            for rule in FILE_RULES
-            if rule.prevents_start and find([rule], inventory.deployment)
-            for breach in rule.look(inventory.deployment)
-        ]
-        self._reported: set[Finding] = set()
+        self._ledger = ledger
+        self._findings = [finding for finding in ledger.findings if finding.rule.prevents_start]
         self.left_out: set[tuple[str, str]] = set()
-
-    def of_rule(self, name: str) -> list[Finding]:
-        """Return the findings of one rule."""
-        return [finding for finding in self._findings if finding.rule.name == name]
 
     def in_file(self, config: Config) -> list[Finding]:
         """Return the findings that stop the program that reads this file."""
@@ -79,14 +69,10 @@ class StartFailures:
             and any(line.mark == finding.breach.mark for line in config.root.everywhere())
         ]
 
-    def dismiss(self, failures: Sequence[Finding]) -> None:
-        """Record that the draft accounts for these findings."""
-        self._reported.update(failures)
-
     def leave_out_manager(self, program: str, failures: Sequence[Finding]) -> None:
         """Record that a failover manager is not simulated, because these findings stop it."""
-        self.dismiss(failures)
-        reason = f"{program} does not start: {self._describe(failures[0])}"
+        self._ledger.mark_simulated(failures)
+        reason = f"{program} does not start: {self._ledger.cite(failures[0])}"
         self._inventory.guesses.append(f"that an operator promotes a replica ({reason})")
 
     def leave_out_replicas(self) -> None:
@@ -124,16 +110,10 @@ class StartFailures:
         members = [member for member in groups[key].members if member.host != host]
         groups[key] = replace(groups[key], members=members)
         self.left_out.add((group.block, host))
-        self.dismiss(failures := self.in_file(file))
-        reason = f"it does not start: {self._describe(failures[0])}"
+        failures = self.in_file(file)
+        self._ledger.mark_simulated(failures)
+        reason = f"it does not start: {self._ledger.cite(failures[0])}"
         self._inventory.guesses.append(f"that {file.program.name} on {host} stays down ({reason})")
-
-    def describe_remaining(self) -> Iterator[str]:
-        """Yield an assumption for each rule whose program is simulated in spite of it."""
-        remaining = [finding for finding in self._findings if finding not in self._reported]
-        for finding in {finding.rule: finding for finding in remaining[::-1]}.values():
-            effect = "" if finding.breach.may_start else "; until then, the program does not start"
-            yield f"that an error is corrected ({self._describe(finding)}{effect})"
 
     def _find_host(self, group: Group, file: Config) -> str:
         """Return the host of the member that reads a file; empty if it is unknown."""
@@ -146,7 +126,3 @@ class StartFailures:
         names = (*map(inventory.machine, own_aliases(file)), inventory.find_host_for_file(file))
         hosts = (*owners, *map(as_name, filter(None, names)))
         return "" if owners[1:] else next((host for host in hosts if host in group.hosts), "")
-
-    def _describe(self, finding: Finding) -> str:
-        place = self._inventory.place(Directive((), finding.breach.mark))
-        return f"{finding.breach.values}, {place}"

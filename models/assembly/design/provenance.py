@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import Any, ClassVar
 
-from sengu.models.base.files.sourced import DECISIVE, describe_reading
+from sengu.models.base.files.sourced import DECISIVE, AssumedFix, describe_reading
 from sengu.models.base.spec.base import Name, StrictModel
 
 
@@ -21,7 +21,7 @@ class ProvenanceSpec(StrictModel):
     uncertain: tuple[str, ...] = ()
     """Guesses that make the reading inconclusive, such as the value of an option that differs
     between servers. One that ends with ``[decisive]`` decides whether clients can write after the
-    loss of a server."""
+    loss of a server. If it also names a rule, the results hold only once that error is fixed."""
     guessed: tuple[str, ...] = ()
     """All other guesses that were made while drafting."""
     assumed_hosts: tuple[Name, ...] = ()
@@ -36,6 +36,17 @@ class ProvenanceSpec(StrictModel):
         """The guesses that decide whether clients can write after the loss of a server."""
         marked = (guess for guess in self.uncertain if guess.endswith(DECISIVE))
         return [guess.removesuffix(DECISIVE) for guess in marked]
+
+    @property
+    def assumed_fixes(self) -> list[AssumedFix]:
+        """The errors in the files that can prevent a failover, and that the design lacks."""
+        return [fix for guess in self.decisive if (fix := AssumedFix.parse(guess))]
+
+    def drop_assumed_fixes(self) -> ProvenanceSpec:
+        """Return the record as it would be once those errors are fixed."""
+        entries = {fix.guess + DECISIVE for fix in self.assumed_fixes}
+        remaining = tuple(guess for guess in self.uncertain if guess not in entries)
+        return self.model_copy(update={"uncertain": remaining})
 
     @property
     def summary_line(self) -> str:

@@ -20,13 +20,21 @@ An error defeats redundancy or loses writes. A warning makes outages longer or m
 notice points out a trade-off.
 """
 
+Effect = Literal["simulated", "blocks failover", "allows failover"]
+"""How an error in configuration files reaches the verdict.
+
+A draft reproduces a ``simulated`` error. It lacks the other two kinds, which differ in whether they
+can keep clients from writing to a new master. Results hold only once such an error is fixed.
+"""
+
 
 class Breach(NamedTuple):
     """A violation of a rule: its position, the offending ``values``, and the fix (``instead``).
 
     ``source`` overrides the rule's source, if another document applies to this program.
-    ``may_start`` marks an exception to the rule's ``prevents_start``. ``level`` and ``title``
-    override the rule's. ``warnings`` are those of the advised options, from ``instructions.py``.
+    ``may_start`` marks an exception to the rule's ``prevents_start``. ``level``, ``title`` and
+    ``effect`` override the rule's. ``warnings`` are those of the advised options, from
+    ``instructions.py``.
     """
 
     mark: Mark
@@ -37,6 +45,7 @@ class Breach(NamedTuple):
     level: Level | None = None
     warnings: tuple[str, ...] = ()
     title: str = ""
+    effect: Effect | None = None
 
     @property
     def advice(self) -> str:
@@ -59,6 +68,7 @@ class Rule:
         look: the function that yields its violations.
         prevents_start: whether a violation may keep a program from starting. A draft leaves that
             program out or, if the design needs it, is marked as uncertain.
+        effect: how it reaches the verdict. Every rule that can give an error declares this.
     """
 
     name: str
@@ -68,16 +78,23 @@ class Rule:
     source: str
     look: RuleCheck
     prevents_start: bool = False
+    effect: Effect | None = None
 
 
 def rule(
-    level: Level, title: str, *, happens: str, source: str, prevents_start: bool = False
+    level: Level,
+    title: str,
+    *,
+    happens: str,
+    source: str,
+    prevents_start: bool = False,
+    effect: Effect | None = None,
 ) -> Callable[[RuleCheck], Rule]:
     """Turn a function that yields violations into a rule with the same name."""
 
     def decorate(look: RuleCheck) -> Rule:
         name = getattr(look, "__name__", "").replace("_", "-")
-        return Rule(name, level, title, happens, source, look, prevents_start)
+        return Rule(name, level, title, happens, source, look, prevents_start, effect)
 
     return decorate
 
@@ -122,6 +139,17 @@ def find(rules: Sequence[Rule], deployment: Deployment) -> list[Finding]:
     return sorted(findings, key=finding_sort_key)
 
 
+def find_every(rules: Sequence[Rule], deployment: Deployment) -> list[Finding]:
+    """Like `find`, but in the order of the rules, and with each repetition of the same values."""
+    confirmed = {finding.rule.name for finding in find(rules, deployment)}
+    return [
+        Finding(_apply_overrides(rule, breach), breach)
+        for rule in rules
+        if rule.name in confirmed
+        for breach in rule.look(deployment)
+    ]
+
+
 def _run_rules(rules: Sequence[Rule], deployment: Deployment) -> list[Finding]:
     findings = {
         (rule.name, breach.values): Finding(_apply_overrides(rule, breach), breach)
@@ -132,7 +160,12 @@ def _run_rules(rules: Sequence[Rule], deployment: Deployment) -> list[Finding]:
 
 
 def _apply_overrides(rule: Rule, breach: Breach) -> Rule:
-    return replace(rule, level=breach.level or rule.level, title=breach.title or rule.title)
+    return replace(
+        rule,
+        level=breach.level or rule.level,
+        title=breach.title or rule.title,
+        effect=breach.effect or rule.effect,
+    )
 
 
 def _include_conditional_lines(deployment: Deployment) -> Deployment:

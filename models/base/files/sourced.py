@@ -39,6 +39,25 @@ class Sourced:
     origin: str
 
 
+@dataclass(frozen=True)
+class AssumedFix:
+    """A lint error that a draft assumes to be fixed: its rule, and its values and position."""
+
+    rule: str
+    evidence: str
+
+    @property
+    def guess(self) -> str:
+        """Its entry in ``provenance``. Saved drafts have this form, so it must not change."""
+        return f"that an error is corrected ({self.evidence}) [{self.rule}]"
+
+    @classmethod
+    def parse(cls, guess: str) -> AssumedFix | None:
+        """Read an entry of ``provenance``; None if it is another kind of guess."""
+        match = re.fullmatch(r"that an error is corrected \((.*)\) \[([a-z0-9-]+)\]", guess)
+        return cls(rule=match[2], evidence=match[1]) if match else None
+
+
 def describe_reading(read: Iterable[str], guessed: Iterable[str]) -> str:
     """Format the "Read as: ... Guessed: ..." line shown above results from configuration files."""
     programs, guesses = "; ".join(read) or "no data store servers", "; ".join(guessed)

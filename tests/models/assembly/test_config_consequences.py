@@ -10,12 +10,13 @@ import pytest
 import sengu
 from sengu.experiments.api.configs import check_configs, check_design
 from sengu.experiments.commands.inject.answer import plan_trials
+from sengu.experiments.fmea.verdict import design_verdict
 from sengu.experiments.simulation.trials.trial import run_trial
 from sengu.experiments.simulation.trials.waits import find_master_hosts
 from sengu.experiments.spec.configs.drafts.build import draft_yaml
 from sengu.models.assembly.configs.deployment import Deployment
 from sengu.models.assembly.configs.lint import RULES
-from sengu.models.base.files.findings import Breach
+from sengu.models.base.files.findings import Breach, Rule
 from tests.support.config_advice_cases import (
     ADVICE,
     SITES,
@@ -28,7 +29,7 @@ from tests.support.config_advice_cases import (
     patroni,
     read,
 )
-from tests.support.config_rule_cases import CLUSTER
+from tests.support.config_rule_cases import CASES, CLUSTER
 from tests.support.parameters import one_in
 
 
@@ -286,3 +287,43 @@ def test_the_advice_of_each_rule_is_tried() -> None:
     """If this fails, a rule could be added without a test of its advice."""
     tried = {name.partition(",")[0] for name in ADVICE}
     assert tried | ELSEWHERE | {*chain(*NOT_SIMULATED.values())} == {rule.name for rule in RULES}
+
+
+LEFT_OUT = {
+    *("same-name", "protected-mode-refuses-peers", "same-sentinel-id", "hostname-not-resolved"),
+    *("command-renamed", "monitor-needs-gtids"),
+}
+"""The blocking errors whose case is simulated, by leaving the affected program out."""
+
+NEEDS_STORE = {"monitor-disabled", "both-have-the-address", "no-eviction-allowed"}
+
+
+@pytest.mark.filterwarnings("ignore:Patroni requires")
+@pytest.mark.parametrize("rule", RULES, ids=lambda rule: rule.name)
+def test_every_error_is_simulated_or_reaches_the_verdict(rule: Rule) -> None:
+    """If this fails, sengu could say "survives" of a system that it knows cannot fail over."""
+    files = dict(CASES[rule.name].bad) if rule.name in CASES else {}
+    if rule.level != "error":
+        breaches = rule.look(Deployment(read(files), SITES))
+        assert all(breach.level != "error" for breach in breaches)
+        return
+
+    assert rule.effect is not None
+    if rule.effect == "simulated":
+        assert rule.name not in chain(*NOT_SIMULATED.values())  # so a trial shows its harm
+        return
+
+    if rule.name in NEEDS_STORE:
+        files["watch"] = WATCH
+    drafted = design(files).spec
+    verdict = design_verdict(drafted, [], [])
+    is_reported = rule.name in {error.rule for error in verdict.errors}
+    assert is_reported == (rule.effect == "blocks failover" and rule.name not in LEFT_OUT)
+
+    if rule.name in LEFT_OUT:
+        assert CASES[rule.name].values in " ".join(drafted.provenance.guessed)
+    if is_reported:
+        lead, _, _ = verdict.text.partition(" fixed: ")
+        assert rule.title in lead
+        assert "survives" not in lead
+        assert not verdict.is_sound

@@ -91,7 +91,7 @@ def test_a_guessed_store_is_inconclusive(
     ("name", "guess"),
     [
         ("one-file-for-three", "that sa is the source"),
-        ("gtids-turned-on", "that GTIDs are on, despite sa.cnf:5"),
+        ("gtids-turned-on", "(gtid_mode OFF, sa.cnf:5) [failover-needs-gtids]"),
         ("proxy-before-proxy", "that clients bypass HAProxy"),
         ("dead-sentinels", "3 have no file here"),
     ],

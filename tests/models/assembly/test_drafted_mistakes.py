@@ -104,7 +104,7 @@ def test_a_check_that_replicas_pass_is_an_error_only_for_writers(
 ) -> None:
     """If this fails, writes to replicas go unreported, or a correct set-up fails the check."""
     uncertain = " ".join(draft(tmp_path, files).spec.provenance.uncertain)
-    assert (RULE in rules(tmp_path), "replicas pass" in uncertain) == (is_error, is_error)
+    assert (RULE in rules(tmp_path), f"[{RULE}] [decisive]" in uncertain) == (is_error, is_error)
 
 
 TCP = {"tcp": "localhost:6379"}

@@ -58,7 +58,7 @@ def test_a_mismatch_is_an_error(
     """If this fails, a name that no client can resolve passes the check, or a good one fails it."""
     uncertain = design_of(write(tmp_path, host_files(options, server))).provenance.uncertain
     assert (RULE in rules(tmp_path)) == fails
-    assert any("names resolve" in guess for guess in uncertain) == fails
+    assert any("[forwarder-misses-consul] [decisive]" in guess for guess in uncertain) == fails
 
 
 @pytest.mark.parametrize(

@@ -47,7 +47,7 @@ def test_replication_by_file_is_an_error(tmp_path: Path, files: dict[str, str]) 
         each for each in sengu.check(write(tmp_path, FILES | files)) if each.rule.name == RULE
     )
     assert "_AUTO_POSITION=1" in finding.breach.instead
-    assert "auto-positioning" in " ".join(design_of(tmp_path).provenance.uncertain)
+    assert "[failover-needs-gtids] [decisive]" in " ".join(design_of(tmp_path).provenance.uncertain)
 
 
 @pytest.mark.parametrize(

@@ -71,7 +71,7 @@ def test_a_name_may_vanish(tmp_path: Path, files: dict[str, str], expected: list
     """If this fails, Sentinels that never fail over pass the check, or sound ones fail it."""
     assert levels(write(tmp_path, files), "hostname-") == expected
     uncertain = " ".join(design_of(tmp_path).provenance.uncertain)
-    assert ("outlives its server" in uncertain) == (expected == ["error"])
+    assert ("[hostname-blocks-failover] [decisive]" in uncertain) == (expected == ["error"])
 
 
 @pytest.mark.parametrize(
@@ -126,4 +126,5 @@ def test_the_master_may_be_a_replica(
     write(tmp_path, {"sentinel.conf": MONITOR} | files)
     assert levels(tmp_path, "sentinel-monitors-replica") == expected
     uncertain = " ".join(design_of(tmp_path).provenance.uncertain)
-    assert ("is the master, despite" in uncertain) == bool(expected)
+    assert ("is the master, despite" in uncertain) == (expected == ["warning"])
+    assert ("[sentinel-monitors-replica] [decisive]" in uncertain) == (expected == ["error"])

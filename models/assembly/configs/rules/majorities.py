@@ -87,6 +87,7 @@ def member_named_twice(deployment: Deployment) -> Iterator[Breach]:
     happens="The members at the other sites cannot form a majority. If the master's site is "
     "lost, no failover occurs, however many replicas there are.",
     source="https://github.com/patroni/patroni/issues/1182",
+    effect="simulated",
 )
 def majority_at_one_site(deployment: Deployment) -> Iterator[Breach]:
     """Find groups that lose their majority if their largest site fails."""

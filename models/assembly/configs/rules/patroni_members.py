@@ -50,6 +50,7 @@ def _haproxy_write_servers(deployment: Deployment) -> list[str]:
     "No replica is allowed to take over",
     happens="Patroni promotes no replica. If the primary fails, writes fail until it is back.",
     source=f"{_DOCS}/yaml_configuration.html#tags",
+    effect="simulated",
 )
 def nobody_may_take_over(deployment: Deployment) -> Iterator[Breach]:
     """Find clusters in which at most one known server lacks ``nofailover``."""
@@ -68,6 +69,7 @@ def nobody_may_take_over(deployment: Deployment) -> Iterator[Breach]:
     happens="Patroni does not start on the second one, so the cluster has one replica fewer.",
     source=f"{_DOCS}/yaml_configuration.html#global-universal",
     prevents_start=True,
+    effect="blocks failover",
 )
 def same_name(deployment: Deployment) -> Iterator[Breach]:
     """Find members with the same ``name`` but different addresses (``patroni/__main__.py``)."""
@@ -88,6 +90,7 @@ def same_name(deployment: Deployment) -> Iterator[Breach]:
     happens="Replicas connect to connect_address. With 127.0.0.1 they reach themselves, so "
     "they replicate nothing, and none can be promoted.",
     source=f"{_DOCS}/yaml_configuration.html#postgresql",
+    effect="blocks failover",
 )
 def server_at_localhost(deployment: Deployment) -> Iterator[Breach]:
     """Find a loopback ``connect_address`` while HAProxy has servers on other hosts."""

@@ -1,0 +1,72 @@
+"""Errors in configuration files that can prevent a failover, and that a drafted design lacks.
+
+Such an error outranks the simulation, whose results hold only once it is fixed.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from typing import TYPE_CHECKING, NamedTuple
+
+if TYPE_CHECKING:
+    from sengu.models.assembly.configs.deployment import Deployment
+    from sengu.models.assembly.design.provenance import ProvenanceSpec
+
+
+class BlockingError(NamedTuple):
+    """An unsimulated error that can prevent a failover.
+
+    Attributes:
+        rule: the name of its rule.
+        title: the problem, in one line.
+        evidence: the offending values, with their file and line.
+        happens: its consequence.
+        fix: what to write instead, or how to find that out.
+    """
+
+    rule: str
+    title: str
+    evidence: str
+    happens: str
+    fix: str
+
+    @property
+    def sentence(self) -> str:
+        """The error in one sentence, for places without room for its fields."""
+        return f"An error can prevent failover: {self.title} ({self.evidence})."
+
+
+def list_blocking_errors(
+    provenance: ProvenanceSpec | None, files: Deployment | None = None
+) -> tuple[BlockingError, ...]:
+    """Return the errors that a draft records. Only its ``files`` can supply their fixes."""
+    if provenance is None or not provenance.assumed_fixes:
+        return ()
+
+    from sengu.models.assembly.configs.rules.registry import FILE_RULES
+    from sengu.models.base.files.findings import find
+
+    rules = {rule.name: rule for rule in FILE_RULES}
+    errors = []
+    for assumed in provenance.assumed_fixes:
+        rule = rules.get(assumed.rule)  # another version may have written the draft
+        findings = find([rule], files) if rule and files else []
+        fixes = (
+            finding.breach.advice
+            for finding in findings
+            if assumed.evidence.startswith(finding.breach.values)
+        )
+        error = BlockingError(
+            rule=assumed.rule,
+            title=rule.title if rule else assumed.rule,
+            evidence=assumed.evidence,
+            happens=rule.happens if rule else "",
+            fix=next(fixes, "run sengu check on the configuration files, and then draft again"),
+        )
+        errors.append(error)
+    return tuple(errors)
+
+
+def format_condition(errors: Sequence[BlockingError]) -> str:
+    """Return the heading of all results that assume the fixes."""
+    return "Once these are fixed" if len(errors) > 1 else "Once this is fixed"

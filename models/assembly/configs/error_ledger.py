@@ -1,0 +1,71 @@
+"""Account for the lint errors that can block a failover: a draft simulates or declares each."""
+
+from __future__ import annotations
+
+import warnings
+from collections.abc import Iterable
+from functools import lru_cache
+from typing import TYPE_CHECKING
+
+from sengu.models.assembly.configs.rules.registry import FILE_RULES
+from sengu.models.base.files.directives import Directive
+from sengu.models.base.files.findings import Finding, find_every
+from sengu.models.base.files.sourced import AssumedFix
+
+if TYPE_CHECKING:
+    from sengu.models.assembly.configs.deployment import Deployment
+    from sengu.models.assembly.configs.inventory import Inventory
+
+
+@lru_cache(maxsize=1)  # a command builds several drafts of one deployment
+def _find_errors(deployment: Deployment) -> tuple[Finding, ...]:
+    rules = [rule for rule in FILE_RULES if rule.level == "error"]
+    with warnings.catch_warnings():
+        warnings.simplefilter("ignore")  # `sengu check` warns about invalid values
+        findings = find_every(rules, deployment)
+    return tuple(finding for finding in findings if finding.rule.level == "error")
+
+
+class ErrorLedger:
+    """The errors in a deployment's files (``findings``), and which of them its draft lacks."""
+
+    def __init__(self, inventory: Inventory) -> None:
+        self._inventory = inventory
+        self.findings = _find_errors(inventory.deployment)
+        self._unsimulated = [error for error in self.findings if error.rule.effect != "simulated"]
+
+    def of_rule(self, name: str) -> list[Finding]:
+        """Return the errors of one rule."""
+        return [finding for finding in self.findings if finding.rule.name == name]
+
+    def mark_simulated(self, findings: Iterable[Finding]) -> None:
+        """Record that the draft has the effect of these errors, such as a missing replica."""
+        simulated = set(findings)
+        self._unsimulated = [error for error in self._unsimulated if error not in simulated]
+
+    def assume_fixed(self, rule: str, *, or_guess: str) -> None:
+        """Record that the draft lacks a rule's errors; if there are none, add a decisive guess."""
+        if errors := self.of_rule(rule):
+            self._unsimulated += errors
+        else:
+            self._inventory.decisive.append(or_guess)
+
+    def report_unsimulated(self) -> None:
+        """Add a guess for each rule whose errors the draft lacks, and relies on being fixed."""
+        blocking: dict[str, str] = {}
+        others: dict[str, str] = {}
+        for error in self._unsimulated:
+            if error.rule.effect != "allows failover":
+                blocking.setdefault(error.rule.name, self.cite(error))
+            elif error.rule.prevents_start:
+                others.setdefault(error.rule.name, self.cite(error))
+
+        for rule, evidence in blocking.items():
+            self._inventory.decisive.append(AssumedFix(rule, evidence).guess)
+        for rule, evidence in others.items():
+            self._inventory.uncertain.append(AssumedFix(rule, evidence).guess)
+
+    def cite(self, finding: Finding) -> str:
+        """Return the offending values of an error, with their file and line."""
+        place = self._inventory.place(Directive((), finding.breach.mark))
+        return f"{finding.breach.values}, {place}"
