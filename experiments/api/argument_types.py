@@ -14,6 +14,8 @@ from types import NoneType, UnionType
 from typing import TYPE_CHECKING, Annotated, Any, Final, NamedTuple, Union, get_args, get_origin
 
 if TYPE_CHECKING:
+    import pandas as pd
+
     from sengu.experiments.api.designs import Design, Profile
 
 
@@ -47,6 +49,9 @@ DesignLike = Annotated["str | Path | Mapping[str, Any] | Design", Role.DESIGN]
 
 ProfileLike = Annotated["str | Path | Mapping[str, Any] | Profile", Role.PROFILE]
 """A profile: the name of a shipped profile, a path, a dict, or a `Profile`."""
+
+RecordsLike = Union[str, Path, "pd.DataFrame"]
+"""Records of outages: a file, or a table with a row for each."""
 
 Script = Annotated[str | Path | Callable[..., Any], Role.SCRIPT]
 """A function, or the path of a Python file."""

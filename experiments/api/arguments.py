@@ -73,11 +73,17 @@ def as_list(value: Any) -> list[Any]:
     return list(value) if isinstance(value, (list, tuple)) else [value]
 
 
+class Durations(list[str]):
+    """The values of a series or an array of timedeltas, which may stand for a distribution."""
+
+
 def to_builtin(value: Any) -> Any:
     """Convert NumPy and pandas values to built-in ones, and a ``timedelta`` to text like ``30s``.
 
     Arrays, series, ranges and generators become lists, at any depth. Other values are unchanged.
     """
+    if isinstance(value, Durations):
+        return value
     if isinstance(value, Mapping):
         return {str(key): to_builtin(item) for key, item in value.items()}
     dimensions = getattr(value, "ndim", None)
@@ -87,10 +93,23 @@ def to_builtin(value: Any) -> Any:
     if isinstance(value, timedelta):
         sign = "-" * (value < timedelta(0))
         return sign + format_duration(1000 * (abs(value) // timedelta(microseconds=1)))
+    if dimensions == 1 and _has_timedeltas(value):
+        return _convert_durations(value)
     if dimensions == 1 or (isinstance(value, _SEQUENCES) and not isinstance(value, str | bytes)):
         items = [to_builtin(item) for item in value]
         return tuple(items) if isinstance(value, tuple) else items
     return value
+
+
+def _has_timedeltas(series: Any) -> bool:
+    return series.dtype.kind == "m" or isinstance(next(iter(series), None), timedelta)
+
+
+def _convert_durations(series: Any) -> Durations:
+    texts = [to_builtin(item) for item in series]
+    if not all(isinstance(text, str) for text in texts):
+        raise ValueError("a series of durations has missing values; remove them with .dropna()")
+    return Durations(texts)
 
 
 def parse_pairs(

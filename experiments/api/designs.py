@@ -20,6 +20,7 @@ from sengu.experiments.api.argument_types import Script
 from sengu.experiments.api.arguments import as_list, expose_to_python, to_builtin
 from sengu.experiments.api.client_paths import report_loose_ends
 from sengu.experiments.api.display import render_html_table
+from sengu.experiments.api.distributions import convert_distributions
 from sengu.experiments.api.provenance import report_provenance
 from sengu.experiments.spec.catalogue import Document, find, is_path
 from sengu.experiments.spec.completion import Assumption, assumption_comments, format_assumptions
@@ -38,6 +39,7 @@ from sengu.models.base.spec.base import StrictModel
 from sengu.models.base.spec.quantities import printable
 from sengu.models.base.spec.remarks import user_stacklevel
 from sengu.models.script.code import Code, code_warnings, use_code
+from sengu.sim.distributions import distribution_from_mapping, distribution_to_text
 from sengu.sim.process_lock import Exclusive, exclusive
 
 if TYPE_CHECKING:
@@ -117,7 +119,8 @@ class Loaded(Exclusive, Generic[M]):
             path: a path as for ``--set``, such as ``sentinel.foo.quorum``; or a mapping from paths
                 to values, which are validated together.
             value: a string in file syntax (``"5s"``), a ``timedelta``, a number, a bool, None, or a
-                list or dict of these.
+                list or dict of these. A distribution may also be a frozen one of ``scipy.stats``,
+                in seconds, or a Series of Timedeltas.
             name: the copy's name in tables; by default, the old name followed by the changes.
 
         Raises SpecError if a path does not exist or a value is invalid.
@@ -126,15 +129,21 @@ class Loaded(Exclusive, Generic[M]):
 
         if isinstance(path, Mapping) != (value is ...):
             raise TypeError("set() takes a path and a value, or one mapping from paths to values")
-        changes = path.items() if isinstance(path, Mapping) else [(path, value)]
+        pairs = path.items() if isinstance(path, Mapping) else [(path, value)]
+        changes = [(key, to_builtin(new)) for key, new in pairs]
         overrides = [_format_override(*change) for change in changes]
-        if name is None:
-            name = f"{self.name}, {label(overrides)}" if overrides else self.name
-        return type(self)(self._document, [*self._overrides, *overrides], name)
+        changed = self._copy(overrides, self.name if name is None else name)
+
+        if name is None and changes:
+            changed.name += ", " + label([_describe_override(*change) for change in changes])
+        return changed
 
     def named(self, name: str) -> Self:
         """Return a copy with another name; names must be unique within a study."""
-        return type(self)(self._document, self._overrides, name)
+        return self._copy((), name)
+
+    def _copy(self, overrides: Sequence[str], name: str) -> Self:
+        return type(self)(self._document, [*self._overrides, *overrides], name)
 
     @property
     def assumptions(self) -> tuple[Assumption, ...]:
@@ -457,12 +466,15 @@ def _load_codes(scripts: Sequence[Script]) -> Iterator[Code]:
 
 
 @exclusive
-def profile(source: str | Path | Mapping[str, Any] | Profile) -> Profile:
+def profile(source: str | Path | Mapping[str, Any] | Profile, name: str | None = None) -> Profile:
     """Load a profile by name (``"cloud-2015"``), or from a YAML file or a dict.
 
-    Raises SpecError if the profile does not exist or is invalid.
+    In a dict, a distribution may be a frozen one of ``scipy.stats``, in seconds, or a Series of
+    Timedeltas. ``name`` is the profile's name in tables. Raises SpecError if the profile does not
+    exist or is invalid, and ValueError for a SciPy distribution that sengu cannot represent.
     """
-    return Profile.of(source)
+    loaded = Profile.of(source)
+    return loaded if name is None else loaded.named(name)
 
 
 @exclusive
@@ -544,12 +556,20 @@ def _format_override(path: object, value: object) -> str:
         raise ValueError(
             f"'{printable(path[:60])}': a path cannot contain '='; pass the value separately"
         )
-    return f"{path}={format_yaml_value(value)}"
+    return f"{path}={format_yaml_value(value, path)}"
 
 
-def format_yaml_value(value: object) -> str:
-    """Format a value as YAML; raise ValueError if a spec file cannot represent it."""
-    value = to_builtin(value)
+def _describe_override(path: str, value: object) -> str:
+    """Return an override for a name: a series or a SciPy distribution is only summarised."""
+    converted = convert_distributions(value, path)
+    if isinstance(converted, dict) and not isinstance(value, dict):
+        return f"{path}={distribution_to_text(distribution_from_mapping(converted))}"
+    return _format_override(path, value)
+
+
+def format_yaml_value(value: object, path: str = "") -> str:
+    """Format the value at a path as YAML; raise ValueError if a spec file cannot represent it."""
+    value = convert_distributions(to_builtin(value), path)
     if isinstance(value, str):
         return value
     if isinstance(value, bool):

@@ -210,7 +210,7 @@ def read_variations(vary: Varied, name: str = "vary") -> list[Variation]:
                 name, f"'{path[:60]}': a path cannot contain '='; pass values separately"
             )
     return [
-        Variation(path, tuple(format_yaml_value(value) for value in as_list(values)))
+        Variation(path, tuple(format_yaml_value(value, path) for value in as_list(values)))
         for path, values in vary.items()
     ]
 

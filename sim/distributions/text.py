@@ -64,5 +64,6 @@ def _duration_text(seconds: float) -> str:
     if len(exact) <= _MAX_EXACT_LENGTH:
         return exact
     if ns >= _IN_DAYS_FROM_NS:
-        return f"{ns / _DAY_NS:.{_ROUNDED_DIGITS}g}d"
+        rounded_days = float(f"{ns / _DAY_NS:.{_ROUNDED_DIGITS}g}")
+        return f"{rounded_days:.12g}d"  # Without an exponent.
     return format_duration(round(ns, _ROUNDED_DIGITS - len(str(ns))))

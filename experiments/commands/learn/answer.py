@@ -2,17 +2,20 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
 from datetime import UTC, datetime
 from functools import partial
+from html import escape
+from os import PathLike
 from pathlib import Path
-from typing import TYPE_CHECKING, Final
+from typing import TYPE_CHECKING, Final, Self
 
 from ruamel.yaml import YAML
 
 from sengu.experiments.api.answer import Answer
-from sengu.experiments.api.argument_types import DesignLike, ProfileLike
+from sengu.experiments.api.argument_types import DesignLike, ProfileLike, RecordsLike
 from sengu.experiments.api.arguments import (
     ArgumentError,
     parse_pairs,
@@ -21,9 +24,9 @@ from sengu.experiments.api.arguments import (
     read_workers,
 )
 from sengu.experiments.api.designs import Design, Profile
-from sengu.experiments.api.display import YamlText
+from sengu.experiments.api.display import YamlText, render_html_table
 from sengu.experiments.api.progress import show_progress
-from sengu.experiments.commands.learn.causes import NO_FAULT
+from sengu.experiments.commands.learn.causes import NO_FAULT, add_program_crashes
 from sengu.experiments.commands.learn.columns import ROLES
 from sengu.experiments.commands.learn.dates import (
     DATE_ORDERS,
@@ -33,9 +36,13 @@ from sengu.experiments.commands.learn.dates import (
     read_date,
 )
 from sengu.experiments.commands.learn.fault_effects import TrialSettings, measure_effects
-from sengu.experiments.commands.learn.outage import Span
-from sengu.experiments.commands.learn.outage_tables import ParseOptions
-from sengu.experiments.commands.learn.profile import LearningContext, estimate_profile
+from sengu.experiments.commands.learn.outage import Outage, Records, Span
+from sengu.experiments.commands.learn.outage_tables import ParseOptions, read_frame
+from sengu.experiments.commands.learn.profile import (
+    LearningContext,
+    estimate_profile,
+    list_unclassified,
+)
 from sengu.experiments.commands.learn.record_files import read_records
 from sengu.experiments.commands.learn.yearly_counts import count_in_years
 from sengu.experiments.spec.catalogue import Document, load_profile
@@ -44,14 +51,45 @@ from sengu.models.base.files.errors import SpecError
 from sengu.models.base.spec.quantities import format_value
 
 if TYPE_CHECKING:
+    import pandas as pd
+
     from sengu.experiments.api.argument_types import Pairs
 
 _FALLBACK_PROFILE: Final = "evidence-2026"
 """The profile that supplies any fault that is missing from the base profile."""
 
+_MAX_SHOWN_ROWS: Final = 20
+"""Heuristic: more unclassified rows would bury the profile in a notebook."""
+
+_OPTION: Final = re.compile(r"(?<= )--(cause|column|since|until)\b(?: (?='))?")
+"""An option that the summary suggests."""
+
 
 class LearnedProfile(Profile, Answer):
     """A profile estimated from outage records, with a summary of the records as its description."""
+
+    _unclassified: Sequence[Outage] = ()
+
+    @property
+    def unclassified(self) -> pd.DataFrame:
+        """The outages without a recognised cause: their start, end, what and where."""
+        import pandas as pd
+
+        rows = [(row.start, row.end, row.what, row.where) for row in self._unclassified]
+        return pd.DataFrame(rows, columns=["start", "end", "what", "where"])
+
+    def _copy(self, overrides: Sequence[str], name: str) -> Self:
+        copy = super()._copy(overrides, name)
+        copy._unclassified = self._unclassified
+        return copy
+
+    def _repr_html_(self) -> str:
+        """Render the summary and the unclassified rows, followed by the faults."""
+        remarks = [_OPTION.sub(r"\1=", remark) for remark in self.remarks()]
+        parts = [f"<p>{escape(remark)}</p>" for remark in remarks]
+        if self._unclassified:
+            parts.append(_render_unclassified(self._unclassified))
+        return "\n".join([*parts, super()._repr_html_()])
 
     def parts(self) -> Iterator[str]:
         yield YamlText(resolved_yaml(self.spec, brief=True).removesuffix("\n"))
@@ -63,8 +101,19 @@ class LearnedProfile(Profile, Answer):
         return self.spec.description.splitlines()
 
 
+def _render_unclassified(outages: Sequence[Outage]) -> str:
+    shown = outages[:_MAX_SHOWN_ROWS]
+    omitted = len(outages) - len(shown)
+    return render_html_table(
+        ("start", "what", "where"),
+        [(f"{outage.start:%Y-%m-%d %H:%M}", outage.what, outage.where) for outage in shown],
+        title="Outages without a recognised cause",
+        note=f"And {omitted:,} more; .unclassified has all." if omitted else "",
+    )
+
+
 def learn_profile(
-    files: Sequence[str | Path],
+    files: Sequence[RecordsLike],
     options: ParseOptions,
     period: Span,
     cause: Pairs,
@@ -77,10 +126,10 @@ def learn_profile(
     """Estimate a profile from records; with a design, simulate which faults users would notice."""
     if not files:
         raise ArgumentError("files", "specify at least one file of records")
-    records = [read_records(Path(file), options) for file in files]
+    records = [_read_source(file, options) for file in files]
     base = Profile.of(profile)
     loaded_design = Design.of(design).require_service() if design is not None else None
-    fallback_faults = load_profile(_FALLBACK_PROFILE)[1].faults
+    fallback_faults = add_program_crashes(load_profile(_FALLBACK_PROFILE)[1].faults)
     known_causes = list(dict.fromkeys((NO_FAULT, *base.spec.faults, *fallback_faults)))
     context = LearningContext(
         base.name,
@@ -112,7 +161,21 @@ def learn_profile(
                 count_in_years=partial(count_in_years, settings),
             )
         text = resolved_yaml(estimate_profile(records, context), brief=True)
-    return LearnedProfile(Document("learned", "learned", text, None, kind="profile"))
+
+    learned = LearnedProfile(Document("learned", "learned", text, None, kind="profile"))
+    learned._unclassified = list_unclassified(records, context)
+    return learned
+
+
+def _read_source(source: object, options: ParseOptions) -> Records:
+    if isinstance(source, str | PathLike):
+        return read_records(Path(source), options)
+
+    import pandas as pd
+
+    if not isinstance(source, pd.DataFrame):
+        raise TypeError(f"learn() takes paths and DataFrames, not {type(source).__name__}")
+    return read_frame(source, options)
 
 
 def read_parse_options(dates: str | None, unit: str | None, column: Pairs) -> ParseOptions:
@@ -143,6 +206,8 @@ def _parse_count(group: str, text: str) -> int:
 def _parse_date(name: str, text: str | None) -> datetime | None:
     if text is None:
         return None
+
+    text = str(text)  # Python may pass a date or a Timestamp.
     try:
         # Reject a date whose day and month are ambiguous.
         detect_date_order([Cell(text, name, 0)], None)

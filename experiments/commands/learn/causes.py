@@ -25,6 +25,40 @@ _CRASH: Final = (
 )
 _PROGRAMS: Final = ("sentinel", "patroni", "etcd", "consul", "haproxy", "keepalived", "vip-manager")
 
+_OTHER_PROGRAMS: Final = {
+    "consul-template": "consul-templates",
+    "dnsmasq": "dnsmasqs",
+    "kube-apiserver": "kube-apiserver",
+    "mysql-router": "mysql-router",
+    "mysqlfailover": "mysqlfailover",
+    "orchestrator": "orchestrator",
+    "proxysql": "proxysql",
+}
+"""The programs that have no fault in `evidence-2026`, each with its group of targets."""
+
+_STORE_PROCESSES: Final = (
+    r"(mysqld|mariadbd)(_safe)?|(redis|valkey|keydb)-server|postmaster|postgres"
+)
+
+
+def _match_process_crash(names: str) -> str:
+    """Return a pattern for the crash of a process, unless the text blames its host or disk."""
+    process = rf"\b({names})\b"
+    host = rf"(?<!-){_HOST}"
+    failure = rf"({_CRASH}|\b(lost|fail\w*|reboot\w*)\b)"
+    host_failure = "|".join(
+        (
+            rf"{host} {failure}",
+            rf"{host}.*{failure}.*{process}",
+            rf"{_CRASH}.*{host}.*{failure}",
+            rf"{host}.*{_NETWORK}",
+            _DISK,
+            r"\b(kernel panic|hardware|power|reboot\w*)\b",
+        )
+    )
+    return rf"^(?=.*{process})(?=.*{_CRASH})(?!.*({host_failure}))"
+
+
 _KEYWORDS: Final[tuple[tuple[str, str], ...]] = (
     ("volume-outage", rf"{_DISK}.*\b(hung|stall\w*|stuck|slow|fr[eo]\w*ze\w*)\b"),
     ("pause", r"\b(paus\w*|fr[oe]ez\w*|froze\w*|hung|hangs?|stunned|live migration)\b"),
@@ -41,18 +75,36 @@ _KEYWORDS: Final[tuple[tuple[str, str], ...]] = (
     ),
     ("zone-network", rf"{_ZONE}.*{_NETWORK}|{_NETWORK}.*{_ZONE}"),
     ("zone-outage", _ZONE),
+    *(
+        (f"{name}-crash", _match_process_crash(name.replace("-", "[- ]?")))
+        for name in _OTHER_PROGRAMS
+    ),
     *((f"{name}-crash", rf"\b{name}\b.*{_CRASH}") for name in _PROGRAMS),
+    ("data-store-crash", _match_process_crash(_STORE_PROCESSES)),
     ("cut-off", rf"{_HOST}.*{_NETWORK}|{_NETWORK}.*{_HOST}"),
     ("host-crash", rf"{_HOST}.*({_CRASH}|\b(lost|fail\w*|reboot\w*|hardware|power)\b)"),
     ("volume-outage", _DISK),
     (
         "data-store-crash",
-        rf"\b(postgres\w*|redis|mysql|mariadb|databases?|db\d*|primary|master)\b.*{_CRASH}",
+        r"\b(postgres\w*|redis|valkey|keydb|mysql|mariadb|galera|databases?|db\d*|primary|master)"
+        rf"\b.*{_CRASH}",
     ),
     ("host-crash", r"\b(kernel panic|hardware|reboot\w*)\b"),
     ("zone-outage", r"\b(power|cooling|fire|flood)\b"),
+    *((f"{name}-crash", _match_process_crash(name)) for name in _PROGRAMS),
 )
-"""The causes of `evidence-2026`, each with a keyword pattern. The first match wins."""
+"""The causes of `add_program_crashes`, each with a keyword pattern. The first match wins."""
+
+
+def add_program_crashes(faults: Mapping[str, FaultSpec]) -> dict[str, FaultSpec]:
+    """Return the faults of `evidence-2026`, and a crash of each program that it lacks."""
+    template = faults["haproxy-crash"]
+    source = "assumed, as for haproxy-crash"
+    crashes = {
+        f"{name}-crash": template.model_copy(update={"on": targets, "source": source})
+        for name, targets in _OTHER_PROGRAMS.items()
+    }
+    return {**faults, **crashes}
 
 
 class CauseClassifier:

@@ -6,7 +6,7 @@ Nothing is guessed: the other dates in the file, or the user, must determine wha
 from __future__ import annotations
 
 import re
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
 from datetime import UTC, datetime, timedelta, timezone, tzinfo
 from typing import Final, Literal, NamedTuple
 
@@ -31,6 +31,15 @@ _TIME: Final = re.compile(
     re.IGNORECASE,
 )
 _MINUTES_FIRST: Final = re.compile(r"(\d+):([0-5]\d)")
+
+_DAYS_AND_CLOCK: Final = re.compile(r"(\d+) days?,? (\d+:\d\d:\d\d(?:\.\d+)?)")
+"""A duration as pandas and `datetime.timedelta` write it."""
+
+_SCIENTIFIC: Final = re.compile(r"\d+(?:[.,]\d+)?[eE][-+]?\d{1,2}")
+_LONG_DECIMAL: Final = re.compile(r"\d+[.,]\d{4,}")
+_GROUPED: Final = re.compile("\\d+(?:[ _'\u2019.,]\\d+)*")
+_POINT_THOUSANDS: Final = re.compile(r"(?<![\d.,:])([1-9]\d{0,2})\.(\d{3})(?![\d.,eE])")
+_DECIMAL_COMMA: Final = re.compile(r"\d+,(?:\d{1,2}|\d{4,})(?!\d)|\b0,\d")
 
 _SERIAL_ZERO: Final = datetime(1899, 12, 30)
 _SERIALS: Final = range(29_000, 73_000)
@@ -158,12 +167,36 @@ def _resolve_zone(name: str | None, offset_s: int | None) -> tzinfo | None:
     return None if hours is None else timezone(timedelta(hours=hours))
 
 
-def read_length(text: str, unit: str) -> float:
+def may_group_with_points(lengths: Sequence[str], separator: str) -> bool:
+    """Return whether ``1.235`` may mean 1235 in a column of durations.
+
+    Spreadsheets separate cells by semicolons in the locales that have a decimal comma.
+    """
+    if any(_DECIMAL_COMMA.search(text) for text in lengths):
+        return True
+    has_decimal_point = any(
+        re.search(r"\d\.\d", _POINT_THOUSANDS.sub("", text)) for text in lengths
+    )
+    return separator == ";" and not has_decimal_point
+
+
+def read_length(text: str, unit: str, *, points_may_group: bool = False) -> float:
     """Parse a duration such as ``8,5`` or ``1h 5m`` into seconds; ``unit`` is for a bare number.
 
     Raises ValueError if the text is ambiguous; the message names the option that resolves this.
+    ``points_may_group`` is the result of `may_group_with_points`.
     """
     text = " ".join(text.split())
+    if points_may_group and _POINT_THOUSANDS.search(text):
+        whole = format_value(_POINT_THOUSANDS.sub(r"\1\2", text))
+        fraction = format_value(_POINT_THOUSANDS.sub(r"\1,\g<2>0", text))
+        raise ValueError(
+            f"{format_value(text)} is ambiguous, since the point may separate thousands in this "
+            f"table; write {whole} or {fraction}"
+        )
+
+    if days := _DAYS_AND_CLOCK.fullmatch(text):
+        return to_seconds(parse_duration(f"{days[1]}d") + parse_duration(days[2]))
     if clock := _MINUTES_FIRST.fullmatch(text):
         if unit not in ("min", "h"):
             first, second = clock.groups()
@@ -175,10 +208,16 @@ def read_length(text: str, unit: str) -> float:
         return sum(
             int(part) * size for part, size in zip(text.split(":"), (3600, 60, 1), strict=True)
         )
-    if _NUMBER.fullmatch(text):
+
+    # A computed number need not be a whole number of nanoseconds.
+    is_computed = _SCIENTIFIC.fullmatch(text) or _LONG_DECIMAL.fullmatch(text)
+    if is_computed or _GROUPED.fullmatch(text):
         if not unit:
             raise ValueError(f"{format_value(text)} has no unit; add --unit s, min, h or d")
+        if is_computed:
+            return float(text.replace(",", ".")) * to_seconds(parse_duration(f"1{unit}"))
         text += unit
+
     # For an outage, "m" can only mean minutes.
     text = re.sub(r"(?<=[\d ])m(?![a-z])", "min", text)
     text = re.sub(r",(?= )| and ", " ", text)

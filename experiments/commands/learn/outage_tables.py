@@ -1,4 +1,4 @@
-"""Read tables of outages: CSV from programs, spreadsheets or people, or a JSON list.
+"""Read tables of outages: CSV from programs, spreadsheets or people, a JSON list or a DataFrame.
 
 Title rows may precede the header, and any common separator is accepted.
 """
@@ -13,7 +13,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from datetime import datetime, timedelta
 from itertools import pairwise
-from typing import Any, Final, NamedTuple
+from typing import TYPE_CHECKING, Any, Final, NamedTuple
 
 from sengu.experiments.commands.learn.columns import (
     AmbiguousColumnError,
@@ -26,6 +26,7 @@ from sengu.experiments.commands.learn.dates import (
     DateOrder,
     detect_date_order,
     is_time,
+    may_group_with_points,
     read_date,
     read_length,
 )
@@ -33,6 +34,9 @@ from sengu.experiments.commands.learn.outage import Outage, Records
 from sengu.experiments.results.formatting import format_seconds
 from sengu.models.base.files.errors import SpecError
 from sengu.models.base.spec.quantities import format_value
+
+if TYPE_CHECKING:
+    import pandas as pd
 
 _SEPARATORS: Final = (",", ";", "\t", "|")
 _MAX_TITLE_ROWS: Final = 30
@@ -61,7 +65,7 @@ _MIN_REGULAR_GAPS: Final = 5
 """This many equal gaps between rows suggest periodic samples rather than outages."""
 
 _EMPTY_VALUES: Final = frozenset(
-    {"", "-", "n/a", "na", "none", "null", "nan", "?", "unknown", "ongoing", "open"}
+    {"", "-", "n/a", "na", "none", "null", "nan", "nat", "?", "unknown", "ongoing", "open"}
 )
 
 
@@ -87,10 +91,26 @@ class _Table(NamedTuple):
 
 def read_csv(text: str, file: str, options: ParseOptions) -> Records:
     """Read the outages of a CSV table; raise SpecError if it is ambiguous."""
-    rows = max(
-        (_split_rows(text, separator, file) for separator in _SEPARATORS), key=_score_separator
-    )
-    return _read_table(rows, file, options)
+    rows = {separator: _split_rows(text, separator, file) for separator in _SEPARATORS}
+    separator = max(rows, key=lambda candidate: _score_separator(rows[candidate]))
+    return _read_table(rows[separator], file, options, separator)
+
+
+def read_frame(frame: pd.DataFrame, options: ParseOptions) -> Records:
+    """Read the outages of a DataFrame. Errors count its rows from 1."""
+    if frame.index.name is None and frame.index.dtype.kind == "M":
+        frame = frame.rename_axis("timestamp")
+    levels = [name for name in frame.index.names if name is not None and name not in frame]
+    if levels:
+        frame = frame.reset_index(level=levels)
+
+    cells = frame.astype(object).where(frame.notna(), "")
+    rows = [_Row(0, [str(name) for name in frame.columns])]
+    for number, values in enumerate(cells.itertuples(index=False), start=1):
+        texts = [str(value) for value in values]
+        if any(texts):
+            rows.append(_Row(number, texts))
+    return _read_table(rows, "DataFrame", options)
 
 
 def read_rows(items: Sequence[Mapping[str, Any]], file: str, options: ParseOptions) -> Records:
@@ -158,7 +178,9 @@ def _explain_missing_header(rows: Sequence[_Row], file: str) -> SpecError:
     return SpecError(file, widest.line, 1 if widest.line else 0, message)
 
 
-def _read_table(rows: Sequence[_Row], file: str, options: ParseOptions) -> Records:
+def _read_table(
+    rows: Sequence[_Row], file: str, options: ParseOptions, separator: str = ""
+) -> Records:
     table = _find_header(rows, file, options)
     rows = [row for row in table.rows if not _SUMS.match(next(filter(None, row.cells), "").strip())]
     rows, recoveries = _split_by_state(rows, table.headers)
@@ -172,6 +194,9 @@ def _read_table(rows: Sequence[_Row], file: str, options: ParseOptions) -> Recor
     ]
     order = detect_date_order(cells, options.dates)
     reader = _RowReader(table, file, options, order)
+    lengths = [reader.read_cell(row, "length") for row in rows]
+    reader = reader._replace(points_may_group=may_group_with_points(lengths, separator))
+
     outages = tuple(map(reader.outage, rows))
     _reject_time_series(outages, file)
     if recoveries and not any(outage.lasted_s for outage in outages):
@@ -282,6 +307,7 @@ class _RowReader(NamedTuple):
     file: str
     options: ParseOptions
     order: DateOrder
+    points_may_group: bool = False
 
     def outage(self, row: _Row) -> Outage:
         """Read the outage of a row; raise SpecError, with the line number, for an invalid value."""
@@ -293,8 +319,8 @@ class _RowReader(NamedTuple):
             )
             raise self._make_error(row, message)
         place = f"{self.file}:{row.line}" if row.line else self.file
-        description = f"{self._read_cell(row, 'what')}{self._mark_minor(row)}"
-        return Outage(start, end, description, self._read_cell(row, "where"), place)
+        description = f"{self.read_cell(row, 'what')}{self._mark_minor(row)}"
+        return Outage(start, end, description, self.read_cell(row, "where"), place)
 
     def _mark_minor(self, row: _Row) -> str:
         """Return a mark for a low-severity record, so that `--cause` can exclude it."""
@@ -303,13 +329,14 @@ class _RowReader(NamedTuple):
                 return f" [{cell.strip().lower()} {name[0].lower()}]"
         return ""
 
-    def _read_cell(self, row: _Row, role: Role) -> str:
+    def read_cell(self, row: _Row, role: Role) -> str:
+        """Return the text of a role's cell; empty if it is missing."""
         index = self.table.roles.get(role, len(row.cells))
         text = " ".join(row.cells[index].split()) if index < len(row.cells) else ""
         return "" if text.lower() in _EMPTY_VALUES else text
 
     def _read_start(self, row: _Row) -> datetime:
-        day, text = self._read_cell(row, "date"), self._read_cell(row, "start")
+        day, text = self.read_cell(row, "date"), self.read_cell(row, "start")
         if not (text or day):
             raise self._make_error(
                 row, "this outage has no start time; fill it in, or delete the row"
@@ -317,15 +344,16 @@ class _RowReader(NamedTuple):
         return self._read_date(row, f"{day} {text}" if is_time(text) else text or day)
 
     def _read_end(self, row: _Row, start: datetime) -> datetime | None:
-        if text := self._read_cell(row, "end"):
+        if text := self.read_cell(row, "end"):
             if not is_time(text):
                 return self._read_date(row, text)
             end = self._read_date(row, f"{start:%Y-%m-%d} {text}")
             return start + (end - start) % _DAY
-        if text := self._read_cell(row, "length"):
+        if text := self.read_cell(row, "length"):
             unit = self.options.unit or detect_unit(self.table.headers[self.table.roles["length"]])
             try:
-                return start + timedelta(seconds=read_length(text, unit))
+                length_s = read_length(text, unit, points_may_group=self.points_may_group)
+                return start + timedelta(seconds=length_s)
             except (ValueError, OverflowError) as error:
                 raise self._make_error(row, str(error)) from None
         return None

@@ -33,7 +33,7 @@ from sengu.experiments.commands.learn.rates import (
 )
 from sengu.experiments.commands.learn.significance import describe_last_year, describe_trend
 from sengu.experiments.commands.learn.yearly_counts import FaultCount
-from sengu.experiments.results.formatting import format_seconds
+from sengu.experiments.results.formatting import format_seconds, short_number
 from sengu.experiments.spec.phrases import capitalise_first
 from sengu.experiments.spec.profile import FaultSpec, ProfileSpec
 from sengu.models.base.files.errors import SpecError
@@ -118,10 +118,7 @@ def estimate_profile(records: Sequence[Records], context: LearningContext) -> Pr
     summary = list[str]()
     estimates = dict[str, FaultSpec]()
     if service_records:
-        service_outages = _classify(
-            merge_overlapping(outage for file in service_records for outage in file.outages), causes
-        )
-        lines, estimates = _estimate_from_outages(service_outages, causes, context)
+        lines, estimates = _estimate_from_outages(service_records, causes, context)
         summary += lines
     if len(service_records) < len(records):
         lines, host_estimates = _estimate_from_hosts(
@@ -181,17 +178,37 @@ def _classify(outages: Iterable[Outage], causes: CauseClassifier) -> _Classified
     return classified
 
 
-def _estimate_from_outages(
-    recorded: _ClassifiedOutages, causes: CauseClassifier, context: LearningContext
-) -> tuple[list[str], dict[str, FaultSpec]]:
-    """Return a summary of the outages that users noticed, and the faults behind them."""
+def list_unclassified(records: Sequence[Records], context: LearningContext) -> list[Outage]:
+    """Return the outages of the service that `estimate_profile` counts without a known cause."""
+    service_records = [file for file in records if not file.machines]
+    if not service_records:
+        return []
+
+    causes = CauseClassifier(context.profile.faults, context.user_causes, context.fallback_faults)
+    recorded, _ = _select_outages(service_records, causes, context)
+    return recorded.unclassified
+
+
+def _select_outages(
+    records: Sequence[Records], causes: CauseClassifier, context: LearningContext
+) -> tuple[_ClassifiedOutages, ObservationPeriod]:
+    """Return the outages in the observation period, and that period."""
+    outages = merge_overlapping(outage for file in records for outage in file.outages)
+    recorded = _classify(outages, causes)
+
+    starts = [outage.start for outage in recorded.fault_outages]
     try:
-        period = infer_period(
-            [outage.start for outage in recorded.fault_outages], context.span, context.now
-        )
+        period = infer_period(starts, context.span, context.now)
     except ValueError as error:
         raise SpecError("records", 0, 0, str(error)) from None
-    recorded = recorded.filter_by_period(period)
+    return recorded.filter_by_period(period), period
+
+
+def _estimate_from_outages(
+    records: Sequence[Records], causes: CauseClassifier, context: LearningContext
+) -> tuple[list[str], dict[str, FaultSpec]]:
+    """Return a summary of the outages that users noticed, and the faults behind them."""
+    recorded, period = _select_outages(records, causes, context)
     outages = recorded.fault_outages
     assumed = " (assumed; override with --since and --until)" if period.assumed else ""
     summary = [
@@ -264,7 +281,8 @@ def _calibrate_to_design(
     }
     base_rate = sum(expected.values()) / period.years
     summary = [
-        f"Outages of {context.design} with the rates of {context.base}: {base_rate:.2g} a year."
+        f"Outages of {context.design} with the rates of {context.base}: "
+        f"{short_number(base_rate)} a year."
     ]
     observed = {cause: len(group) for cause, group in recorded.known.items()}
     summary += _describe_unexplained(recorded, expected, context.design)
@@ -342,7 +360,7 @@ def _compute_exposure(
         description = f"in {design}, such a fault alone causes no outage"
         return Exposure(period.years, effect.targets if effect else 1.0, description)
     one_in = effect.targets / outages_per_round
-    subject = f"one in {one_in:.2g} such faults" if one_in > 1.05 else "each such fault"
+    subject = f"one in {short_number(one_in)} such faults" if one_in > 1.05 else "each such fault"
     return Exposure(period.years, outages_per_round, f"{subject} causes an outage in {design}")
 
 

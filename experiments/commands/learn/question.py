@@ -2,13 +2,12 @@
 
 from __future__ import annotations
 
-from pathlib import Path
 from typing import TYPE_CHECKING
 
 from sengu.experiments.api.question import question
 
 if TYPE_CHECKING:
-    from sengu.experiments.api.argument_types import DesignLike, Pairs, ProfileLike
+    from sengu.experiments.api.argument_types import DesignLike, Pairs, ProfileLike, RecordsLike
     from sengu.experiments.api.designs import Profile
 
 
@@ -31,7 +30,7 @@ if TYPE_CHECKING:
     },
 )
 def learn(
-    *files: str | Path,
+    *files: RecordsLike,
     design: DesignLike | None = None,
     profile: ProfileLike = "evidence-2026",
     since: str | None = None,
@@ -52,7 +51,7 @@ def learn(
     Args:
         files: exports of pagers and status pages, spreadsheets saved as CSV, a range query of
             ``up`` from Prometheus as JSON, or the output of ``last -x`` or
-            ``journalctl --list-boots``.
+            ``journalctl --list-boots``. In Python, also a DataFrame.
         design: the design that had these outages. Rates are calibrated to match the outage count.
         profile: the base profile, which supplies the values for which you have no records.
         since: the start of the observation period. Default: inferred from the records.

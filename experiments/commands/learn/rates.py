@@ -18,6 +18,7 @@ from typing import Final, NamedTuple
 
 from sengu.experiments.commands.learn.fault_effects import FaultEffect
 from sengu.experiments.commands.learn.outage import Outage
+from sengu.experiments.results.formatting import short_number
 from sengu.experiments.results.statistics.rates import poisson_rate
 from sengu.experiments.spec.phrases import pluralise
 from sengu.experiments.spec.profile import FaultSpec
@@ -108,7 +109,8 @@ def estimate_unobserved(
     if unclassified:
         outages = pluralise(unclassified, "unclassified outage")
         evidence = f"scaled to account for {outages}; {exposure.description}"
-    source = f"your records: {evidence}; {factor:.2g} times the rate in {base}: {fault.source}"
+    source = f"your records: {evidence}; {short_number(factor)} times the rate in {base}"
+    source += f": {fault.source}"
     every = _scale_rate(fault.every, factor, max_per_year)
     return fault.model_copy(update={"every": every, "source": source})
 
@@ -157,8 +159,8 @@ def _compute_rate_interval(events: int, years: float) -> tuple[float, float]:
 
 def _format_rate(per_year: float) -> str:
     if per_year >= 1:
-        return f"{per_year:.2g} a year"
-    return f"once in {1 / per_year:.2g} years"
+        return f"{short_number(per_year)} a year"
+    return f"once in {short_number(1 / per_year)} years"
 
 
 def _round_significant(number: float, digits: int = 2) -> float:

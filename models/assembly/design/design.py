@@ -41,7 +41,7 @@ from sengu.models.sentinel.spec import SentinelSpec
 from sengu.models.vip_manager.spec import VipManagerSpec
 
 
-class DesignSpec(StrictModel):
+class DesignSpec(StrictModel):  # noqa: PLW1641 - its tables are not hashable
     """A design: hosts, data stores, failover software, and the applications that use them.
 
     Data stores and applications must have different names.

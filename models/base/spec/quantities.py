@@ -152,6 +152,11 @@ def read_distribution(value: object, info: ValidationInfo) -> Distribution:
         _protect_traces(value, Path(directory or "."))
         return distribution_from_mapping(value, directory)
     hint = _unit_hint(value)
+    if isinstance(value, list | tuple):
+        hint = (
+            "; write measured values as {distribution: empirical, values: [30s, 2min]}, "
+            "or in Python as pd.to_timedelta(seconds, unit='s')"
+        )
     raise ValueError(
         f"expected a distribution or a duration such as 30s, got {format_value(value)}{hint}"
     )
