@@ -16,7 +16,6 @@ from sengu.experiments.commands.board.answer import Board as Board
 from sengu.experiments.commands.board.question import board as board
 from sengu.experiments.commands.check.question import check as check
 from sengu.experiments.commands.compare.answer import Comparison as Comparison
-from sengu.experiments.commands.compare.question import compare as compare
 from sengu.experiments.commands.explain.answer import Explanation as Explanation
 from sengu.experiments.commands.explain.question import explain as explain
 from sengu.experiments.commands.faults.answer import FaultChanges as FaultChanges
@@ -42,6 +41,7 @@ from sengu.experiments.commands.resume.answer import open_study as open_study
 from sengu.experiments.commands.resume.question import resume as resume
 from sengu.experiments.commands.review.question import review as review
 from sengu.experiments.commands.run.answer import Results as Results
+from sengu.experiments.commands.run.question import compare as compare
 from sengu.experiments.commands.run.question import run as run
 from sengu.experiments.commands.run.rare_events import IncidentMeans as IncidentMeans
 from sengu.experiments.commands.run.rare_events import SplitMeans as SplitMeans

@@ -43,7 +43,6 @@ from sengu.experiments.cli.scripts import add_script_option
 from sengu.experiments.cli.shared_options import REQUIRED_COMPANIONS, SHARED
 from sengu.experiments.commands.board.question import board
 from sengu.experiments.commands.check.question import check
-from sengu.experiments.commands.compare.question import compare
 from sengu.experiments.commands.draft.question import design
 from sengu.experiments.commands.explain.question import explain
 from sengu.experiments.commands.faults.question import faults
@@ -56,7 +55,7 @@ from sengu.experiments.commands.plan.question import plan
 from sengu.experiments.commands.plot.question import plot
 from sengu.experiments.commands.resume.question import resume
 from sengu.experiments.commands.review.question import review
-from sengu.experiments.commands.run.question import adjust, run
+from sengu.experiments.commands.run.question import adjust, compare, run
 from sengu.experiments.commands.sensitivity.question import sensitivity
 from sengu.experiments.commands.sweep.question import sweep
 from sengu.experiments.commands.tune.question import tune

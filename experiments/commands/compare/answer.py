@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import asdict
-from functools import cached_property
-from typing import TYPE_CHECKING, Final
+from functools import cached_property, wraps
+from typing import TYPE_CHECKING, Any, Protocol
 
 from sengu.experiments.api.annual_results import AnnualResults
 from sengu.experiments.api.arguments import expose_to_python, read_choice
@@ -37,7 +37,8 @@ from sengu.experiments.study.analysis.comparison_table import (
     render_rankings,
 )
 from sengu.experiments.study.analysis.difference_sources import explain_differences
-from sengu.experiments.study.analysis.paired_comparison import Ranking, rankings
+from sengu.experiments.study.analysis.paired_comparison import Ranking, rank_risks, rankings
+from sengu.experiments.study.analysis.promise import AT_MOST
 from sengu.experiments.study.analysis.recommendation import Recommendation, recommend
 from sengu.experiments.study.plan import StudyPoint
 from sengu.experiments.study.result import StudyResult
@@ -53,13 +54,36 @@ if TYPE_CHECKING:
     from sengu.experiments.results.summary import DesignSummary
 
 
-_STANDARD_COLUMNS: Final = {
-    "difference": "more_than_best",
-    "difference_low": "low",
-    "difference_high": "high",
-    "significant": "sure",
-}
-"""The columns of `Comparison.frame` that repeat a released column under its standard name."""
+class RunResults(Protocol):
+    """The members of `sengu.Results` to which a comparison delegates."""
+
+    @property
+    def years(self) -> pd.DataFrame:
+        """See `sengu.Results.years`."""
+
+    def breakdown(self, by: str) -> pd.DataFrame:
+        """See `sengu.Results.breakdown`."""
+
+    def check_slo(self, share: float, *, at_most: float, per: str) -> Any:
+        """See `sengu.Results.check_slo`."""
+
+    def figure(self, *args: Any, **options: Any) -> Picture:
+        """See `sengu.Results.figure`."""
+
+    def _list_figure_kinds(self) -> list[str]: ...
+
+
+def _delegate_kinds(draw: Callable[..., Picture]) -> Callable[..., Picture]:
+    """Let `Comparison.figure` take a kind first, although its first parameter is ``metric``."""
+
+    @wraps(draw)
+    def figure(comparison: Comparison, *args: Any, **options: Any) -> Picture:
+        kinds = comparison._list_figure_kinds()
+        if "kind" in options or (args and args[0] in kinds):
+            return comparison._require_results().figure(*args, **options)
+        return draw(comparison, *args, **options)
+
+    return figure
 
 
 @unlisted("of", "ranges", "rates", "said")
@@ -80,6 +104,7 @@ class Comparison(AnnualResults):
     """
 
     _stored: StudyResult | None = None
+    _results: RunResults | None = None
     _fault_parts: Sequence[Table | str] = ()
     _is_profile_guessed = False
 
@@ -110,10 +135,36 @@ class Comparison(AnnualResults):
 
     @classmethod
     def of(
-        cls, stored: StudyResult, notes: Sequence[str] = (), faults: Sequence[str] = ()
+        cls,
+        stored: StudyResult,
+        notes: Sequence[str] = (),
+        faults: Sequence[str] = (),
+        *,
+        results: RunResults | None = None,
     ) -> Comparison:
         """Compare all designs of a study; raise ValueError if it has only one design."""
-        return _StudyComparison(stored, notes, FaultContrast(sentences=list(faults)))
+        return _StudyComparison(stored, notes, FaultContrast(sentences=list(faults)), results)
+
+    def _require_results(self) -> RunResults:
+        if self._results is None:
+            raise ValueError("this comparison has only rankings; use sengu.compare")
+        return self._results
+
+    def _list_figure_kinds(self) -> list[str]:
+        return [] if self._results is None else self._results._list_figure_kinds()
+
+    @property
+    def years(self) -> pd.DataFrame:
+        """A row for each year behind the printed percentiles; see `sengu.Results.years`."""
+        return self._require_results().years
+
+    def breakdown(self, by: str = "cause") -> pd.DataFrame:
+        """Return each design's harm by "cause" or "stage"; see `sengu.Results.breakdown`."""
+        return self._require_results().breakdown(by)
+
+    def check_slo(self, share: float, *, at_most: float = AT_MOST, per: str = "month") -> Any:
+        """Check an availability SLO for each design; see `sengu.Results.check_slo`."""
+        return self._require_results().check_slo(share, at_most=at_most, per=per)
 
     def _select_summaries(self, profile: str) -> list[DesignSummary]:
         return [summary for summary in self._shown_summaries if summary.profile == profile]
@@ -183,50 +234,28 @@ class Comparison(AnnualResults):
         The columns are profile, metric (with its unit), rank, design, estimate and difference (the
         paired difference from the best design, which has none), each with ``_low`` and ``_high``
         (its 95 % CI), and significant. The columns more_than_best, low, high and sure are the old
-        names of the difference, its bounds and significant.
+        names of the difference, its bounds and significant; Jupyter does not display them.
         """
-        import pandas as pd
+        from sengu.experiments.commands.compare.data_frame import DataFrame, tabulate_rankings
 
-        rows = [
-            {
-                "profile": ranking.profile,
-                "metric": ranking.metric.label.strip(),
-                "rank": standing.rank,
-                "design": standing.design,
-                "estimate": standing.value.estimate,
-                "more_than_best": standing.difference.estimate if standing.difference else None,
-                "low": standing.difference.low if standing.difference else None,
-                "high": standing.difference.high if standing.difference else None,
-                "sure": standing.sure,
-                "estimate_low": standing.value.low,
-                "estimate_high": standing.value.high,
-            }
-            for ranking in self._shown
-            for standing in ranking.standings
-        ]
-        numbers = ("estimate", "more_than_best", "low", "high", "estimate_low", "estimate_high")
-        frame = pd.DataFrame(rows).astype(dict.fromkeys(numbers, "float64"))
-        return frame.assign(**{name: frame[old] for name, old in _STANDARD_COLUMNS.items()})
+        return DataFrame(tabulate_rankings(self._shown))
 
     @property
     def differences(self) -> pd.DataFrame:
         """How much more downtime, split brain and lost writes each design has than the best.
 
         The columns are profile, metric (with its unit), design, best (in that metric), difference,
-        difference_low and difference_high (its 95 % CI), and significant.
+        difference_low and difference_high (its 95 % CI), and significant. The last rows have the
+        split-brain risk, as a difference of probabilities.
         """
-        frame = self.frame
-        is_harm = frame["metric"].isin([metric.label for metric in HARM])
-        frame = frame[is_harm]
+        from sengu.experiments.commands.compare.data_frame import tabulate_differences
 
-        # Each ranking lists its best design first.
-        best = frame.groupby(["profile", "metric"])["design"].transform("first")
-        frame = frame.assign(best=best)
-
-        columns = ["profile", "metric", "design", "best", *_STANDARD_COLUMNS]
-        return frame.loc[frame["rank"] > 1, columns].reset_index(drop=True)
+        harms = [ranking for ranking in self._shown if ranking.metric in HARM]
+        risks = rank_risks(self._stored.estimates) if self._stored else []
+        return tabulate_differences([*harms, *risks])
 
     @expose_to_python
+    @_delegate_kinds
     def figure(
         self,
         metric: str | Sequence[str] = "downtime",
@@ -240,15 +269,32 @@ class Comparison(AnnualResults):
     ) -> Picture:
         """Draw each design's paired difference from the best, with its confidence interval.
 
-        ``metric`` is downtime, split-brain or writes-lost. ``profile`` selects one of several
-        profiles. The other arguments are as in :meth:`sengu.Results.figure`.
+        ``metric`` is downtime, split-brain or writes-lost; split-brain-risk draws each design's own
+        risk. ``profile`` selects one of several profiles. The other arguments are as in
+        :meth:`sengu.Results.figure`.
+
+        Each kind of that method works here too, with all its options: ``figure("nines")``,
+        ``figure("waterfall", by="cause", metric="writes-lost")``.
         """
         from sengu.experiments.figures.differences import plot_differences
         from sengu.experiments.figures.picture import make_target, to_picture
         from sengu.experiments.figures.sample_text import SampleText, describe_study
 
         harms = {harm.word: harm for harm in HARM}
-        word = read_choice("metric", join_metrics(metric) or DOWNTIME.word, list(harms))
+        choices = [*harms, SPLIT_BRAIN_RISK.word, *self._list_figure_kinds()]
+        word = read_choice("metric", join_metrics(metric) or DOWNTIME.word, choices)
+        if word not in harms:
+            is_risk = word == SPLIT_BRAIN_RISK.word
+            return self._require_results().figure(
+                kind="nines" if is_risk else word,
+                metric=word if is_risk else None,
+                profile=profile,
+                ax=ax,
+                size=size,
+                title=title,
+                subtitle=subtitle,
+                footnote=footnote,
+            )
         harm = harms[word]
 
         by_profile = {ranking.profile: ranking for ranking in self._shown if ranking.metric == harm}
@@ -403,10 +449,12 @@ class _StudyComparison(Comparison):
         stored: StudyResult,
         notes: Sequence[str],
         faults: FaultContrast,
+        results: RunResults | None,
         *,
         is_profile_guessed: bool = False,
     ) -> None:
         self._stored = stored
+        self._results = results
         self._fault_parts = faults.parts
         self._is_profile_guessed = is_profile_guessed
         self.notes = tuple(notes)
@@ -463,7 +511,12 @@ def _break_tie(advice: Recommendation, resilience: Mapping[str, Resilience]) -> 
 
 
 def build_comparison(
-    stored: StudyResult, notes: Sequence[str], faults: FaultContrast, *, is_profile_guessed: bool
+    stored: StudyResult,
+    notes: Sequence[str],
+    faults: FaultContrast,
+    results: RunResults,
+    *,
+    is_profile_guessed: bool,
 ) -> Comparison:
     """Return the comparison of a study, which opens with its table of single faults."""
-    return _StudyComparison(stored, notes, faults, is_profile_guessed=is_profile_guessed)
+    return _StudyComparison(stored, notes, faults, results, is_profile_guessed=is_profile_guessed)

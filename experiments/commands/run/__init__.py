@@ -1,6 +1,6 @@
 """`sengu run`: simulate many years of designs, and report the results.
 
-question.py         `sengu.run`, `sengu.adjust` and their commands
+question.py         `sengu.run`, `sengu.adjust`, `sengu.compare` and their commands
 answer.py           `Results`: estimates, tables and figures
 summary.py          `Summary` and `Overview`: tables of all metrics
 headline.py         the table of the main metrics

@@ -350,7 +350,7 @@ class Results(AnnualResults):
 
         Raises ValueError if there is only one design.
         """
-        return Comparison.of(self._stored, self.notes)
+        return Comparison.of(self._stored, self.notes, results=self)
 
     @cached_property
     def decisions(self) -> tuple[str, ...]:
@@ -513,6 +513,11 @@ class Results(AnnualResults):
 
         result = self._estimate_from_years() if kind in OF_WHOLE_YEARS else self._stored
         return Picture(draw_figure(kind, result, options, target), KINDS[kind].description)
+
+    def _list_figure_kinds(self) -> list[str]:
+        from sengu.experiments.commands.run.figures import KINDS
+
+        return list(KINDS)
 
     @property
     def _default_figure(self) -> str:

@@ -148,7 +148,7 @@ def test_differences_have_only_their_own_bounds(sweep: Any) -> None:
     assert (row["best"], row["design"]) == (downtime.idxmin(), downtime.idxmax())
     assert row["difference"] == pytest.approx(downtime.max() - downtime.min())
     assert row["difference_low"] < row["difference"] < row["difference_high"]
-    assert len(comparison.differences) == 3
+    assert len(comparison.differences) == 4
     ax = Figure().add_subplot()
     assert comparison.figure(ax=ax, title="Ours").figure is ax.figure
     assert ax.get_title("left") == "Ours"
@@ -272,3 +272,56 @@ def test_set_takes_a_mapping() -> None:
     assert design.set({"sentinel.foo.quorum": 3}) == design.set("sentinel.foo.quorum", 3)
     with pytest.raises(TypeError, match="a path and a value"):
         design.set("sentinel.foo.quorum")
+
+
+@pytest.mark.parametrize(
+    ("kind", "options"),
+    [("nines", {}), ("ccdf", {}), ("waterfall", {"by": "cause", "metric": "writes-lost"})],
+)
+def test_a_comparison_draws_the_figures_of_a_run(sweep: Any, kind: str, options: Any) -> None:
+    """If this fails, a user who has compared designs would have to run them as well."""
+    expected = sweep.figure(kind, **options).figure.axes[0].get_title("left")
+    comparison = sweep.compare()
+    for picture in (comparison.figure(kind, **options), comparison.figure(kind=kind, **options)):
+        assert picture.figure.axes[0].get_title("left") == expected
+
+
+def test_a_comparison_has_the_risk_and_the_tables_of_a_run(sweep: Any) -> None:
+    """If this fails, a headline metric or its causes would be missing from a comparison."""
+    comparison = sweep.compare()
+    risks = sweep.split_brain_risk.estimate
+    row = comparison.differences.iloc[-1]
+    assert (row["metric"], row["best"]) == ("split-brain risk", risks.idxmin())
+    assert row["difference"] == pytest.approx(risks.max() - risks.min())
+    assert row["difference_low"] < row["difference"] < row["difference_high"]
+
+    assert comparison.figure("split-brain-risk").about == sweep.figure("nines").about
+    assert "differences in split brain" in comparison.figure(metric="split-brain").about
+    assert comparison.breakdown("stage").equals(sweep.breakdown("stage"))
+    assert comparison.years is sweep.years
+    assert comparison.check_slo(0.9999).frame.equals(sweep.check_slo(0.9999).frame)
+    with pytest.raises(ValueError, match="did you mean 'nines'"):
+        comparison.figure("nine")
+
+
+def test_equal_risks_in_whole_years_have_an_interval() -> None:
+    """If this fails, two years without a difference would prove that there is none."""
+    designs = [sengu.design(DESIGN, name) for name in ("one", "two")]
+    comparison = sengu.compare(designs, PROFILE, years=2, workers=1)
+    row = comparison.differences.iloc[-1]
+    assert row["difference_low"] < row["difference"] == 0 < row["difference_high"]
+    assert not row["significant"]
+    assert "cause" in comparison.breakdown()
+
+
+def test_jupyter_shows_each_estimate_beside_its_own_bounds(sweep: Any) -> None:
+    """If this fails, the bounds of a difference would seem to be those of the estimate."""
+    frame = sweep.compare().frame
+    assert [*frame][4:9] == ["estimate", "more_than_best", "low", "high", "sure"]
+    for shown in (frame, frame.round(1).head(2), pickle.loads(pickle.dumps(frame))):
+        assert re.findall(r"<th>([a-z_]+)</th>", shown._repr_html_())[4:] == [
+            *("estimate", "estimate_low", "estimate_high"),
+            *("difference", "difference_low", "difference_high", "significant"),
+        ]
+    assert "<th>low</th>" in frame[["design", "low"]]._repr_html_()
+    assert frame.pivot_table(["low", "estimate"], "metric", "design")._repr_html_()
