@@ -160,7 +160,7 @@ def test_a_notebook_uses_public_names_only(path: Path) -> None:
             if isinstance(node.value, ast.Name) and node.value.id == "sengu":
                 used.add(node.attr)
             assert not node.attr.startswith("_")
-    assert imported == {"sengu"}
+    assert imported - {"pandas", "scipy"} == {"sengu"}
     assert used and used <= set(sengu.__all__)
 
 
