@@ -14,6 +14,7 @@ interim_means.py   the means of finished points, below the progress bar
 terminal.py        transient displays, and lines that wrap between words
 
 designs.py         `Design` and `Profile`: loading, and copies with overrides
+distributions.py   SciPy distributions and series of Timedeltas, as values of a file
 configs.py         static checks of configuration files, and designs drafted from them
 design_input.py    the input of a command: a design or configuration files, and a profile
 profile_targets.py  fits one profile to designs with different sites and hosts
