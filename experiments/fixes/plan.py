@@ -127,7 +127,7 @@ def plan_changes(
 
     if year and not plan.steps:
         return replace(plan, errors=list_remaining_errors(evaluator, ()))
-    return _add_residual(evaluator, plan)
+    return _add_residual(evaluator, plan, findings)
 
 
 def fix_worst_flaw(evaluator: FixEvaluator, plan: Plan, findings: Sequence[Finding]) -> Plan:
@@ -306,12 +306,13 @@ def _list_attempts(steps: PlanSteps, search: StepSearch | None, least: int) -> I
             yield first_steps
 
 
-def _add_residual(evaluator: FixEvaluator, plan: Plan) -> Plan:
+def _add_residual(evaluator: FixEvaluator, plan: Plan, findings: Sequence[Finding]) -> Plan:
     if not plan.steps:
         return plan
     with show_phase("remaining faults"):
         steps = tuple(mark_dependencies(evaluator, plan.steps))
-        return replace(plan, steps=steps, residual=find_residual(evaluator, steps, plan.effect))
+        residual = find_residual(evaluator, steps, plan.effect, findings)
+    return replace(plan, steps=steps, residual=residual)
 
 
 def _match_findings(

@@ -6,67 +6,37 @@ Most of its trials are those that have checked the last step.
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
-from itertools import islice
 from math import inf
 from typing import TYPE_CHECKING, Final, NamedTuple
 
 from sengu.experiments.fixes.costs import replay_cost
 from sengu.experiments.fixes.error_line import describe_errors
 from sengu.experiments.fixes.errors import RemainingError, list_remaining_errors
+from sengu.experiments.fixes.final_survival import find_final_survival
 from sengu.experiments.fixes.rises import AnnualRise, find_rises
 from sengu.experiments.fixes.unlisted import UnlistedTargets, find_unlisted
-from sengu.experiments.fmea.evaluator import BASELINE, FixEvaluator, Scenario, Settings
+from sengu.experiments.fmea.evaluator import FixEvaluator, Scenario, Settings
 from sengu.experiments.fmea.failure_modes import QUICK_RESTART
 from sengu.experiments.fmea.harm_groups import ANNUAL_HARMS
-from sengu.experiments.fmea.placements import INITIAL, Placement, reached_placements
 from sengu.experiments.fmea.rates import FaultRates
 from sengu.experiments.fmea.regressions import Regression, find_regression
-from sengu.experiments.fmea.weaknesses import MAX_PLACEMENTS
-from sengu.experiments.fmea.wording import fault_row
-from sengu.experiments.spec.phrases import join_first, join_words, pluralise
+from sengu.experiments.fmea.survival_wording import describe_survival
+from sengu.experiments.spec.phrases import pluralise
 
 if TYPE_CHECKING:
     from sengu.experiments.fixes.steps import PlanStep
     from sengu.experiments.fmea.annual_effect import AnnualEffect
     from sengu.experiments.fmea.failure_modes import FailureMode
     from sengu.experiments.fmea.fault import Fault
-    from sengu.experiments.fmea.survey import FaultOutcome
+    from sengu.experiments.fmea.findings import Finding
+    from sengu.experiments.fmea.survival import Survival
     from sengu.models.assembly.design.design import DesignSpec
 
 _SHOWN_COSTS: Final = 2
-_SHOWN_LOSSES: Final = 4
 """Heuristic: further ones are only counted."""
 
 _QUICK_RESTART_S: Final = 1.0
 """The delay of the restarts in `quick_restarts`."""
-
-
-class RemainingLoss(NamedTuple):
-    """The loss of a host or site, with the master in some placement."""
-
-    fault: Fault
-    placement: Placement
-
-    @property
-    def text(self) -> str:
-        """Its target, such as ``west (while b is master)``."""
-        condition = self.placement.condition.strip()
-        return f"{self.fault.target} ({condition})" if condition else self.fault.target
-
-
-class LossTrials(NamedTuple):
-    """The loss of a host or site, and its trials in the final design."""
-
-    loss: RemainingLoss
-    outcome: FaultOutcome
-
-    @property
-    def wait(self) -> str:
-        """The median wait and the loss, as a clause."""
-        row = fault_row(self.outcome)
-        if any(trial.failover_s is not None for trial in self.outcome.trials):
-            return f"a failover from {self.loss.text} takes {row.down.text}"
-        return f"{row.affected_users} wait {row.down.text} without {self.loss.text}"
 
 
 class RemainingCost(NamedTuple):
@@ -105,48 +75,19 @@ class Residual(NamedTuple):
 
     Attributes:
         errors: the errors of `sengu check`, each with what it needs.
-        fatal: the losses that the design does not survive, except that of its only site.
+        survival: the closing verdict.
         costs: the most serious first. Annual figures omit those without a rate.
         unlisted: the new parts that never fail in the annual figures.
-        has_sites: the design has several sites.
         trade_off: the `PlanStep.annual_cost` of the last step, as a sentence; or empty.
         rises: the annual harms of single faults that the steps raise, the greatest rise first.
-        slowest: a loss that it survives only slowly; that of a host, if there is one.
     """
 
     errors: tuple[RemainingError, ...]
-    fatal: tuple[RemainingLoss, ...]
+    survival: Survival
     costs: tuple[RemainingCost, ...]
     unlisted: UnlistedTargets
-    has_sites: bool
     trade_off: str = ""
     rises: tuple[AnnualRise, ...] = ()
-    slowest: LossTrials | None = None
-
-    @property
-    def survival(self) -> str:
-        """The losses that the design survives, and a slow recovery, as a sentence."""
-        if self.fatal:
-            clause = self._describe_fatal_losses()
-            link = ";"
-        else:
-            clause = f"survives the loss of any {'host or site' if self.has_sites else 'host'}"
-            link = ", but"
-        if self.slowest:
-            clause += f"{link} {self.slowest.wait}"
-        return f"Then it {clause}."
-
-    def _describe_fatal_losses(self) -> str:
-        if len(self.fatal) > _SHOWN_LOSSES:
-            targets = join_first([loss.text for loss in self.fatal])
-        else:
-            # A condition at the end of the list would seem to apply to all of it.
-            conditional_first = sorted(self.fatal, key=lambda loss: loss.placement == INITIAL)
-            targets = join_words([loss.text for loss in conditional_first], "or")
-
-        if all(loss.fault.sort == "site" for loss in self.fatal):
-            return f"survives the loss of any host, but not of {targets}"
-        return f"does not survive the loss of {targets}"
 
     def describe(
         self, *, everything: bool = False, details: str = "--all", with_titles: bool = True
@@ -160,7 +101,7 @@ class Residual(NamedTuple):
             yield self.unlisted.text
         if self.trade_off:
             yield self.trade_off
-        yield self.survival
+        yield f"Then it {describe_survival(self.survival, with_slowest=True)}"
         if self.errors:
             yield describe_errors(self.errors, with_titles=with_titles)
 
@@ -201,9 +142,9 @@ class Residual(NamedTuple):
         """Convert to JSON data."""
         return {
             "errors": [remaining.error.text for remaining in self.errors],
-            "fatal_losses": [
-                {"fault": loss.fault.name, "masters": loss.placement.moves} for loss in self.fatal
-            ],
+            "fatal_losses": [loss.to_json() for loss in self.survival.losses],
+            "fatal_faults": [fatal.to_json() for fatal in self.survival.other_faults],
+            "data_losses": [fatal.to_json() for fatal in self.survival.data_losses],
             "costs": [
                 {
                     "step": cost.step,
@@ -235,13 +176,19 @@ def _select_main_costs(costs: Sequence[RemainingCost], shown: int) -> list[Remai
 
 
 def find_residual(
-    evaluator: FixEvaluator, steps: Sequence[PlanStep], effect: AnnualEffect | None = None
+    evaluator: FixEvaluator,
+    steps: Sequence[PlanStep],
+    effect: AnnualEffect | None = None,
+    findings: Sequence[Finding] = (),
 ) -> Residual:
-    """Examine the design after one or more steps, whose annual ``effect`` may be known."""
+    """Examine the design after one or more steps, whose annual ``effect`` may be known.
+
+    ``findings`` are those of the unchanged design.
+    """
     settings = steps[-1].settings
     design = evaluator.require(Scenario(settings))
     costs = _find_costs(evaluator, steps)
-    losses = _try_losses(evaluator, settings, costs)
+    regressions = [cost.regression for cost in costs]
 
     trade_off = ""
     if steps[-1].annual_cost:
@@ -249,13 +196,11 @@ def find_residual(
 
     return Residual(
         errors=list_remaining_errors(evaluator, settings),
-        fatal=_select_fatal(losses),
+        survival=find_final_survival(evaluator, settings, regressions, findings),
         costs=costs,
         unlisted=find_unlisted(evaluator.design.spec, design, evaluator.profile),
-        has_sites=len(design.sites) > 1,
         trade_off=trade_off,
         rises=find_rises(effect) if effect else (),
-        slowest=_select_slowest(losses),
     )
 
 
@@ -311,73 +256,3 @@ def _replay_costs(
         remaining = find_regression(cost.before, after, cost.placement, design, rates)
         if remaining:
             yield remaining
-
-
-def _try_losses(
-    evaluator: FixEvaluator, settings: Settings, costs: Sequence[RemainingCost]
-) -> list[LossTrials]:
-    """Lose each host and site, with the masters as designed and where failovers leave them."""
-    trials: list[tuple[Placement, FaultOutcome]] = []
-
-    # A breadth-first search: the loop also visits the placements that it appends.
-    placements = [INITIAL]
-    for placement in islice(placements, 1 + MAX_PLACEMENTS):
-        outcomes = _replay_losses(evaluator, Scenario(settings, placement))
-        trials += [(placement, outcome) for outcome in outcomes]
-        placements += [new for new in reached_placements(outcomes) if new not in placements]
-    trials += [(cost.regression.placement, cost.regression.outcome) for cost in costs]
-
-    design = evaluator.require(Scenario(settings))
-    return [
-        LossTrials(RemainingLoss(outcome.mode.fault, placement), outcome)
-        for placement, outcome in trials
-        if _should_survive(design, outcome.mode.fault)
-    ]
-
-
-def _select_fatal(losses: Sequence[LossTrials]) -> tuple[RemainingLoss, ...]:
-    """Return each fatal loss once, with the first placement in which it is fatal."""
-    fatal: dict[Fault, RemainingLoss] = {}
-    for loss, outcome in losses:
-        if fault_row(outcome).is_lasting:
-            fatal.setdefault(loss.fault, loss)
-    return tuple(fatal.values())
-
-
-def _select_slowest(losses: Sequence[LossTrials]) -> LossTrials | None:
-    """Return a slow loss that is never fatal: if possible of a host, and with no master moved."""
-
-    def rank(trials: LossTrials) -> tuple[object, ...]:
-        loss = trials.loss
-        is_host = loss.fault.sort == "host"
-        has_initial_masters = loss.placement == INITIAL
-        median_outage = fault_row(trials.outcome).down
-        return is_host, has_initial_masters, median_outage
-
-    fatal = {loss.fault for loss in _select_fatal(losses)}
-    survived = [trials for trials in losses if trials.loss.fault not in fatal]
-    slow = [trials for trials in survived if fault_row(trials.outcome).is_slow]
-    return max(slow, key=rank, default=None)
-
-
-def _should_survive(design: DesignSpec, fault: Fault) -> bool:
-    return fault.is_loss and (fault.sort == "host" or len(design.sites) > 1)
-
-
-def _replay_losses(evaluator: FixEvaluator, scenario: Scenario) -> list[FaultOutcome]:
-    """Simulate each loss once. As for a verdict, only the initial placement gets more seeds."""
-    losses = [mode for fault, mode in evaluator.faults(scenario).items() if fault.is_loss]
-    outcomes = evaluator.replay(scenario, losses, evaluator.seeds[:1])
-    if scenario.placement == INITIAL:
-        suspects = [mode for mode, outcome in outcomes.items() if _is_suspect(evaluator, outcome)]
-        outcomes |= evaluator.replay(scenario, suspects)
-    return [*outcomes.values()]
-
-
-def _is_suspect(evaluator: FixEvaluator, outcome: FaultOutcome) -> bool:
-    """Return whether a loss that one trial survives needs a failover, or used to be fatal."""
-    if fault_row(outcome).is_lasting:
-        return False
-    if outcome.trials[0].failover_s is not None:
-        return True
-    return fault_row(evaluator.replay_one(BASELINE, outcome.mode)).is_lasting

@@ -16,7 +16,8 @@ harm_groups.py       the annual incidents by source and harm; examples.py: a tri
 pair_examples.py     a trial for each group of overlapping faults
 incident_causes.py   the cause of a group that no trial reproduces, from the estimate's own incident
 weaknesses.py        the findings of the table, whatever their rates
-survival.py          the single faults that a design does not survive
+survival.py          the single faults that a design does not survive; survival_wording.py: words
+failovers.py         the outage of a failover, and its slow case
 verdict.py           what the design survives, and its worst fault; violations.py: its rules
 verdict_table.py     the faults that support the verdict; harm_cells.py: their cells
 safeguards.py        what the verdict owes to assumed safeguards

@@ -14,9 +14,10 @@ from collections.abc import Iterable, Mapping, Sequence
 from typing import TYPE_CHECKING, NamedTuple
 
 from sengu.experiments.fmea.annual_share import AnnualShare
-from sengu.experiments.fmea.evaluator import FixEvaluator
+from sengu.experiments.fmea.evaluator import BASELINE, FixEvaluator
 from sengu.experiments.fmea.examples import SIMILAR, find_example
 from sengu.experiments.fmea.explanation import Explanation, build_explanation
+from sengu.experiments.fmea.failovers import measure_failovers
 from sengu.experiments.fmea.findings import Finding
 from sengu.experiments.fmea.harm_groups import (
     ANNUAL_HARMS,
@@ -89,7 +90,9 @@ def analyse(
         explanations = _replay_incidents(explanations, year, evaluator)
         rated = merge_causes(explanations, evaluator)
 
-    verdict = design_verdict(design, outcomes, weaknesses, rated, evaluator.design.deployment)
+    failovers = measure_failovers(evaluator, BASELINE, outcomes)
+    files = evaluator.design.deployment
+    verdict = design_verdict(design, outcomes, weaknesses, rated, files, failovers)
 
     ranked = rank_findings(weaknesses, rated, loss.finding if loss else None)
     rates = FaultRates(design, evaluator.profile)

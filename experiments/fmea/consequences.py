@@ -101,6 +101,7 @@ class Consequences:
         side_effects: the hosts, processes and data stores that the trial changed.
         first_outage_s: the downtime until service returned by itself, if it failed again only
             after the repair; otherwise 0.
+        late_outage_s: all downtime after the repair, such as that when an old master returns.
         still_split: the data stores that have two masters at the end.
         erased: the data stores that report a total loss.
         is_decided: False if the trial had weighted hosts, and they failed their check.
@@ -127,6 +128,7 @@ class Consequences:
     new_masters: Mapping[str, str] = field(default_factory=dict, compare=False)
     side_effects: SideEffects = field(default_factory=SideEffects, compare=False, repr=False)
     first_outage_s: float = field(default=0.0, compare=False, kw_only=True)
+    late_outage_s: float = field(default=0.0, compare=False, repr=False, kw_only=True)
     still_split: tuple[str, ...] = field(default=(), compare=False, repr=False, kw_only=True)
     erased: tuple[str, ...] = field(default=(), compare=False, repr=False, kw_only=True)
     is_decided: bool = field(default=True, compare=False, repr=False, kw_only=True)
@@ -148,6 +150,11 @@ class Consequences:
         is ``unserved_s``.
         """
         return self.unserved_s - self.both_s
+
+    @property
+    def before_repair_s(self) -> float:
+        """The downtime before the repair. If a master's host dies, it is that of the failover."""
+        return self.unserved_s - self.late_outage_s
 
     @property
     def split_writes_lost(self) -> float:
@@ -256,6 +263,7 @@ class ConsequenceRecorder:
             mended=recovery.ends_early(splits) and recovery.ends_early(outages),
             after_repair_s=recovery.seconds_after_repair(outages),
             first_outage_s=recovery.seconds_before_relapse(outages),
+            late_outage_s=recovery.seconds_since_repair(outages),
             masterless_s=self._seconds_in(MASTERLESS),
             reconnect_s=self._seconds_in(("reconnect", "stuck")),
             unserved=_find_longest_unserved(history),
@@ -341,6 +349,11 @@ class _Recovery:
         """Return the downtime after the repair, in an outage that waited for it."""
         waiting = [outage for outage in outages if self.classify(outage) == "after repair"]
         return _total_seconds(_Period(self._repair_ns, outage.end_ns) for outage in waiting)
+
+    def seconds_since_repair(self, outages: Iterable[_Period]) -> float:
+        """Return the downtime after the repair, in all outages."""
+        late = [outage for outage in outages if outage.end_ns > self._repair_ns]
+        return _total_seconds(_Period(max(start, self._repair_ns), end) for start, end in late)
 
     def seconds_before_relapse(self, outages: Sequence[_Period]) -> float:
         """Return the downtime before the repair, if service was up then and failed later; or 0."""

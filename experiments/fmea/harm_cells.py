@@ -17,12 +17,16 @@ from sengu.sim.clock import to_seconds
 
 UNPROTECTED: Final = "an operator must restore redundancy"
 
+_MIN_LATE_S: Final = 2.0
+_MIN_LATE_SHARE: Final = 0.1
+"""Heuristic: a second outage is stated from this duration, and this share of the first."""
+
 
 def format_outage(outcome: FaultOutcome) -> str:
     """Format the median and the longest outage; empty for none."""
     row = fault_row(outcome)
     if row.worst.is_brief:
-        return row.downtime_cell
+        return _format_brief_outage(outcome)
 
     worst = _format_ending(row.worst)
     after_repair_s = median(trial.after_repair_s for trial in outcome.trials)
@@ -39,6 +43,20 @@ def format_outage(outcome: FaultOutcome) -> str:
     else:
         usual = _format_ending(row.down)
     return f"{usual}, at worst {worst}"
+
+
+def _format_brief_outage(outcome: FaultOutcome) -> str:
+    """Format an outage that ends by itself. That of a loss is split at the repair."""
+    row = fault_row(outcome)
+    is_loss = len(outcome.mode.faults) == 1 and outcome.mode.fault.is_loss
+    early = fault_row(outcome.before_repair)
+    if not is_loss or not early.downtime_cell:
+        return row.downtime_cell
+
+    late_s = max(trial.late_outage_s for trial in outcome.trials)
+    if late_s < max(_MIN_LATE_S, _MIN_LATE_SHARE * early.down.seconds):
+        return early.downtime_cell
+    return f"{early.downtime_cell}; up to {_format_time(late_s)} after the repair"
 
 
 def list_split_brains(outcome: FaultOutcome, *, separator: str = ": ") -> list[str]:

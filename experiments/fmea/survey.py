@@ -106,6 +106,12 @@ class FaultOutcome:
         return self
 
     @property
+    def before_repair(self) -> FaultOutcome:
+        """The outcome without the outages that begin only after the repair."""
+        trials = tuple(_omit_late_outages(trial) for trial in self.trials)
+        return replace(self, trials=trials)
+
+    @property
     def down_median_s(self) -> float:
         """The median downtime."""
         return median(trial.unserved_s for trial in self.trials)
@@ -261,6 +267,13 @@ class FaultOutcome:
     def severity(self) -> tuple[float, ...]:
         """The sort key of the worst trial."""
         return max(trial.severity for trial in self.trials)
+
+
+def _omit_late_outages(trial: Consequences) -> Consequences:
+    was_up_at_repair = trial.serving == "by itself" or trial.first_outage_s > 0
+    if not was_up_at_repair:
+        return trial
+    return replace(trial, unserved_s=trial.before_repair_s, late_outage_s=0.0, serving="by itself")
 
 
 def select_compounding_pairs(

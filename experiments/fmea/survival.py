@@ -1,21 +1,16 @@
-"""The single faults that a design survives or does not, and the verdict's sentences on them."""
+"""The single faults that a design does not survive; ``survival_wording.py`` words them."""
 
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Iterable, Mapping, Sequence
-from typing import TYPE_CHECKING, Final, NamedTuple
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from typing import TYPE_CHECKING, NamedTuple
 
-from sengu.experiments.api.annual_table import MAX_STORES
-from sengu.experiments.fmea.clauses import explain_slow_failover, hosts_of_masters
-from sengu.experiments.fmea.failure_modes import QUICK_RESTART, STOP_ALL, UPGRADE
-from sengu.experiments.fmea.fault import lose_host
-from sengu.experiments.fmea.placements import INITIAL, UNTIL_MOVED, Placement
-from sengu.experiments.fmea.verdict_table import MAX_NAMED
-from sengu.experiments.fmea.weaknesses import measure_severity
-from sengu.experiments.fmea.wording import NO_HARM, SOME_TIME, FaultRow, fault_row
-from sengu.experiments.spec.phrases import join_words, lowercase_first
-from sengu.models.base.spec.host_ranges import compress_names
+from sengu.experiments.fmea.failovers import Failover
+from sengu.experiments.fmea.finding_builder import describe_harm
+from sengu.experiments.fmea.placements import INITIAL, Placement
+from sengu.experiments.fmea.weaknesses import Tables, measure_severity
+from sengu.experiments.fmea.wording import NO_HARM, FaultRow, fault_row
 
 if TYPE_CHECKING:
     from sengu.experiments.fmea.fault import Fault
@@ -23,28 +18,55 @@ if TYPE_CHECKING:
     from sengu.experiments.fmea.survey import FaultOutcome
     from sengu.models.assembly.design.design import DesignSpec
 
-_NOUNS: Final = {
-    "cut": "a partition",
-    "partition": "a partition",
-    "isolate": "the isolation of {}",
-    "kill": "a crash of {}",
-    "hang": "a hang of {}",
-    "restart": "a restart of {}",
-    QUICK_RESTART: "a restart of {}",
-    "reboot": "a reboot of {}",
-    "shutdown": "a shutdown of {}",
-    "disk-stall": "a stalled disk",
-    "disk-full": "a full disk",
-    "drain": "a drained node",
-    "evict": "a deleted pod",
-    "rolling-update": "a rolling update",
-    STOP_ALL: "a restart of all servers",
-    UPGRADE: "an upgrade of {}",
-}
-"""Fault kinds as nouns; any other keeps the name that it has in the table of single faults."""
 
-_MAX_KINDS: Final = 3
-"""Heuristic: further kinds of fatal fault are only counted."""
+class FatalFault(NamedTuple):
+    """The trials of a fault that is not survived, with the masters in some placement.
+
+    ``when`` is the fault as a clause, as in a `Finding`; only a loss of all data has it.
+    """
+
+    outcome: FaultOutcome
+    placement: Placement = INITIAL
+    when: str = ""
+
+    @property
+    def fault(self) -> Fault:
+        """The fault."""
+        return self.outcome.mode.fault
+
+    def to_json(self) -> dict[str, object]:
+        """Convert to JSON data."""
+        return {"fault": self.outcome.fault, "masters": self.placement.moves}
+
+
+class Survival(NamedTuple):
+    """What a design does not survive, before or after the recommended changes.
+
+    Attributes:
+        losses: the fatal losses of hosts, then of sites, except that of the only site.
+        other_faults: the other faults with a lasting outage or split brain, the most severe first.
+        data_losses: the faults that lose all data of a store.
+        has_sites: the design has several sites.
+        failovers: the losses of the masters' hosts that users wait for, the slowest first.
+        slowest: a loss that it survives only slowly; that of a host, if there is one.
+    """
+
+    losses: tuple[FatalFault, ...] = ()
+    other_faults: tuple[FatalFault, ...] = ()
+    data_losses: tuple[FatalFault, ...] = ()
+    has_sites: bool = False
+    failovers: tuple[Failover, ...] = ()
+    slowest: Failover | None = None
+
+    @property
+    def survives_hosts(self) -> bool:
+        """Whether the design survives the loss of any host."""
+        return all(loss.fault.sort == "site" for loss in self.losses)
+
+    @property
+    def fatal_faults(self) -> tuple[FatalFault, ...]:
+        """All faults that the design does not survive."""
+        return *self.losses, *self.other_faults, *self.data_losses
 
 
 class FatalLosses(NamedTuple):
@@ -103,139 +125,86 @@ def _list_fatal_targets(finding: Finding) -> list[str]:
     return [target for target, row in rows.items() if row.is_lasting]
 
 
-def describe_survival(design: DesignSpec, fatal: FatalLosses, flaws: Sequence[Finding]) -> str:
-    """Say what a design survives and what not. The first sentence lacks its subject."""
-    has_several_sites = len(design.sites) > 1
+def build_survival(
+    design: DesignSpec, tables: Tables, flaws: Sequence[Finding], failovers: Sequence[Failover]
+) -> Survival:
+    """Judge the losses by their trials in ``tables``, and all other faults by the ``flaws``."""
+    losses = list(_list_losses(design, tables))
+    fatal_losses = _select_fatal(design, losses)
 
-    # Naming a site adds nothing if it has only one host, or all of them.
-    sizes = _count_hosts_by_site(design)
-    sites = [site for site in fatal.sites if 1 < sizes[site] < len(design.hosts)]
-    has_fatal_loss = bool(fatal.hosts or sites)
+    # A failover has more trials than the same loss in the table.
+    by_case = {(loss.fault, loss.placement): loss for loss in (*losses, *failovers)}
+    fatal = {loss.fault for loss in fatal_losses}
+    survived = [loss for loss in by_case.values() if loss.fault not in fatal]
 
-    losses = _name_losses(fatal._replace(sites=sites), flaws)
-    if fatal.hosts:
-        sentences = [f"does not survive the loss of {losses}."]
-    elif sites:
-        sentences = [f"survives the loss of any host, but not of {losses}."]
-    elif has_several_sites:
-        sentences = ["survives the loss of any host or site."]
-    else:
-        sentences = ["survives the loss of any host."]
-
-    other_faults = _name_other_faults(flaws)
-    if other_faults:
-        lead = "Nor does it" if has_fatal_loss else "It does not"
-        sentences.append(f"{lead} survive {_list_some(other_faults, _MAX_KINDS, 'other faults')}.")
-
-    total_losses = [flaw for flaw in flaws if flaw.loses_all_data]
-    if total_losses:
-        sentences.append(f"It can lose all data {lowercase_first(total_losses[0].when)}.")
-    elif flaws and not has_fatal_loss and not other_faults:
-        worst = max(flaws, key=measure_severity)
-        sentences.append(f"But it has a flaw {lowercase_first(worst.when)}.")
-
-    if not has_several_sites:
-        sentences.append("All hosts are at one site.")
-    return " ".join(sentences)
+    return Survival(
+        losses=fatal_losses,
+        other_faults=_drop_repeats(_list_other_faults(flaws)),
+        data_losses=_drop_repeats(_list_data_losses(design, flaws)),
+        has_sites=len(design.sites) > 1,
+        failovers=tuple(failovers),
+        slowest=select_slowest(survived),
+    )
 
 
-def describe_failovers(design: DesignSpec, outcomes: Iterable[FaultOutcome]) -> str:
-    """State the median outage after the loss of a master's host; empty if none ends by itself.
-
-    A slow failover has its cause, unless a slower one has the same.
-    """
-    masters = hosts_of_masters(design)
-    by_fault = {outcome.mode.fault: outcome for outcome in outcomes}
-
-    waits = {}
-    for host in masters:
-        wait = fault_row(by_fault.get(lose_host(host))).down
-        if wait.ends == SOME_TIME:
-            waits[host] = wait
-    if not waits:
-        return ""
-
-    slowest_first = sorted(waits, key=lambda host: waits[host], reverse=True)
-    clauses = []
-    stated_causes = set()
-    for host in slowest_first[:MAX_STORES]:
-        clause = waits[host].text
-        if len(masters) > 1:
-            clause += f" from {host}"
-
-        cause = explain_slow_failover(by_fault[lose_host(host)])
-        if cause and cause not in stated_causes:
-            clause += f" ({cause})"
-            stated_causes.add(cause)
-        clauses.append(clause)
-    return f"A failover typically takes {join_words(clauses)}."
+def _list_losses(design: DesignSpec, tables: Tables) -> Iterator[Failover]:
+    """Yield the losses that a design should survive; those in temporary placements come last."""
+    for placement in sorted(tables, key=lambda placement: placement.is_temporary):
+        for outcome in tables[placement]:
+            fault = outcome.mode.fault
+            is_only_site = fault.sort == "site" and len(design.sites) == 1
+            if len(outcome.mode.faults) == 1 and fault.is_loss and not is_only_site:
+                yield Failover(outcome, placement)
 
 
-def _name_losses(fatal: FatalLosses, flaws: Sequence[Finding]) -> str:
-    """Name the fatal losses: ``a or site east, or of b while b is master``."""
-    # The losses without a condition come first.
-    by_condition: dict[str, list[str]] = {"": []}
-    temporary = set()
-    for target in (*fatal.hosts, *fatal.sites):
-        placement = INITIAL if target in fatal.always else _find_fatal_placement(target, flaws)
-        condition = " after a failover" if placement is None else placement.condition
-        by_condition.setdefault(condition, []).append(target)
-        if placement is not None and placement.is_temporary:
-            temporary.add(target)
+def _select_fatal(design: DesignSpec, losses: Sequence[Failover]) -> tuple[FatalFault, ...]:
+    """Return each fatal loss once, with the first placement in which it is fatal."""
+    by_target: dict[str, FatalFault] = {}
+    for loss in losses:
+        if fault_row(loss.outcome).is_lasting:
+            by_target.setdefault(loss.fault.target, FatalFault(loss.outcome, loss.placement))
 
-    clauses = []
-    for condition, targets in by_condition.items():
-        until_moved = [target for target in targets if target in temporary]
-        permanent = [target for target in targets if target not in temporary]
-
-        names = _name_targets(permanent, fatal.sites)
-        if until_moved:
-            alternatives = join_words(_name_targets(until_moved, fatal.sites), "or")
-            names.insert(0, f"{alternatives} ({UNTIL_MOVED})")
-        if names:
-            clauses.append(_list_some(names, 2 * MAX_NAMED, "others") + condition)
-    return ", or of ".join(clauses)
+    targets = dict.fromkeys([*design.hosts, *design.sites])
+    return tuple(by_target[target] for target in targets if target in by_target)
 
 
-def _name_targets(targets: Sequence[str], sites: Sequence[str]) -> list[str]:
-    """Name the hosts among some targets, as ranges if they are many, and then the sites."""
-    hosts = [target for target in targets if target not in sites]
-    named_sites = [f"site {target}" for target in targets if target in sites]
-    return [*compress_names(hosts, min_length=MAX_NAMED), *named_sites]
+def select_slowest(losses: Iterable[Failover]) -> Failover | None:
+    """Return the slowest of the slow losses: if possible of a host, and with no master moved."""
+
+    def rank(loss: Failover) -> tuple[object, ...]:
+        is_host = loss.fault.sort == "host"
+        has_initial_masters = loss.placement == INITIAL
+        return is_host, has_initial_masters, loss.typical
+
+    slow = [loss for loss in losses if loss.is_slow]
+    return max(slow, key=rank, default=None)
 
 
-def _find_fatal_placement(target: str, flaws: Sequence[Finding]) -> Placement | None:
-    """Return where the masters are if a loss is fatal; a temporary placement comes last."""
-    for flaw in sorted(flaws, key=lambda flaw: flaw.placement.is_temporary):
-        if target in _list_fatal_targets(flaw):
-            return flaw.placement
-    return None
-
-
-def _name_other_faults(flaws: Sequence[Finding]) -> list[str]:
-    """Name the faults other than losses whose harm lasts, those of the most severe flaw first."""
-    names = []
+def _list_other_faults(flaws: Sequence[Finding]) -> Iterator[FatalFault]:
+    """Yield the faults other than losses whose harm lasts, those of the most severe flaw first."""
     for flaw in sorted(flaws, key=measure_severity, reverse=True):
         for outcome in flaw.outcomes:
-            fault = outcome.mode.fault
             is_single = len(outcome.mode.faults) == 1
-            if is_single and not fault.is_loss and flaw._replace(outcome=outcome).is_lasting:
-                names.append(_name_fault(fault))
-    return list(dict.fromkeys(names))
+            is_lasting = flaw._replace(outcome=outcome).is_lasting
+            if is_single and is_lasting and not outcome.mode.fault.is_loss:
+                yield FatalFault(outcome, flaw.placement)
 
 
-def _name_fault(fault: Fault) -> str:
-    if fault.kind not in _NOUNS:
-        return f"“{fault.name}”"
-    target = fault.target.replace("@", " on ")
-    return _NOUNS[fault.kind].format(target)
+def _list_data_losses(design: DesignSpec, flaws: Sequence[Finding]) -> Iterator[FatalFault]:
+    """Yield the faults that empty a data store."""
+    total_losses = [flaw for flaw in flaws if flaw.loses_all_data]
+    for flaw in total_losses:
+        yield FatalFault(flaw.outcome, flaw.placement, flaw.when)
+
+        for outcome in flaw.others:
+            if outcome.erased:
+                when = describe_harm(outcome, flaw.harm, design, flaw.placement).when
+                yield FatalFault(outcome, flaw.placement, when)
 
 
-def _list_some(names: Sequence[str], limit: int, rest: str) -> str:
-    """Join alternatives into at most ``limit`` items, of which the last may count the ``rest``."""
-    if len(names) <= limit:
-        return join_words(names, "or")
-
-    shown = names[: limit - 1]
-    omitted = len(names) - len(shown)
-    return join_words([*shown, f"{omitted} {rest}"], "or")
+def _drop_repeats(faults: Iterable[FatalFault]) -> tuple[FatalFault, ...]:
+    """Return each fault once for each placement, even if it does several harms."""
+    by_case: dict[object, FatalFault] = {}
+    for fatal in faults:
+        by_case.setdefault((fatal.outcome.fault, fatal.placement), fatal)
+    return tuple(by_case.values())

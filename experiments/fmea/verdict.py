@@ -6,25 +6,27 @@ from collections.abc import Sequence
 from typing import TYPE_CHECKING, NamedTuple
 
 from sengu.experiments.fmea.changes import FEW_WRITES
+from sengu.experiments.fmea.failovers import Failover, describe_failovers, list_failovers
 from sengu.experiments.fmea.failure_modes import STOP_ALL
 from sengu.experiments.fmea.finding_builder import describe_harm
 from sengu.experiments.fmea.placements import INITIAL
 from sengu.experiments.fmea.survival import (
     FatalLosses,
-    describe_failovers,
-    describe_survival,
+    Survival,
+    build_survival,
     find_fatal_losses,
     select_losses,
 )
+from sengu.experiments.fmea.survival_wording import describe_survival
 from sengu.experiments.fmea.verdict_table import VerdictTable, build_verdict_table
 from sengu.experiments.fmea.violations import list_violations
-from sengu.experiments.fmea.weaknesses import measure_severity
+from sengu.experiments.fmea.weaknesses import Tables, measure_severity
 from sengu.experiments.spec.blocking_errors import (
     BlockingError,
     format_condition,
     list_blocking_errors,
 )
-from sengu.experiments.spec.phrases import join_first, join_words
+from sengu.experiments.spec.phrases import join_first, join_words, lowercase_first
 from sengu.models.base.files.findings import finding_sort_key
 
 if TYPE_CHECKING:
@@ -45,6 +47,7 @@ class DesignVerdict(NamedTuple):
         is_sound: it has no flaw; see `design_verdict`.
         worst_flaw: its worst flaw, if a trial shows one.
         failover: the failover time as a sentence, for places without the table; it may be empty.
+        survival: the fatal faults and the failover times, as records.
         errors: the unsimulated errors that can prevent a failover; all else assumes their fixes.
     """
 
@@ -54,6 +57,7 @@ class DesignVerdict(NamedTuple):
     is_sound: bool = False
     worst_flaw: Finding | None = None
     failover: str = ""
+    survival: Survival = Survival()
     errors: tuple[BlockingError, ...] = ()
 
     @property
@@ -76,6 +80,7 @@ def design_verdict(
     weaknesses: Sequence[Finding],
     rated: Sequence[Finding] = (),
     files: Deployment | None = None,
+    failovers: Sequence[Failover] | None = None,
 ) -> DesignVerdict:
     """Judge a design by its table of single faults, and the weaknesses in it.
 
@@ -83,6 +88,7 @@ def design_verdict(
     It is *sound* if it survives the loss of any host or site, all its findings are inherent,
     neither it nor its ``files`` break a rule of `sengu check`, and sengu invented no part of it.
     The ``rated`` findings of the annual estimate matter only if the table shows no flaw.
+    ``failovers`` may have more trials than the table; see `measure_failovers`.
     """
     errors = list_blocking_errors(design.provenance, files)
     if design.provenance and errors:
@@ -101,20 +107,24 @@ def design_verdict(
     if not flaws and not is_fragile:
         flaws = [finding for finding in single_rated if finding.is_flaw and finding.reason]
 
+    if failovers is None:
+        failovers = list_failovers(design, outcomes)
+    survival = build_survival(design, _collect_tables(outcomes, weaknesses), flaws, failovers)
+
     cases = _list_worst_cases(design, flaws) if flaws else weaknesses[:1]
-    table = build_verdict_table(design, outcomes, weaknesses, cases)
+    table = build_verdict_table(design, outcomes, weaknesses, cases, failovers)
 
     # A design without a flaw may still have something else that keeps it from being sound.
     objection = "" if flaws else _describe_objection(design, files, single_rated, errors)
     is_sound = not (flaws or is_fragile or objection or errors)
 
-    survival = describe_survival(design, fatal, flaws)
+    predicate = _describe_faults(survival, flaws)
     if is_sound:
-        sentences = [f"The design is sound: it {survival}"]
+        sentences = [f"The design is sound: it {predicate}"]
         if any(finding.is_pair and finding.known_cause for finding in rated):
             sentences.append("But much of its harm comes from two faults at once.")
     else:
-        sentences = [_qualify_survival(design, survival, fatal)]
+        sentences = [_qualify_survival(design, predicate, fatal)]
         if objection:
             sentences.append(objection)
         elif _is_inconclusive(design) and any(flaw.loses_all_data for flaw in flaws):
@@ -127,8 +137,29 @@ def design_verdict(
         fatal=fatal,
         is_sound=is_sound,
         worst_flaw=cases[0] if flaws else None,
-        failover="" if _is_inconclusive(design) else describe_failovers(design, outcomes),
+        failover="" if _is_inconclusive(design) else describe_failovers(design, failovers),
+        survival=survival,
     )
+
+
+def _collect_tables(outcomes: Sequence[FaultOutcome], weaknesses: Sequence[Finding]) -> Tables:
+    """Return the table, and the faults that are worse in each other placement of the masters."""
+    tables = {INITIAL: list(outcomes)}
+    for weakness in weaknesses:
+        if weakness.placement != INITIAL:
+            tables.setdefault(weakness.placement, []).extend(weakness.outcomes)
+    return tables
+
+
+def _describe_faults(survival: Survival, flaws: Sequence[Finding]) -> str:
+    """State the fatal faults, or else the worst flaw. The first sentence lacks its subject."""
+    sentences = [describe_survival(survival)]
+    if flaws and not survival.fatal_faults:
+        worst = max(flaws, key=measure_severity)
+        sentences.append(f"But it has a flaw {lowercase_first(worst.when)}.")
+    if not survival.has_sites:
+        sentences.append("All hosts are at one site.")
+    return " ".join(sentences)
 
 
 def _is_only_site(target: str, design: DesignSpec) -> bool:

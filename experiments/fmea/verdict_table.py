@@ -10,9 +10,9 @@ from sengu.experiments.fmea.clauses import (
     build_clause,
     describe_fault,
     describe_fault_duration,
-    explain_slow_failover,
     hosts_of_masters,
 )
+from sengu.experiments.fmea.failovers import Failover, find_failover
 from sengu.experiments.fmea.failure_modes import REPAIRED_NS
 from sengu.experiments.fmea.harm_cells import (
     UNPROTECTED,
@@ -43,7 +43,8 @@ class VerdictRow(NamedTuple):
     """The trials of one fault in one placement of the masters.
 
     ``remark`` is printed below the row. A row ``is_detail`` if it continues the row of the same
-    fault as designed; its label then names only the placement.
+    fault as designed; its label then names only the placement. ``failover`` has more trials of
+    the same fault, if it is the death of a master's host.
     """
 
     label: str
@@ -51,11 +52,13 @@ class VerdictRow(NamedTuple):
     placement: Placement = INITIAL
     remark: str = ""
     is_detail: bool = False
+    failover: Failover | None = None
 
     @property
     def cells(self) -> tuple[str, str, str]:
         """The outage, the split brain and the lost writes."""
-        outage = format_outage(self.outcome) + fault_row(self.outcome).share_suffix
+        timed = self.failover.outcome if self.failover else self.outcome
+        outage = format_outage(timed) + fault_row(self.outcome).share_suffix
         split_brains = "\n".join(list_split_brains(self.outcome))
         lost_writes = "\n".join(list_lost_writes(self.outcome))
         return outage or "-", split_brains or "-", lost_writes or "-"
@@ -97,6 +100,7 @@ def build_verdict_table(
     outcomes: Sequence[FaultOutcome],
     weaknesses: Sequence[Finding],
     worst_cases: Sequence[Finding],
+    failovers: Sequence[Failover],
 ) -> VerdictTable:
     """Select and label the rows. A fault after a failover follows the same fault as designed."""
     losses = [outcome for outcome in outcomes if outcome.mode.fault.is_loss]
@@ -104,7 +108,7 @@ def build_verdict_table(
     moved = _list_moved(weaknesses)
 
     # The rows get their labels last, when it is known which of them are grouped.
-    selected = _select_masters(design, losses)
+    selected = _select_masters(design, losses, failovers)
     selected += _select_fatal_losses(design, losses, moved)
     for case in worst_cases:
         selected.append(VerdictRow("", case.outcome, case.placement, remark=_remark_on(case)))
@@ -116,7 +120,15 @@ def build_verdict_table(
         first_row = next(iter(by_placement.values()))
         label = _label_faults(design, first_row.outcome, modes, usual_ns)
         rows += _label_placements(label, by_placement)
+
+    rows = [_add_failover(row, failovers) for row in rows]
     return VerdictTable(title=describe_trials([design], usual_ns), rows=rows)
+
+
+def _add_failover(row: VerdictRow, failovers: Sequence[Failover]) -> VerdictRow:
+    if row.placement != INITIAL:
+        return row
+    return row._replace(failover=find_failover(row.outcome, failovers))
 
 
 def _collect_placements(
@@ -161,7 +173,9 @@ def list_stores_by_master(design: DesignSpec) -> dict[str, list[str]]:
     return stores_by_host
 
 
-def _select_masters(design: DesignSpec, losses: Sequence[FaultOutcome]) -> list[VerdictRow]:
+def _select_masters(
+    design: DesignSpec, losses: Sequence[FaultOutcome], failovers: Sequence[Failover]
+) -> list[VerdictRow]:
     """Return the deaths of the masters' hosts; of many, the worst and all that are not survived."""
     master_hosts = list_stores_by_master(design)
     deaths = [loss for loss in losses if loss.mode.fault.host in master_hosts]
@@ -169,7 +183,9 @@ def _select_masters(design: DesignSpec, losses: Sequence[FaultOutcome]) -> list[
 
     fatal = [death for death in deaths if fault_row(death).is_lasting]
     count = max(MAX_NAMED, len(fatal))
-    rows = [VerdictRow("", death, remark=_remark_on_delay(death)) for death in deaths[:count]]
+    rows = [
+        VerdictRow("", death, remark=_remark_on_delay(death, failovers)) for death in deaths[:count]
+    ]
 
     omitted = deaths[count:]
     if omitted:
@@ -207,9 +223,11 @@ def _list_moved(weaknesses: Sequence[Finding]) -> list[VerdictRow]:
     return rows
 
 
-def _remark_on_delay(death: FaultOutcome) -> str:
-    cause = explain_slow_failover(death)
-    return f"slow: {cause}" if cause else ""
+def _remark_on_delay(death: FaultOutcome, failovers: Sequence[Failover]) -> str:
+    failover = find_failover(death, failovers) or Failover(death)
+    if failover.slow_case or not failover.cause:
+        return failover.remark
+    return f"slow: {failover.cause}"
 
 
 def _remark_on(case: Finding) -> str:

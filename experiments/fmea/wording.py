@@ -20,6 +20,7 @@ from sengu.experiments.fmea.consequences import (
 from sengu.experiments.fmea.survey import FaultOutcome
 from sengu.experiments.results.formatting import format_seconds
 from sengu.experiments.simulation.trials.causes import HarmKind
+from sengu.experiments.simulation.trials.slow_failovers import SLOW_S
 from sengu.experiments.spec.phrases import pluralise
 
 NO_TIME, SOME_TIME, REPAIR, PERSON = range(4)
@@ -77,8 +78,8 @@ def _round_seconds(seconds: float) -> float:
 
 LONG: Final = OutageDuration(SOME_TIME, LONG_S)
 
-SLOW: Final = OutageDuration(SOME_TIME, 300.0)
-"""Heuristic: a longer failover is slow. Its cause is stated, and a table colours it."""
+SLOW: Final = OutageDuration(SOME_TIME, SLOW_S)
+"""A longer failover is slow. Its cause is stated, and a table colours it."""
 
 
 class FaultRow(NamedTuple):

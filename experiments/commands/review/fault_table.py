@@ -11,7 +11,9 @@ from sengu.experiments.fmea.clauses import (
     explain_slow_failover,
     hosts_of_masters,
 )
+from sengu.experiments.fmea.failovers import Failover, find_failover
 from sengu.experiments.fmea.fault import lose_host, lose_site
+from sengu.experiments.fmea.harm_cells import format_outage
 from sengu.experiments.fmea.rates import FaultRates
 from sengu.experiments.fmea.table import group_equal_outcomes
 from sengu.experiments.fmea.wording import FaultRow, fault_row
@@ -46,6 +48,7 @@ def build_fault_rows(
     """
     design = review.designs[name].spec
     rates = FaultRates(design, review.profiles[review.first_profile])
+    failovers = review.designs[name].verdict.survival.failovers
 
     def rate_per_year(group: Sequence[FaultOutcome]) -> float:
         per_year, _ = _explain_rate(group, rates)
@@ -53,21 +56,30 @@ def build_fault_rows(
 
     groups = _group_by_importance(review, name)[:limit]
     for group in sorted(groups, key=rate_per_year, reverse=True):
-        example = group[0]
-        row = _build_row(example)
-
-        outage = row.downtime_cell
-        if row.share_suffix:
-            outage += f" ({row.affected_users})"
-
+        row = _build_row(group[0])
         yield [
             FaultCell(_describe_group(group, design)),
             _build_rate_cell(group, rates),
-            FaultCell(outage, colour=_colour_outage(row), note=explain_slow_failover(example)),
+            _build_outage_cell(group, failovers),
             FaultCell(row.two_masters.text + row.stores_suffix, colour=_colour_split_brain(row)),
             FaultCell(short_number(row.writes_lost) if row.writes_lost else ""),
             FaultCell(row.recovery_cell),
         ]
+
+
+def _build_outage_cell(group: Sequence[FaultOutcome], failovers: Sequence[Failover]) -> FaultCell:
+    """Return the outage of some equal faults; that of a failover is the same as in the verdict."""
+    matches = (find_failover(outcome, failovers) for outcome in group)
+    failover = next(filter(None, matches), None)
+    outcome = failover.outcome if failover else group[0]
+    row = _build_row(outcome)
+
+    outage = format_outage(outcome) if row.worst.is_brief else row.downtime_cell
+    if row.share_suffix:
+        outage += f" ({row.affected_users})"
+
+    note = failover.remark if failover else explain_slow_failover(outcome)
+    return FaultCell(outage, colour=_colour_outage(row, failover), note=note)
 
 
 def _group_by_importance(review: Review, name: str) -> Sequence[Sequence[FaultOutcome]]:
@@ -101,15 +113,16 @@ def build_verdict_rows(table: VerdictTable) -> Iterator[list[FaultCell]]:
         outage, split_brain, lost = row.cells
         yield [
             FaultCell(row.label, colour="detail" if row.is_detail else "", note=row.remark),
-            FaultCell(outage, colour=_colour_outage(harms)),
+            FaultCell(outage, colour=_colour_outage(harms, row.failover)),
             FaultCell(split_brain, colour=_colour_split_brain(harms)),
             FaultCell(lost),
         ]
 
 
-def _colour_outage(row: FaultRow) -> str:
+def _colour_outage(row: FaultRow, failover: Failover | None) -> str:
     """Return the CSS class of an outage: that of a lasting or a slow one, or none."""
-    return "down" if row.is_slow or not row.worst.is_brief else ""
+    is_slow = row.is_slow or (failover is not None and failover.is_slow)
+    return "down" if is_slow or not row.worst.is_brief else ""
 
 
 def _colour_split_brain(row: FaultRow) -> str:

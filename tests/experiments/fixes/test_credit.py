@@ -12,12 +12,9 @@ from sengu.experiments.fixes.credit import Credit, judge_groups, select_steps
 from sengu.experiments.fixes.plan import Plan
 from sengu.experiments.fixes.proposals import describe_steps, describe_unfixed
 from sengu.experiments.fixes.residual import (
-    LossTrials,
     RemainingCost,
-    RemainingLoss,
     Residual,
     _find_rated_fault,
-    _select_slowest,
 )
 from sengu.experiments.fixes.rises import find_rises
 from sengu.experiments.fixes.steps import PlanStep
@@ -25,6 +22,7 @@ from sengu.experiments.fixes.unlisted import UnlistedTargets
 from sengu.experiments.fmea.annual_effect import AnnualEffect
 from sengu.experiments.fmea.changes import is_reduced, measure_alike
 from sengu.experiments.fmea.consequences import Consequences
+from sengu.experiments.fmea.failovers import Failover
 from sengu.experiments.fmea.failure_modes import QUICK_RESTART
 from sengu.experiments.fmea.fault import Fault
 from sengu.experiments.fmea.findings import Finding
@@ -32,10 +30,11 @@ from sengu.experiments.fmea.harm_groups import HarmGroup
 from sengu.experiments.fmea.placements import INITIAL
 from sengu.experiments.fmea.regressions import Regression
 from sengu.experiments.fmea.remedy import Remedy
+from sengu.experiments.fmea.survival import Survival, select_slowest
 from sengu.models.base.system import ProposedChange
 from tests.support.single_faults import make_outcome, year_with
 
-NOTHING_LEFT = Residual((), (), (), UnlistedTargets(), has_sites=True)
+NOTHING_LEFT = Residual((), Survival(has_sites=True), (), UnlistedTargets())
 STEPS = tuple(PlanStep(Remedy(ProposedChange(text, ()), ""), (), None) for text in "ABC")
 
 
@@ -180,6 +179,8 @@ def test_a_quick_restart_has_the_rate_of_a_supervised_crash(restart, kind):
 def test_a_slow_failover_qualifies_the_survival(trial, ending):
     """A design would be said to survive a loss, and its users would wait 22 minutes."""
     outcome = make_outcome("down db1", trial)
-    slowest = _select_slowest([LossTrials(RemainingLoss(outcome.mode.fault, INITIAL), outcome)])
-    survival = NOTHING_LEFT._replace(slowest=slowest).survival
+    slowest = select_slowest([Failover(outcome)])
+    (survival,) = NOTHING_LEFT._replace(
+        survival=Survival(has_sites=True, slowest=slowest)
+    ).describe()
     assert survival == f"Then it survives the loss of any host or {ending}"

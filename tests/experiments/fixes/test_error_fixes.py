@@ -174,7 +174,7 @@ def test_an_error_without_a_rate_is_fixed_if_that_is_safe(guard):
     if guard:
         assert plan.steps[-1].fixed_rules == ("majority-at-one-site",)
         assert plan.purchases == (0, 0)
-        assert not plan.residual.errors and not plan.residual.fatal
+        assert not plan.residual.errors and not plan.residual.survival.losses
     else:
         assert not plan.steps
         assert describe_errors(plan.errors, with_titles=False).endswith("which does other harm.")

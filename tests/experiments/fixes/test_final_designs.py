@@ -132,7 +132,7 @@ def test_the_design_of_the_readme_ends_sound(seed):
     final = analyse_design(Design.of(path, plan.settings), workers=1, profile=profile)
     assert final._analysis.verdict.is_sound
     assert final.design.spec.hosts.keys() == {"a", "b", "c"}
-    assert not plan.residual.errors and not plan.residual.fatal
+    assert not plan.residual.errors and not plan.residual.survival.losses
 
 
 @pytest.mark.slow

@@ -70,7 +70,8 @@ def test_an_error_and_a_fatal_loss_are_printed(evaluator):
     steps = (step_with("redis.shop.appendonly=yes"),)
     plan = Plan(steps, residual=find_residual(evaluator, steps))
     assert " ".join(render_text(format_changes(plan)).split()).endswith(
-        "Then it survives the loss of any host, but not of west (while b is master). "
+        "Then it survives the loss of any host, but not of site west while b is master. "
+        "Nor does it survive a partition or the isolation of a. "
         "Remaining error: “Sentinel: no failover once west is lost” [majority-at-one-site] "
         "needs a third site."
     )

@@ -1,0 +1,140 @@
+"""Failover times: how long users wait after the loss of a host or site, before its repair."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Sequence
+from dataclasses import replace
+from typing import TYPE_CHECKING, Final, NamedTuple
+
+from sengu.experiments.api.annual_table import MAX_STORES
+from sengu.experiments.fmea.clauses import explain_slow_failover, hosts_of_masters
+from sengu.experiments.fmea.fault import lose_host
+from sengu.experiments.fmea.placements import INITIAL, Placement
+from sengu.experiments.fmea.wording import SLOW, SOME_TIME, FaultRow, OutageDuration, fault_row
+from sengu.experiments.simulation.trials.slow_failovers import (
+    FAILOVER_TRIALS,
+    SlowCase,
+    find_slow_case,
+)
+from sengu.experiments.spec.phrases import join_words
+from sengu.models.base.stores.cause import NO_CAUSE
+
+if TYPE_CHECKING:
+    from sengu.experiments.fmea.evaluator import FixEvaluator, Scenario
+    from sengu.experiments.fmea.fault import Fault
+    from sengu.experiments.fmea.survey import FaultOutcome
+    from sengu.models.assembly.design.design import DesignSpec
+
+_MAX_GROWTH: Final = 4
+"""Heuristic: a failover gets at most this many times the table's trials, so few trials stay few."""
+
+
+class Failover(NamedTuple):
+    """The trials of the loss of a host or site, with the masters in some placement."""
+
+    outcome: FaultOutcome
+    placement: Placement = INITIAL
+
+    @property
+    def fault(self) -> Fault:
+        """The loss."""
+        return self.outcome.mode.fault
+
+    @property
+    def row(self) -> FaultRow:
+        """Its harms, with only the outage before the repair."""
+        return fault_row(self.outcome.before_repair)
+
+    @property
+    def typical(self) -> OutageDuration:
+        """The median outage."""
+        return self.row.down
+
+    @property
+    def promotes_replica(self) -> bool:
+        """Whether a master is replaced; otherwise users wait for something else."""
+        return any(trial.failover_s is not None for trial in self.outcome.trials)
+
+    @property
+    def slow_case(self) -> SlowCase | None:
+        """The slow trials, if there are enough of them and the median hides them."""
+        if self.typical > SLOW:
+            return None
+        return find_slow_case([trial.before_repair_s for trial in self.outcome.trials])
+
+    @property
+    def is_slow(self) -> bool:
+        """Whether the median is slow, or there is a `slow_case`."""
+        return self.row.is_slow or self.slow_case is not None
+
+    @property
+    def cause(self) -> str:
+        """Why it `is_slow`, in a few words; otherwise empty."""
+        if self.slow_case is None:
+            return explain_slow_failover(self.outcome.before_repair)
+
+        slowest = max(self.outcome.trials, key=lambda trial: trial.before_repair_s)
+        return slowest.reasons.get("outage", NO_CAUSE).summary
+
+    @property
+    def remark(self) -> str:
+        """The `slow_case` and the `cause`, as far as there are any."""
+        count = self.slow_case.text if self.slow_case else ""
+        return ": ".join(filter(None, [count, self.cause]))
+
+
+def list_failovers(design: DesignSpec, outcomes: Iterable[FaultOutcome]) -> list[Failover]:
+    """Return the slowest losses of masters' hosts whose outage usually ends by itself."""
+    by_faults = {outcome.mode.faults: outcome for outcome in outcomes}
+    deaths = [by_faults.get((lose_host(host),)) for host in hosts_of_masters(design)]
+    failovers = [Failover(death) for death in deaths if death is not None]
+
+    recovering = [failover for failover in failovers if failover.typical.ends == SOME_TIME]
+    recovering.sort(key=lambda failover: (failover.is_slow, failover.typical), reverse=True)
+    return recovering[:MAX_STORES]
+
+
+def measure_failovers(
+    evaluator: FixEvaluator, scenario: Scenario, outcomes: Iterable[FaultOutcome]
+) -> list[Failover]:
+    """Return `list_failovers` with more trials, since those of a table can miss the slow case."""
+    design = evaluator.require(scenario)
+    deaths = [failover.outcome for failover in list_failovers(design, outcomes)]
+
+    trials = min(FAILOVER_TRIALS, _MAX_GROWTH * len(evaluator.seeds))
+    further_seeds = range(evaluator.seeds.stop, evaluator.seeds.start + trials)
+    first = evaluator.replay(scenario, [death.mode for death in deaths])
+    if not further_seeds:
+        return list_failovers(design, first.values())
+
+    further = evaluator.replay(scenario, first, further_seeds)
+    extended = [
+        replace(death, trials=death.trials + further[mode].trials) for mode, death in first.items()
+    ]
+    return list_failovers(design, extended)
+
+
+def find_failover(outcome: FaultOutcome, failovers: Iterable[Failover]) -> Failover | None:
+    """Return the failover that has the same fault as some trials, if there is one."""
+    return next((each for each in failovers if each.outcome.mode == outcome.mode), None)
+
+
+def describe_failovers(design: DesignSpec, failovers: Sequence[Failover]) -> str:
+    """State the median outages as a sentence; empty for none. A cause is stated once."""
+    if not failovers:
+        return ""
+
+    has_several_masters = len(hosts_of_masters(design)) > 1
+    clauses = []
+    stated_remarks = set()
+    for failover in failovers:
+        clause = failover.typical.text
+        if has_several_masters:
+            clause += f" from {failover.fault.host}"
+
+        is_repeated = failover.remark in stated_remarks and not failover.slow_case
+        if failover.remark and not is_repeated:
+            clause += f" ({failover.remark})"
+            stated_remarks.add(failover.remark)
+        clauses.append(clause)
+    return f"A failover typically takes {join_words(clauses)}."

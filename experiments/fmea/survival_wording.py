@@ -1,0 +1,145 @@
+"""The sentences of a verdict on the faults that a design survives or does not."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from typing import TYPE_CHECKING, Final
+
+from sengu.experiments.fmea.failure_modes import QUICK_RESTART, STOP_ALL, UPGRADE
+from sengu.experiments.fmea.placements import UNTIL_MOVED
+from sengu.experiments.fmea.verdict_table import MAX_NAMED
+from sengu.experiments.spec.phrases import join_words, lowercase_first
+from sengu.models.base.spec.host_ranges import compress_names
+
+if TYPE_CHECKING:
+    from sengu.experiments.fmea.failovers import Failover
+    from sengu.experiments.fmea.fault import Fault
+    from sengu.experiments.fmea.survival import FatalFault, Survival
+
+_NOUNS: Final = {
+    "cut": "a partition",
+    "partition": "a partition",
+    "isolate": "the isolation of {}",
+    "kill": "a crash of {}",
+    "hang": "a hang of {}",
+    "restart": "a restart of {}",
+    QUICK_RESTART: "a restart of {}",
+    "reboot": "a reboot of {}",
+    "shutdown": "a shutdown of {}",
+    "disk-stall": "a stalled disk",
+    "disk-full": "a full disk",
+    "down": "a lasting stop of {}",
+    "kill-backend": "a crashed backend of {}",
+    "logins": "refused logins at {}",
+    "stop-replication": "stopped replication at {}",
+    "flap": "a flapping link",
+    "loss": "packet loss",
+    "delay": "delayed packets",
+    "detour": "delayed and lost packets",
+    "starve": "a lack of CPU and I/O on {}",
+    "latent": "a hidden defect of {}",
+    "resolv-conf": "a wrong resolv.conf on {}",
+    "slow": "a slow disk",
+    "swap": "a switchover of {}",
+    "switchover": "a switchover of {}",
+    "drain": "a drained node",
+    "evict": "a deleted pod",
+    "rolling-update": "a rolling update",
+    STOP_ALL: "a restart of all servers",
+    UPGRADE: "an upgrade of {}",
+}
+"""Fault kinds as nouns; any other keeps the name that it has in the table of single faults."""
+
+_MAX_KINDS: Final = 3
+"""Heuristic: further kinds of fatal fault are only counted."""
+
+
+def describe_survival(survival: Survival, *, with_slowest: bool = False) -> str:
+    """Say what a design survives and what not. The first sentence lacks its subject."""
+    losses = name_losses(survival.losses)
+    if not survival.survives_hosts:
+        clause = f"does not survive the loss of {losses}"
+    elif survival.losses:
+        clause = f"survives the loss of any host, but not of {losses}"
+    elif survival.has_sites:
+        clause = "survives the loss of any host or site"
+    else:
+        clause = "survives the loss of any host"
+
+    if with_slowest and survival.slowest:
+        link = ";" if survival.losses else ", but"
+        clause += f"{link} {describe_wait(survival.slowest)}"
+    sentences = [f"{clause}."]
+
+    if survival.other_faults:
+        lead = "Nor does it" if survival.losses else "It does not"
+        sentences.append(f"{lead} survive {name_faults(survival.other_faults)}.")
+    if survival.data_losses:
+        sentences.append(f"It can lose all data {lowercase_first(survival.data_losses[0].when)}.")
+    return " ".join(sentences)
+
+
+def describe_wait(failover: Failover) -> str:
+    """State the median outage after a loss, and its slow case, as a clause."""
+    target = failover.fault.target
+    if failover.placement.moves:
+        target += f" ({failover.placement.condition.strip()})"
+
+    wait = failover.typical.text or "0 s"
+    if failover.promotes_replica:
+        clause = f"a failover from {target} takes {wait}"
+    else:
+        clause = f"{failover.row.affected_users} wait {wait} without {target}"
+    return f"{clause} ({failover.slow_case.text})" if failover.slow_case else clause
+
+
+def name_losses(losses: Sequence[FatalFault]) -> str:
+    """Name some fatal losses: ``a or site east, or of b while b is master``."""
+    # The losses without a condition come first.
+    by_condition: dict[str, list[FatalFault]] = {"": []}
+    for loss in losses:
+        by_condition.setdefault(loss.placement.condition, []).append(loss)
+
+    clauses = []
+    for condition, members in by_condition.items():
+        until_moved = [loss.fault for loss in members if loss.placement.is_temporary]
+        permanent = [loss.fault for loss in members if not loss.placement.is_temporary]
+
+        names = _name_targets(permanent)
+        if until_moved:
+            alternatives = join_words(_name_targets(until_moved), "or")
+            names.insert(0, f"{alternatives} ({UNTIL_MOVED})")
+        if names:
+            clauses.append(_list_some(names, 2 * MAX_NAMED, "others") + condition)
+    return ", or of ".join(clauses)
+
+
+def _name_targets(losses: Sequence[Fault]) -> list[str]:
+    """Name the lost hosts, as ranges if they are many, and then the lost sites."""
+    hosts = [loss.target for loss in losses if loss.sort == "host"]
+    sites = [f"site {loss.target}" for loss in losses if loss.sort == "site"]
+    return [*compress_names(hosts, min_length=MAX_NAMED), *sites]
+
+
+def name_faults(faults: Sequence[FatalFault]) -> str:
+    """Name the first of some faults other than losses, and count the rest."""
+    names = dict.fromkeys(name_fault(fatal.fault) for fatal in faults)
+    return _list_some(list(names), _MAX_KINDS, "other faults")
+
+
+def name_fault(fault: Fault) -> str:
+    """Name a fault other than a loss as a noun: ``a hang of haproxy on app1``."""
+    if fault.kind not in _NOUNS:
+        return f"“{fault.name}”"
+    target = fault.target.replace("@", " on ")
+    return _NOUNS[fault.kind].format(target)
+
+
+def _list_some(names: Sequence[str], limit: int, rest: str) -> str:
+    """Join alternatives into at most ``limit`` items, of which the last may count the ``rest``."""
+    if len(names) <= limit:
+        return join_words(names, "or")
+
+    shown = names[: limit - 1]
+    omitted = len(names) - len(shown)
+    return join_words([*shown, f"{omitted} {rest}"], "or")
