@@ -7,6 +7,7 @@ Any other finding is judged by its trials.
 
 from __future__ import annotations
 
+from collections import defaultdict
 from collections.abc import Sequence
 from itertools import pairwise
 from typing import TYPE_CHECKING, Final, Literal, NamedTuple
@@ -15,7 +16,7 @@ from sengu.experiments.fixes.attribution import MIN_EFFECT
 from sengu.experiments.fixes.rises import select_causes
 from sengu.experiments.fixes.screening import reduces, replay_worst
 from sengu.experiments.fmea.changes import ENOUGH, measure_alike
-from sengu.experiments.fmea.harm_groups import ANNUAL_HARMS, HarmGroup, group_incidents
+from sengu.experiments.fmea.harm_groups import ANNUAL_HARMS, Extent, HarmGroup, group_incidents
 from sengu.experiments.study.analysis.materiality import WEIGHTS_S
 
 if TYPE_CHECKING:
@@ -98,12 +99,17 @@ def judge_groups(groups: Sequence[HarmGroup], effect: AnnualEffect) -> Trend:
 
 
 def _measure_remainder(groups: Sequence[HarmGroup], year: YearlyTotal) -> float:
-    """Return another year's harm from the same faults and targets, at the same severity."""
-    own = {(group.family, target) for group in groups for target in group.targets}
+    """Return another year's harm from the same faults and targets, severity and extent."""
+    own_targets = defaultdict[tuple[object, Extent | None], set[str]](set)
+    for group in groups:
+        own_targets[group.family, group.extent].update(group.targets)
+
     remainder = 0.0
     for group in group_incidents(year):
-        shared = [target for target in group.targets if (group.family, target) in own]
-        remainder += group.amount * len(shared) / len(group.targets)
+        for (family, extent), targets in own_targets.items():
+            if family == group.family:
+                shared = targets.intersection(group.targets)
+                remainder += group.restrict(extent).amount * len(shared) / len(group.targets)
     return remainder
 
 

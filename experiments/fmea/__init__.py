@@ -13,6 +13,7 @@ findings.py          one finding; finding_wording.py: its words; annual_share.py
 finding_builder.py   makes a finding from a fault's trials; harm_rules.py: the harms that they show
 ranking.py           orders the findings; worst_loss.py: the fatal loss that is always among them
 harm_groups.py       the annual incidents by source and harm; examples.py: a trial for each group
+extents.py           splits the fault of part of a site by the instances that it spares
 pair_examples.py     a trial for each group of overlapping faults
 incident_causes.py   the cause of a group that no trial reproduces, from the estimate's own incident
 weaknesses.py        the findings of the table, whatever their rates

@@ -17,6 +17,7 @@ from sengu.experiments.fmea.annual_share import AnnualShare
 from sengu.experiments.fmea.evaluator import BASELINE, FixEvaluator
 from sengu.experiments.fmea.examples import SIMILAR, find_example
 from sengu.experiments.fmea.explanation import Explanation, build_explanation
+from sengu.experiments.fmea.extents import split_by_extent
 from sengu.experiments.fmea.failovers import measure_failovers
 from sengu.experiments.fmea.findings import Finding
 from sengu.experiments.fmea.harm_groups import (
@@ -80,7 +81,7 @@ def analyse(
 ) -> Analysis:
     """Explain an annual estimate, and add the other weaknesses. Without one, only they remain."""
     design = evaluator.design.spec
-    groups = group_incidents(year) if year else []
+    groups = split_by_extent(group_incidents(year), design) if year else []
     loss = find_worst_loss(design, evaluator.profile, weaknesses, groups)
 
     rated: list[Finding] = []

@@ -70,7 +70,10 @@ class AnnualShare(NamedTuple):
     @property
     def faults_per_year(self) -> float:
         """The annual frequency of its fault, whether or not it does this harm."""
-        return sum(group.rate for group in self.groups if group.harm == self.group.harm)
+        # The groups of two extents have the same faults.
+        own = [group for group in self.groups if group.harm == self.group.harm]
+        rates = {group.source.name: group.rate for group in own}
+        return sum(rates.values())
 
     @property
     def frequency(self) -> str:

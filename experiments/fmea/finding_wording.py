@@ -78,9 +78,9 @@ def list_explanations(finding: Finding) -> list[tuple[str, str]]:
     explanations = _list_causes(finding)
     label, text = explanations.pop()
 
-    if finding.inherent and finding.annual:
+    if finding.is_shared_limit and finding.annual:
         text += " Sound designs share this limit."
-    elif finding.inherent:
+    elif finding.is_shared_limit:
         text += f" {_describe_limit(finding)}"
     if finding.assumed:
         text += " It affects only assumed hosts."
@@ -144,8 +144,10 @@ def describe_advice(finding: Finding) -> str:
     """Return the fix, or why there is none, as sentences."""
     if finding.remedy:
         return finding.remedy.text
-    if finding.inherent:
+    if finding.is_shared_limit:
         return f"None is proposed. {_describe_limit(finding)}"
+    if finding.inherent:
+        return f"None is proposed, since {finding.inherent}."
     if finding.rejected:
         return f"None is worth making. The best change, {finding.rejected.rejection}."
     if not finding.reason:

@@ -27,6 +27,9 @@ if TYPE_CHECKING:
 SHOWN: Final = QUICK.findings
 """The number of findings that are printed by default, and for which changes are tried."""
 
+BRIEF_OUTAGE: Final = "the outage is brief"
+"""The `Finding.inherent` of an outage that is too short for a flaw, but may well be avoidable."""
+
 
 class BlamedOption(NamedTuple):
     """An option that causes a harm: its key, a label such as ``quorum: 3``, and its stores."""
@@ -70,7 +73,7 @@ class Finding(NamedTuple):
         settings: the overrides that give the design that placement.
         rare_faults: its faults that are rare; see `FaultRates.is_rare`.
         blamed: further options that are shown to cause the harm.
-        inherent: why a sound design has this weakness; empty if it is a flaw.
+        inherent: why a sound design may have this weakness; empty if it is a flaw.
         is_searched: changes were tried against it.
         part_of: the profile's fault that includes it, if its own share is not known.
         repeats: the parts of the annual figures of further faults with the same cause.
@@ -229,6 +232,11 @@ class Finding(NamedTuple):
         if self.inherent:
             return False
         return bool(self.reason) or self.excludes_blips
+
+    @property
+    def is_shared_limit(self) -> bool:
+        """Whether its traced cause is one that sound designs share."""
+        return self.inherent not in ("", BRIEF_OUTAGE)
 
     @property
     def is_pair(self) -> bool:

@@ -59,6 +59,22 @@ MAJOR_SHARE: Final = 0.1
 """Heuristic: the share of a harm from which two overlapping faults are a group."""
 
 
+class Extent(NamedTuple):
+    """The incidents that spare an instance of each public application, or those that do not.
+
+    ``instance_hosts`` has the hosts of each such application.
+    """
+
+    instance_hosts: tuple[frozenset[str], ...]
+    spares_instances: bool
+
+    def includes(self, row: IncidentRow) -> bool:
+        """Return whether an incident has this extent."""
+        affected = set(row.source.exposed_hosts).difference(row.spared or ())
+        spares_instances = all(hosts - affected for hosts in self.instance_hosts)
+        return spares_instances == self.spares_instances
+
+
 class HarmGroup(NamedTuple):
     """The incidents of one source that do one harm, either all severe or all not.
 
@@ -68,6 +84,7 @@ class HarmGroup(NamedTuple):
         targets: the source's target, and the interchangeable ones that it stands for.
         rate: the faults a year on those targets.
         pairs: the second fault of each row, if the group is one of overlapping faults.
+        extent: what selects its rows, if the fault of a site has two groups; see ``extents.py``.
     """
 
     source: IncidentSource
@@ -78,6 +95,7 @@ class HarmGroup(NamedTuple):
     targets: tuple[str, ...] = ()
     rate: float = math.inf
     pairs: Sequence[FaultPair] = ()
+    extent: Extent | None = None
 
     @property
     def causes(self) -> tuple[str, ...]:
@@ -101,6 +119,20 @@ class HarmGroup(NamedTuple):
     def per_year(self) -> float:
         """The annual frequency of the harm. Whole years may count more than ``rate`` by chance."""
         return min(self.rate, sum(row.per_year for row in self.rows))
+
+    @property
+    def has_known_hosts(self) -> bool:
+        """Whether its incidents record the hosts that they affect; those of whole years do not."""
+        return all(row.spared is not None for row in self.rows)
+
+    def restrict(self, extent: Extent | None) -> HarmGroup:
+        """Return the incidents of one extent, with their part of the harm; all if it is unknown."""
+        if extent is None or not self.has_known_hosts:
+            return self
+
+        rows = [row for row in self.rows if extent.includes(row)]
+        share = _sum_harm(rows, self.harm) / _sum_harm(self.rows, self.harm)
+        return self._replace(rows=rows, amount=share * self.amount, extent=extent)
 
     def list_typical_rows(self) -> list[tuple[IncidentRow, float]]:
         """Return a typical incident for each placement of the masters, and its harm a year."""

@@ -50,7 +50,7 @@ class IncidentCauses:
         """Return the cause of a group's typical incident; None if that cannot be replayed."""
         groups, incidents = self._sample
         recalled = _find_counterpart(group, groups)
-        if recalled is None:
+        if recalled is None or not recalled.rows:
             return None
 
         typical = recalled.find_typical(recalled.rows)
@@ -84,7 +84,7 @@ def _find_counterpart(group: HarmGroup, recalled: Sequence[HarmGroup]) -> HarmGr
         if candidate.family != group.family:
             continue
         if group.pairs or candidate.source.name == group.source.name:
-            return candidate
+            return candidate.restrict(group.extent)
     return None
 
 

@@ -231,7 +231,7 @@ def _remark_on_delay(death: FaultOutcome, failovers: Sequence[Failover]) -> str:
 
 
 def _remark_on(case: Finding) -> str:
-    if case.inherent:
+    if case.is_shared_limit:
         return f"a usual limit: {case.inherent}"
     return UNPROTECTED if case.harm == "lost redundancy" else ""
 

@@ -13,7 +13,7 @@ from sengu.experiments.fmea.evaluator import BASELINE, FixEvaluator, Scenario
 from sengu.experiments.fmea.failure_modes import STOP_ALL
 from sengu.experiments.fmea.fault import lose_host
 from sengu.experiments.fmea.finding_builder import describe_harm
-from sengu.experiments.fmea.findings import Finding
+from sengu.experiments.fmea.findings import BRIEF_OUTAGE, Finding
 from sengu.experiments.fmea.harm_rules import weaknesses_of
 from sengu.experiments.fmea.placements import INITIAL, Placement, host_signature, reached_placements
 from sengu.experiments.fmea.rates import FaultRates
@@ -183,13 +183,26 @@ def explain_inherent(finding: Finding, design: DesignSpec, *, is_frequent: bool)
 
 
 def _explain_inherent_outage(finding: Finding, design: DesignSpec, *, is_frequent: bool) -> str:
-    """Return why even a sound design has an outage; "" if it is a flaw."""
+    """Return why an outage is no flaw; "" if it is one."""
+    tolerated = LONG if is_frequent else TWO_DETECTIONS
+    is_brief = fault_row(finding.outcome).worst < tolerated
+    causes = [finding.reason, *(factor.cause for factor in finding.reason.factors)]
+
+    if is_brief and all("failover" in cause.kinds for cause in causes):
+        return "a failure must be detected before it is handled"
+    if is_brief and any("stale-arp" in cause.kinds for cause in causes):
+        return ""  # Nothing is broken any more, and one announcement would end the outage.
+
+    limit = _explain_limit(finding, design, is_frequent=is_frequent)
+    if is_brief and not limit:
+        return BRIEF_OUTAGE
+    return limit
+
+
+def _explain_limit(finding: Finding, design: DesignSpec, *, is_frequent: bool) -> str:
+    """Return the limit of all sound designs that explains an outage of any length, if any."""
     fault = finding.fault
     longest = fault_row(finding.outcome).worst
-
-    tolerated = LONG if is_frequent else TWO_DETECTIONS
-    if longest < tolerated:
-        return "a failure must be detected before it is handled"
 
     if fault.kind == STOP_ALL:
         if longest.ends == PERSON and finding.reason:

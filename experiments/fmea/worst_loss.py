@@ -85,6 +85,9 @@ def _attach_incidents(
 
     if not loss.placement.is_temporary:
         for group in groups:
+            if group.extent and group.extent.spares_instances:
+                continue  # The loss of the whole site is in the other group.
+
             is_same_harm = group.harm == loss.harm and group.is_severe
             has_same_source = len(group.causes) == 1 and group.causes[0] in sources
             if is_same_harm and has_same_source and loss.fault.target in group.targets:

@@ -62,16 +62,16 @@ def _explain(finding: Finding) -> list[str]:
 
 
 def _describe_annual_harm(finding: Finding) -> str:
-    """State a finding's share of the annual harm.
+    """State the share of the heading's fault in the annual harm, then that of all its faults.
 
     If it includes the loss of a host or site that the design does not survive, also say what
     happens then.
     """
-    share = describe_shares(finding.shares)
+    share = describe_shares(finding.shares[:1])
     if finding.loses_all_data:
         share += f" ({finding.effect})"
     if finding.repeats:
-        share += f" (with {_name_other_faults(finding)})"
+        share += f" (with {_name_other_faults(finding)}: {describe_shares(finding.shares)})"
 
     loss = finding.fatal_loss
     if loss and finding.has_example_of(loss):
@@ -81,7 +81,9 @@ def _describe_annual_harm(finding: Finding) -> str:
         share += f", for example{finding.placement.condition}"
     if loss:
         target = f"{loss.fault.sort} {loss.fault.target}"
-        return f"{share}. If {target} is lost, {_describe_outcome(loss)}"
+        needs_return = loss.harm == "split brain" and "restarted-master" in loss.reason.kinds
+        event = "is lost and returns" if needs_return else "is lost"
+        return f"{share}. If {target} {event}, {_describe_outcome(loss)}"
     return share
 
 

@@ -18,6 +18,7 @@ from sengu.experiments.simulation.trials.rejoining import describe_absent_server
 from sengu.experiments.simulation.trials.stale_names import (
     describe_halted_agent,
     describe_lost_naming,
+    describe_stale_arp,
     describe_stale_master_name,
     describe_stale_name,
     resolves_to_master,
@@ -40,6 +41,9 @@ T = TypeVar("T")
 HarmKind = Literal["split brain", "lost writes", "outage", "lost redundancy"]
 
 _DETECTION: Final = "clients wait for {manager} to detect the failure"
+
+_FAILOVER_STAGES: Final = ("detect", "agree", "elect", "promote")
+"""The stages in which a manager detects a failure and replaces the master."""
 
 _DELAYS: Final[dict[Stage, str]] = {
     "detect": _DETECTION,
@@ -325,7 +329,7 @@ class CauseRecorder:
             return cause, cause
         has_master = bool(manager.store.writable_masters)
         stalled = NO_CAUSE if has_master else self._describe_stalled_master(manager)
-        if stage in ("detect", "agree", "elect", "promote"):
+        if stage in _FAILOVER_STAGES:
             is_gone = stage == "detect" and not (first.is_master and first.process.running)
             obstacle = stalled or _describe_hung_manager(manager) or manager.partition_note
             return obstacle, stalled if is_gone and stalled else _describe_delay(stage, manager)
@@ -383,6 +387,8 @@ class CauseRecorder:
         masters, proxy = self._world.stores[pool.store].writable_masters, pool.resolution.proxy
         if not masters:
             return NO_CAUSE
+        if stale_arp := describe_stale_arp(self._world, [pool]):
+            return stale_arp
         if pool.spec.keeps_slots:
             return Cause("clients never refresh the slot map, and do not follow the failover")
         if proxy is None:
@@ -456,7 +462,8 @@ class CauseRecorder:
         if stage == "publish" and (agent := describe_halted_agent(self._world, instance.process)):
             return Cause("{} cannot resolve names, because {}", (name, agent))
         if stage == "publish":
-            return Cause(f"the name or proxy that {instance.name} calls routes to no backend")
+            unrouted = Cause(f"the name or proxy that {instance.name} calls routes to no backend")
+            return describe_stale_arp(self._world, instance.calls) or unrouted
         sole = partial(Cause, kind="sole-instance", subject=instance.name)
         if stage == "path":
             return sole(f"users cannot reach any instance of {instance.name}")
@@ -600,7 +607,7 @@ def _describe_delay(stage: Stage, manager: Manager) -> Cause:
     text = _DELAYS[stage].format(manager=manager.title)
     if _DELAYS[stage] == _DETECTION and manager.detection_gap:
         return Cause(f"{text}: {{}}", (manager.detection_gap,), "failover")
-    return Cause(text, kind="" if stage in ("stuck", "false-alarm") else "failover")
+    return Cause(text, kind="failover" if stage in _FAILOVER_STAGES else "")
 
 
 def _describe_obstacle(manager: Manager, stage: Stage, stalled: Cause) -> Cause:

@@ -2,9 +2,13 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterable
+from typing import get_args
+
 from sengu.experiments.simulation.world.world import World
 from sengu.models.application.call import Call
 from sengu.models.application.pool import Pool
+from sengu.models.application.spec import VipProvider
 from sengu.models.base.hosts.process import Process
 from sengu.models.base.network.connection import End
 from sengu.models.base.stores.cause import NO_CAUSE, Cause
@@ -69,6 +73,30 @@ def describe_stale_master_name(world: World, pool: Pool) -> Cause:
     has_hook = group and group.published and world.consul and world.consul.leader is None
     who = "its clients and the scripts that register it" if has_hook else "its clients"
     return Cause(f"{text}, because {who} {{}}", (gap,)) if gap else Cause(text)
+
+
+def describe_stale_arp(world: World, clients: Iterable[Pool | Call]) -> Cause:
+    """Report that a client could reach a virtual IP, but sends to a host that has released it."""
+    for client in clients:
+        if client.spec.resolver not in get_args(VipProvider):
+            continue
+
+        address = world.directory.address(client.spec)
+        host = client.process.host.name
+        is_available = any(
+            holder.has_address
+            and holder.process.host.running
+            and world.network.route(host, holder.host).open
+            for holder in address.holders
+        )
+        if not is_available or address.entries[host].host is not None:
+            continue
+
+        cause = Cause("clients keep a stale ARP entry for the virtual IP", kind="stale-arp")
+        if client.spec.resolver == "keepalived":
+            return cause.suspecting("higher_prio_send_advert")
+        return cause
+    return NO_CAUSE
 
 
 def describe_lost_naming(world: World, pool: Pool) -> Cause:

@@ -14,6 +14,7 @@ CauseKind = Literal[
     "failover",
     "client-partition",
     "undetected",
+    "stale-arp",
     "sole-instance",
     "restarted-master",
     "replication-lag",

@@ -94,7 +94,9 @@ def test_a_fatal_loss_joins_the_finding_that_has_its_cause():
     loss = find_worst_loss(TICKETS.spec, HOST_CRASHES, weaknesses, []).finding
     ranked = rank_findings(weaknesses, [rate("kill mysql@db-a", "split brain", 900)], loss)
     assert [finding.harm for finding in ranked].count("split brain") == 1
-    assert "If host db-a is lost, two masters run until an operator acts." in show(ranked)
+    assert "If host db-a is lost and returns, two masters run until an operator acts." in show(
+        ranked
+    )
     assert ranked[0].details[-1][0] == "Not survived"
 
 
