@@ -38,8 +38,11 @@ BASELINE: Final = "#A9B1BA"
 PALE: Final = "#EDF1F3"
 WHITE: Final = "#FFFFFF"
 
-DESIGNS: Final = ("#009E73", INK, "#7A6FD6", "#8F9A1C", "#CC79A7", "#17A2B8", "#B08D6E", MUTED)
-"""The colours of the designs in a comparison; none of them is also a state colour."""
+GREEN: Final = "#009E73"
+"""The best choice, and requests that are served."""
+
+DESIGNS: Final = ("#7A6FD6", INK, "#CC79A7", "#B08D6E", "#17A2B8", "#332288", "#882255", MUTED)
+"""The colours of the designs in a comparison. None is a state colour, and none is green."""
 
 STATE_COLOURS: Final = {
     "master": MASTER,

@@ -9,7 +9,7 @@ from sengu.experiments.commands.tune.choices import BEST, CURRENT
 from sengu.experiments.commands.tune.measuring import Measured
 from sengu.experiments.commands.tune.wording import lasts_until_repair
 from sengu.experiments.figures.labels import apply_layout, set_footnote, set_heading
-from sengu.experiments.figures.palette import DESIGNS, INK, MUTED, WHITE
+from sengu.experiments.figures.palette import GREEN, INK, MUTED, WHITE
 from sengu.experiments.figures.panel_unit import PanelUnit
 from sengu.experiments.figures.size import em
 from sengu.experiments.figures.style import figure_style
@@ -20,7 +20,7 @@ if TYPE_CHECKING:
     from matplotlib.axes import Axes
     from matplotlib.transforms import Bbox
 
-_COLOURS: Final = {CURRENT: INK, BEST: DESIGNS[0]}
+_COLOURS: Final = {CURRENT: INK, BEST: GREEN}
 _MARGIN: Final = 0.12
 """The space between the outermost points and the edge, as a share of the axis."""
 

@@ -22,7 +22,7 @@ from sengu.experiments.figures.labels import (
     set_footnote,
     set_heading,
 )
-from sengu.experiments.figures.palette import BASELINE, DESIGNS, INK, MUTED, PALE, WHITE
+from sengu.experiments.figures.palette import BASELINE, GREEN, INK, MUTED, PALE, WHITE
 from sengu.experiments.figures.size import em, figure_dpi
 from sengu.experiments.figures.style import PALETTE, figure_style
 
@@ -30,7 +30,7 @@ if TYPE_CHECKING:
     from matplotlib.axes import Axes
 
 _STROKES: Final[dict[str, tuple[str, float, Literal["-", "--"]]]] = {
-    "requests": (DESIGNS[0], 1.6, "-"),
+    "requests": (GREEN, 1.6, "-"),
     "replication": (INK, 2.4, "-"),
     "monitoring": (MUTED, 1.2, "--"),
 }
