@@ -1,8 +1,8 @@
 """Contrast designs by their single faults, as rows of a table and as sentences.
 
-This needs no failure rates; ``changes.py`` decides what differs. Lasting harm comes first, then the
-faults with the widest scope. If the first sentence favours one design, the second favours another
-where possible.
+This needs no failure rates; ``changes.py`` decides what differs. The most severe difference comes
+first: a loss of all data, then a lasting harm. Of equal ones, the fault with the widest scope wins.
+If the first sentence favours one design, the second favours another where possible.
 """
 
 from __future__ import annotations
@@ -74,17 +74,19 @@ class _NamedFault(NamedTuple):
 class _Order(NamedTuple):
     """The sort key of a difference. The lowest is printed first, so each flag moves it back."""
 
+    erases_no_store: bool
     lacks_target: bool
     is_not_serious: bool
     worsens_no_harm: bool
     rank: _Scope
     is_process: bool
     is_not_down: bool
+    is_not_crash: bool
     is_partition: bool
 
 
 class _Difference(NamedTuple):
-    """A fault that distinguishes designs. ``best`` are those in which no harm is worse."""
+    """A fault that distinguishes designs. ``best`` are those without its most severe harm."""
 
     order: _Order
     row: MatchedFault
@@ -294,17 +296,19 @@ def _select_differences(differences: Sequence[_Difference]) -> list[list[_Differ
     by_wording: dict[tuple[str, str], list[_Difference]] = defaultdict(list)
     seen = set()
     for difference in differences:
-        # A process adds nothing to its host.
+        # A process adds nothing to its host, unless only one of them loses all data.
         fault = difference.row.faults[0]
         place = fault.host or fault.target
-        if (place, difference.best) in seen:
+        key = place, difference.best, difference.order.erases_no_store
+        if key in seen:
             continue
-        seen.add((place, difference.best))
+        seen.add(key)
         by_wording[difference.clause.template, difference.effects].append(difference)
 
     groups = list(by_wording.values())
     if not groups:
         return []
+    groups = _postpone_further_losses(groups)
 
     # If possible, the second sentence favours other designs than the first.
     favoured = [group[0].best for group in groups]
@@ -314,6 +318,21 @@ def _select_differences(differences: Sequence[_Difference]) -> list[list[_Differ
             groups.insert(1, opposing)
             break
     return groups[:MAX_SENTENCES]
+
+
+def _postpone_further_losses(groups: Sequence[list[_Difference]]) -> list[list[_Difference]]:
+    """Move back each repeated loss of the same data, so that other differences get a place."""
+    distinct = []
+    repeated = []
+    seen_losses = set()
+    for group in groups:
+        erased = tuple(outcome.erased if outcome else () for outcome in group[0].row.found)
+        if not group[0].order.erases_no_store and erased in seen_losses:
+            repeated.append(group)
+        else:
+            distinct.append(group)
+        seen_losses.add(erased)
+    return distinct + repeated
 
 
 def _join_differences(differences: Sequence[_Difference]) -> Contrast:
@@ -356,6 +375,8 @@ def _find_difference(row: MatchedFault, designs: Designs) -> _Difference | None:
 
     # Compare each design with each other one, and note the harms in which it is worse.
     compared = []
+    erasing = set()
+    seriously_worse = set()
     worse: list[tuple[str, HarmKind]] = []
     for other, name in permutations(sides, 2):
         before = sides[other]
@@ -366,12 +387,16 @@ def _find_difference(row: MatchedFault, designs: Designs) -> _Difference | None:
         if before is None and fault_row(after).longest_harm < LONG and not is_serious(None, after):
             continue
         compared.append((before, after))
-        for harm in Change("", before, after).worse_harms:
+        if _erases_more(before, after):
+            erasing.add(name)
+        if is_serious(before, after):
+            seriously_worse.add(name)
+        for harm in _list_worse_harms(before, after):
             worse.append((name, harm))
 
     if any(harm == "outage" for _, harm in worse):
         worse = [(name, harm) for name, harm in worse if _is_major(sides[name], harm)]
-    worse_designs = {name for name, _ in worse}
+    worse_designs = erasing or seriously_worse or {name for name, _ in worse}
     harms = {harm for _, harm in worse}
 
     effects = _describe_effects(row, sides, harms)
@@ -381,12 +406,14 @@ def _find_difference(row: MatchedFault, designs: Designs) -> _Difference | None:
     fault = row.faults[0]
     named = _name_fault(row, designs)
     order = _Order(
+        erases_no_store=not erasing,
         lacks_target=None in row.found,
-        is_not_serious=not any(is_serious(before, after) for before, after in compared),
+        is_not_serious=not seriously_worse,
         worsens_no_harm=not any(worsened_harm(before, after) for before, after in compared),
         rank=named.rank,
         is_process=fault.sort == "process",
         is_not_down=fault.kind != "down",
+        is_not_crash=fault.kind != "kill",
         is_partition=fault.kind == "partition",
     )
     return _Difference(
@@ -399,12 +426,29 @@ def _find_difference(row: MatchedFault, designs: Designs) -> _Difference | None:
     )
 
 
+def _list_worse_harms(before: FaultOutcome | None, after: FaultOutcome) -> set[HarmKind]:
+    """Return the harms that are greater. A lasting outage or a total loss counts in any trial."""
+    harms = set(Change("", before, after).worse_harms)
+    if fault_row(before).worst.is_brief and not fault_row(after).worst.is_brief:
+        harms.add("outage")
+    if _erases_more(before, after):
+        harms.add("lost writes")
+    return harms
+
+
+def _erases_more(before: FaultOutcome | None, after: FaultOutcome) -> bool:
+    """Return whether more stores lose all their data; their names may differ by design."""
+    erased_before = before.erased if before else ()
+    return len(after.erased) > len(erased_before)
+
+
 def _is_major(outcome: FaultOutcome | None, harm: HarmKind) -> bool:
     """Return whether a harm deserves mention beside a difference in the outage."""
     if harm == "split brain":
         return not fault_row(outcome).two_masters.is_brief
     if harm == "lost writes":
-        return fault_row(outcome).writes_lost > MANY_WRITES
+        is_total = outcome is not None and bool(outcome.erased)
+        return is_total or fault_row(outcome).writes_lost > MANY_WRITES
     return harm == "outage"
 
 
@@ -416,7 +460,9 @@ def _describe_effects(
         return ""
 
     # Show the outage and one harm to the data; any other harm only if there is neither.
-    data_harm: HarmKind = "split brain" if "split brain" in harms else "lost writes"
+    has_total_loss = "lost writes" in harms and any(each.erased for each in row.found if each)
+    shows_split = "split brain" in harms and not has_total_loss
+    data_harm: HarmKind = "split brain" if shows_split else "lost writes"
     shown = [harm for harm in ("outage", data_harm) if harm in harms]
     if not shown:
         shown = list(harms)
