@@ -1,0 +1,60 @@
+"""The closing verdict names the fatal faults of the opening one that remain."""
+
+from sengu.experiments.api.designs import parse_design
+from sengu.experiments.fixes.residual import find_residual
+from sengu.experiments.fixes.steps import PlanStep
+from sengu.experiments.fmea.evaluator import FixEvaluator
+from sengu.experiments.fmea.remedy import Remedy
+from sengu.models.base.system import ProposedChange
+from tests.support.single_faults import HOST_CRASHES, survey
+
+PROXIED = parse_design("""
+hosts: [a, b, c]
+redis: {kv: {master: a, replicas: [b, c]}}
+sentinel: {kv: [a, b, c]}
+haproxy: {lb: [a, b]}
+keepalived: {vip: [a, b]}
+applications: {web: {instances: [a, b], stores: {kv: {connect-timeout: 2s, read-timeout: 2s}}}}
+""")
+VOLATILE = parse_design("""
+hosts: {a: east, b: west, c: west, d: west}
+redis: {kv: {master: a, replicas: [b], save: "", restart: 100ms}}
+sentinel: {kv: [a, b, c]}
+applications: {web: {instances: [a], stores: [kv]}}
+""")
+GUARD = "redis.kv.min-replicas-to-write=1"
+
+
+def evaluator_of(design):
+    return FixEvaluator(design, map, survey(design, "down a"), profile=HOST_CRASHES)
+
+
+def residual_after(evaluator, *settings):
+    step = PlanStep(Remedy(ProposedChange("Set it", settings), ""), settings, None)
+    return find_residual(evaluator, [step])
+
+
+def test_a_hang_is_named_until_a_step_cures_it():
+    """ "Then it survives the loss of any host" would suggest that the hang is cured too."""
+    evaluator = evaluator_of(PROXIED)
+    residual = residual_after(evaluator, GUARD)
+    assert list(residual.describe()) == [
+        "Then it survives the loss of any host. It does not survive a hang of haproxy on a."
+    ]
+    assert residual.to_json()["fatal_faults"] == [{"fault": "hang haproxy@a", "masters": {}}]
+    assert residual.to_json()["fatal_losses"] == []
+
+    check = "keepalived.vip.track-script={h: {of: lb, asks: answers}}"
+    assert not residual_after(evaluator, GUARD, check).survival.fatal_faults
+
+
+def test_a_fault_follows_its_program_and_its_placement():
+    """A step that only moves a server would seem to cure its faults."""
+    evaluator = evaluator_of(VOLATILE)
+
+    moved_replica = residual_after(evaluator, "redis.kv.replicas=[d]").to_json()
+    assert {"fault": "cut east-west", "masters": {"kv": "d"}} in moved_replica["fatal_faults"]
+
+    moved_master = residual_after(evaluator, "redis.kv.master=d").to_json()
+    assert {"fault": "kill redis@d", "masters": {}} in moved_master["data_losses"]
+    assert not residual_after(evaluator, "redis.kv.appendonly=yes").survival.data_losses
