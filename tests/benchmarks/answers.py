@@ -20,8 +20,8 @@ from typing import Final
 from tests.benchmarks.earlier import Usage, measure, unpack
 from tests.benchmarks.stores import build_service
 
-RELEASE: Final = "ea593134"
-"""The commit of the previous release, 0.12.0."""
+RELEASE: Final = "f3d8680ac"
+"""The commit of the previous release, 0.13.0."""
 
 _ROOT: Final = Path(__file__).parents[2]
 

@@ -61,6 +61,7 @@ def samples(releases: Path) -> dict[str, Any]:
         **_reopened_sweep(releases / "0.10.0"),
         **_overlapping_faults(releases / "0.11.0"),
         **_edits_and_rates(releases / "0.12.0"),
+        **_roles_and_causes(releases / "0.13.0", releases / "0.10.0/studies/sweep/results"),
     }
 
 
@@ -299,4 +300,15 @@ def _edits_and_rates(release: Path) -> dict[str, Any]:
         "bounded_frame": stored.frame,
         "bounded_stores": stored.by_store,
         "conclusion_of_rates": stored.conclusion,
+    }
+
+
+def _roles_and_causes(release: Path, sweep: Path) -> dict[str, Any]:
+    forgetful = sengu.design(release / "designs/forgetful.yaml")
+    few_years = sengu.open_study(release / "studies/few-years/results")
+    return {
+        "forgotten_roles": forgetful.spec.redis["cache"].forgets_role,
+        "draw_design": forgetful.figure,
+        "harms_of_years": few_years.breakdown("cause"),
+        "harms_of_sweep": sengu.open_study(sweep).breakdown("cause"),
     }
