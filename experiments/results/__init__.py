@@ -15,4 +15,5 @@ amounts               the numbers of one metric in a column or a panel
 wording               labels shared by tables, figures and the review page
 compact_table         a table without rules, wrapped to the terminal; block_table splits a wide one
 atomic_write          atomic file replacement
+paths                 whether a path exists, or why it cannot be used
 """

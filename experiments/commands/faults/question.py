@@ -155,7 +155,8 @@ def faults(
         budget: the most chains to try; by default the single faults plus 1,000, at least 2,000.
         threshold: the amount of harm to ignore; by default 10s of split brain, 50 lost writes, or
             an outage that ends within 10min of the last repair.
-        no_fixes: skip the search for changes, which takes most of the time.
+        no_fixes: skip the search for changes, which takes most of the time. With ``--profile``,
+            it needs ``--max-down``.
 
     Raises SpecError for an invalid design, and ValueError for any other invalid argument.
     """
