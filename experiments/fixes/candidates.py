@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from collections import defaultdict
 from collections.abc import Collection, Iterable, Iterator, Sequence
+from functools import reduce
 from typing import TYPE_CHECKING
 
 from sengu.experiments.fixes.options import list_option_blocks
@@ -158,6 +159,29 @@ def join_compatible(changes: Sequence[ProposedChange]) -> ProposedChange:
         if added and are_disjoint(joined, change._replace(settings=added)):
             joined = combine(joined, change)
     return joined
+
+
+def omit_applied(
+    change: ProposedChange, applied: Collection[str], design: DesignSpec
+) -> ProposedChange:
+    """Return what is new in a change, for a design that already has the overrides ``applied``."""
+    new_settings = set(change.settings).difference(applied)
+    if not new_settings or new_settings == set(change.settings):
+        return change
+
+    # If part of an action is applied, a candidate of the design may describe just the rest.
+    candidates = {frozenset(other.settings): other for other in candidate_fixes(design, ())}
+    new_paths = {read_path(setting) for setting in new_settings}
+    actions = []
+    for action in change.actions:
+        rest = frozenset(action.settings).difference(applied)
+        if rest == set(action.settings) and new_paths.intersection(map(read_path, rest)):
+            actions.append(action)
+        elif rest & new_settings:
+            actions.append(candidates.get(rest, action))
+
+    ordered = tuple(setting for setting in change.settings if setting in new_settings)
+    return reduce(combine, actions)._replace(settings=ordered)
 
 
 def are_disjoint(first: ProposedChange, second: ProposedChange) -> bool:

@@ -9,6 +9,7 @@ from functools import reduce
 from sengu.experiments.annual.estimate import YearlyTotal
 from sengu.experiments.api.progress import show_phase
 from sengu.experiments.fixes.candidates import undoes
+from sengu.experiments.fixes.causes import survey_findings
 from sengu.experiments.fixes.changed_design import ChangedEvaluator
 from sengu.experiments.fixes.costs import mark_dependencies
 from sengu.experiments.fixes.credit import Credit, credit_steps
@@ -18,10 +19,18 @@ from sengu.experiments.fixes.ranking import NEARLY
 from sengu.experiments.fixes.remedies import add_fixes, evaluate
 from sengu.experiments.fixes.residual import Residual, find_residual
 from sengu.experiments.fixes.screening import reduces, replay_worst
-from sengu.experiments.fixes.search import MAX_STEPS, PlanSteps, StepSearch, search_finding
+from sengu.experiments.fixes.search import (
+    MAX_STEPS,
+    PlanSteps,
+    SiteFork,
+    StepSearch,
+    search_finding,
+)
 from sengu.experiments.fixes.steps import PlanStep, check_step
 from sengu.experiments.fixes.tiebreakers import find_witness_move
-from sengu.experiments.fmea.annual_effect import AnnualEffect, weigh_year
+from sengu.experiments.fixes.vetoes import Veto, select_vetoes
+from sengu.experiments.fmea.analysis import estimate_baseline
+from sengu.experiments.fmea.annual_effect import AnnualEffect, is_negligible, weigh_year
 from sengu.experiments.fmea.evaluator import FixEvaluator, Scenario, Settings
 from sengu.experiments.fmea.findings import SHOWN, Finding
 from sengu.experiments.fmea.remedy import Remedy
@@ -43,6 +52,7 @@ class Plan:
         residual: what can still go wrong after all steps; None until they are confirmed.
         further_flaw: a flaw that is not among ``findings``, with its fix; see `fix_worst_flaw`.
         errors: the errors of `sengu check` if there is no step; otherwise ``residual`` has them.
+        vetoes: the changes that were ranked first, but failed the check against single faults.
     """
 
     steps: PlanSteps = ()
@@ -52,6 +62,7 @@ class Plan:
     residual: Residual | None = None
     further_flaw: Finding | None = None
     errors: tuple[RemainingError, ...] = ()
+    vetoes: tuple[Veto, ...] = ()
 
     @property
     def reduced_by(self) -> dict[int, int]:
@@ -101,7 +112,7 @@ def plan_changes(
 
     plan = Plan()
     if year and sample and has_flaw:
-        plan = _rank_steps(evaluator, findings, year, sample, on_plan)
+        plan = _rank_steps(evaluator, findings, year, sample, on_plan, may_restart=True)
         on_plan(plan)
         plan = _repair(evaluator, plan, findings)
         on_plan(plan)
@@ -114,8 +125,8 @@ def plan_changes(
     if year and not plan.steps:
         on_plan(plan)
         search = StepSearch(evaluator, sample, findings) if sample else None
-        steps = _join_fixes(evaluator, findings_with_fixes)
-        plan = _confirm(evaluator, steps, search, least=0)
+        joined = _confirm_joined(evaluator, findings_with_fixes, search)
+        plan = replace(joined, vetoes=plan.vetoes)
 
     # A finding's own fix may be among the steps.
     plan = _match_findings(evaluator, plan, findings_with_fixes, sample)
@@ -123,7 +134,7 @@ def plan_changes(
     for finding in plan.findings:
         consistent = _drop_contradiction(finding, plan)
         confirmed_findings.append(_confirm_fix(evaluator, consistent))
-    plan = replace(plan, findings=confirmed_findings)
+    plan = replace(plan, findings=confirmed_findings, vetoes=select_vetoes(plan.vetoes, plan.steps))
 
     if year and not plan.steps:
         return replace(plan, errors=list_remaining_errors(evaluator, ()))
@@ -199,25 +210,94 @@ def _rank_steps(
     year: YearlyTotal,
     sample: IncidentSample,
     on_plan: Callable[[Plan], object],
+    *,
+    may_restart: bool,
 ) -> Plan:
     """Search for steps on the sample of incidents, and return them as a confirmed plan.
 
     The search may fork into a branch with a new site and one without. The branch that it took
-    first is returned, unless the other is much better.
+    first is returned, unless the other is much better. With ``may_restart``, a step that
+    removes nearly all harm is followed by a second search.
     """
 
     def on_step(steps: PlanSteps) -> None:
         set_share(len(steps) / (MAX_STEPS + 1))
         on_plan(Plan(steps))
 
-    with show_phase("changes") as set_share:
-        search = StepSearch(evaluator, sample, findings, on_step)
-        steps = search.extend()
-    plan = _confirm(evaluator, steps, search)
-    fork = search.fork
-    if fork is None:
-        return plan
+    def finish(steps: PlanSteps, least: int) -> Plan:
+        restarted = None
+        if search.is_exhausted(steps):
+            search.may_restart = False
+            restarted = _search_again(evaluator, steps, year, on_plan)
+        return restarted or _confirm(evaluator, steps, search, least)
 
+    with show_phase("changes") as set_share:
+        search = StepSearch(evaluator, sample, findings, on_step, may_restart=may_restart)
+        steps = search.extend()
+    plan = finish(steps, least=1)
+
+    fork = search.fork
+    if fork:
+        for is_last_resort in (False, True):
+            limit_s = _find_limit_s(plan, year, search, fork)
+            if limit_s <= 0:
+                break
+
+            with show_phase("alternative changes") as set_share:
+                if is_last_resort:
+                    steps = search.follow_winner(fork, plan.steps)
+                else:
+                    steps = search.follow(fork)
+            other = finish(steps, least=len(fork.steps) + 1)
+            plan = _choose_branch(plan, other, limit_s)
+    return replace(plan, vetoes=(*search.vetoes, *plan.vetoes))
+
+
+def _search_again(
+    evaluator: FixEvaluator, steps: PlanSteps, year: YearlyTotal, on_plan: Callable[[Plan], object]
+) -> Plan | None:
+    """Add the steps that a second run would find in the changed design, with its own findings.
+
+    Returns None if the first steps are not worth making, or leave next to no harm.
+    """
+    changed = ChangedEvaluator(evaluator, steps[-1].settings)
+    with show_phase("annual estimate of the changes") as set_share:
+        new_year = estimate_baseline(changed, set_share)
+    if new_year is None:
+        return None
+
+    evaluator.reuse_estimate(changed.settings, new_year)
+    is_harmless = is_negligible("down_s", weigh_year(new_year))
+    if is_harmless or not _is_worth_making(steps, AnnualEffect(year, new_year)):
+        return None
+
+    def on_draft(draft: Plan) -> None:
+        on_plan(Plan(_append_steps(steps, draft.steps, changed)))
+
+    findings = survey_findings(changed, new_year)
+    with show_phase("sample of incidents"):
+        sample = IncidentSample(changed, new_year)
+
+    second = _rank_steps(changed, findings, new_year, sample, on_draft, may_restart=False)
+    vetoes = tuple(veto._replace(base=changed.add(veto.base)) for veto in second.vetoes)
+    if not second.steps:
+        with_fixes = _fix_others(changed, Plan(findings=findings[:SHOWN])).findings
+        second = _confirm_joined(changed, with_fixes, StepSearch(changed, sample, findings))
+
+    all_steps = _append_steps(steps, second.steps, changed)
+    final_year = second.effect.after if second.effect else new_year
+    evaluator.reuse_estimate(all_steps[-1].settings, final_year)
+    return Plan(all_steps, AnnualEffect(year, final_year), vetoes=vetoes)
+
+
+def _append_steps(first: PlanSteps, second: PlanSteps, changed: ChangedEvaluator) -> PlanSteps:
+    """Add the steps of the ``changed`` design to those that have led to it."""
+    rebased = [step._replace(settings=changed.add(step.settings)) for step in second]
+    return (*first, *rebased)
+
+
+def _find_limit_s(plan: Plan, year: YearlyTotal, search: StepSearch, fork: SiteFork) -> float:
+    """Return the weighted harm a year below which another branch of a fork replaces a plan."""
     # The ranked steps decide between the branches: either one can add the fixes of its errors.
     harm_s = weigh_year(plan.effect.after if plan.effect else year)
     harm_s += search.measure_error_gain_s(plan.steps)
@@ -226,14 +306,7 @@ def _rank_steps(
     gain_s = fork.left_s - harm_s
     gain_to_beat_s = gain_s / NEARLY
     materially_less_s = (1 - ANNUAL_SHARE) * harm_s
-    limit_s = min(materially_less_s, fork.left_s - gain_to_beat_s)
-    if limit_s <= 0:
-        return plan
-
-    with show_phase("alternative changes") as set_share:
-        steps = search.follow(fork)
-    other = _confirm(evaluator, steps, search, least=len(fork.steps) + 1)
-    return _choose_branch(plan, other, limit_s)
+    return min(materially_less_s, fork.left_s - gain_to_beat_s)
 
 
 def _choose_branch(first: Plan, other: Plan, limit_s: float) -> Plan:
@@ -254,7 +327,9 @@ def _repair(evaluator: FixEvaluator, plan: Plan, findings: Sequence[Finding]) ->
     # Only the changed design's year has the incidents that do this harm, so draw a new sample.
     with show_phase("one more change"):
         sample = IncidentSample(evaluator, plan.effect.after, plan.settings)
-        step = StepSearch(evaluator, sample, findings).find_repair(plan.steps)
+        search = StepSearch(evaluator, sample, findings)
+        step = search.find_repair(plan.steps)
+    plan = replace(plan, vetoes=(*plan.vetoes, *search.vetoes))
     if step is None:
         return plan
 
@@ -265,7 +340,7 @@ def _repair(evaluator: FixEvaluator, plan: Plan, findings: Sequence[Finding]) ->
         return plan
 
     step = step._replace(annual_cost=step_effect.cost)
-    return Plan(steps=(*plan.steps, step), effect=total_effect)
+    return replace(plan, steps=(*plan.steps, step), effect=total_effect)
 
 
 def _is_worth_making(steps: Sequence[PlanStep], effect: AnnualEffect) -> bool:
@@ -347,26 +422,52 @@ def _fix_others(evaluator: FixEvaluator, plan: Plan) -> Plan:
     return replace(plan, findings=findings)
 
 
-def _join_fixes(evaluator: FixEvaluator, findings: Sequence[Finding]) -> PlanSteps:
+def _confirm_joined(
+    evaluator: FixEvaluator, findings: Sequence[Finding], search: StepSearch | None
+) -> Plan:
+    """Return the fixes of some findings as a confirmed plan.
+
+    If a variant that moves a witness is rejected, the fixes are tried as they were found.
+    """
+    preferred = _join_fixes(evaluator, findings)
+    plan = _confirm(evaluator, preferred, search, least=0)
+    needs_site = any(step.remedy.added_sites for step in preferred)
+    if not needs_site or plan.steps[: len(preferred)] == preferred:
+        return plan
+
+    plain = _join_fixes(evaluator, findings, moves_witness=False)
+    other = _confirm(evaluator, plain, search, least=0)
+    if plan.effect is None:
+        return other
+    return _choose_branch(plan, other, (1 - ANNUAL_SHARE) * weigh_year(plan.effect.after))
+
+
+def _join_fixes(
+    evaluator: FixEvaluator, findings: Sequence[Finding], *, moves_witness: bool = True
+) -> PlanSteps:
     """Return the fixes of findings with an annual cost as steps, as far as they are compatible."""
     steps: PlanSteps = ()
     for finding in findings:
         if finding.annual and finding.remedy:
-            steps = _add_fix(evaluator, steps, finding, finding.remedy.change)
+            steps = _add_fix(evaluator, steps, finding, finding.remedy.change, moves_witness)
     return steps
 
 
 def _add_fix(
-    evaluator: FixEvaluator, steps: PlanSteps, finding: Finding, change: ProposedChange
+    evaluator: FixEvaluator,
+    steps: PlanSteps,
+    finding: Finding,
+    change: ProposedChange,
+    moves_witness: bool,
 ) -> PlanSteps:
-    """Add a finding's fix to some steps. Before it buys a host at a third site, a witness moves."""
+    """Add a fix to some steps. Before it buys a host at a third site, a witness may move."""
     settings = steps[-1].settings if steps else ()
     changed = ChangedEvaluator(evaluator, settings)
     is_new = changed.add(change.settings) != settings
-    if not is_new or undoes(change, settings) or not changed.build(Scenario(change.settings)):
+    if not is_new or changed.is_undone_by(change) or not changed.build(Scenario(change.settings)):
         return steps
 
-    witness_move = find_witness_move(changed, change)
+    witness_move = find_witness_move(changed, change) if moves_witness else None
     if witness_move:
         steps = (*steps, check_step(changed, witness_move, [finding]))
         changed = ChangedEvaluator(evaluator, steps[-1].settings)
@@ -375,7 +476,7 @@ def _add_fix(
     has_new_site = len(changed.design.spec.sites) > len(evaluator.design.spec.sites)
     if has_new_site and change.adds_site and change.new_hosts:
         fixes = search_finding(finding, changed)
-        compatible = [fix for fix in fixes if not undoes(fix, changed.settings)]
+        compatible = [fix for fix in fixes if not changed.is_undone_by(fix)]
         new_steps = [check_step(changed, fix, [finding]) for fix in compatible]
         return (*steps, *new_steps)
     return (*steps, check_step(changed, change, [finding]))

@@ -10,6 +10,7 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 
 from sengu.experiments.api.annual_table import HEADLINE
 from sengu.experiments.fixes.error_line import describe_errors
+from sengu.experiments.fmea.annual_effect import OBJECTIONS
 from sengu.experiments.fmea.evaluator import Settings
 from sengu.experiments.fmea.harm_groups import ANNUAL_HARMS
 from sengu.experiments.fmea.regressions import list_costs
@@ -193,6 +194,22 @@ def describe_separate_fixes(plan: Plan) -> list[Proposal]:
         )
         proposals.append(proposal)
     return proposals
+
+
+def describe_vetoes(plan: Plan) -> Iterator[tuple[str, str]]:
+    """Yield each vetoed change with its place among the steps, and the reason as a clause."""
+    number_of = {step.settings: number for number, step in enumerate(plan.steps, 1)}
+    for veto in plan.vetoes:
+        title = veto.change.text
+        if veto.base in number_of:
+            title += f" (tried after step {number_of[veto.base]})"
+
+        if veto.cost:
+            yield title, veto.cost.text
+        elif veto.objection:
+            yield title, f"it {OBJECTIONS[veto.objection]}"
+        else:
+            yield title, "two masters accept writes without any fault"
 
 
 def describe_unfixed(plan: Plan, *, with_reasons: bool = False) -> Iterator[str]:

@@ -14,6 +14,7 @@ from sengu.experiments.fixes.proposals import (
     describe_steps,
     describe_unchanged_errors,
     describe_unfixed,
+    describe_vetoes,
 )
 from sengu.experiments.fmea.annual_effect import AnnualEffect
 from sengu.experiments.fmea.table import count_columns, wrap_item
@@ -32,8 +33,8 @@ def format_changes(
 ) -> Iterator[Table | str]:
     """Yield the steps, the year with all of them, their ``command``, and any separate fixes.
 
-    ``everything`` adds the notes, and the lines for the real programs. ``brief`` omits what
-    the errors, the findings and the remaining costs say.
+    ``everything`` adds the notes, the lines for the real programs, and the vetoed changes.
+    ``brief`` omits what the errors, the findings and the remaining costs say.
     """
     if plan.steps:
         yield ""
@@ -64,6 +65,13 @@ def format_changes(
         yield wrap_item(sentence)
     for sentence in describe_unchanged_errors(plan, with_titles=not brief):
         yield wrap_item(sentence)
+
+    if everything and plan.vetoes:
+        yield ""
+        yield "Ranked first, but rejected"
+        for title, reason in describe_vetoes(plan):
+            yield wrap_item(f"-  {title}.")
+            yield wrap_item(f"   Why: {reason}.")
 
 
 def _format_proposals(

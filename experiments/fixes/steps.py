@@ -7,6 +7,7 @@ from typing import Final, NamedTuple
 
 from sengu.experiments.api.annual_table import HEADLINE
 from sengu.experiments.api.prices import list_paid_hosts
+from sengu.experiments.fixes.candidates import omit_applied
 from sengu.experiments.fixes.changed_design import ChangedEvaluator
 from sengu.experiments.fixes.screening import list_moves, list_regressions, replay_worst
 from sengu.experiments.fmea.changes import measure_alike
@@ -70,6 +71,7 @@ def check_step(
 ) -> PlanStep:
     """Simulate a valid change against all single faults, and choose its example."""
     design = evaluator.design.spec
+    change = omit_applied(change, evaluator.settings, design)
     changed = evaluator.require(Scenario(change.settings))
     example = _find_example(evaluator, change, findings)
     if example:

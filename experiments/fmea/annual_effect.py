@@ -27,7 +27,7 @@ HOST_GAIN_S: Final = 60.0
 HOST_GAIN_SHARE: Final = 0.25
 """Heuristic: a new host must save this much harm a year, or this share of all harm."""
 
-Objection = Literal["", "harmful", "negligible", "costly", "moved", "contradictory"]
+Objection = Literal["", "harmful", "negligible", "costly", "moved", "contradictory", "unconfirmed"]
 """Why a change that helps against some fault is not recommended; empty if it is."""
 
 OBJECTIONS: Final[dict[Objection, str]] = {
@@ -36,6 +36,7 @@ OBJECTIONS: Final[dict[Objection, str]] = {
     "costly": "gains too little over a year to justify a new host",
     "moved": "only moves the weakness elsewhere",
     "contradictory": "does not work together with the recommended changes",
+    "unconfirmed": "does not clearly help in further trials",
 }
 """Each objection as a predicate."""
 

@@ -37,16 +37,28 @@ def merge_settings(
 
 
 def combine(first: ProposedChange, second: ProposedChange) -> ProposedChange:
-    """Merge two changes into one."""
+    """Merge two changes into one. An action that both have is listed once."""
+    combined = first
+    for action in second.actions:
+        if action not in combined.actions:
+            combined = _append_action(combined, action)
+
+    # A combination may have a label of its own, instead of those of its actions.
+    return combined._replace(
+        settings=merge_settings(*first.settings, *second.settings),
+        labels=(*first.edits, *second.edits),
+    )
+
+
+def _append_action(first: ProposedChange, second: ProposedChange) -> ProposedChange:
     listed = first.text.replace(", and ", ", ")
     link = ", " if ", and " in second.text else ", and "
     return first._replace(
         text=f"{listed}{link}{second.text[:1].lower()}{second.text[1:]}",
-        settings=merge_settings(*first.settings, *second.settings),
+        parts=(*first.actions, second),
         slower_ns=first.slower_ns + second.slower_ns,
         price="; ".join(filter(None, dict.fromkeys((first.price, second.price)))),
         note="; ".join(filter(None, dict.fromkeys((first.note, second.note)))),
-        labels=(*first.edits, *second.edits),
         requires="; ".join(filter(None, dict.fromkeys((first.requires, second.requires)))),
         changes_topology=first.changes_topology or second.changes_topology,
         new_hosts=tuple(dict.fromkeys((*first.new_hosts, *second.new_hosts))),

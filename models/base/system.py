@@ -114,6 +114,7 @@ class ProposedChange(NamedTuple):
         needs_power_control: it needs a way to power hosts off during a partition.
         is_only_for_errors: it is tried only against an error of `sengu check` that the other steps
             leave. Earlier, it could displace a step that makes the design sound.
+        parts: the single changes that it combines; empty if it is one itself.
     """
 
     text: str
@@ -130,6 +131,12 @@ class ProposedChange(NamedTuple):
     adds_site: bool = False
     needs_power_control: bool = False
     is_only_for_errors: bool = False
+    parts: tuple[ProposedChange, ...] = ()
+
+    @property
+    def actions(self) -> tuple[ProposedChange, ...]:
+        """The ``parts``, or else the change itself."""
+        return self.parts or (self,)
 
     @property
     def overrides(self) -> list[Override]:
