@@ -163,3 +163,29 @@ def test_the_advice_is_no_worse_than_a_known_design(path, rates):
     assert advised == known or weigh_year(estimate_year(advised, profile)) < 1.15 * weigh_year(
         estimate_year(known, profile)
     )
+
+
+@pytest.mark.slow
+def test_a_rejected_variant_gives_way_to_the_plain_change():
+    """The witness's move would take the cure of the split brain along when it is rejected."""
+    plan = advise(DESIGNS / "one-instance.yaml", sengu.profile("two-regions").spec)
+    assert plan.effect.after.mean_of("split_brain_s") < 5
+    reasons = {veto.change.text: veto.cost.fault for veto in plan.vetoes}
+    assert reasons["Put judge at paris"] == "down paris"
+
+
+@pytest.mark.slow
+def test_one_run_advises_both_stores():
+    """A Redis that can lose all data would crowd out the problems of MySQL."""
+    plan = advise(DESIGNS / "no-persistence.yaml", None)
+    assert plan.effect.after.mean_of("split_brain_s") < 5
+    assert not plan.residual.survival.losses
+    actions = [action.text for step in plan.steps for action in step.remedy.change.actions]
+    assert len(actions) == len(set(actions))
+
+
+@pytest.mark.slow
+def test_stale_arp_gets_its_setting():
+    """Outages of the only site would hide the gain of a one-line fix."""
+    plan = advise(DESIGNS / "virtual-ip.yaml", None)
+    assert "keepalived.vip.higher-prio-send-advert=yes" in plan.settings

@@ -1,0 +1,135 @@
+"""One run gives the whole advice, says each change once, and names what it has rejected."""
+
+from pathlib import Path
+from types import SimpleNamespace
+
+import numpy as np
+import pytest
+
+import sengu
+from sengu.experiments.annual.sampling import Injection
+from sengu.experiments.api.designs import Design
+from sengu.experiments.commands.faults.answer import analyse_design
+from sengu.experiments.fixes.candidates import omit_applied, proposed_changes
+from sengu.experiments.fixes.changed_design import ChangedEvaluator
+from sengu.experiments.fixes.incident_sample import Case
+from sengu.experiments.fixes.plan import Plan, estimate_effect, plan_changes
+from sengu.experiments.fixes.ranking import Race
+from sengu.experiments.fixes.report import format_changes
+from sengu.experiments.fixes.search import StepSearch
+from sengu.experiments.fixes.steps import PlanStep
+from sengu.experiments.fixes.vetoes import Veto, select_vetoes
+from sengu.experiments.fmea.evaluator import FixEvaluator
+from sengu.experiments.fmea.placements import INITIAL
+from sengu.experiments.fmea.remedy import Remedy
+from sengu.models.base.changes import combine
+from sengu.models.base.system import ProposedChange
+
+DESIGNS = Path(__file__).parent / "designs"
+SHOP = Design.of(DESIGNS / "my-design.yaml")
+PERSIST = ProposedChange("Persist", ("redis.shop.appendonly=yes",))
+MOVE = ProposedChange("Move c", ("hosts.c.site=north",), adds_site=True)
+GUARD = ProposedChange("Guard", ("redis.shop.min-replicas-to-write=1",))
+
+
+def make_step(change):
+    return PlanStep(Remedy(change, ""), change.settings, None)
+
+
+def make_sample(downtimes_s):
+    """Return a sample from the downtime of each source, without and with any change."""
+
+    def measure(settings, base=(), numbers=None):
+        return np.array([[pair[bool(settings)], 0.0, 0.0] for pair in downtimes_s.values()])
+
+    cases = [Case(INITIAL, Injection(source, None, (), 0)) for source in downtimes_s]
+    return SimpleNamespace(settings=(), cases=cases, measure=measure)
+
+
+@pytest.mark.parametrize(
+    ("left_s", "may_restart", "expected"), [(10, True, True), (30, True, False), (10, False, False)]
+)
+def test_only_a_dominant_step_exhausts_the_sample(left_s, may_restart, expected):
+    """Every design would pay for a second search, or one would search without end."""
+    sample = make_sample({"crash a": (1000, left_s)})
+    search = StepSearch(FixEvaluator(SHOP, map), sample, [], may_restart=may_restart)
+    assert search.is_exhausted((make_step(PERSIST),)) == expected
+
+
+def test_a_second_search_undoes_no_step_of_the_first():
+    """The second search would reset the option that the first has set."""
+    first = ChangedEvaluator(FixEvaluator(SHOP, map), PERSIST.settings)
+    second = ChangedEvaluator(first, MOVE.settings)
+    assert second.is_undone_by(ProposedChange("Reset", ("redis.shop.appendonly=no",)))
+    assert not second.is_undone_by(GUARD)
+
+
+@pytest.mark.slow
+def test_a_loss_of_all_data_hides_no_other_harm():
+    """The steps of a second search would have the settings, or the year, of another design."""
+    rates = {
+        "crash": {"fault": "kill", "on": "stores", "mtbf": "3y"},
+        "cut": {"fault": "cut", "on": "site-paths", "mtbf": "5y", "mttr": "1h"},
+    }
+    profile = sengu.profile({"faults": rates}).spec
+    design = Design.of(SHOP, ['redis.shop.save=""'])
+    faults = analyse_design(design, trials=1, workers=1, profile=profile)
+    drafts = []
+    plan = plan_changes(
+        faults._evaluator, faults._analysis.findings, faults._year, drafts.append, with_others=False
+    )
+
+    assert plan.effect.after.mean_of("split_brain_s") < 5
+    assert plan.effect == estimate_effect(faults._evaluator, plan.settings)
+    for draft in drafts:
+        assert draft.settings == draft.merge(len(draft.steps)).settings
+
+
+@pytest.mark.parametrize(
+    ("site_of_a", "change", "gain_s"),
+    [("west", PERSIST, 70), ("east", PERSIST, 0), ("west", MOVE, 0)],
+    ids=["one site", "two sites", "a new site"],
+)
+def test_outages_of_the_only_site_do_not_raise_the_threshold(site_of_a, change, gain_s):
+    """A setting would have to save a tenth of outages that no setting can shorten."""
+    design = Design.of(SHOP, [f"hosts.a.site={site_of_a}"])
+    sample = make_sample({"outage west": (900, 900), "pause a": (100, 30)})
+    race = Race(sample, ChangedEvaluator(FixEvaluator(design, map), ()), set())
+    assert race.measure_gain_s(change) == gain_s
+
+
+def test_a_step_lists_only_what_is_new():
+    """A step would repeat the instruction and the needs of an earlier one."""
+    change = combine(combine(MOVE, PERSIST), GUARD)
+    new = omit_applied(change, MOVE.settings, Design.of(SHOP, MOVE.settings).spec)
+    assert new == combine(PERSIST, GUARD)
+    assert omit_applied(change, (), SHOP.spec) == change
+
+
+def test_a_step_omits_the_applied_part_of_one_action():
+    """A step would ask for two options, of which an earlier step has set one."""
+    both = ProposedChange("Guard and persist", (*GUARD.settings, *PERSIST.settings))
+    new = omit_applied(both, GUARD.settings, Design.of(SHOP, GUARD.settings).spec)
+    assert new.text == "Set appendonly to yes in Redis shop"
+
+
+def test_a_shared_action_is_listed_once():
+    """A change would move the monitor twice, since its fencing includes that move."""
+    changes = proposed_changes(Design.of(DESIGNS / "no-persistence.yaml").spec)
+    fence = next(change for change in changes if change.needs_power_control)
+    assert combine(fence.actions[0], fence).text == fence.text
+
+
+def test_only_vetoes_on_the_way_to_the_plan_are_named():
+    """A change would be both advised and rejected, or rejected after a step that is not advised."""
+    relevant = Veto(MOVE, PERSIST.settings, objection="moved")
+    steps = (make_step(PERSIST),)
+    vetoes = select_vetoes([Veto(PERSIST), Veto(MOVE), relevant, Veto(GUARD, MOVE.settings)], steps)
+    assert vetoes == (relevant,)
+
+    plan = Plan(steps, vetoes=vetoes)
+    assert list(format_changes(plan, everything=True))[-2:] == [
+        "-  Move c (tried after step 1).",
+        "   Why: it only moves the weakness elsewhere.",
+    ]
+    assert "Move c" not in " ".join(format_changes(plan))
