@@ -141,6 +141,10 @@ def test_a_restarted_master_splits_because_of_its_crash(files: tuple[Path, Path]
         assert parts["crash"].estimate > 0
         assert summary.by_cause(metric)[AFTERMATH].estimate > 0, "released keys keep their values"
 
+        by_cause = results.breakdown("cause").set_index("cause")[metric]
+        assert by_cause["crash"] == pytest.approx(by_cause.sum())
+        assert by_cause["crash"] == pytest.approx(parts["crash"].estimate)
+
     stored = results.tables.incidents.groupby("cause")["split_brain_s"].sum()
     assert stored[AFTERMATH] > stored["crash"] == 0
 
