@@ -27,6 +27,7 @@ from sengu.experiments.figures.text_size import (
     to_points,
     wrap_text,
 )
+from sengu.experiments.figures.y_label import move_y_label_above
 from sengu.experiments.results.wrapping import count_columns, wrap
 
 if TYPE_CHECKING:
@@ -140,8 +141,6 @@ def _replace_axis_labels(panels: Sequence[Axes], captions: Captions) -> None:
 
 def _place_headings(panels: Sequence[Axes]) -> float:
     """Move each y label above its panel; return the height above the top panels, in points."""
-    from matplotlib.transforms import offset_copy
-
     # Labels that are not wrapped yet would squeeze the panels.
     headings = [_name_scale(panel.yaxis) for panel in panels]
     x_labels = [_name_scale(panel.xaxis) for panel in panels]
@@ -160,17 +159,9 @@ def _place_headings(panels: Sequence[Axes]) -> float:
         top = _height_above(panel)
         if heading:
             top += 0.6 * font_size
-            above = offset_copy(panel.transAxes, panel.get_figure(root=True), 0, top, "points")
-            panel.yaxis.set_label_coords(0, 1, above)
-            panel.yaxis.label.set(
-                text=_wrap_heading(heading, width_px, first),
-                rotation=0,
-                ha="left",
-                va="bottom",
-                weight="bold",
-                fontsize=font_size,
-                color=INK,
-            )
+            move_y_label_above(panel, top)
+            wrapped = _wrap_heading(heading, width_px, first)
+            panel.yaxis.label.set(text=wrapped, fontsize=font_size, color=INK)
             top += _height_points(panel.yaxis.label, first)
             _reserve_space(panel, _TOP, top)
 

@@ -29,6 +29,7 @@ if TYPE_CHECKING:
 
     from sengu.experiments.figures.point_names import NamedPoint
     from sengu.experiments.results.statistics.interval import Interval
+    from sengu.experiments.results.summary import DesignSummary
 
 MAX_PANELS: Final = 4
 
@@ -104,8 +105,7 @@ def plot_nines(
 
     Raises NotDrawable for too many metrics, or if no point has a value for one.
     """
-    if len(metrics) > MAX_PANELS:
-        raise NotDrawable(f"nines has at most {MAX_PANELS} metrics")
+    require_panels([point.summary for point in points], metrics)
 
     groups = list(dict.fromkeys(point.group for point in points))
     points = sorted(points, key=lambda point: groups.index(point.group))
@@ -130,11 +130,18 @@ def plot_nines(
     return ax
 
 
+def require_panels(summaries: Sequence[DesignSummary], metrics: Sequence[Metric]) -> None:
+    """Raise NotDrawable for too many metrics, or if no point has a value for one."""
+    if len(metrics) > MAX_PANELS:
+        raise NotDrawable(f"nines has at most {MAX_PANELS} metrics")
+    for metric in metrics:
+        if all(summary.estimate(metric.number) is None for summary in summaries):
+            raise NotDrawable(f"the study has no value for {metric.word}")
+
+
 def _read_column(points: Sequence[NamedPoint], metric: Metric) -> _Column:
     values = [point.summary.estimate(metric.number) for point in points]
     known = [value for value in values if value is not None]
-    if not known:
-        raise NotDrawable(f"the study has no value for {metric.word}")
 
     # A value that needs more years gets no bar.
     drawn = [value for value in known if value.needed is None]

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
+from dataclasses import replace
 from pathlib import Path
 
 from sengu.experiments.api.answer import Answer
@@ -57,7 +58,7 @@ def plot_study(
     except ValueError as error:
         raise ArgumentError("size", str(error)) from None
     result = _open_result(kind, directory, options)
-    figure = draw_figure(kind, result, options, target)
+    figure = draw_figure(kind, result, replace(options, is_strict=True), target)
     for note in result.describe_version():
         print_status_once(note)
     for path in out:

@@ -30,9 +30,14 @@ def list_foreign_options(kind: str, options: PlotOptions) -> list[str]:
 def drop_ignored_options(kind: str, options: PlotOptions) -> PlotOptions:
     """Return the options that a figure can use, and warn of each other one."""
     for name, reason in _list_ignored(kind, options):
-        warnings.warn(f"{name} is ignored: {reason}", stacklevel=user_stacklevel())
+        warn_ignored(name, reason)
         options = replace(options, **{name: getattr(PlotOptions(), name)})
     return options
+
+
+def warn_ignored(name: str, reason: str) -> None:
+    """Warn that a figure is drawn without one of its options."""
+    warnings.warn(f"{name} is ignored: {reason}", stacklevel=user_stacklevel())
 
 
 def _list_ignored(kind: str, options: PlotOptions) -> Iterator[tuple[str, str]]:

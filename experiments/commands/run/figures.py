@@ -9,9 +9,9 @@ from collections.abc import Callable, Mapping, Sequence
 from dataclasses import replace
 from typing import TYPE_CHECKING, Final, NamedTuple, cast
 
-from sengu.experiments.api.arguments import read_choice
+from sengu.experiments.api.arguments import ArgumentError, read_choice
 from sengu.experiments.commands.incidents.figure import plot_incident_timeline, plot_names_timeline
-from sengu.experiments.commands.run.figure_options import drop_ignored_options
+from sengu.experiments.commands.run.figure_options import drop_ignored_options, warn_ignored
 from sengu.experiments.commands.run.metric_names import (
     find_swept_metric,
     require_stores,
@@ -199,13 +199,16 @@ def _draw_nines(study: StoredStudy, target: PlotTarget) -> Axes:
     from sengu.experiments.figures.nines import plot_nines
     from sengu.experiments.figures.point_names import name_designs, name_sweep_points
 
-    metrics = _choose_panels(study)
+    metrics = _choose_default_panels(study)
     if study.choice.metric:
-        study = _measure_missing(study, {metric.word for metric in metrics})
-    selected = _select_finished(study)
-    stores = [store for summary in selected.summaries for store in summary.stores]
-    require_stores(metrics, stores, has_model=bool(study.result.estimates.totals))
+        try:
+            study, metrics = _measure_panels(study, study.choice.metric)
+        except (ArgumentError, NotDrawable) as error:
+            if study.choice.is_strict:
+                raise
+            warn_ignored("metric", error.why if isinstance(error, ArgumentError) else str(error))
 
+    selected = _select_finished(study)
     points = name_sweep_points(selected) if _is_sweep(study) else name_designs(selected.summaries)
     title, subtitle = _title_comparison(study, metrics)
     sample = _describe_sample(study)
@@ -220,12 +223,25 @@ def _draw_nines(study: StoredStudy, target: PlotTarget) -> Axes:
     )
 
 
-def _choose_panels(study: StoredStudy) -> list[Metric]:
-    """Return the metrics of ``nines``. A study that lacks the risk shows the split brain."""
-    if study.choice.metric:
-        metrics = [find_swept_metric(name) for name in study.choice.metric.split(",")]
-        return list(dict.fromkeys(metrics))
+def _measure_panels(study: StoredStudy, names: str) -> tuple[StoredStudy, list[Metric]]:
+    """Return the study with the named metrics of ``nines``, and those metrics.
 
+    Raises ArgumentError or NotDrawable if they cannot be drawn.
+    """
+    from sengu.experiments.figures.nines import require_panels
+
+    metrics = list(dict.fromkeys(find_swept_metric(name) for name in names.split(",")))
+    study = _measure_missing(study, {metric.word for metric in metrics})
+
+    summaries = _select_finished(study).summaries
+    stores = [store for summary in summaries for store in summary.stores]
+    require_stores(metrics, stores, has_model=bool(study.result.estimates.totals))
+    require_panels(summaries, metrics)
+    return study, metrics
+
+
+def _choose_default_panels(study: StoredStudy) -> list[Metric]:
+    """Return the metrics of ``nines``. A study that lacks the risk shows the split brain."""
     has_risk = all(point.estimate(SPLIT_BRAIN_RISK.number) for point in study.finished_summaries)
     return [DOWNTIME, SPLIT_BRAIN_RISK if has_risk else SPLIT_BRAIN, WRITES_LOST]
 

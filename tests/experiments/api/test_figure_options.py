@@ -75,6 +75,9 @@ def test_each_harm_is_split_by_cause(study: Any, metric: str, column: str) -> No
     ("kind", "options", "warning"),
     [
         ("ccdf", {"metric": "split-brain"}, "metric is ignored: it applies only to nines"),
+        ("nines", {"metric": "availability"}, "metric is ignored: .*availability"),
+        ("nines", {"metric": "split-brain:absent"}, "metric is ignored: no data store"),
+        ("nines", {"metric": "peak-load"}, "metric is ignored: the study has no value"),
         ("pareto", {"by": "cause"}, "by is ignored"),
         ("nines", {"rows": 3}, "rows is ignored"),
         ("ccdf", {"incident": "a/b/1/2"}, "incident is ignored"),
@@ -129,3 +132,19 @@ def test_a_design_is_drawn_for_a_slide(name: str, tmp_path: Path) -> None:
     assert {"Ours", "replication", "replica", *design.spec.hosts} <= set(read_texts(picture.figure))
     require_readable(picture.figure, "document")
     assert picture.save(tmp_path / "design.png").stat().st_size
+
+
+@pytest.mark.parametrize("kind", ["ccdf", "nines"])
+def test_a_later_y_label_stands_beside_its_axis(study: Any, kind: str) -> None:
+    """If this fails, `ax.set_ylabel` writes across the plot."""
+    figure = Figure(figsize=(8, 4.5))
+    ax = figure.subplots()
+    study.figure(kind, ax=ax)
+
+    label = ax.set_ylabel("Share of our years that are worse")
+    figure.draw_without_rendering()
+
+    box = label.get_window_extent()
+    ticks_px = min(tick.get_window_extent().x0 for tick in ax.get_yticklabels())
+    assert 0 <= box.x0 < box.x1 <= ticks_px
+    assert label.get_rotation() == 90
