@@ -24,8 +24,8 @@ from sengu.experiments.figures.ticks import format_tick
 from sengu.experiments.results.estimate_text import is_unseen
 from sengu.experiments.results.statistics.interval import NONE_SEEN
 from sengu.experiments.spec.phrases import pluralise
-from sengu.experiments.study.analysis.sweep_conclusion import describe_no_failover
-from sengu.experiments.study.analysis.sweep_metrics import FAILOVER_LIMIT, to_display
+from sengu.experiments.study.analysis.sweep_conclusion import describe_fatal_hosts
+from sengu.experiments.study.analysis.sweep_metrics import STILL_DOWN, to_display
 
 if TYPE_CHECKING:
     from matplotlib.axes import Axes
@@ -39,7 +39,11 @@ if TYPE_CHECKING:
 MARKERS: Final = "osD^vPX*"
 """The marker of each line. More lines than this would be indistinguishable."""
 
-NO_FAILOVER: Final = "no failover"
+DOWN_MARK: Final = STILL_DOWN.replace(" after", "\nafter")
+"""The mark of a value that leaves users down, in two lines."""
+
+_LINE_COLOUR: Final = palette.DESIGNS[2]
+"""A colour that stands for no metric, and for neither better nor worse."""
 
 _MAX_HEADROOM: Final = 2.0
 """Heuristic: the y-axis ends at this multiple of the largest mean, however wide an interval is."""
@@ -111,7 +115,8 @@ def plot_curve(
 
     line_labels = _label_lines(record, lines, text)
     ticks = _list_ticks(record, x_parameter, text.x_ticks)
-    may_label_directly = text.legend is None and len(lines) <= _MAX_LABELLED_LINES
+    has_few_lines = len(lines) <= _MAX_LABELLED_LINES
+    may_label_directly = text.legend is None and has_few_lines and len(metrics) == 1
     headroom = 1.4 if may_label_directly and line_labels else 1.2
 
     with figure_style(em(ax)):
@@ -121,7 +126,8 @@ def plot_curve(
         for panel, metric in zip(panels, metrics, strict=True):
             set_x_axis(panel, axis)
             _set_y_axis(panel, record, metric, headroom)
-            curves = _draw_lines(panel, record, lines, metric, axis.positions, axis.is_joined)
+            colours = _choose_colours(record, lines, metric, is_only_panel=len(metrics) == 1)
+            curves = _draw_lines(panel, lines, colours, metric, axis.positions, axis.is_joined)
             curves_by_panel.append(curves)
 
         bottom_panels = panels[-1:] if axis.is_stacked else panels
@@ -139,7 +145,8 @@ def plot_curve(
         if line_labels:
             is_labelled = False
             if may_label_directly:
-                is_labelled = _label_directly(placers, curves_by_panel, line_labels)
+                artists = [curve.artist for curve in legend_curves]
+                is_labelled = placers[0].label_lines(artists, line_labels)
             if not is_labelled:
                 _insert_legend(ax, legend_curves, footnote)
                 placers = [LabelPlacer(panel) for panel in panels]  # The layout has changed.
@@ -167,7 +174,7 @@ def _require_drawable(
 
 
 def _list_ticks(record: SweepRecord, parameter: str, custom_labels: Sequence[str]) -> list[Tick]:
-    """Return a tick for each value. It says if that is the current one, or never fails over."""
+    """Return a tick for each value. It says if that is current, or leaves users down."""
     values = list(dict.fromkeys(point.values[parameter] for point in record.points))
     if custom_labels:
         labels = _require_one_each(custom_labels, values, "tick")
@@ -179,8 +186,8 @@ def _list_ticks(record: SweepRecord, parameter: str, custom_labels: Sequence[str
         if value == record.current.get(parameter):
             remarks.append("(current)")
         points = [point for point in record.points if point.values[parameter] == value]
-        if all(record.lacks_failover(point) for point in points):
-            remarks.append(NO_FAILOVER)
+        if all(record.leaves_users_down(point) for point in points):
+            remarks.append(DOWN_MARK)
         ticks.append(Tick(value=value, label=value, remarks=remarks))
     return ticks
 
@@ -218,8 +225,8 @@ def _set_y_axis(ax: Axes, record: SweepRecord, metric: Metric, headroom: float) 
 
 def _draw_lines(
     ax: Axes,
-    record: SweepRecord,
     lines: Sequence[SweepLine],
+    colours: Sequence[str],
     metric: Metric,
     positions: Mapping[str, float],
     is_joined: bool,
@@ -227,7 +234,6 @@ def _draw_lines(
     from matplotlib.transforms import offset_copy
 
     figure = ax.get_figure(root=True)
-    colours = _choose_colours(record, lines, metric)
     middle = (len(lines) - 1) / 2
 
     curves = []
@@ -277,18 +283,20 @@ def _draw_interval(ax: Axes, x: float, value: Interval, style: Mapping[str, Any]
     mark_clipped(ax, x, value.high, style["color"], transform=style["transform"], alpha=0.5)
 
 
-def _choose_colours(record: SweepRecord, lines: Sequence[SweepLine], metric: Metric) -> list[str]:
+def _choose_colours(
+    record: SweepRecord, lines: Sequence[SweepLine], metric: Metric, *, is_only_panel: bool
+) -> list[str]:
     """Return the colour of each line.
 
     Among few lines, the one through the sweep's reference point has the metric's colour, and the
-    others are neutral.
+    others are neutral. Panels that share a legend have the same colours.
     """
     if len(lines) > _MAX_LABELLED_LINES:
         return [series_style(number)[0] for number in range(len(lines))]
 
     main = harm_colour(metric.total.number)
-    if main == palette.INK and len(lines) > 1:
-        main = palette.DESIGNS[0]  # Black means the second line, in every panel.
+    if len(lines) > 1 and (main == palette.INK or not is_only_panel):
+        main = _LINE_COLOUR
     neutral = [palette.INK, palette.MUTED, palette.BASELINE]
 
     colours = []
@@ -334,17 +342,6 @@ def _require_one_each(labels: Sequence[str], replaced: Sequence[str], kind: str)
     return labels
 
 
-def _label_directly(
-    placers: Sequence[LabelPlacer], curves: Sequence[Sequence[_Curve]], labels: Sequence[str]
-) -> bool:
-    """Label the lines in each panel that has room; return whether any has."""
-    placed = [
-        placer.label_lines([curve.artist for curve in drawn], labels)
-        for placer, drawn in zip(placers, curves, strict=True)
-    ]
-    return any(placed)
-
-
 def _insert_legend(ax: Axes, curves: Sequence[_Curve], footnote: str) -> None:
     """Put a legend between the panels and the footnote."""
     for panel in list_panels(ax):
@@ -366,8 +363,8 @@ def _label_points(
     x_parameter: str,
 ) -> None:
     """Write the estimates beside their points, where there is room."""
-    # A point does not repeat its tick's "no failover", and adds none to the user's own ticks.
-    exempt_values = {tick.value for tick in ticks if NO_FAILOVER in tick.remarks or text.x_ticks}
+    # A point does not repeat its tick's mark, and adds none to the user's own ticks.
+    exempt_values = {tick.value for tick in ticks if DOWN_MARK in tick.remarks or text.x_ticks}
 
     labels = []
     for curve in curves:
@@ -376,9 +373,9 @@ def _label_points(
             label_text = text.zero if is_unseen(value) else str(amounts.estimate(value))
 
             is_exempt = point.values[x_parameter] in exempt_values
-            has_warning = record.lacks_failover(point) and not is_exempt
+            has_warning = record.leaves_users_down(point) and not is_exempt
             if has_warning:
-                label_text += f",\n{NO_FAILOVER}"
+                label_text += f",\n{DOWN_MARK}"
 
             is_required = has_warning or point.name in text.named_points
             labels.append(
@@ -409,7 +406,5 @@ def _compose_footnote(
         notes.append("Arrow: it extends further.")
     if any(_is_rough(value) for value in values):
         notes.append("Hollow: rough.")
-    notes += describe_no_failover(record)
-    if any(record.lacks_failover(point) for point in record.points):
-        notes.append(f"No failover: none within {FAILOVER_LIMIT} when {record.dead_host} dies.")
+    notes += describe_fatal_hosts(record)
     return " ".join([*notes, *text.definitions, text.sample])

@@ -7,13 +7,14 @@ from typing import TYPE_CHECKING, Any, Final
 
 import numpy as np
 
-from sengu.experiments.figures.curve import NO_FAILOVER
+from sengu.experiments.figures.curve import DOWN_MARK
 from sengu.experiments.figures.labels import set_footnote, set_heading
 from sengu.experiments.figures.palette import PALE, WHITE, text_colour
 from sengu.experiments.figures.panel_unit import PanelUnit
 from sengu.experiments.figures.picture import NotDrawable
 from sengu.experiments.figures.size import em
 from sengu.experiments.figures.style import figure_style, harm_colour
+from sengu.experiments.study.analysis.sweep_conclusion import describe_fatal_hosts
 
 if TYPE_CHECKING:
     from matplotlib.axes import Axes
@@ -79,7 +80,7 @@ def plot_heat(
                 amounts,
                 text_colour(fills[cell]),
                 has_bounds=has_bounds,
-                lacks_failover=record.lacks_failover(point),
+                leaves_users_down=record.leaves_users_down(point),
             )
 
         ax.set_xticks(range(len(columns)), _mark_current(columns, record.current.get(x)))
@@ -91,7 +92,9 @@ def plot_heat(
 
         set_heading(ax, title, subtitle)
         legend = "In brackets: 95 % CI." if has_bounds else "~: rough. ?: too few years."
-        set_footnote(ax, f"Darker is worse. {legend} {sample}")
+        set_footnote(
+            ax, " ".join(["Darker is worse.", legend, *describe_fatal_hosts(record), sample])
+        )
     return ax
 
 
@@ -141,7 +144,7 @@ def _label_cell(
     colour: str,
     *,
     has_bounds: bool,
-    lacks_failover: bool,
+    leaves_users_down: bool,
 ) -> None:
     """Write a cell's estimate: large and above its interval if ``has_bounds``, otherwise small."""
     row, column = cell
@@ -156,8 +159,8 @@ def _label_cell(
             estimate = "none"
         elif value.is_rough:
             estimate = f"~{estimate}"
-        if lacks_failover:
-            estimate += f"\n{NO_FAILOVER}"
+        if leaves_users_down:
+            estimate += f"\n{DOWN_MARK}"
         ax.text(column, row, estimate, va="center", size="small", **style)
         return
 
@@ -169,8 +172,8 @@ def _label_cell(
         remarks.append(bounds)
 
     below = [f"({', '.join(remarks)})"] if remarks else []
-    if lacks_failover:
-        below.append(NO_FAILOVER)
+    if leaves_users_down:
+        below.append(DOWN_MARK)
 
     style["textcoords"] = "offset points"
     ax.annotate(estimate, (column, row), (0, 2), va="bottom", size="large", weight="bold", **style)

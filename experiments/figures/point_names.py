@@ -6,8 +6,8 @@ from collections.abc import Sequence
 from typing import TYPE_CHECKING, NamedTuple
 
 from sengu.experiments.figures.labels import summary_names
-from sengu.experiments.study.analysis.sweep import swept_values
-from sengu.experiments.study.analysis.sweep_metrics import FAILOVER_LIMIT
+from sengu.experiments.study.analysis.sweep_judging import judge_sweep
+from sengu.experiments.study.analysis.sweep_metrics import STILL_DOWN
 
 if TYPE_CHECKING:
     from sengu.experiments.results.summary import DesignSummary
@@ -22,7 +22,7 @@ class NamedPoint(NamedTuple):
         short_name: its name within its group.
         group: the heading above its row; empty if the rows are not grouped.
         is_current: whether it is the unchanged design of a sweep.
-        stays_down: whether its failover never completes.
+        stays_down: whether its values leave users down when a master's host dies.
     """
 
     summary: DesignSummary
@@ -39,7 +39,7 @@ class NamedPoint(NamedTuple):
         if self.is_current:
             marks.append("current")
         if self.stays_down:
-            marks.append("no\N{NO-BREAK SPACE}failover")
+            marks.append(STILL_DOWN)
         return f"{label} ({', '.join(marks)})" if marks else label
 
 
@@ -56,32 +56,17 @@ def name_designs(summaries: Sequence[DesignSummary]) -> list[NamedPoint]:
 
 
 def name_sweep_points(sweep: SweptPoints) -> list[NamedPoint]:
-    """Label rows by their values, and mark the current point and any that does not fail over.
-
-    If no point fails over, that is left to `explain_failover_marks`.
-    """
-    any_recovers = not all(map(sweep.stays_down, sweep.summaries))
+    """Label rows by their values, and mark the current point and any that leaves users down."""
+    record = judge_sweep(sweep)
     points = []
-    for summary in sweep.summaries:
-        values = swept_values(summary.design)
-        name = ", ".join(f"{key} {value}" for key, value in values.items())
+    for summary, swept in zip(sweep.summaries, record.points, strict=True):
+        name = ", ".join(f"{key} {value}" for key, value in swept.values.items())
         point = NamedPoint(
             summary=summary,
             name=name,
             short_name=name,
-            is_current=values == dict(sweep.current),
-            stays_down=any_recovers and sweep.stays_down(summary),
+            is_current=record.is_current(swept),
+            stays_down=record.leaves_users_down(swept),
         )
         points.append(point)
     return points
-
-
-def explain_failover_marks(sweep: SweptPoints) -> str:
-    """Return a sentence for the footnote if a point does not fail over; else ""."""
-    stuck = [summary for summary in sweep.summaries if sweep.stays_down(summary)]
-    if not stuck or sweep.outages is None:
-        return ""
-    condition = f"within {FAILOVER_LIMIT} when host {sweep.outages.host} dies"
-    if len(stuck) == len(sweep.summaries):
-        return f"No failover restores service {condition}."
-    return f"No failover: none {condition}."

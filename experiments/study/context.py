@@ -63,7 +63,7 @@ def save_context(directory: Path, context: StudyContext) -> None:
         values = asdict(context)
         if context.outages is not None:
             seconds = {name: trials.tolist() for name, trials in context.outages.seconds.items()}
-            values["outages"] = {"host": context.outages.host, "seconds": seconds}
+            values["outages"] = context.outages._asdict() | {"seconds": seconds}
         values["checksum"] = _compute_checksum(directory, values)
         with atomic_write(directory / CONTEXT, synced=True) as path:
             path.write_text(json.dumps(values) + "\n")
@@ -98,7 +98,7 @@ def _read_outages(stored: Mapping[str, Any] | None) -> FailoverOutages | None:
     if stored is None:
         return None
     seconds = {name: np.array(trials) for name, trials in stored["seconds"].items()}
-    return FailoverOutages(stored["host"], seconds)
+    return FailoverOutages(stored["host"], seconds, stored.get("other_fatal_hosts", {}))
 
 
 def _compute_checksum(directory: Path, values: Mapping[str, Any]) -> str:

@@ -41,10 +41,24 @@ _SLOW_MARGIN_S: Final = 30.0
 
 
 class FailoverOutages(NamedTuple):
-    """A master's host, and the outages after its failure at each point that usually recovers."""
+    """The outcome of the trials at each point of a sweep.
+
+    Attributes:
+        host: the master's host whose outages were measured; empty if the points share none.
+        seconds: those outages, at each point that usually recovers.
+        other_fatal_hosts: by point, the other masters' hosts whose death leaves users down.
+    """
 
     host: str
     seconds: Mapping[str, Floats]
+    other_fatal_hosts: Mapping[str, Sequence[str]] = {}
+
+    def list_fatal_hosts(self, point: str) -> list[str]:
+        """Return the hosts after whose death most trials of a point end with users down."""
+        hosts = list(self.other_fatal_hosts.get(point, ()))
+        if self.host and point not in self.seconds:
+            hosts.append(self.host)
+        return sorted(hosts)
 
     def median(self, point: str) -> Interval:
         """Return the outage per failover of a point, in seconds."""
@@ -83,31 +97,76 @@ class FailoverOutages(NamedTuple):
 
 
 def measure_failover_outages(study: Study, workers: int) -> FailoverOutages | None:
-    """Return the outages of the master for which the points differ most; None if there are none.
+    """Try the death of every master's host, and measure the one for which the points differ most.
 
-    A design with scripts is not tried, since only a study can record the failure of a script.
+    Return None for a design without data stores, or with scripts, since only a study can record
+    the failure of a script.
     """
     designs = {point.design_name: point.design for point in study.points}
-    hosts = sorted(set.intersection(*({*find_master_hosts(d)} for d in designs.values())))
-    if not hosts or any(design.scripts or not design.stores for design in designs.values()):
+    if any(design.scripts or not design.stores for design in designs.values()):
         return None
+    shared = sorted(set.intersection(*({*find_master_hosts(d)} for d in designs.values())))
+
     with worker_map(workers) as map_over:
+        screen = partial(_screen_hosts, shared=shared, seed=study.seed)
+        screened = dict(zip(designs, map_over(screen, designs.values()), strict=True))
 
-        def measure(hosts: Sequence[str], trials: int) -> Floats:
-            work = partial(_run_trials, hosts=hosts, seed=study.seed, trials=trials)
-            return np.array([*map_over(work, designs.values())])  # by point, trial and host
+        host, points_differ = _choose_host(list(screened.values()), shared)
+        seconds = {name: by_host[host] for name, by_host in screened.items() if host}
+        if points_differ:
+            measure = partial(_measure_host, host=host, seed=study.seed)
+            seconds = dict(zip(designs, map_over(measure, designs.values()), strict=True))
 
-        first_s = measure(hosts, _FIRST_TRIALS)
-        means_s = np.maximum(first_s.mean(axis=1), 1e-9)
-        ratios = means_s.max(axis=0) / means_s.min(axis=0)
-        index = int(np.lexsort((means_s.min(axis=0), -ratios))[0])
-        host, is_equal = hosts[index], ratios[index] == 1
-        outages_s = first_s[..., index] if is_equal else measure([host], _TRIALS)[..., 0]
-    by_point = zip(designs, outages_s, strict=True)
-    return FailoverOutages(host, {name: s for name, s in by_point if np.median(s) < _MAX_OUTAGE_S})
+    other_fatal_hosts = {}
+    for name, design in designs.items():
+        others = sorted(_find_writer_hosts(design) - {host})
+        other_fatal_hosts[name] = [other for other in others if _is_fatal(screened[name][other])]
+
+    recovering = {name: trials_s for name, trials_s in seconds.items() if not _is_fatal(trials_s)}
+    return FailoverOutages(host, recovering, other_fatal_hosts)
 
 
-def _run_trials(
-    design: DesignSpec, *, hosts: Sequence[str], seed: int, trials: int
-) -> list[list[float]]:
-    return [measure_waits_s(design, no_faults(), seed, trial, hosts) for trial in range(trials)]
+def _find_writer_hosts(design: DesignSpec) -> set[str]:
+    """Return the hosts of all masters, including those without a replica."""
+    servers = [program for program in design.programs() if program.system.stores_data]
+    return {server.host for server in servers if not server.copies}
+
+
+def _is_fatal(trials_s: Floats) -> bool:
+    return bool(np.median(trials_s) >= _MAX_OUTAGE_S)
+
+
+def _screen_hosts(design: DesignSpec, *, shared: Sequence[str], seed: int) -> dict[str, Floats]:
+    """Return the outages of each host: a few, or all of them if only some end with users down."""
+    hosts = sorted({*shared, *_find_writer_hosts(design)})
+    first_s = _run_trials(design, hosts, seed, _FIRST_TRIALS)
+
+    by_host = {}
+    for host, trials_s in zip(hosts, first_s.T, strict=True):
+        is_undecided = trials_s.min() < _MAX_OUTAGE_S <= trials_s.max()
+        by_host[host] = _measure_host(design, host=host, seed=seed) if is_undecided else trials_s
+    return by_host
+
+
+def _choose_host(points: Sequence[Mapping[str, Floats]], hosts: Sequence[str]) -> tuple[str, bool]:
+    """Return the host whose first outages differ most between the points, and whether they do."""
+    if not hosts:
+        return "", False
+
+    first_s = np.array([[point[host][:_FIRST_TRIALS] for host in hosts] for point in points])
+    means_s = np.maximum(first_s.mean(axis=2), 1e-9)
+    ratios = means_s.max(axis=0) / means_s.min(axis=0)
+    index = int(np.lexsort((means_s.min(axis=0), -ratios))[0])
+    return hosts[index], bool(ratios[index] > 1)
+
+
+def _measure_host(design: DesignSpec, *, host: str, seed: int) -> Floats:
+    return _run_trials(design, [host], seed, _TRIALS)[:, 0]
+
+
+def _run_trials(design: DesignSpec, hosts: Sequence[str], seed: int, trials: int) -> Floats:
+    """Return the outages in seconds, by trial and host."""
+    profile = no_faults()
+    return np.array(
+        [measure_waits_s(design, profile, seed, trial, hosts) for trial in range(trials)]
+    )

@@ -42,6 +42,7 @@ from sengu.experiments.results.statistics.interval import NONE_SEEN
 from sengu.experiments.spec.phrases import join_words
 from sengu.experiments.study.analysis.sweep import list_swept_keys, swept_values
 from sengu.experiments.study.analysis.sweep_changes import SweptPoints
+from sengu.experiments.study.analysis.sweep_conclusion import describe_fatal_hosts
 from sengu.experiments.study.analysis.sweep_judging import judge_sweep
 from sengu.experiments.study.analysis.sweep_metrics import (
     FAILOVER_OUTAGE,
@@ -60,6 +61,7 @@ if TYPE_CHECKING:
 
     from sengu.experiments.figures.point_names import NamedPoint
     from sengu.experiments.figures.sample_text import SampleText
+    from sengu.experiments.figures.sweep_title import SweepTitle
     from sengu.experiments.results.summary import DesignSummary
     from sengu.experiments.study.analysis.recommendation import Recommendation
     from sengu.experiments.study.result import StudyResult
@@ -171,27 +173,32 @@ def _name_points(study: StoredStudy) -> list[NamedPoint]:
 
 
 def _describe_sample(study: StoredStudy) -> SampleText:
-    """Describe the sample; for a sweep, first explain the failover marks in its labels."""
-    from sengu.experiments.figures.point_names import explain_failover_marks
+    """Describe the sample; for a sweep, first name the values that leave users down."""
+    if not _is_sweep(study):
+        return study.sample
+    warnings = describe_fatal_hosts(judge_sweep(_select_finished(study)))
+    return study.sample._replace(size=" ".join([*warnings, study.sample.size]))
 
-    marks = explain_failover_marks(_select_finished(study)) if _is_sweep(study) else ""
-    return study.sample._replace(size=f"{marks} {study.sample.size}".strip())
+
+def _describe_conditions(study: StoredStudy, title: SweepTitle) -> str:
+    """Return the subtitle of a sweep's figure. A user's own title has no known reference."""
+    reference = "" if study.choice.title else title.condition
+    return f"{reference} {study.sample.condition}".strip()
 
 
 def _title_comparison(study: StoredStudy, metrics: Sequence[Metric]) -> tuple[str, str]:
     """Return the title and the subtitle of a figure that shows these metrics of each point."""
     from sengu.experiments.figures.design_title import compose_design_title
     from sengu.experiments.figures.parameter_names import name_swept
-    from sengu.experiments.figures.sweep_title import compose_title
+    from sengu.experiments.figures.sweep_title import render_title
 
     summaries = study.finished_summaries
     if _is_sweep(study) and len(summaries) > 1:
         words = name_swept(study.document, swept_values(summaries[0].design))
-        claim = compose_title(_select_finished(study), metrics, words)
-        title = claim.text
-        remark = claim.condition
-    else:
-        title, remark = compose_design_title(summaries, _recommend(study), metrics)
+        claim = render_title(judge_sweep(_select_finished(study), metrics), metrics, words)
+        return claim.text, _describe_conditions(study, claim)
+
+    title, remark = compose_design_title(summaries, _recommend(study), metrics)
     return title, f"{remark} {study.sample.condition}".strip()
 
 
@@ -296,7 +303,7 @@ def _draw_curve(study: StoredStudy, target: PlotTarget) -> Axes:
 
     parameter_names = name_swept(study.document, parameters)
     title = render_title(record, metrics, parameter_names, x_parameter)
-    subtitle = title.condition if choice.subtitle is None else choice.subtitle
+    subtitle = _describe_conditions(study, title) if choice.subtitle is None else choice.subtitle
     text = CurveText(
         title=title.text,
         named_points=title.points,
@@ -401,7 +408,7 @@ def _draw_heat(study: StoredStudy, target: PlotTarget) -> Axes:
         target.axes(),
         metric,
         title=title.text,
-        subtitle=title.condition,
+        subtitle=_describe_conditions(study, title),
         names=names,
         sample=_describe_swept_sample(study),
     )
@@ -411,9 +418,7 @@ def _describe_swept_sample(study: StoredStudy) -> str:
     from sengu.experiments.figures.stored_study import describe_subject
 
     subject = describe_subject(study.result)
-    sentences = [f"{subject}."] if subject else []
-    sentences.extend(sentence for sentence in study.sample if sentence)
-    return " ".join(sentences)
+    return f"{subject}. {study.sample.size}" if subject else study.sample.size
 
 
 def _draw_pareto(study: StoredStudy, target: PlotTarget) -> Axes:

@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING
 
 from sengu.experiments.api.argument_types import DesignLike, ProfileLike, Varied
 from sengu.experiments.api.arguments import ArgumentError, attribute_errors_to
+from sengu.experiments.api.design_input import choose_profile_name
 from sengu.experiments.api.designs import Design, Profile, caption_design
 from sengu.experiments.api.display import format_notes
 from sengu.experiments.api.latent_faults import describe_study_latent_faults
@@ -34,7 +35,7 @@ from sengu.experiments.results.metrics import SPLIT_BRAIN_RISK, Metric
 from sengu.experiments.results.summary_table import replace_infinities, to_json
 from sengu.experiments.spec.catalogue import read_path, split_overrides
 from sengu.experiments.spec.phrases import pluralise
-from sengu.experiments.study.analysis.assumed_rates import describe_mistakes
+from sengu.experiments.study.analysis.assumed_rates import describe_mistakes, describe_profile_guess
 from sengu.experiments.study.analysis.loads import (
     has_uneven_loads,
     is_load_notable,
@@ -44,10 +45,7 @@ from sengu.experiments.study.analysis.loads import (
 from sengu.experiments.study.analysis.no_effect import describe_ineffective
 from sengu.experiments.study.analysis.stages import describe_stuck_clients
 from sengu.experiments.study.analysis.sweep import Variation, combinations, label, swept_values
-from sengu.experiments.study.analysis.sweep_conclusion import (
-    conclude,
-    describe_no_failover,
-)
+from sengu.experiments.study.analysis.sweep_conclusion import describe_effect, describe_fatal_hosts
 from sengu.experiments.study.analysis.sweep_metrics import (
     FAILOVER_OUTAGE,
     LOAD_METRICS,
@@ -70,7 +68,7 @@ if TYPE_CHECKING:
 
 def run_sweep(
     base: DesignLike,
-    profile: ProfileLike,
+    profile: ProfileLike | None,
     vary: Varied,
     request: StudyRequest,
     execution: Execution,
@@ -86,6 +84,12 @@ def run_sweep(
     metrics = _read_metrics(metric)
     paths = [variation.path for variation in variations]
     _refuse_conflicts(request.settings, paths)
+
+    profile_notes: list[str] = []
+    if profile is None:
+        for_design, _ = split_overrides(request.settings)
+        profile = choose_profile_name([design], for_design)
+        profile_notes += describe_profile_guess([Design.of(design, for_design).spec])
 
     try:
         points = [(label(point), point) for point in combinations(variations)]
@@ -123,7 +127,7 @@ def run_sweep(
 
     for warning in describe_missing_operators(study, result):
         notes.add(warning)
-    return Sweep(result, notes, base=design.name, paths=paths)
+    return Sweep(result, notes, base=design.name, paths=paths, profile_notes=profile_notes)
 
 
 def _read_metrics(argument: str | None) -> list[Metric]:
@@ -187,11 +191,13 @@ class Sweep(Results):
         *,
         base: str = "",
         paths: Sequence[str] = (),
+        profile_notes: Sequence[str] = (),
     ) -> None:
         """Wrap a study as `Results` does."""
         super().__init__(stored, notes, asked, lost)
         self.base = base
         self.paths = paths
+        self._profile_notes = profile_notes
 
     def parts(self) -> Iterable[Table | str]:
         """Yield the tables, the conclusion, and explanatory notes."""
@@ -216,17 +222,18 @@ class Sweep(Results):
             )
         has_effect = len(ineffective) < len(self.paths)
 
+        yield from self._profile_notes
         if complete:
             yield from self._render_all_tables(has_effect=has_effect)
         else:
             yield from self._render_main_table()
         yield ""
 
+        paragraphs = describe_fatal_hosts(self._record)
         if has_effect:
-            paragraphs = conclude(self._record, ineffective) or [self._describe_no_effect()]
-            yield f"Conclusion: {paragraphs[0]}"
-            yield from paragraphs[1:]
-        yield from describe_no_failover(self._record)
+            paragraphs += describe_effect(self._record) or [self._describe_no_effect()]
+            paragraphs[0] = f"Conclusion: {paragraphs[0]}"
+        yield from paragraphs
         yield from ineffective.values()
 
         for metric in self._metrics:
@@ -267,9 +274,9 @@ class Sweep(Results):
     def _describe_no_effect(self) -> str:
         estimates = self._stored.estimates
         if estimates.has_few_years:
-            return "none, as the sample is too small; increase --years."
+            return "The sample is too small; increase --years."
         advice = "" if estimates.totals else "; increase --years to detect smaller ones"
-        return f"no clear difference{advice}."
+        return f"There is no clear difference{advice}."
 
     def _draw(self) -> Picture:
         """Draw the figure of ``--figure``."""

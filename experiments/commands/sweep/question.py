@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from pathlib import Path
 from typing import TYPE_CHECKING
 
@@ -31,8 +31,8 @@ if TYPE_CHECKING:
 )
 def sweep(
     design: DesignLike,
-    profile: ProfileLike,
-    vary: Varied,
+    profile: ProfileLike | None = None,
+    vary: Varied = (),
     *,
     years: int = YEARS,
     seed: int = 0,
@@ -49,12 +49,12 @@ def sweep(
     """Simulate several values of a setting, all with the same fault sequence.
 
     Every combination is simulated. The output has the downtime, split brain, split-brain risk and
-    lost writes of each, and a conclusion: the best value, with its gains and its costs.
-    A failure rate has only an effect.
+    lost writes of each. The conclusion names the values that leave users down, and compares the row
+    that has the least weighted harm with the current one. A failure rate has only an effect.
 
     Args:
         design: a name from ``sengu list``, or a YAML file.
-        profile: the failure profile.
+        profile: the failure profile; by default the one that matches the design's sites.
         vary: a setting and its values: ``sentinel.foo.quorum=1,2,3``. For a setting of the
             profile, add a prefix: ``profile.people.crew=1,2``.
         metric: the metric to draw, or two as A,B, named as for ``sengu plot curve``. The tables
@@ -63,9 +63,13 @@ def sweep(
             writes-lost, as in ``split-brain-risk:cache``.
         years: see :func:`run` for this and the remaining arguments, and for the errors.
     """
+    from sengu.experiments.api.arguments import ArgumentError
     from sengu.experiments.api.planning import StudyRequest
     from sengu.experiments.api.studies import build_execution
     from sengu.experiments.commands.sweep.answer import run_sweep
+
+    if not vary and isinstance(profile, Mapping):
+        raise ArgumentError("vary", "there is nothing to vary; without a profile, write vary={...}")
 
     request = StudyRequest(
         years=years,

@@ -28,18 +28,17 @@ SMALL_GAIN_S: Final = 60.0
 
 def find_caveat(
     sweep: SweptPoints,
-    parameter: str,
-    line: Sequence[SweepPoint],
+    points: Sequence[SweepPoint],
     best: Sequence[SweepPoint],
     reference: SweepPoint,
 ) -> Caveat | None:
-    """Return the caveat of the best points of a line, if they have one.
+    """Return the caveat of the best of some points, if they have one.
 
     Their gain is that over the reference. If the reference is among them, it is that over the
     nearest of the other points.
     """
     summaries = {summary.design: summary for summary in sweep.summaries}
-    beaten = [point for point in line if point not in best]
+    beaten = [point for point in points if point not in best]
     if not beaten:
         return None
 
@@ -52,7 +51,7 @@ def find_caveat(
 
     inputs = sweep.inputs.get(own.design)
     if inputs and not _has_transient_faults(inputs):
-        is_lowest = _is_lowest(parameter, best, rival)
+        is_lowest = any(_is_lowest(setting, best, rival) for setting in sweep.settings)
         if is_lowest and _reacts_faster(sweep, own, other):
             return Caveat("unpunished", rival, gain_s)
     if gain_s < SMALL_GAIN_S:

@@ -106,10 +106,6 @@ class SweptPoints:
         reference = self.find_reference(self.summaries)
         return sorted(lines, key=lambda line: reference not in line)
 
-    def stays_down(self, point: DesignSummary) -> bool:
-        """Return whether most trials of a point do not recover from the loss of a master's host."""
-        return self.outages is not None and point.design not in self.outages.seconds
-
     def fit_scale(self, metric: Metric) -> Scale:
         """Return the scale for a metric's display values."""
         values = (point.estimate(metric.number) for point in self.summaries)

@@ -1,4 +1,4 @@
-"""Decide what a sweep shows: compare the points along each parameter, and rank its values."""
+"""Decide what a sweep shows: compare the points with the reference, and rank them."""
 
 from __future__ import annotations
 
@@ -6,16 +6,16 @@ from collections.abc import Mapping, Sequence
 from dataclasses import replace
 from typing import TYPE_CHECKING
 
-from sengu.experiments.results.metrics import WORST_YEAR, Metric
-from sengu.experiments.study.analysis.best_value import Ranked, rank_values
+from sengu.experiments.results.metrics import Metric
+from sengu.experiments.study.analysis.best_value import can_rank, is_tied, weigh_point
 from sengu.experiments.study.analysis.sweep import swept_values
 from sengu.experiments.study.analysis.sweep_caveats import find_caveat
 from sengu.experiments.study.analysis.sweep_metrics import FAILOVER_OUTAGE, SIDE_METRICS
 from sengu.experiments.study.analysis.sweep_record import (
     FOUR_HARMS,
-    BestValues,
     Direction,
     PointPair,
+    Ranking,
     Shift,
     SweepLine,
     SweepPoint,
@@ -32,25 +32,10 @@ _Points = Mapping[str, SweepPoint]
 
 def judge_sweep(sweep: SweptPoints, asked: Sequence[Metric] = ()) -> SweepRecord:
     """Return the record of a sweep, for the usual metrics and the ``asked`` ones."""
-    groups = {name: sweep.list_lines(name) for name in sweep.names}
-    rankings = {
-        name: [rank_values(sweep, line) if name in sweep.settings else None for line in lines]
-        for name, lines in groups.items()
-    }
-
     metrics = list(dict.fromkeys((*FOUR_HARMS, *asked, *SIDE_METRICS)))
-    is_by_bad_year = any(
-        ranked and ranked.needs_bad_year for of_lines in rankings.values() for ranked in of_lines
-    )
-    if is_by_bad_year and WORST_YEAR not in metrics:
-        metrics.append(WORST_YEAR)
-
     points = {each.design: _read_point(sweep, each, metrics) for each in sweep.summaries}
     lines = {
-        name: [
-            _build_line(sweep, points, name, line, ranked, metrics)
-            for line, ranked in zip(groups[name], rankings[name], strict=True)
-        ]
+        name: [_build_line(sweep, points, name, line, metrics) for line in sweep.list_lines(name)]
         for name in sweep.names
     }
 
@@ -65,7 +50,32 @@ def judge_sweep(sweep: SweptPoints, asked: Sequence[Metric] = ()) -> SweepRecord
         metrics=metrics,
         asked=asked,
         dead_host=sweep.outages.host if sweep.outages else "",
+        ranking=_rank_points(sweep, points, reference),
     )
+
+
+def _rank_points(sweep: SweptPoints, points: _Points, reference: DesignSummary) -> Ranking | None:
+    """Rank the points that differ from the reference only in settings, if the sample allows it."""
+    values = points[reference.design].values
+    rates = {name: value for name, value in values.items() if name not in sweep.settings}
+    others = [
+        summary
+        for summary in sweep.summaries
+        if summary.runs and summary is not reference
+        if rates.items() <= points[summary.design].values.items()
+    ]
+    if not others or not reference.runs:
+        return None
+    if not can_rank(sweep, [reference, min(others, key=weigh_point)]):
+        return None
+
+    leader, *followers = sorted([reference, *others], key=weigh_point)
+    tied = [summary for summary in followers if is_tied(sweep, summary, leader)]
+    ranked = [points[summary.design] for summary in (leader, *followers)]
+    lowest = [points[summary.design] for summary in (leader, *tied)]
+
+    caveat = find_caveat(sweep, ranked, lowest, points[reference.design])
+    return Ranking(points=ranked, lowest=lowest, rates=rates, caveat=caveat)
 
 
 def _read_point(
@@ -85,7 +95,7 @@ def _read_point(
         name=summary.design,
         values=swept_values(summary.design),
         estimates=estimates,
-        stays_down=sweep.stays_down(summary),
+        fatal_hosts=sweep.outages.list_fatal_hosts(summary.design) if sweep.outages else (),
     )
 
 
@@ -94,24 +104,15 @@ def _build_line(
     points: _Points,
     parameter: str,
     summaries: Sequence[DesignSummary],
-    ranked: Ranked | None,
     metrics: Sequence[Metric],
 ) -> SweepLine:
     on_line = [points[summary.design] for summary in summaries]
     reference = sweep.find_reference(summaries)
-
-    best = None
-    if ranked is not None:
-        best_points = [points[summary.design] for summary in ranked.best]
-        caveat = find_caveat(sweep, parameter, on_line, best_points, points[reference.design])
-        best = BestValues(points=best_points, is_weighted=ranked.is_weighted, caveat=caveat)
-
     return SweepLine(
         parameter=parameter,
         points=on_line,
         reference=points[reference.design],
         pairs=_compare_with(sweep, points, reference, summaries, metrics),
-        best=best,
     )
 
 
@@ -124,17 +125,19 @@ def _compare_with(
 ) -> list[PointPair]:
     """Return the pair from the reference to each of the other summaries."""
     start = points[reference.design]
+    dead_host = sweep.outages.host if sweep.outages else ""
     pairs = []
     for summary in summaries:
         if summary is reference:
             continue
 
         end = points[summary.design]
+        stays_down = dead_host in end.fatal_hosts
         shifts = {}
         for metric in metrics:
-            if metric == FAILOVER_OUTAGE and start.stays_down != end.stays_down:
-                # A failover that never completes is a cost, even if the profile rarely needs one.
-                shifts[metric] = Shift(metric, "higher" if end.stays_down else "lower")
+            if metric == FAILOVER_OUTAGE and stays_down != (dead_host in start.fatal_hosts):
+                # An outage that does not end is a cost, even if the profile rarely causes one.
+                shifts[metric] = Shift(metric, "higher" if stays_down else "lower")
             elif change := sweep.compare(metric, reference, summary):
                 shifts[metric] = _judge_change(change, has_model=bool(sweep.estimates.totals))
         pairs.append(PointPair(start=start, end=end, shifts=shifts))

@@ -67,6 +67,9 @@ OVERLOAD: Final = Metric(
 FAILOVER_LIMIT: Final = format_seconds(FAILURE_DURATION_S)
 """The length of the trials that measure the outage per failover."""
 
+STILL_DOWN: Final = f"still down after {FAILOVER_LIMIT}"
+"""The mark of a point at which most of those trials end with users down."""
+
 LOAD_METRICS: Final = (BUSIEST_SHARE, PEAK_LOAD, OVERLOAD)
 """The metrics that only whole years measure."""
 

@@ -1,7 +1,8 @@
 """The record of a sweep: everything that its table, its conclusion and its title say.
 
-A parameter is varied along a *line*, on which the other parameters are constant. Each point of a
-line is compared with the line's *reference*, which has the current value or else the first one.
+The table and the conclusion compare each point with the sweep's *reference*, which has the current
+values or else the first ones. A figure varies a parameter along a *line*, on which the others are
+constant, and each line has a reference of its own.
 `sweep_judging.py` makes these decisions once. The renderings only word them, so they agree.
 """
 
@@ -21,7 +22,7 @@ from sengu.experiments.results.metrics import (
     Metric,
 )
 from sengu.experiments.study.analysis.materiality import weigh
-from sengu.experiments.study.analysis.sweep_metrics import FAILOVER_OUTAGE, SWEPT
+from sengu.experiments.study.analysis.sweep_metrics import SWEPT
 
 if TYPE_CHECKING:
     from sengu.experiments.results.statistics.interval import Interval
@@ -42,13 +43,13 @@ class SweepPoint:
         name: its name as a design of the study.
         values: the value of each parameter.
         estimates: the metrics that were measured for it.
-        stays_down: whether most trials do not recover from the loss of a master's host.
+        fatal_hosts: the masters' hosts after whose death most trials end with users down.
     """
 
     name: str
     values: Mapping[str, str]
     estimates: Mapping[Metric, Interval]
-    stays_down: bool = False
+    fatal_hosts: Sequence[str] = ()
 
     def has(self, metric: Metric) -> bool:
         """Return whether any of a metric was seen."""
@@ -123,11 +124,6 @@ class PointPair:
         return [shift for shift in self.shifts.values() if shift.is_cost]
 
     @property
-    def loses_failover(self) -> bool:
-        """Whether a failover completes at the start, but not at the end."""
-        return self.end.stays_down and not self.start.stays_down
-
-    @property
     def size(self) -> tuple[float, float]:
         """A sort key: the clear shifts as weighted harm, and then as shares of their levels."""
         weighted_s = sum(shift.weighted_s for shift in self.clear)
@@ -155,17 +151,19 @@ class Caveat(NamedTuple):
     causes: Sequence[str] = ()
 
 
-class BestValues(NamedTuple):
-    """The best points of a line.
+class Ranking(NamedTuple):
+    """The points between which a designer can choose, by weighted harm.
 
     Attributes:
-        points: one point, or several that are tied; the one with the least weighted harm first.
-        is_weighted: whether no point is best in every harm, so that the weights have decided.
-        caveat: the first reason not to rely on this, if any.
+        points: those with the reference's rates, the one with the least weighted harm first.
+        lowest: the first point, and those that are tied with it.
+        rates: the values of the parameters that nobody chooses.
+        caveat: the first reason not to rely on the lowest points, if any.
     """
 
     points: Sequence[SweepPoint]
-    is_weighted: bool = False
+    lowest: Sequence[SweepPoint]
+    rates: Mapping[str, str]
     caveat: Caveat | None = None
 
 
@@ -176,37 +174,18 @@ class SweepLine:
     Attributes:
         points: in the order of the sweep.
         pairs: from the reference to each other point.
-        best: None for a rate, which nobody chooses, or if the sample is too small to rank them.
     """
 
     parameter: str
     points: Sequence[SweepPoint]
     reference: SweepPoint
     pairs: Sequence[PointPair]
-    best: BestValues | None = None
 
     @property
     def conditions(self) -> dict[str, str]:
         """The values of the other parameters."""
         values = self.reference.values
         return {name: value for name, value in values.items() if name != self.parameter}
-
-    @property
-    def has_effect(self) -> bool:
-        """Whether any point differs clearly from the reference."""
-        return any(pair.clear for pair in self.pairs)
-
-    @property
-    def is_tied(self) -> bool:
-        """Whether all points are among the best."""
-        return self.best is not None and len(self.best.points) == len(self.points)
-
-    @property
-    def to_best(self) -> PointPair | None:
-        """The pair that ends at the best point; None if the reference is among the best."""
-        if self.best is None or self.reference in self.best.points:
-            return None
-        return next(pair for pair in self.pairs if pair.end is self.best.points[0])
 
     def value_of(self, point: SweepPoint) -> str:
         """Return the value of the line's parameter at a point."""
@@ -225,6 +204,7 @@ class SweepRecord:
         lines: those of each parameter, the one through the reference first.
         metrics: the metrics that were compared; ``asked`` are those that the user named.
         dead_host: the host whose loss the outage per failover describes, if that was measured.
+        ranking: None if only rates vary, or if the sample is too small to rank the points.
     """
 
     points: Sequence[SweepPoint]
@@ -235,6 +215,7 @@ class SweepRecord:
     metrics: Sequence[Metric]
     asked: Sequence[Metric] = ()
     dead_host: str = ""
+    ranking: Ranking | None = None
 
     @property
     def parameters(self) -> list[str]:
@@ -247,19 +228,11 @@ class SweepRecord:
         lines = [line for lines in self.lines.values() for line in lines]
         return [*self.marks.values(), *(pair for line in lines for pair in line.pairs)]
 
-    @property
-    def main_lines(self) -> list[SweepLine]:
-        """The first line on which each parameter has an effect; the largest effect first."""
-        firsts = []
-        for lines in self.lines.values():
-            firsts += [line for line in lines if line.has_effect][:1]
-        return sorted(firsts, key=lambda line: max(pair.size for pair in line.pairs), reverse=True)
-
-    def list_parallel(self, line: SweepLine, pair: PointPair) -> list[tuple[SweepLine, PointPair]]:
+    def list_parallel(self, line: SweepLine, pair: PointPair) -> list[PointPair]:
         """Return the pair between the same two values on each line of a parameter."""
         step = line.value_of(pair.start), line.value_of(pair.end)
         return [
-            (other, candidate)
+            candidate
             for other in self.lines[line.parameter]
             for candidate in other.pairs
             if (line.value_of(candidate.start), line.value_of(candidate.end)) == step
@@ -269,9 +242,9 @@ class SweepRecord:
         """Return whether a point is the unchanged design under the unchanged profile."""
         return point.values == self.current
 
-    def lacks_failover(self, point: SweepPoint) -> bool:
-        """Return whether a point stays down where another recovers, so its values are to blame."""
-        return point.stays_down and not all(other.stays_down for other in self.points)
+    def leaves_users_down(self, point: SweepPoint) -> bool:
+        """Return whether a point's values are to blame for a fatal host: another survives it."""
+        return any(set(point.fatal_hosts) - set(other.fatal_hosts) for other in self.points)
 
     def is_marked(self, point: SweepPoint, metric: Metric) -> bool:
         """Return whether a point's metric differs clearly from the reference's."""
@@ -309,11 +282,6 @@ def bound_share(pairs: Sequence[PointPair], metric: Metric) -> float | None:
             return None
         shares.append(shift.max_share)
     return max(shares, default=None)
-
-
-def is_failover_lost(point: SweepPoint, metric: Metric) -> bool:
-    """Return whether a point has no value for a metric because its failover never completes."""
-    return metric == FAILOVER_OUTAGE and point.stays_down
 
 
 def choose_default_metrics(record: SweepRecord) -> list[Metric]:
