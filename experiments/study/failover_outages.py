@@ -12,9 +12,13 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 
 import numpy as np
 
-from sengu.experiments.results.formatting import format_seconds
 from sengu.experiments.results.statistics.differences import difference_of_means
 from sengu.experiments.results.statistics.quantiles import quantile
+from sengu.experiments.simulation.trials.slow_failovers import (
+    FAILOVER_TRIALS,
+    SLOW_S,
+    find_slow_case,
+)
 from sengu.experiments.simulation.trials.trial import no_faults
 from sengu.experiments.simulation.trials.waits import (
     FAILURE_DURATION_S,
@@ -29,15 +33,11 @@ if TYPE_CHECKING:
     from sengu.experiments.study.plan import Study
     from sengu.models.assembly.design.design import DesignSpec
 
-_FIRST_TRIALS, _TRIALS = 3, 30
-"""Heuristic: the trials that show whether the points differ at all, and those that measure it."""
+_FIRST_TRIALS: Final = 3
+"""Heuristic: the trials of every master's host, which show where the points differ."""
 
 _MAX_OUTAGE_S: Final = 0.99 * FAILURE_DURATION_S
 """A longer outage has lasted until the end of its trial."""
-
-_SLOW_FACTOR: Final = 3.0
-_SLOW_MARGIN_S: Final = 30.0
-"""Heuristic: a trial takes far longer than the median if it exceeds it by both of these."""
 
 
 class FailoverOutages(NamedTuple):
@@ -65,26 +65,18 @@ class FailoverOutages(NamedTuple):
         return quantile(self.seconds[point], 0.5, period="trial")
 
     def describe_slow_trials(self, points: Sequence[str]) -> str:
-        """Warn of the point with the most trials far above its median; "" if none has any."""
-        counts = {point: self._count_slow(point) for point in points if point in self.seconds}
-        affected = [point for point, count in counts.items() if count]
-        if not affected:
+        """Warn of the point whose median hides the most slow trials; "" if none hides any."""
+        cases = {}
+        for point in points:
+            is_usually_fast = point in self.seconds and self.median(point).estimate <= SLOW_S
+            if is_usually_fast and (case := find_slow_case(self.seconds[point])):
+                cases[point] = case
+        if not cases:
             return ""
-        worst = max(affected, key=lambda point: counts[point])
-        trials_s = self.seconds[worst]
-        longest = format_seconds(trials_s.max())
-        if trials_s.max() >= _MAX_OUTAGE_S:
-            longest += " or more"
-        others = " Other values have such trials too." if len(affected) > 1 else ""
-        return (
-            f"Warning: with {worst}, {counts[worst]} of {len(trials_s)} trials took far longer, "
-            f"up to {longest}.{others}"
-        )
 
-    def _count_slow(self, point: str) -> int:
-        median_s = self.median(point).estimate
-        limit_s = max(_SLOW_FACTOR * median_s, median_s + _SLOW_MARGIN_S)
-        return int(np.sum(self.seconds[point] > limit_s))
+        worst = max(cases, key=lambda point: cases[point].slow_trials)
+        others = " Other values have such trials too." if len(cases) > 1 else ""
+        return f"Warning: with {worst}, {cases[worst].text}.{others}"
 
     def subtract(self, first: str, second: str) -> Interval:
         """Return the paired difference of two points' medians.
@@ -111,9 +103,10 @@ def measure_failover_outages(study: Study, workers: int) -> FailoverOutages | No
         screen = partial(_screen_hosts, shared=shared, seed=study.seed)
         screened = dict(zip(designs, map_over(screen, designs.values()), strict=True))
 
-        host, points_differ = _choose_host(list(screened.values()), shared)
-        seconds = {name: by_host[host] for name, by_host in screened.items() if host}
-        if points_differ:
+        host = ""
+        seconds = {}
+        if shared:
+            host = _choose_host(list(screened.values()), shared)
             measure = partial(_measure_host, host=host, seed=study.seed)
             seconds = dict(zip(designs, map_over(measure, designs.values()), strict=True))
 
@@ -148,20 +141,17 @@ def _screen_hosts(design: DesignSpec, *, shared: Sequence[str], seed: int) -> di
     return by_host
 
 
-def _choose_host(points: Sequence[Mapping[str, Floats]], hosts: Sequence[str]) -> tuple[str, bool]:
-    """Return the host whose first outages differ most between the points, and whether they do."""
-    if not hosts:
-        return "", False
-
+def _choose_host(points: Sequence[Mapping[str, Floats]], hosts: Sequence[str]) -> str:
+    """Return the host whose first outages differ most between the points."""
     first_s = np.array([[point[host][:_FIRST_TRIALS] for host in hosts] for point in points])
     means_s = np.maximum(first_s.mean(axis=2), 1e-9)
     ratios = means_s.max(axis=0) / means_s.min(axis=0)
     index = int(np.lexsort((means_s.min(axis=0), -ratios))[0])
-    return hosts[index], bool(ratios[index] > 1)
+    return hosts[index]
 
 
 def _measure_host(design: DesignSpec, *, host: str, seed: int) -> Floats:
-    return _run_trials(design, [host], seed, _TRIALS)[:, 0]
+    return _run_trials(design, [host], seed, FAILOVER_TRIALS)[:, 0]
 
 
 def _run_trials(design: DesignSpec, hosts: Sequence[str], seed: int, trials: int) -> Floats:

@@ -36,10 +36,10 @@ class GivenEstimates:
         return None
 
 
-def given_sweep(names, means, *, error=0.1, staying_down=(), **options):
+def given_sweep(names, means, *, error=0.1, staying_down=(), other_fatal_hosts=None, **options):
     """Return a sweep with a list of means for each metric; ``error`` is their relative error."""
     recovering = {name: np.full(30, 7.0) for name in names if name not in staying_down}
-    outages = FailoverOutages("a", recovering)
+    outages = FailoverOutages("a", recovering, other_fatal_hosts or {})
 
     summaries = []
     for index, name in enumerate(names):

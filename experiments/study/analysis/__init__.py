@@ -13,7 +13,7 @@ sweep_metrics.py       the metrics of a sweep, with detection time and load
 sweep_changes.py       the measured change of each metric between two points
 sweep_record.py        the record that a sweep's table, conclusion and title render
 sweep_judging.py       the decisions that fill that record
-best_value.py          the best value of a swept setting; sweep_caveats.py: reasons to doubt it
+best_value.py          a sweep's ranking by weighted harm; sweep_caveats.py: reasons to doubt it
 sweep_conclusion.py    the record in words
 no_effect.py           varied values that change nothing, and the reason
 stages.py              detection time, and clients stuck on the old master

@@ -8,9 +8,9 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import TYPE_CHECKING
 
-from sengu.experiments.results.metrics import DOWNTIME, HARM
+from sengu.experiments.results.metrics import DOWNTIME, HARM, Metric
 from sengu.experiments.study.analysis.materiality import is_material, weigh
-from sengu.experiments.study.analysis.recommendation import recommend
+from sengu.experiments.study.analysis.recommendation import HEADLINE, recommend
 
 if TYPE_CHECKING:
     from sengu.experiments.results.summary import DesignSummary
@@ -33,14 +33,22 @@ def weigh_point(point: DesignSummary) -> float:
 def is_tied(sweep: SweptPoints, point: DesignSummary, leader: DesignSummary) -> bool:
     """Return whether a point is tied with the one that has the least weighted harm.
 
-    To win, the leader needs a clear gain in some harm, which must outweigh any clear cost.
+    To win, the leader needs a clear gain, which must outweigh any clear cost.
     """
-    changes = [sweep.compare(metric, point, leader) for metric in HARM]
-    clear = [change for change in changes if change and change.matters]
-    is_gain = [change.after.estimate < change.before.estimate for change in clear]
-    if not any(is_gain):
-        return True
-    return not all(is_gain) and not _does_more_harm(sweep, point, leader)
+    if has_gain(sweep, leader, point, HARM):
+        return not (has_gain(sweep, point, leader, HARM) and _does_more_harm(sweep, point, leader))
+    return not has_gain(sweep, point, leader, HEADLINE)
+
+
+def has_gain(
+    sweep: SweptPoints, start: DesignSummary, end: DesignSummary, metrics: Sequence[Metric]
+) -> bool:
+    """Return whether any of the metrics is clearly lower at the end."""
+    for metric in metrics:
+        change = sweep.compare(metric, start, end)
+        if change and change.matters and change.after.estimate < change.before.estimate:
+            return True
+    return False
 
 
 def _does_more_harm(sweep: SweptPoints, point: DesignSummary, leader: DesignSummary) -> bool:

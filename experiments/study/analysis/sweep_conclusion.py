@@ -56,13 +56,13 @@ def describe_effect(record: SweepRecord) -> list[str]:
     """Compare one row with the reference, and bound the downtime if no row changes it clearly."""
     pairs = list(record.marks.values())
     marked = [pair for pair in pairs if pair.clear]
-    reference = _name_row(record, record.reference)
 
     bounds = []
     is_downtime_marked = any(record.is_marked(point, DOWNTIME) for point in record.points)
     if not is_downtime_marked and (bound := format_bound(pairs, DOWNTIME)):
         bounds.append(f"In every row, downtime changes by {bound}.")
     if not marked:
+        reference = _name_row(record, record.reference)
         return [f"No row differs clearly from {reference}.", *bounds] if bounds else []
 
     ranking = record.ranking
@@ -70,8 +70,9 @@ def describe_effect(record: SweepRecord) -> list[str]:
         return [*_describe_ranking(record, ranking), *bounds, _WEIGHTS]
 
     largest = max(marked, key=lambda pair: pair.size)
+    reference = _name_again(record, record.reference)
     shifts = _describe_shifts(record, largest, largest.clear)
-    return [f"{_name_row(record, largest.end)} differs most from {reference}: {shifts}.", *bounds]
+    return [f"With {_name_row(record, largest.end)} instead of {reference}: {shifts}.", *bounds]
 
 
 def format_bound(pairs: Sequence[PointPair], metric: Metric) -> str:
@@ -89,6 +90,11 @@ def _name_row(record: SweepRecord, point: SweepPoint) -> str:
     """Name a row: ``quorum=2 (current)``, or a combination in brackets."""
     name = point.name if len(point.values) == 1 else f"[{point.name}]"
     return f"{name} (current)" if record.is_current(point) else name
+
+
+def _name_again(record: SweepRecord, point: SweepPoint) -> str:
+    """Name a further row, without repeating the name of a single parameter."""
+    return _name_row(record, point).removeprefix(f"{record.parameters[0]}=")
 
 
 def _name_by_values(record: SweepRecord, points: Sequence[SweepPoint]) -> str:
@@ -112,20 +118,20 @@ def _describe_ranking(record: SweepRecord, ranking: Ranking) -> Iterator[str]:
     is_tie = len(ranking.lowest) > 1
     leader = ranking.points[0]
     if leader.fatal_hosts:
-        subject = _name_row(record, leader) if is_tie else "it"
+        subject = _name_again(record, leader) if is_tie else "it"
         statement += f", but {subject} can leave users down"
     yield f"{statement}."
 
     row = next(point for point in ranking.points if point is not record.reference)
     pair = record.marks[row]
     if pair.gains or pair.costs:
-        reference = _name_row(record, record.reference)
+        reference = _name_again(record, record.reference)
         if is_tie:
-            yield f"{_name_row(record, row)}, compared with {reference}:"
+            yield f"With {_name_again(record, row)} instead of {reference}:"
         elif row is leader:
             yield f"Compared with {reference}:"
         else:
-            yield f"The runner-up is {_name_row(record, row)}:"
+            yield f"The runner-up is {_name_again(record, row)}:"
 
     for label, shifts in (("Better", pair.gains), ("Worse", pair.costs)):
         if shifts:
@@ -135,19 +141,21 @@ def _describe_ranking(record: SweepRecord, ranking: Ranking) -> Iterator[str]:
 
 
 def _state_lowest(record: SweepRecord, ranking: Ranking) -> str:
-    names = [_name_row(record, point) for point in ranking.lowest]
+    leader, *tied = ranking.lowest
+    names = [_name_row(record, leader), *(_name_again(record, point) for point in tied)]
     if len(names) == 1:
         return f"{names[0]} has the least weighted harm"
     if len(names) == len(ranking.points):
-        return "All rows are tied in weighted harm"
+        settings = [name for name in record.parameters if name not in ranking.rates]
+        return f"All values of {join_words(settings)} are tied in weighted harm"
 
     is_long = len(names) > _MAX_TIED_NAMES
     subject = join_first(names, _MAX_TIED_NAMES - 1) if is_long else join_words(names)
-    return f"{subject} are lowest, and tied in weighted harm"
+    return f"{subject} lead, and are tied in weighted harm"
 
 
 def _describe_caveat(record: SweepRecord, caveat: Caveat) -> str:
-    rival = _name_row(record, caveat.rival)
+    rival = _name_again(record, caveat.rival)
     if caveat.kind == "unpunished":
         return "Caution: this profile has no pause or partition to punish faster detection."
     if caveat.kind == "small":

@@ -6,8 +6,8 @@ from collections.abc import Mapping, Sequence
 from dataclasses import replace
 from typing import TYPE_CHECKING
 
-from sengu.experiments.results.metrics import Metric
-from sengu.experiments.study.analysis.best_value import can_rank, is_tied, weigh_point
+from sengu.experiments.results.metrics import WORST_YEAR, Metric
+from sengu.experiments.study.analysis.best_value import can_rank, has_gain, is_tied, weigh_point
 from sengu.experiments.study.analysis.sweep import swept_values
 from sengu.experiments.study.analysis.sweep_caveats import find_caveat
 from sengu.experiments.study.analysis.sweep_metrics import FAILOVER_OUTAGE, SIDE_METRICS
@@ -32,14 +32,19 @@ _Points = Mapping[str, SweepPoint]
 
 def judge_sweep(sweep: SweptPoints, asked: Sequence[Metric] = ()) -> SweepRecord:
     """Return the record of a sweep, for the usual metrics and the ``asked`` ones."""
+    reference = sweep.find_reference(sweep.summaries)
+    ranked = _rank_choices(sweep, reference)
+
     metrics = list(dict.fromkeys((*FOUR_HARMS, *asked, *SIDE_METRICS)))
+    if ranked and WORST_YEAR not in metrics and _wins_by_bad_year(sweep, reference, ranked[0]):
+        metrics.append(WORST_YEAR)
+
     points = {each.design: _read_point(sweep, each, metrics) for each in sweep.summaries}
     lines = {
         name: [_build_line(sweep, points, name, line, metrics) for line in sweep.list_lines(name)]
         for name in sweep.names
     }
 
-    reference = sweep.find_reference(sweep.summaries)
     marks = _compare_with(sweep, points, reference, sweep.summaries, metrics)
     return SweepRecord(
         points=list(points.values()),
@@ -50,32 +55,48 @@ def judge_sweep(sweep: SweptPoints, asked: Sequence[Metric] = ()) -> SweepRecord
         metrics=metrics,
         asked=asked,
         dead_host=sweep.outages.host if sweep.outages else "",
-        ranking=_rank_points(sweep, points, reference),
+        ranking=_build_ranking(sweep, points, reference, ranked) if ranked else None,
     )
 
 
-def _rank_points(sweep: SweptPoints, points: _Points, reference: DesignSummary) -> Ranking | None:
-    """Rank the points that differ from the reference only in settings, if the sample allows it."""
-    values = points[reference.design].values
-    rates = {name: value for name, value in values.items() if name not in sweep.settings}
-    others = [
-        summary
-        for summary in sweep.summaries
-        if summary.runs and summary is not reference
-        if rates.items() <= points[summary.design].values.items()
-    ]
+def _read_rates(sweep: SweptPoints, point: DesignSummary) -> dict[str, str]:
+    """Return a point's values of the parameters that nobody chooses."""
+    values = swept_values(point.design)
+    return {name: value for name, value in values.items() if name not in sweep.settings}
+
+
+def _rank_choices(sweep: SweptPoints, reference: DesignSummary) -> list[DesignSummary]:
+    """Sort the points with the reference's rates by weighted harm; none if they have no ranking."""
+    rates = _read_rates(sweep, reference)
+    finished = [point for point in sweep.summaries if point.runs and point is not reference]
+    others = [point for point in finished if _read_rates(sweep, point) == rates]
     if not others or not reference.runs:
-        return None
+        return []
     if not can_rank(sweep, [reference, min(others, key=weigh_point)]):
-        return None
+        return []
+    return sorted([reference, *others], key=weigh_point)
 
-    leader, *followers = sorted([reference, *others], key=weigh_point)
+
+def _wins_by_bad_year(sweep: SweptPoints, reference: DesignSummary, leader: DesignSummary) -> bool:
+    """Return whether only the downtime of a bad year can show why a point beats the reference."""
+    if leader is reference or is_tied(sweep, reference, leader):
+        return False
+    return not has_gain(sweep, reference, leader, FOUR_HARMS)
+
+
+def _build_ranking(
+    sweep: SweptPoints, points: _Points, reference: DesignSummary, ranked: Sequence[DesignSummary]
+) -> Ranking:
+    leader, *followers = ranked
     tied = [summary for summary in followers if is_tied(sweep, summary, leader)]
-    ranked = [points[summary.design] for summary in (leader, *followers)]
+    in_order = [points[summary.design] for summary in ranked]
     lowest = [points[summary.design] for summary in (leader, *tied)]
-
-    caveat = find_caveat(sweep, ranked, lowest, points[reference.design])
-    return Ranking(points=ranked, lowest=lowest, rates=rates, caveat=caveat)
+    return Ranking(
+        points=in_order,
+        lowest=lowest,
+        rates=_read_rates(sweep, reference),
+        caveat=find_caveat(sweep, in_order, lowest, points[reference.design]),
+    )
 
 
 def _read_point(

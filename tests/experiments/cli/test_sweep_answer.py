@@ -73,7 +73,7 @@ def test_the_figure_has_the_numbers_of_the_table(capsys: pytest.CaptureFixture[s
     assert (now - fast, slow - now) == (1, 18)
     assert re.search(r"1min +-1\.0 +[^(]", differences)
     assert re.search(r"20min +\+18 \(!\)", differences)
-    assert f"boot=20min is worse than 120s: downtime from {now} to {slow} min." in screen
+    assert "boot=1min and 120s (current) lead, and are tied in weighted harm" in screen
     cells = re.findall(r"(?m)^  \w+ +(\d+ min(?: \*)?)", screen)
     assert cells == [f"{fast} min", f"{now} min", f"{slow} min *"]
     assert len(screen.splitlines()) <= 18
@@ -97,7 +97,7 @@ def test_a_profile_has_a_current_value() -> None:
     """If this fails, a rate is compared with the first value, and not with the profile's own."""
     vary = {"profile.faults.power.mtbf": ["180d", "1y"]}
     sweep = sengu.sweep(ALONE, POWER, vary, settings=["hosts.a.boot=1min"], workers=1)
-    assert sweep.conclusion.startswith("power.mtbf=180d is worse than 1y: downtime from 1")
+    assert "With power.mtbf=180d instead of 1y (current): downtime from 1" in sweep.conclusion
     title = " ".join(sweep.figure().figure.axes[0].get_title("left").split())
     assert title == "Reducing the MTBF of power to 180d raises downtime and lost writes"
 
@@ -111,7 +111,7 @@ def test_a_timer_shows_the_outage_per_failover() -> None:
     fast, slow = sweep.frame["failover_outage_s"]
     assert 5 < fast < 10 and slow - fast == pytest.approx(25, abs=1)
     assert f"outage per failover from {slow:.2g} to {fast:.2g} s" in sweep.conclusion
-    assert sweep.conclusion.endswith("downtime changes by under 1 %.")
+    assert "In every row, downtime changes by under 1 %." in sweep.conclusion
     labels = [ax.get_ylabel() for ax in sweep._draw().figure.axes]
     assert labels == ["Downtime, minutes a year", "Outage per failover, seconds"]
 
@@ -132,7 +132,7 @@ def test_a_best_value_has_the_first_caveat_that_applies(faults, caveat) -> None:
     """If this fails, the shortest timer is recommended under a profile that cannot punish it."""
     vary = {"sentinel.shop.down-after-milliseconds": ["5s", "30s"]}
     conclusion = sengu.sweep(SHOP, {"faults": faults}, vary, workers=1).conclusion
-    assert conclusion.startswith("down-after-milliseconds=5s is best.")
+    assert conclusion.startswith("down-after-milliseconds=5s has the least weighted harm.")
     assert len(re.findall("Caution|The gain", conclusion)) == bool(caveat)
     assert (caveat or "") in conclusion
 
@@ -155,7 +155,7 @@ def test_a_gain_from_guessed_rates_is_called_so() -> None:
         sweep = replace(sweep, inputs=dict.fromkeys(["x=1", "x=2"], inputs))
         return " ".join(conclude(judge_sweep(sweep)))
 
-    assert conclude_with(6).endswith(f"comes mostly from guessed rates: {guesses[0]}.")
+    assert f"comes mostly from guessed rates: {guesses[0]}." in conclude_with(6)
     assert "guessed" not in conclude_with(4)
 
 
@@ -163,8 +163,10 @@ def test_a_value_that_prevents_the_failover_is_shown() -> None:
     """If this fails, the length of a trial is passed off as the outage per failover."""
     sweep = sengu.sweep(SHOP, POWER, {"sentinel.shop.quorum": [2, 3]}, workers=1)
     assert sweep.frame["failover_outage_s"].isna().tolist() == [False, True]
-    assert sweep.conclusion.startswith("quorum=2 (current) is best.")
-    assert sweep.conclusion.endswith("no failover within 30 min when a dies.")
+    assert sweep.conclusion.startswith(
+        "With quorum=3, users are still down after 30 min when host a dies. "
+        "quorum=2 (current) has the least weighted harm. The runner-up is 3: "
+    )
     assert "over 30 min" in render_text(sweep.details())
 
 
@@ -236,3 +238,11 @@ def test_each_value_is_shown_when_it_is_final(monkeypatch: pytest.MonkeyPatch) -
     assert [text.count("downtime") for text in shown] == [1, 2]
     for name, minutes in sweep.downtime.items():
         assert f"{name}: downtime {DOWNTIME.format(minutes.estimate)}, split" in shown[-1]
+
+
+def test_the_profile_is_guessed(capsys: pytest.CaptureFixture[str]) -> None:
+    """If this fails, a sweep needs a profile where a comparison does not, or hides its guess."""
+    assert main(["sweep", "alone.yaml", "--vary", "hosts.a.boot=1min,2min", "--workers", "1"]) == 0
+    assert capsys.readouterr().out.count("Profile guessed for ") == 1
+    with pytest.raises(ValueError, match="write vary="):
+        sengu.sweep(ALONE, {"hosts.a.boot": ["1min", "2min"]})

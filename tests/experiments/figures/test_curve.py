@@ -31,13 +31,13 @@ CASES = {
 }
 
 
-def draw(case, size="slide", staying_down=()):
+def draw(case, size="slide", staying_down=(), metrics=()):
     names, minutes, risks = CASES[case]
     means = {DOWNTIME: minutes, SPLIT_BRAIN_RISK: risks}
     current = {"x": "5s" if case == "eight values" else "2", "y": "30s"}
     record = judge_sweep(given_sweep(names, means, staying_down=staying_down, current=current))
 
-    metrics = choose_default_metrics(record)
+    metrics = metrics or choose_default_metrics(record)
     parameter = record.parameters[0]
     title = render_title(record, metrics, WORDS, parameter)
     text = CurveText(title.text, title.condition, WORDS, named_points=title.points)
@@ -61,9 +61,10 @@ def test_downtime_and_risk_stand_side_by_side_with_the_numbers_of_the_table():
     figure = draw("two values", staying_down=["x=3"])
 
     assert read_title(figure) == "Sentinel quorum 3 cuts split-brain risk, but raises downtime"
-    assert "If host a dies, no failover completes within 30 min." in read_texts(figure)
+    warning = "With x=3, users are still down after 30 min when host a dies."
+    assert warning in " ".join(read_texts(figure))
     assert read_headings(figure) == ["Downtime, minutes a year", "Split-brain risk, %"]
-    labels = {"12 min", "21 min", "12 %", "none seen", "2 (current)", "3 no failover"}
+    labels = {"12 min", "21 min", "12 %", "none seen", "2 (current)", "3 still down after 30 min"}
     assert labels <= set(read_texts(figure))
 
 
@@ -77,7 +78,7 @@ def test_a_value_stands_beside_its_point():
 
 def test_separate_lines_are_labelled_directly_and_many_get_a_legend():
     """A reader would look up two lines in a legend, or find five without a name."""
-    two = draw("two settings")
+    two = draw("two settings", metrics=[DOWNTIME])
     assert two.axes[0].get_legend() is None
     assert {"check interval: 5s", "check interval: 30s (current)"} <= set(read_texts(two))
     assert len(draw("five lines").axes[0].get_legend().get_texts()) == 5
@@ -93,11 +94,19 @@ def test_lines_are_named_even_if_they_are_close(size):
 def test_a_point_without_a_failover_is_labelled_if_its_tick_cannot_be():
     """A failover that never completes on only one line would go unnoticed."""
     texts = read_texts(draw("two settings", staying_down=["x=1, y=5s"]))
-    assert "40 min, no failover" in texts
+    assert "40 min, still down after 30 min" in texts
 
 
 def test_no_value_is_blamed_if_all_stay_down():
     """A client on the dead host would be shown as a fault of every quorum."""
     texts = read_texts(draw("two values", staying_down=["x=2", "x=3"]))
     assert {"2 (current)", "3"} <= set(texts)
-    assert any("With any of these values, no failover" in text for text in texts)
+    assert any("With any of these values, users are still down" in text for text in texts)
+
+
+def test_two_panels_share_one_legend_and_its_colours():
+    """The lines of one panel would have no names, or other colours than their legend."""
+    left, right = draw("two settings").axes
+    legend = [handle.get_color() for handle in left.get_legend().legend_handles]
+    for panel in (left, right):
+        assert [line.get_color() for line in panel.lines if line.get_gid() == "curve"] == legend

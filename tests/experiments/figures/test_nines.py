@@ -15,7 +15,6 @@ from sengu.experiments.figures.nines import plot_nines
 from sengu.experiments.figures.picture import NotDrawable, PlotTarget
 from sengu.experiments.figures.point_names import (
     NamedPoint,
-    explain_failover_marks,
     name_designs,
     name_sweep_points,
 )
@@ -93,19 +92,19 @@ def test_rough_estimates_and_upper_bounds_stay_visible() -> None:
     assert "900 min" not in texts
 
 
-def test_a_sweep_marks_its_current_point_and_one_without_a_failover() -> None:
+def test_a_sweep_marks_its_current_point_and_one_that_stays_down() -> None:
     """If this fails, a quorum that stops all failovers looks like a free gain."""
     names = [f"quorum={quorum}" for quorum in "123"]
     means = {DOWNTIME: [40.0, 38.0, 27.0]}
     sweep = given_sweep(names, means, staying_down=names[2:], current={"quorum": "2"})
     figure = draw(name_sweep_points(sweep), [DOWNTIME])
-    assert {"quorum 1", "quorum 2 (current)", "quorum 3 (no failover)"} <= set(read_texts(figure))
+    assert {"quorum 1", "quorum 2 (current)", "quorum 3 (still down after 30 min)"} <= set(
+        read_texts(figure)
+    )
     assert read_colours(figure) == [[palette.DOWN, palette.BASELINE, palette.DOWN]]
-    assert explain_failover_marks(sweep).startswith("No failover: ")
 
     all_down = given_sweep(names, means, staying_down=names)
-    assert explain_failover_marks(all_down).startswith("No failover restores service")
-    assert not explain_failover_marks(given_sweep(names, means))
+    assert not any(point.stays_down for point in name_sweep_points(all_down))
 
 
 def test_rows_are_grouped_by_profile() -> None:

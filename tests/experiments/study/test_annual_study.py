@@ -63,7 +63,7 @@ def test_a_sweep_finds_the_cost_of_a_quorum_of_all() -> None:
 def test_a_small_effect_gets_a_bound() -> None:
     """A setting that hardly matters would be reported as undecided."""
     vary = {"sentinel.shop.down-after-milliseconds": ["5s", "5.05s"]}
-    assert "Downtime changes by under" in sengu.sweep(SHOP, CRASHES, vary, workers=1).conclusion
+    assert "downtime changes by under" in sengu.sweep(SHOP, CRASHES, vary, workers=1).conclusion
 
 
 @pytest.mark.usefixtures("no_whole_years")

@@ -225,10 +225,10 @@ def test_the_frame_has_every_displayed_metric(by_model) -> None:
 
 def test_trials_far_above_the_median_are_reported() -> None:
     """A median of 22 s would hide failovers that take 21 minutes."""
-    seconds = {"x=1": np.array([20.0, 22, 40]), "x=2": np.array([20.0, 22, 1260])}
+    seconds = {"x=1": np.array([20.0, 22, 40]), "x=2": np.array([20.0, 21, 22, 400, 1260])}
     outages = FailoverOutages("a", seconds)
     assert outages.describe_slow_trials(["x=1"]) == ""
-    warning = "Warning: with x=2, 1 of 3 trials took far longer, up to 21 min."
+    warning = "Warning: with x=2, 2 of 5 trials take over 5 min."
     assert outages.describe_slow_trials(["x=1", "x=2"]) == warning
 
 

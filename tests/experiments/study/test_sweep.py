@@ -103,4 +103,4 @@ def test_too_few_years_are_not_reported_as_no_difference(
     words = ["--profile", "cloud-2015", "--years", "3", "--workers", "1"]
     vary = "hosts.a.boot=2min,3min"
     assert main(["sweep", "sentinel-3-hosts", *words, "--vary", vary]) == 0
-    assert "Conclusion: none, as the sample is too small" in capsys.readouterr().out
+    assert "The sample is too small; increase --years" in capsys.readouterr().out

@@ -18,8 +18,10 @@ from sengu.experiments.results.metrics import (
     SPLIT_BRAIN_RISK,
     WRITES_LOST,
 )
+from sengu.experiments.study.analysis.sweep import swept_values
 from sengu.experiments.study.analysis.sweep_conclusion import conclude
 from sengu.experiments.study.analysis.sweep_judging import judge_sweep
+from sengu.experiments.study.analysis.sweep_metrics import FAILOVER_OUTAGE, name_briefly
 from sengu.experiments.study.analysis.sweep_record import choose_default_metrics
 from tests.support.given_sweeps import given_sweep
 
@@ -30,202 +32,215 @@ LEVELS = {
     WRITES_LOST: 5000.0,
     FAILOVERS_FALSE: 0.5,
 }
-HARMS = ("downtime", "split brain", "split-brain risk", "lost writes")
 UNITS = {"ms": 0.001, "s": 1, "min": 60, "h": 3600, "million": 1e6}
-WEIGHTS = {"downtime": 1, "split brain": 1, "lost writes": 0.06}
+WEIGHTS_S = {DOWNTIME: 60, SPLIT_BRAIN: 1, WRITES_LOST: 0.06}
 SEEDS = range(300)
+GRID = [f"x={x}, y={y}" for x, y in product((1, 2, 3), (1, 2))]
+ROW = r"(?:\[x=\d, y=\d\]|(?:x=)?\d)(?: \(current\))?"
+
+one_or_two_settings = pytest.mark.parametrize("names", [None, GRID], ids=["one", "two"])
 
 
-def generate(seed, names=None):
+def generate(seed, names):
     random = Random(seed)
     names = names or [f"x={value}" for value in range(1, random.choice([3, 4, 4, 6, 9]))]
+    is_flat = random.random() < 0.1
     means = {}
     for metric, level in LEVELS.items():
         factors = random.choice([[1], [1, 1.03, 0.9], [0.2, 1, 1, 1.3, 9], [0, 1, 3]])
-        means[metric] = [level * random.choice(factors) for _ in names]
+        means[metric] = [level * random.choice([1, 1.03] if is_flat else factors) for _ in names]
 
+    parameters = list(swept_values(names[0]))
     return given_sweep(
         names,
         means,
         error=random.choice([0.02, 0.1, 0.5]),
         staying_down=[name for name in names if random.random() < 0.1],
-        current=random.choice([{}, {"x": "1"}, {"x": "2"}]),
-        settings=random.choice([[], ["x", "y"], ["x", "y"]]),
+        other_fatal_hosts={name: ["d"] for name in names if random.random() < 0.2},
+        current=random.choice([{}, {"x": "1"}, dict.fromkeys(parameters, "2")]),
+        settings=random.choice([[], ["x"], parameters, parameters]),
     )
 
 
 def read_amount(text):
     if text.startswith("none seen"):
         return 0.0
-    number, _, unit = text.partition(" ")
+    number, _, unit = text.removeprefix("over ").partition(" ")
     return float(number.replace(",", "")) * UNITS.get(unit, 1)
 
 
-def read_table(record, sweep):
-    """Return the printed estimate of each value and metric, and the cells that have a mark."""
-    table, *lines = format_main_table(record, sweep)
-    labels, *columns = table.columns
-    values = [str(label).split()[0] for label in labels.cells]
-    texts = {column.header: [cell.split("\n")[0] for cell in column.cells] for column in columns}
-    for line in lines:
-        if match := re.fullmatch(r"(False failovers|Outage per failover).*, by row: (.*)", line):
-            texts[match[1].lower()] = match[2].split(", ")
-
-    cells = {
-        (value, name): text
-        for name, column in texts.items()
-        for value, text in zip(values, column, strict=True)
-    }
-    marked = {key for key, text in cells.items() if text.endswith(" *")}
-    return {key: text.removesuffix(" *") for key, text in cells.items()}, marked
+def read_rows(text):
+    """Return the full names of the rows in a phrase."""
+    names = [name.removesuffix(" (current)").strip("[]") for name in re.findall(ROW, text)]
+    return [name if "=" in name else f"x={name}" for name in names]
 
 
-def read_statements(paragraphs):
-    """Return each statement about some values, with the indented lines below it."""
-    statements = []
-    for paragraph in paragraphs:
-        if paragraph.startswith(" "):
-            statements[-1] += paragraph
-        else:
-            statements.append(paragraph)
-    return [text for text in statements if text.startswith("x=")]
+class PrintedTable:
+    """The printed estimate of each row and metric, and the cells that have a mark."""
 
+    def __init__(self, record, sweep):
+        table, *lines = format_main_table(record, sweep)
+        self.reference = record.reference.name
+        self.rows = []
+        cells = {}
 
-def read_subjects(statement):
-    subject = re.match(r"x=(.*?) (is|are|has|have) ", statement)[1]
-    return re.findall(r"\d+", subject)
+        condition = ""
+        for label, *texts in zip(*(column.cells for column in table.columns), strict=True):
+            words = str(label).split()
+            if words[0] == "with":
+                condition = f", {words[1]}"
+                continue
+            self.rows.append(f"x={words[0]}{condition}")
+            for column, text in zip(table.columns[1:], texts, strict=True):
+                cells[self.rows[-1], column.header] = text.split("\n")[0]
 
+        for line in lines:
+            if side := re.fullmatch(r"(False failovers|Outage per failover).*by row: (.*)", line):
+                for row, text in zip(self.rows, re.split("[,;] ", side[2]), strict=True):
+                    cells[row, side[1].lower()] = text
 
-def split_marks(cells, marked, value, reference):
-    """Return the metrics in which the table shows a value as clearly lower, and as higher."""
-    lower, higher = set(), set()
-    for name in {name for own, name in marked if own == value}:
-        before, after = (cells[each, name] for each in (reference, value))
-        if name == "outage per failover":
-            is_higher = after.startswith("over")
-        else:
+        self.marked = {key for key, text in cells.items() if text.endswith(" *")}
+        self.cells = {key: text.removesuffix(" *") for key, text in cells.items()}
+
+    def split_marks(self, row):
+        """Return the metrics in which a row is marked as lower, and as higher."""
+        lower, higher = set(), set()
+        for name in {name for own, name in self.marked if own == row}:
+            before, after = (read_amount(self.cells[each, name]) for each in (self.reference, row))
             assert before != after, "a mark between equal numbers"
-            is_higher = read_amount(after) > read_amount(before)
-        (higher if is_higher else lower).add(name)
-    return lower, higher
+            (higher if after > before else lower).add(name)
+        return lower, higher
+
+    def check_quotes(self, row, text):
+        """Check the numbers of each clause, and return the metrics that they are about."""
+        quotes = re.findall(r"([a-z][a-z -]+) from (.+?) to ([^;]+)", text.removesuffix("."))
+        for name, before, after in quotes:
+            assert self.cells[self.reference, name].startswith(before)
+            assert self.cells[row, name] == after
+        return {name for name, _, _ in quotes}
 
 
-@pytest.mark.parametrize("seeds", [SEEDS[start::3] for start in range(3)])
-def test_the_conclusion_follows_from_the_table(seeds):
-    """A sentence would contradict the numbers or the marks above it."""
-    kinds = set()
-    for seed in seeds:
-        sweep = generate(seed)
+@one_or_two_settings
+def test_the_conclusion_follows_from_the_table(names):
+    """A sentence would contradict the numbers or the marks above it, or omit a cost."""
+    texts = []
+    for seed in SEEDS:
+        sweep = generate(seed, names)
         record = judge_sweep(sweep)
-        cells, marked = read_table(record, sweep)
-        paragraphs = conclude(record)
-        reference = record.reference.values["x"]
+        table = PrintedTable(record, sweep)
+        text = "\n".join(conclude(record))
+        texts.append(text)
 
-        for statement in read_statements(paragraphs):
-            kinds |= check_statement(statement, cells, marked, reference)
-        check_bound(" ".join(paragraphs), sweep, marked, reference)
-        if marked:
-            check_completeness(paragraphs, cells, marked, reference)
+        check_fatal_hosts(text, table, sweep)
+        check_bound(text, table, sweep)
+        if "Weights:" in text:
+            check_ranking(text, table, sweep)
+        elif table.marked:
+            subject, clauses = re.search(r"(.* instead of .*?): (.*)", text).groups()
+            row, reference = read_rows(subject)
+            assert reference == table.reference
+            assert table.check_quotes(row, clauses) == set.union(*table.split_marks(row))
+        assert not (table.marked and "No row differs" in text)
 
-    assert kinds == {"trade-off", "better", "worse", "gains and costs", "not clearly"}
-
-
-def check_statement(statement, cells, marked, reference):
-    subjects = read_subjects(statement)
-    expected = {
-        "better": (True, False),
-        "worse": (False, True),
-        "gains and costs": (True, True),
-        "trade-off": (True, True),
-        "not clearly": (False, False),
-    }
-    kinds = {kind for kind in expected if kind in statement}
-    for kind, value in product(kinds, subjects):
-        lower, higher = split_marks(cells, marked, value, reference)
-        assert (bool(lower), bool(higher)) == expected[kind], statement
-    if "trade-off" in kinds:
-        assert "Worse: " in statement
-
-    quoted = re.search(r"With (\d+):", statement)
-    value = quoted[1] if quoted else subjects[0]
-    lower, higher = split_marks(cells, marked, value, reference)
-    for side, clauses in re.findall(r"(Better|Worse|better|worse)[^:]*: (.*?)\.(?= |$)", statement):
-        for name, before, after in re.findall(r"([a-z][a-z -]+) from (.+?) to ([^;]+)", clauses):
-            assert name in (lower if side.lower() == "better" else higher), statement
-            assert cells[reference, name].startswith(before)
-            assert cells[value, name] == after
-    return kinds
+    for kind in ("the least", "lead, and", "All values", "runner-up", "instead of", "No row"):
+        assert any(kind in text for text in texts), kind
 
 
-def check_bound(text, sweep, marked, reference):
-    if bound := re.search(r"owntime changes by under ([\d,]+) %", text):
-        assert not any(name == "downtime" for _, name in marked)
+def check_fatal_hosts(text, table, sweep):
+    """Check that the opening sentences cover exactly the rows and hosts that stay down."""
+    named = set()
+    for line in text.splitlines():
+        warning = re.fullmatch(r"With (.*), users are still down .* host (.*) dies\.", line)
+        if not warning:
+            break
+        values = re.findall(r"(?<=\[)[^]]+|[xy]=\d", warning[1])
+        rows = [row for row in table.rows if not values or any(value in row for value in values)]
+        named.update(product(rows, warning[2].split(" or ")))
+
+    fatal = {(row, host) for row in table.rows for host in sweep.outages.list_fatal_hosts(row)}
+    assert named == fatal, text
+
+
+def check_bound(text, table, sweep):
+    if bound := re.search(r"downtime changes by under ([\d,]+) %", text):
+        assert not any(name == "downtime" for _, name in table.marked)
         downtimes = {each.design: each.numbers[DOWNTIME.number] for each in sweep.summaries}
-        level = downtimes[f"x={reference}"].estimate
+        level = downtimes[table.reference].estimate
         for downtime in downtimes.values():
             assert abs(downtime.estimate - level) <= level * read_amount(bound[1]) / 100
 
 
-def check_completeness(paragraphs, cells, marked, reference):
-    """Check that every value is accounted for, and that the largest rise is named."""
-    text = " ".join(paragraphs)
-    values = {value for value, _ in cells}
-    named = {value for each in read_statements(paragraphs) for value in read_subjects(each)}
-    assert values - {reference} <= named or text.startswith("All values of x are tied"), text
-
-    rises = {
-        (value, name): weight * (read_amount(text) - read_amount(cells[reference, name]))
-        for (value, name), text in cells.items()
-        if (weight := WEIGHTS.get(name)) and (value, name) in marked
+def check_ranking(text, table, sweep):
+    """Check the leading row, and that the compared row has all its gains and costs."""
+    rate = re.search(r"\(with (y=\d)\)", text)
+    assert bool(rate) == (sweep.settings != sweep.names)
+    harms_s = {
+        each.design: sum(
+            w * each.numbers[metric.number].estimate for metric, w in WEIGHTS_S.items()
+        )
+        for each in sweep.summaries
+        if not rate or rate[1] in each.design
     }
-    if rises and max(rises.values()) > 0:
-        # Printed numbers are rounded.
-        largest = [key for key, rise in rises.items() if rise > 0.85 * max(rises.values())]
-        assert any(re.search(f"{name} from [^;]* to {cells[v, name]}", text) for v, name in largest)
+
+    leaders = re.search(r"(.*?)(?: and \d more)? (has the least|lead,)", text)
+    lowest = read_rows(leaders[1]) if leaders else list(harms_s)
+    if leaders:
+        assert harms_s[lowest[0]] == pytest.approx(min(harms_s.values())), text
+        assert ("leave users down" in text) == bool(sweep.outages.list_fatal_hosts(lowest[0]))
+
+    del harms_s[table.reference]
+    least = [row for row in harms_s if harms_s[row] == pytest.approx(min(harms_s.values()))]
+    heading = re.search(r"(?m)^(Compared with|The runner-up is|With) (.*):$", text)
+    if not heading:
+        assert any(table.split_marks(row) == (set(), set()) for row in least), text
+        return
+
+    row = lowest[0] if heading[1] == "Compared with" else read_rows(heading[2])[0]
+    assert row in least, text
+    sides = dict(re.findall(r"(Better|Worse): (.*)", text))
+    quoted = tuple(table.check_quotes(row, sides.get(side, "")) for side in ("Better", "Worse"))
+    assert quoted == table.split_marks(row), text
 
 
-def test_the_title_follows_from_the_table():
-    """A title would claim a fall or a rise that the table does not mark."""
-    claims = 0
-    for seed in SEEDS:
-        sweep = generate(seed)
-        record = judge_sweep(sweep)
-        cells, marked = read_table(record, sweep)
-        title = render_title(record, choose_default_metrics(record), {"x": "x"}, "x").text
-        assert len(title.split()) <= 14
-
-        if subject := re.search(r"x (?:to )?(\d+) (cuts|raises|stops)", title):
-            claims += 1
-            lower, higher = split_marks(cells, marked, subject[1], record.reference.values["x"])
-            for clause in title.split(", but "):
-                names = {name for name in (*HARMS, "false failovers") if name in clause}
-                assert names <= (lower if "cuts" in clause else higher), title
-            if "stops" in title:
-                assert "outage per failover" in higher
-        else:
-            assert not any(name == "downtime" for _, name in marked), title
-
-    assert claims > len(SEEDS) / 2
-
-
-def test_a_claim_about_two_settings_holds_on_every_line():
-    """A title would say "cuts" above a line that rises, or a conclusion lack its condition."""
-    names = [f"x={x}, y={y}" for x, y in product((1, 2, 3), (1, 2))]
+@one_or_two_settings
+def test_the_title_follows_from_the_table(names):
+    """A title would claim what a line does not show, or speak of a metric that is not drawn."""
     claims = 0
     for seed in SEEDS:
         sweep = generate(seed, names)
         record = judge_sweep(sweep)
-        paragraphs = conclude(record)
-        if record.main_lines:
-            assert re.search(r"\(with [xy]=\d\)", paragraphs[0])
+        table = PrintedTable(record, sweep)
 
-        title = render_title(record, [DOWNTIME], {"x": "x", "y": "y"}, "x").text
-        if claim := re.search(r"([xy]) to (\d) (cuts|raises) downtime", title):
-            claims += 1
-            name, value, verb = claim.groups()
-            for line in record.lines[name]:
-                (end,) = (point for point in line.points if point.values[name] == value)
-                before = line.reference.estimates[DOWNTIME].estimate
-                assert (end.estimates[DOWNTIME].estimate < before) == (verb == "cuts"), title
+        for metrics in (choose_default_metrics(record), [DOWNTIME], [WRITES_LOST, SPLIT_BRAIN]):
+            title = render_title(record, metrics, {"x": "x", "y": "y"}, "x")
+            assert len(title.text.split()) <= 14
+            assert read_metrics(title.text) <= set(map(name_briefly, metrics)), title
+            assert re.fullmatch(r"(Compared with (the current value, )?\d\.)?", title.condition)
 
-    assert claims > 20
+            if re.search("cuts|raises", title.text):
+                claims += 1
+                check_claim(title, table)
+            elif not names and not any(map(record.leaves_users_down, record.points)):
+                assert not any(name == name_briefly(metrics[0]) for _, name in table.marked), title
+
+    assert claims > len(SEEDS) / 2
+
+
+def read_metrics(text):
+    names = map(name_briefly, (*LEVELS, FAILOVER_OUTAGE))
+    return {name for name in names if name in text.lower()}
+
+
+def check_claim(title, table):
+    """Check each clause on every line, and on the reference's line against the marks too."""
+    parameter, value = re.search(r"([xy])(?: to | |=)(\d) ", title.text).groups()
+    old = f"{parameter}={title.condition[-2]}"
+    starts = [row for row in table.rows if old in row]
+    assert table.reference in starts
+
+    for start, clause in product(starts, title.text.split(", but ")):
+        end = start.replace(old, f"{parameter}={value}")
+        for name in read_metrics(clause):
+            before, after = (read_amount(table.cells[row, name]) for row in (start, end))
+            assert after < before if "cuts" in clause else after > before, title
+            assert start != table.reference or (end, name) in table.marked, title

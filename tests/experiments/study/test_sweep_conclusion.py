@@ -16,7 +16,7 @@ import sengu
 from sengu.experiments.api.display import render_text
 from sengu.experiments.commands.sweep.main_table import format_main_table
 from sengu.experiments.figures.picture import new_figure
-from sengu.experiments.figures.sweep_title import compose_title
+from sengu.experiments.figures.sweep_title import render_title
 from sengu.experiments.results.metrics import DOWNTIME, SPLIT_BRAIN, SPLIT_BRAIN_RISK
 from sengu.experiments.results.statistics.interval import Interval
 from sengu.experiments.results.statistics.means import mean
@@ -25,9 +25,9 @@ from sengu.experiments.study.analysis.paired_comparison import PAIRED_BY
 from sengu.experiments.study.analysis.sweep_changes import SweptPoints
 from sengu.experiments.study.analysis.sweep_conclusion import conclude
 from sengu.experiments.study.analysis.sweep_judging import judge_sweep
-from sengu.experiments.study.failover_outages import FailoverOutages
 from sengu.sim.clock import YEAR_S
 from tests.support.figure_texts import read_headings
+from tests.support.given_sweeps import given_sweep
 from tests.support.given_years import given_years
 
 PINGS = "mysqlfailover.monitor.pings"
@@ -69,7 +69,7 @@ def build_sweep(
 
 
 def title_of(sweep: SweptPoints, metrics: Sequence[Any], axis: str = "") -> str:
-    return compose_title(sweep, metrics, {"x": "x", "y": "y"}, axis).text
+    return render_title(judge_sweep(sweep, metrics), metrics, {"x": "x", "y": "y"}, axis).text
 
 
 def conclude_on(sweep: SweptPoints) -> list[str]:
@@ -87,32 +87,23 @@ def conclusion(
     [
         (
             [15, 20, 60],
-            [
-                "x=3 is worse than 2: downtime from 20 to 60 min.",
-                "x=1 is better than 2: downtime from 20 to 15 min.",
-            ],
+            ["With x=3 instead of 2 (current): downtime from 20 to 60 min."],
             "Increasing the x to 3 raises downtime 3-fold",
         ),
         (
             [20, 20, 40, 60],
-            [
-                "x=3 and 4 are worse than 2. With 4: downtime from 20 to 60 min.",
-                "x=1 is not clearly different from 2.",
-            ],
+            ["With x=4 instead of 2 (current): downtime from 20 to 60 min."],
             "Increasing the x to 4 raises downtime 3-fold",
         ),
         (
             [5, 20, 25],
-            [
-                "x=1 is better than 2: downtime from 20 to 5 min.",
-                "x=3 is worse than 2: downtime from 20 to 25 min.",
-            ],
+            ["With x=1 instead of 2 (current): downtime from 20 to 5 min."],
             "Reducing the x to 1 cuts downtime by 75 %",
         ),
     ],
 )
 def test_a_rate_has_only_effects(downtimes, sentences, title) -> None:
-    """If this fails, the value with the largest effect hides the others, or a rate is "best"."""
+    """If this fails, the largest effect is not named, or a rate is "best"."""
     sweep = replace(build_sweep(downtimes, [5] * len(downtimes)), current={"x": "2"})
     assert conclude_on(sweep) == sentences
     assert title_of(sweep, [DOWNTIME]) == title
@@ -125,37 +116,51 @@ def test_a_rate_has_only_effects(downtimes, sentences, title) -> None:
             [1, 3, 15],
             [400, 10, 5],
             [
-                "x=2 is a trade-off, with the least weighted harm.",
+                "x=2 has the least weighted harm.",
+                "Compared with 3 (current):",
                 "  Better: downtime from 15 to 3 min.",
                 "  Worse: split brain from 5 to 10 s.",
             ],
-            "Reducing the x to 2 cuts downtime, but raises split brain",
+            "Reducing the x to 1 cuts downtime, but raises split brain",
         ),
         (
             [1, 3, 15],
             [400, 5, 5],
-            ["x=2 has the least weighted harm.", "  Better: downtime from 15 to 3 min."],
-            "Reducing the x to 2 cuts downtime by 80 %",
+            [
+                "x=2 has the least weighted harm.",
+                "Compared with 3 (current):",
+                "  Better: downtime from 15 to 3 min.",
+            ],
+            "Reducing the x to 1 cuts downtime, but raises split brain",
         ),
         (
             [9, 2, 15],
             [5, 5, 5],
-            ["x=2 is best.", "  Better: downtime from 15 to 2 min."],
+            [
+                "x=2 has the least weighted harm.",
+                "Compared with 3 (current):",
+                "  Better: downtime from 15 to 2 min.",
+            ],
             "Reducing the x to 2 cuts downtime by 87 %",
         ),
         (
             [9, 20, 2],
             [5, 5, 5],
             [
-                "x=3 (current) is best.",
-                "x=1 and 2 are worse than 3. With 2: downtime from 2 to 20 min.",
+                "x=3 (current) has the least weighted harm.",
+                "The runner-up is 1:",
+                "  Worse: downtime from 2 to 9 min.",
             ],
             "Reducing the x to 2 raises downtime 10-fold",
         ),
         (
             [2, 2.01, 15],
             [5, 5, 5],
-            ["x=1 and 2 are tied for the least annual harm. With 1:"],
+            [
+                "x=1 and 2 lead, and are tied in weighted harm.",
+                "With 1 instead of 3 (current):",
+                "  Better: downtime from 15 to 2 min.",
+            ],
             "Reducing the x to 1 cuts downtime by 87 %",
         ),
     ],
@@ -164,45 +169,41 @@ def test_a_setting_has_a_best_value(downtimes, split_brains, opening, title) -> 
     """If this fails, the most extreme value is named for the best, or a trade-off has no cost."""
     sweep = replace(build_sweep(downtimes, split_brains), current={"x": "3"}, settings=["x"])
     paragraphs = conclude_on(sweep)
-    assert paragraphs[: len(opening)] == opening
-    assert paragraphs[-1].startswith("Weights:") == ("weighted" in opening[0])
+    assert paragraphs[:-1] == opening
+    assert paragraphs[-1].startswith("Weights:")
     assert title_of(sweep, [DOWNTIME, SPLIT_BRAIN]) == title
 
 
 def test_a_value_without_a_failover_is_never_simply_best() -> None:
     """If this fails, a slide recommends a quorum that leaves a dead host to an operator."""
-    outages = FailoverOutages("a", {"x=1": np.full(30, 7.0)})
-    sweep = replace(build_sweep([9, 2], [5, 5]), settings=["x"], outages=outages)
-    assert conclude_on(sweep) == [
-        "x=2 is a trade-off, with the least annual harm.",
+    sweep = given_sweep(["x=1", "x=2"], {DOWNTIME: [9, 2]}, settings=["x"], staying_down=["x=2"])
+    assert conclude_on(sweep)[:-1] == [
+        "With x=2, users are still down after 30 min when host a dies.",
+        "x=2 has the least weighted harm, but it can leave users down.",
+        "Compared with 1:",
         "  Better: downtime from 9 to 2 min.",
-        "  Worse: no failover within 30 min when a dies.",
+        "  Worse: outage per failover from 7 s to over 30 min.",
     ]
-    assert (
-        title_of(sweep, [DOWNTIME])
-        == "Increasing the x to 2 cuts downtime, but stops automatic failover"
-    )
+    assert title_of(sweep, [DOWNTIME]) == "Downtime by x"
 
 
 GRID = ["x=1, y=1", "x=2, y=1", "x=1, y=2", "x=2, y=2"]
 
 
-@pytest.mark.parametrize("depends", [False, True])
-def test_the_larger_of_two_effects_comes_first(depends: bool) -> None:
-    """If this fails, the order of --vary hides the main result, or a best value's condition."""
-    sweep = build_sweep([60, 45, 5, 9 if depends else 3], [5] * 4, names=GRID)
-    sweep = replace(sweep, current={"x": "1"}, settings=["x", "y"])
-    dependence = [
-        "But with y=2, x=2 raises downtime from 5 to 9 min.",
-        "With y=2 instead, x=1 (current) is best.",
-    ]
-    assert conclude_on(sweep) == [
-        "y=2 is best (with x=1).",
+def test_two_settings_are_ranked_as_combinations() -> None:
+    """If this fails, a gain that needs both settings is denied by the bound of one line."""
+    sweep = given_sweep(GRID, {DOWNTIME: [60, 60, 60, 5]}, settings=["x", "y"])
+    assert conclude_on(sweep)[:-1] == [
+        "[x=2, y=2] has the least weighted harm.",
+        "Compared with [x=1, y=1]:",
         "  Better: downtime from 60 to 5 min.",
-        "x=2 is best (with y=1).",
-        "  Better: downtime from 60 to 45 min.",
-        *(dependence if depends else ()),
     ]
+
+
+def test_a_setting_is_ranked_at_the_current_rate() -> None:
+    """If this fails, the advice is to have fewer faults."""
+    sweep = given_sweep(GRID, {DOWNTIME: [60, 30, 5, 9]}, settings=["x"])
+    assert conclude_on(sweep)[0] == "[x=2, y=1] has the least weighted harm (with y=1)."
 
 
 @pytest.mark.parametrize(
@@ -218,30 +219,19 @@ def test_a_title_holds_on_every_line(downtimes, title) -> None:
     assert title_of(build_sweep(downtimes, [5] * 4, names=GRID), [DOWNTIME], "x") == title
 
 
-def test_a_title_with_one_side_of_a_trade_off_has_the_other_below_it() -> None:
-    """If this fails, a slide of the downtime alone sells a value that adds split brain."""
-    title = compose_title(build_sweep([20, 10], [5, 500]), [DOWNTIME], {"x": "x"})
-    assert title.text == "Increasing the x to 2 cuts downtime by 50 %"
-    assert title.condition == "Compared with 1. But it raises split brain."
-
-
-def test_an_effect_that_differs_between_the_lines_is_stated_for_both() -> None:
-    """If this fails, a title about one harm hides that the other moves both ways."""
-    sweep = build_sweep([38, 27, 21, 27], [500, 5, 500, 5], names=GRID)
-    sweep = replace(sweep, current={"x": "1", "y": "1"})
-    title = compose_title(sweep, [SPLIT_BRAIN, DOWNTIME], {"x": "x", "y": "y"}, "x")
-    assert title.text == "Increasing the x to 2 cuts split brain"
-    assert title.condition == (
-        "Downtime: down from 38 to 27 min today, but up from 21 to 27 min (y: 2)."
-    )
+def test_a_title_speaks_only_of_what_is_drawn() -> None:
+    """If this fails, a slide of the downtime ties 45 with 57 min, because of other harms."""
+    means = {DOWNTIME: [45, 51, 57], SPLIT_BRAIN: [800, 900, 80]}
+    record = judge_sweep(given_sweep(["x=1", "x=3", "x=10"], means, settings=["x"]))
+    title = render_title(record, [DOWNTIME], {"x": "x"})
+    assert title.text == "Increasing the x to 10 raises downtime by 27 %"
+    assert title.condition == "Compared with 1."
 
 
 def test_gains_and_costs_are_both_named() -> None:
     """If this fails, a reader picks the value that lowers one harm and never sees the other."""
     assert conclusion([10, 20, 30], [900, 500, 100]) == [
-        "x=2 and 3 have gains and costs against 1. With 3:",
-        "  Better: split brain from 15 to 1.7 min.",
-        "  Worse: downtime from 10 to 30 min.",
+        "With x=3 instead of 1: downtime from 10 to 30 min; split brain from 15 to 1.7 min."
     ]
 
 
@@ -252,7 +242,7 @@ def test_close_levels_have_enough_digits() -> None:
 
 def test_a_minimum_in_the_middle_is_found() -> None:
     """If this fails, equal ends would hide the best value."""
-    assert conclusion([30, 10, 30], [5, 5, 5])[0].startswith("x=2 is better than 1")
+    assert conclusion([30, 10, 30], [5, 5, 5])[0].startswith("With x=2 instead of 1")
 
 
 def test_a_mean_that_may_lack_a_rare_cause_has_no_interval() -> None:
@@ -302,7 +292,7 @@ def test_a_trivial_change_gives_no_conclusion() -> None:
 def test_a_paired_effect_is_reported_without_unreliable_means() -> None:
     """If this fails, an effect in every year is denied, or "too few years" is quoted as a mean."""
     assert conclusion([10, 20, 30], [5, 5, 5], needed=200) == [
-        "x=2 and 3 are worse than 1. With 3: downtime higher in 40 of 40 paired years."
+        "With x=3 instead of 1: downtime higher in 40 of 40 paired years."
     ]
 
 
@@ -325,7 +315,7 @@ def test_an_effect_in_every_year_outweighs_the_allowance_for_unseen_outages() ->
     runs = pd.DataFrame(rows, columns=[*PAIRED_BY, DOWNTIME.column])
     sweep = SweptPoints(given_years(runs, summaries), summaries)
     assert conclude_on(sweep) == [
-        "x=30s is worse than 1s: downtime from 1.5 to 5 min (in 20 of 20 paired years)."
+        "With x=30s instead of 1s: downtime from 1.5 to 5 min (in 20 of 20 paired years)."
     ]
     assert title_of(sweep, [DOWNTIME]) == "Increasing the x to 30s raises downtime about 3-fold"
 
@@ -353,7 +343,7 @@ def test_detection_time_follows_the_retries(pings: sengu.Results) -> None:
         # At least one round of retries; at most the sleep, two rounds, and twice 3 s.
         round_s = row["pings"] * row["ping-wait"]
         assert round_s < row["estimate"] < 15 + 2 * round_s + 6
-    assert re.search(r"outage per failover from [\d.]+ to", pings.conclusion)
+    assert re.search(r"outage per failover from [\d.]+ min to over 30 min", pings.conclusion)
     assert "detection time" not in words(pings).lower()
     assert words(pings).count("Conclusion:") == 1
 
