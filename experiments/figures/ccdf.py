@@ -29,6 +29,7 @@ from sengu.experiments.figures.ticks import set_log_ticks
 from sengu.experiments.results.formatting import format_percent
 from sengu.experiments.results.metrics import DOWNTIME, WORST_YEAR
 from sengu.experiments.results.statistics.quantiles import quantile
+from sengu.experiments.spec.phrases import lowercase_first
 from sengu.sim.clock import YEAR_S
 
 if TYPE_CHECKING:
@@ -361,6 +362,6 @@ def _compose_title(
         return choose_title(claim, description)
     return choose_title(
         f"{subject} over {unit.text(most)} down with {worst}, {unit.text(least)} with {best}",
-        f"{subject} over {unit.range(least, most)} of downtime, depending on the case",
+        f"With {worst}, {lowercase_first(subject)} over {unit.text(most)} of downtime",
         description,
     )

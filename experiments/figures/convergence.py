@@ -167,11 +167,11 @@ def plot_convergence(
 
     with figure_style(em(ax)):
         ax.set_xscale("log")
+        _set_limits(ax, table)
         ends = [
             _draw_line(ax, str(name), rows, number, formatter, has_band=has_bands)
             for number, (name, rows) in enumerate(by_name)
         ]
-        _set_limits(ax, table)
         if stopped_at is not None:
             _mark_stop(ax, stopped_at, error_share, period)
 
@@ -204,11 +204,12 @@ def _draw_line(
     high = rows["high"].to_numpy(dtype=np.float64)
 
     if has_band:
-        ax.fill_between(
-            years, low, high, color=colour, alpha=0.16, linewidth=0, gid=f"{name}/interval"
-        )
-        for edge in (low, high):
-            ax.plot(years, edge, color=colour, linewidth=0.9, linestyle=line_style, alpha=0.8)
+        # The first intervals would fill the plot, so a band begins where it fits.
+        _, top = ax.get_ylim()
+        fitting = np.flatnonzero(high <= top)
+        shown = slice(fitting[0] if fitting.size else len(years), None)
+        style: dict[str, Any] = {"color": colour, "alpha": 0.16, "linewidth": 0}
+        ax.fill_between(years[shown], low[shown], high[shown], gid=f"{name}/interval", **style)
     ax.plot(years, estimate, color=colour, linewidth=0.19 * em(ax), linestyle=line_style, gid=name)
 
     last_row = rows.iloc[-1]
@@ -260,7 +261,7 @@ def _fit_unit(table: pd.DataFrame, metric_word: str) -> PanelUnit | None:
 
 
 def _set_limits(ax: Axes, table: pd.DataFrame) -> None:
-    """Fit the axes to all estimates and the last intervals; early intervals may be clipped."""
+    """Fit the axes to all estimates and the last intervals; early intervals may not fit."""
     late_rows = table.groupby("name", sort=False).tail(8)
     highest_bound = float(late_rows["high"].max(skipna=True) or 0.0)
     largest_estimate = float(table["estimate"].max())
@@ -367,7 +368,7 @@ def convergence_title(table: pd.DataFrame, period: str = "year") -> str:
 def _footnote(table: pd.DataFrame, stopped_at: int | None, period: str) -> str:
     notes = [f"Lines: mean of the {period}s so far."]
     if table["name"].nunique() <= MAX_BANDS:
-        notes.append("Bands: 95 % CI, clipped at the top.")
+        notes.append("Bands: 95 % CI, from where it fits the axis.")
     else:
         notes.append("Below each mean: its 95 % CI.")
     if stopped_at is None:

@@ -39,11 +39,8 @@ if TYPE_CHECKING:
 MARKERS: Final = "osD^vPX*"
 """The marker of each line. More lines than this would be indistinguishable."""
 
-DOWN_MARK: Final = STILL_DOWN.replace(" after", "\nafter")
+_DOWN_MARK: Final = STILL_DOWN.replace(" after", "\nafter")
 """The mark of a value that leaves users down, in two lines."""
-
-_LINE_COLOUR: Final = palette.DESIGNS[2]
-"""A colour that stands for no metric, and for neither better nor worse."""
 
 _MAX_HEADROOM: Final = 2.0
 """Heuristic: the y-axis ends at this multiple of the largest mean, however wide an interval is."""
@@ -187,7 +184,7 @@ def _list_ticks(record: SweepRecord, parameter: str, custom_labels: Sequence[str
             remarks.append("(current)")
         points = [point for point in record.points if point.values[parameter] == value]
         if all(record.leaves_users_down(point) for point in points):
-            remarks.append(DOWN_MARK)
+            remarks.append(_DOWN_MARK)
         ticks.append(Tick(value=value, label=value, remarks=remarks))
     return ticks
 
@@ -296,7 +293,7 @@ def _choose_colours(
 
     main = harm_colour(metric.total.number)
     if len(lines) > 1 and (main == palette.INK or not is_only_panel):
-        main = _LINE_COLOUR
+        main = palette.DESIGNS[0]
     neutral = [palette.INK, palette.MUTED, palette.BASELINE]
 
     colours = []
@@ -324,6 +321,8 @@ def _label_lines(record: SweepRecord, lines: Sequence[SweepLine], text: CurveTex
         for name, value in line.conditions.items():
             remark = " (current)" if record.current.get(name) == value else ""
             parts.append(describe_value(text.names[name], value) + remark)
+        if all(map(record.leaves_users_down, line.points)):
+            parts.append(STILL_DOWN)
         generated.append(", ".join(parts))
 
     if text.legend is None:
@@ -363,19 +362,20 @@ def _label_points(
     x_parameter: str,
 ) -> None:
     """Write the estimates beside their points, where there is room."""
-    # A point does not repeat its tick's mark, and adds none to the user's own ticks.
-    exempt_values = {tick.value for tick in ticks if DOWN_MARK in tick.remarks or text.x_ticks}
+    # A point does not repeat the mark of its tick or line, and adds none to a user's own ticks.
+    exempt_values = {tick.value for tick in ticks if _DOWN_MARK in tick.remarks or text.x_ticks}
 
     labels = []
     for curve in curves:
+        is_line_marked = text.legend is None and all(map(record.leaves_users_down, curve.points))
         for index, point in enumerate(curve.points):
             value = point.estimates[amounts.metric]
             label_text = text.zero if is_unseen(value) else str(amounts.estimate(value))
 
-            is_exempt = point.values[x_parameter] in exempt_values
+            is_exempt = is_line_marked or point.values[x_parameter] in exempt_values
             has_warning = record.leaves_users_down(point) and not is_exempt
             if has_warning:
-                label_text += f",\n{DOWN_MARK}"
+                label_text += f",\n{_DOWN_MARK}"
 
             is_required = has_warning or point.name in text.named_points
             labels.append(

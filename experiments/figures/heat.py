@@ -7,7 +7,6 @@ from typing import TYPE_CHECKING, Any, Final
 
 import numpy as np
 
-from sengu.experiments.figures.curve import DOWN_MARK
 from sengu.experiments.figures.labels import set_footnote, set_heading
 from sengu.experiments.figures.palette import PALE, WHITE, text_colour
 from sengu.experiments.figures.panel_unit import PanelUnit
@@ -25,6 +24,9 @@ if TYPE_CHECKING:
 
 _MAX_WITH_BOUNDS: Final = 6
 """The maximum number of rows or columns at which a cell has room for its interval."""
+
+_DOWN_MARK: Final = "still down"
+"""The mark of a cell that leaves users down; the footnote says when."""
 
 _Cell = tuple[int, int]
 """The index of a row, and that of a column."""
@@ -160,7 +162,7 @@ def _label_cell(
         elif value.is_rough:
             estimate = f"~{estimate}"
         if leaves_users_down:
-            estimate += f"\n{DOWN_MARK}"
+            estimate += f"\n{_DOWN_MARK}"
         ax.text(column, row, estimate, va="center", size="small", **style)
         return
 
@@ -173,7 +175,7 @@ def _label_cell(
 
     below = [f"({', '.join(remarks)})"] if remarks else []
     if leaves_users_down:
-        below.append(DOWN_MARK)
+        below.append(_DOWN_MARK)
 
     style["textcoords"] = "offset points"
     ax.annotate(estimate, (column, row), (0, 2), va="bottom", size="large", weight="bold", **style)

@@ -8,6 +8,8 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 
 from sengu.experiments.figures import palette
 from sengu.experiments.figures.text_size import space_px, text_width_px
+from sengu.experiments.simulation.timeline.lanes import CLASS_LANE
+from sengu.experiments.simulation.timeline.marks import ATTEMPT
 
 if TYPE_CHECKING:
     import pandas as pd
@@ -53,20 +55,27 @@ def classify_marks(marks: pd.DataFrame) -> pd.DataFrame:
 
 
 def merge_repeats(marks: pd.DataFrame) -> pd.DataFrame:
-    """Collapse a mark that recurs often in one lane into its first occurrence and a count."""
+    """Collapse a mark that recurs often in one lane into its first occurrence and a count.
+
+    The operator's marks, in the users' lane, are never repeated. Of several attempts, the last is
+    drawn, since it may have ended the outage.
+    """
     if marks.empty:
         return marks
 
     ordered = marks.sort_values("time_s", kind="stable")
     repeats = ordered.groupby(["lane", "label"], sort=False)
     count = repeats["time_s"].transform("size")
-    is_frequent = count > _MAX_REPEATS
-    is_first = repeats.cumcount() == 0
+    is_frequent = (count > _MAX_REPEATS) | ((count > 1) & (ordered["lane"] == CLASS_LANE))
 
     label = ordered["label"].astype(str)
-    label_with_count = label + ", " + count.astype(str) + " times"
-    relabelled = ordered.assign(label=label.mask(is_frequent, label_with_count))
-    return relabelled[is_first | ~is_frequent]
+    is_attempt = label == ATTEMPT
+    counted = label + ", " + count.astype(str) + " times"
+    counted = counted.mask(is_attempt, "operator's last of " + count.astype(str) + " attempts")
+    drawn_index = (count - 1).where(is_attempt, 0)
+
+    relabelled = ordered.assign(label=label.mask(is_frequent, counted))
+    return relabelled[(repeats.cumcount() == drawn_index) | ~is_frequent]
 
 
 def place_labels(marks: Sequence[Mark], ax: Axes, levels: int) -> list[Label]:

@@ -57,6 +57,7 @@ from sengu.experiments.commands.tune.wording import (
     choose_master_term,
     describe_baseline,
     describe_result,
+    describe_values,
 )
 from sengu.experiments.fixes.report import indent_steps
 from sengu.experiments.results.metrics import (
@@ -381,8 +382,11 @@ class Tuning(Rows):
         from sengu.experiments.figures.picture import make_target, to_picture
 
         advice, *_ = self._summary
+        kind = "Current" if self.best is self.choices[CURRENT] else "Best"
+        values = f"{kind} values: {describe_values(self.time_outs, self.best)}."
+
         axes = make_target(ax, size, subtitle, footnote, title).axes()
-        plot_choices(self.choices, self._tried, axes, advice=advice)
+        plot_choices(self.choices, self._tried, axes, subtitle=values)
         return to_picture(axes, advice)
 
     def parts(self) -> Iterable[Table | str]:

@@ -14,7 +14,7 @@ from sengu.experiments.figures.panel_unit import PanelUnit
 from sengu.experiments.figures.size import em
 from sengu.experiments.figures.style import figure_style
 from sengu.experiments.study.analysis.materiality import judge_harm
-from sengu.experiments.study.analysis.sweep_metrics import FAILOVER_OUTAGE
+from sengu.experiments.study.analysis.sweep_metrics import FAILOVER_OUTAGE, STILL_DOWN
 
 if TYPE_CHECKING:
     from matplotlib.axes import Axes
@@ -26,7 +26,7 @@ _MARGIN: Final = 0.12
 
 
 def plot_choices(
-    choices: Mapping[str, Measured], candidates: Sequence[Measured], ax: Axes, *, advice: str
+    choices: Mapping[str, Measured], candidates: Sequence[Measured], ax: Axes, *, subtitle: str
 ) -> Axes:
     """Plot the trade-off between outage length and needless failovers, and return the axes.
 
@@ -34,7 +34,7 @@ def plot_choices(
         choices: the named candidates, including the current values.
         candidates: all other candidates, drawn as small dots.
         ax: the axes to draw on.
-        advice: the recommended values, for the subtitle.
+        subtitle: the values that the title is about.
     """
     named = {candidate.values for candidate in choices.values()}
     others = [candidate for candidate in candidates if candidate.values not in named]
@@ -55,7 +55,7 @@ def plot_choices(
         ax.set_ylabel("Needless failovers a year")
         unit.set_ticks(ax.xaxis)
         ax.grid(True)
-        set_heading(ax, _compose_title(choices, unit), advice)
+        set_heading(ax, _compose_title(choices, unit), subtitle)
         set_footnote(ax, "Lower left is better. Dots: rough estimates of other candidates.")
         apply_layout(ax)
         _label_points(ax, choices, unit)
@@ -86,8 +86,8 @@ def _compose_title(choices: Mapping[str, Measured], unit: PanelUnit) -> str:
 
 
 def _format_wait(candidate: Measured, unit: PanelUnit) -> str:
-    """Format an outage. Without a failover, its length is only the trial's time to repair."""
-    return "no failover" if lasts_until_repair(candidate.wait_s) else unit.text(candidate.wait_s)
+    """Format an outage. If users stay down, its length is only the trial's time to repair."""
+    return STILL_DOWN if lasts_until_repair(candidate.wait_s) else unit.text(candidate.wait_s)
 
 
 def _get_coordinates(candidates: Sequence[Measured]) -> tuple[list[float], list[float]]:

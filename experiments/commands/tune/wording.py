@@ -88,7 +88,7 @@ def describe_result(
         f"{failover_count} needless {failover_noun}"
     )
     if best is baseline:
-        verdict = f"No tested values beat the current ones: {_describe_values(timeouts, baseline)}."
+        verdict = f"No tested values beat the current ones: {describe_values(timeouts, baseline)}."
         return [
             verdict,
             f"{outage_sentence}.",
@@ -99,7 +99,7 @@ def describe_result(
     outage_change = "unchanged" if outage == before else f"currently {before}"
     baseline_year = join_words(_format_yearly(baseline, has_split_brain=has_split_brain))
     return [
-        f"Set {_describe_values(timeouts, best, baseline)}.",
+        f"Set {describe_values(timeouts, best, baseline)}.",
         f"{outage_sentence} ({outage_change}).",
         f"{year_sentence} (currently {baseline_year}).",
         *_describe_validity(unreachable),
@@ -111,7 +111,7 @@ def _format_yearly(result: Measured, *, has_split_brain: bool) -> list[str]:
     return [format_mean(result, harm) for harm in harms]
 
 
-def _describe_values(
+def describe_values(
     timeouts: Sequence[TunableOption], result: Measured, excluded: Measured | None = None
 ) -> str:
     """List the values, naming each program once; omit those that ``excluded`` has too."""

@@ -20,6 +20,9 @@ from sengu.models.assembly.systems import SYSTEMS
 from sengu.models.base.system import Fields
 from sengu.sim.trace import Record
 
+ATTEMPT: Final = "operator tries a fix"
+"""The label of a finished job. The trace calls it "fixed", whether or not it has helped."""
+
 _SWAP_EVENTS: Final = frozenset(
     {"swap-begins", "swap-done", "swap-goes-wrong", "swap-given-up", "swap-skipped", "swap-back"}
 )
@@ -178,7 +181,7 @@ def _mark_restore(record: Record, fields: Fields, places: LaneMap) -> Place:
 
 def _mark_job(record: Record, fields: Fields, places: LaneMap) -> Place:
     """Mark an operator's job on the users' lane, since operators end most long outages."""
-    return CLASS_LANE, "operator paged" if record.event == "page" else "operator's fix done"
+    return CLASS_LANE, "operator paged" if record.event == "page" else ATTEMPT
 
 
 def _mark_failed_fix(record: Record, fields: Fields, places: LaneMap) -> Place:

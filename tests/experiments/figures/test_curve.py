@@ -110,3 +110,10 @@ def test_two_panels_share_one_legend_and_its_colours():
     legend = [handle.get_color() for handle in left.get_legend().legend_handles]
     for panel in (left, right):
         assert [line.get_color() for line in panel.lines if line.get_gid() == "curve"] == legend
+
+
+def test_a_line_that_leaves_users_down_is_marked_once():
+    """The mark would cover the line at each of its points."""
+    texts = read_texts(draw("two settings", staying_down=GRID[::2]))
+    marks = [text for text in texts if text.endswith("still down after 30 min")]
+    assert marks == ["check interval: 5s, still down after 30 min"]

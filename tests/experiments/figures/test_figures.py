@@ -484,6 +484,15 @@ def test_convergence_ends_at_the_estimate_of_all_years() -> None:
     assert last["low"] < last["estimate"] < last["high"]
 
 
+def test_a_band_begins_where_it_fits() -> None:
+    """If this fails, the intervals of the first years fill the plot."""
+    table = steps()
+    table.loc[table["years"] == 2, "high"] = 1e6
+    _, ax = new_figure()
+    plot_convergence(table, ax)
+    assert ax.collections[0].get_paths()[0].get_extents().x0 == 10
+
+
 def test_convergence_marks_the_stop() -> None:
     """If this fails, the figure does not show whether a stopping rule ended the study."""
     plot = drawn(FIGURES["convergence"])

@@ -18,7 +18,8 @@ from sengu.experiments.figures.picture import new_figure
 from sengu.experiments.figures.style import STATE_STYLES
 from sengu.experiments.figures.timeline import plot_timeline
 from sengu.experiments.figures.timeline_layout import select_lanes
-from sengu.experiments.figures.timeline_marks import Mark, place_labels
+from sengu.experiments.figures.timeline_marks import Mark, merge_repeats, place_labels
+from sengu.experiments.simulation.timeline.lanes import CLASS_LANE
 
 NO_MARKS = pd.DataFrame({"lane": [], "time_s": [], "label": []})
 FAILOVER = (
@@ -243,6 +244,13 @@ def test_a_repeated_mark_is_drawn_once() -> None:
     texts = [text.get_text() for text in ax.texts]
     assert [text for text in texts if "page" in text] == ["page stuck, 12 times"]
     assert "fixed" in texts
+
+
+def test_only_the_last_attempt_of_an_operator_is_drawn() -> None:
+    """If this fails, an outage seems to be fixed three times."""
+    rows = [(CLASS_LANE, time_s, "operator tries a fix") for time_s in (1010.0, 1050.0, 1170.0)]
+    merged = merge_repeats(pd.DataFrame(rows, columns=["lane", "time_s", "label"]))
+    assert merged.to_numpy().tolist() == [[CLASS_LANE, 1170.0, "operator's last of 3 attempts"]]
 
 
 def test_a_promoted_server_has_priority_over_replicas() -> None:

@@ -110,7 +110,7 @@ def test_operator_actions_are_marked() -> None:
     ]
     assert collect_marks(records, {CLASS_LANE, "app1@a01"}, places) == [
         (CLASS_LANE, 1, "operator paged"),
-        (CLASS_LANE, 2, "operator's fix done"),
+        (CLASS_LANE, 2, "operator tries a fix"),
         ("app1@a01", 2, "reconnects"),
     ]
 

@@ -84,9 +84,13 @@ def _format_year_table(predicted: Samples, measured: Samples) -> Iterator[str]:
 def draw_years(predicted: Samples, measured: Samples, file: Path) -> None:
     """Draw each year's predicted range as a bar, and its measured total as a dot."""
     chains = read_chains("years")
-    labels = [f"{name[5:-1]}: {chains[name].design.removeprefix('consul-')}" for name in measured]
+    labels = []
+    for name in measured:
+        interval_s = chains[name].design.removeprefix("consul-").removesuffix("s")
+        labels.append(f"Schedule {name[5:-1]}, checks every {interval_s} s")
+
     with figure_style(11):
-        figure = Figure(figsize=(9, 3.8), layout="constrained")
+        figure = Figure(figsize=(10, 3.8), layout="constrained")
         axes = figure.subplots(1, len(METRICS), sharey=True)
         for ax, (metric, label), colour in zip(axes, METRICS.items(), _COLOURS, strict=True):
             samples = [predicted[name][metric] for name in measured]
@@ -96,7 +100,6 @@ def draw_years(predicted: Samples, measured: Samples, file: Path) -> None:
             ax.plot(values, labels, "o", color=palette.INK, markersize=4)
             ax.set(xlabel=label, xlim=(0, 1.05 * max(*values, *map(max, samples))))
         axes[0].invert_yaxis()
-        axes[0].set_ylabel("schedule: check interval")
         figure.suptitle("Compressed years: predicted range (bar) and real servers (dot)")
         figure.savefig(file, dpi=110)
 

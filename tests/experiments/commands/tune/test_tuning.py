@@ -66,7 +66,7 @@ def test_the_figure_gives_no_length_to_an_outage_without_a_failover() -> None:
     tuning = sengu.tune(stuck, profile=crashes, vary="sentinel.shop.quorum=2,3", workers=1)
 
     (ax,) = tuning.figure().figure.axes
-    assert "today: no failover" in [text.get_text() for text in ax.texts]
+    assert "today: still down after 30 min" in [text.get_text() for text in ax.texts]
     assert re.fullmatch(r"The best timeouts cut the outage to [\d.]+ \w+", ax.get_title("left"))
 
 
