@@ -10,7 +10,7 @@ from sengu.experiments.api.annual_table import MAX_STORES
 from sengu.experiments.fmea.clauses import explain_slow_failover, hosts_of_masters
 from sengu.experiments.fmea.fault import lose_host
 from sengu.experiments.fmea.placements import INITIAL, Placement
-from sengu.experiments.fmea.wording import SLOW, SOME_TIME, FaultRow, OutageDuration, fault_row
+from sengu.experiments.fmea.wording import SLOW, SOME_TIME, FaultRow, OutageDuration, failover_row
 from sengu.experiments.simulation.trials.slow_failovers import (
     FAILOVER_TRIALS,
     SlowCase,
@@ -43,7 +43,7 @@ class Failover(NamedTuple):
     @property
     def row(self) -> FaultRow:
         """Its harms, with only the outage before the repair."""
-        return fault_row(self.outcome.before_repair)
+        return failover_row(self.outcome)
 
     @property
     def typical(self) -> OutageDuration:

@@ -10,7 +10,14 @@ from sengu.experiments.api.annual_table import MAX_STORES
 from sengu.experiments.fmea.clauses import SLOW_RECOVERY_S, describe_relapse
 from sengu.experiments.fmea.consequences import LONG_S
 from sengu.experiments.fmea.survey import FaultOutcome
-from sengu.experiments.fmea.wording import NO_TIME, REPAIR, SOME_TIME, OutageDuration, fault_row
+from sengu.experiments.fmea.wording import (
+    NO_TIME,
+    REPAIR,
+    SOME_TIME,
+    OutageDuration,
+    failover_row,
+    fault_row,
+)
 from sengu.experiments.results.formatting import format_seconds, short_number
 from sengu.models.assembly.design.design import DesignSpec
 from sengu.sim.clock import to_seconds
@@ -49,7 +56,7 @@ def _format_brief_outage(outcome: FaultOutcome) -> str:
     """Format an outage that ends by itself. That of a loss is split at the repair."""
     row = fault_row(outcome)
     is_loss = len(outcome.mode.faults) == 1 and outcome.mode.fault.is_loss
-    early = fault_row(outcome.before_repair)
+    early = failover_row(outcome)
     if not is_loss or not early.downtime_cell:
         return row.downtime_cell
 

@@ -240,6 +240,23 @@ def fault_row(outcome: FaultOutcome | None) -> FaultRow:
     )
 
 
+def failover_row(outcome: FaultOutcome) -> FaultRow:
+    """Return the row of a loss, with only the outage before the repair.
+
+    An outage that is not slow keeps its seconds, so 91 s reads as 1.5 min, as in a sweep.
+    """
+    early = outcome.before_repair
+    row = fault_row(early)
+    if not row.worst.is_brief:
+        return row
+
+    if LONG < row.down < SLOW:
+        row = row._replace(down=OutageDuration(SOME_TIME, round(early.down_median_s)))
+    if LONG < row.worst < SLOW:
+        row = row._replace(worst=OutageDuration(SOME_TIME, round(early.down_worst_s)))
+    return row
+
+
 def _share_in_words(share: float) -> str:
     """Describe a share of the users as a simple fraction, or else as a percentage."""
     for fraction, words in _PARTS.items():

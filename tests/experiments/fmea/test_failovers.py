@@ -1,5 +1,7 @@
 """The outage of a failover ends at the repair, and its median does not hide slow trials."""
 
+import re
+
 import pytest
 
 from sengu.experiments.api.designs import parse_design
@@ -50,6 +52,7 @@ def test_slow_trials_are_counted():
     ((label, outage, *_),) = build_verdict_rows(verdict.table)
 
     remark = " of 30 trials take over 5 min: waiting for a TCP timeout"
+    assert re.match(r"A failover typically takes 1\.\d min \(", verdict.failover)
     assert remark in verdict.failover
     assert remark in label.note
     assert outage.colour == "down"
