@@ -37,10 +37,10 @@ def make_step(change):
 
 
 def make_sample(downtimes_s):
-    """Return a sample from the downtime of each source, without and with any change."""
+    """Return a sample from the downtime of each source, after 0, 1 and more settings."""
 
     def measure(settings, base=(), numbers=None):
-        return np.array([[pair[bool(settings)], 0.0, 0.0] for pair in downtimes_s.values()])
+        return np.array([[row[len(settings)], 0.0, 0.0] for row in downtimes_s.values()])
 
     cases = [Case(INITIAL, Injection(source, None, (), 0)) for source in downtimes_s]
     return SimpleNamespace(settings=(), cases=cases, measure=measure)
@@ -54,6 +54,15 @@ def test_only_a_dominant_step_exhausts_the_sample(left_s, may_restart, expected)
     sample = make_sample({"crash a": (1000, left_s)})
     search = StepSearch(FixEvaluator(SHOP, map), sample, [], may_restart=may_restart)
     assert search.is_exhausted((make_step(PERSIST),)) == expected
+
+
+@pytest.mark.parametrize(("original_s", "expected"), [(3000, False), (30_000, True)])
+def test_a_later_step_exhausts_the_sample_only_after_a_huge_harm(original_s, expected):
+    """An ordinary plan would search twice, or two stores that lose all data only once."""
+    sample = make_sample({"crash a": (original_s, 1000, 10)})
+    search = StepSearch(FixEvaluator(SHOP, map), sample, [], may_restart=True)
+    steps = make_step(PERSIST), make_step(combine(PERSIST, GUARD))
+    assert search.is_exhausted(steps) == expected
 
 
 def test_a_second_search_undoes_no_step_of_the_first():
