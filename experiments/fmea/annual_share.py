@@ -125,16 +125,26 @@ def sum_amounts(groups: Sequence[HarmGroup]) -> dict[HarmKind, float]:
     return amounts
 
 
-def describe_shares(shares: Sequence[AnnualShare]) -> str:
-    """Return the combined share of each harm: ``62 % of the downtime``."""
+def combine_shares(shares: Sequence[AnnualShare]) -> dict[HarmKind, float]:
+    """Return the combined share of each harm, from 0 to 1."""
     combined: dict[HarmKind, float] = {}
     for share in shares:
         for harm in share.amounts:
             combined[harm] = min(1.0, combined.get(harm, 0.0) + share.share_of(harm))
+    return combined
 
+
+def describe_shares(shares: Sequence[AnnualShare]) -> str:
+    """Return the combined share of each harm: ``62 % of the downtime``."""
+    combined = combine_shares(shares)
     return join_words([_describe_share(harm, share) for harm, share in combined.items()])
 
 
-def _describe_share(harm: HarmKind, share: float) -> str:
+def format_share(share: float) -> str:
+    """Format a share as a whole percentage, but never as zero."""
     percent = round(100 * share) or "under 1"
-    return f"{percent} % of the {HEADLINE[ANNUAL_HARMS[harm]]}"
+    return f"{percent} %"
+
+
+def _describe_share(harm: HarmKind, share: float) -> str:
+    return f"{format_share(share)} of the {HEADLINE[ANNUAL_HARMS[harm]]}"

@@ -9,7 +9,7 @@ from collections.abc import Iterator, Sequence
 from math import isfinite
 from typing import Final
 
-from sengu.experiments.fmea.annual_share import describe_shares
+from sengu.experiments.fmea.annual_share import combine_shares, describe_shares, format_share
 from sengu.experiments.fmea.findings import Finding
 from sengu.experiments.fmea.placements import UNTIL_MOVED
 from sengu.experiments.fmea.table import wrap_item
@@ -71,7 +71,7 @@ def _describe_annual_harm(finding: Finding) -> str:
     if finding.loses_all_data:
         share += f" ({finding.effect})"
     if finding.repeats:
-        share += f" (with {_name_other_faults(finding)}: {describe_shares(finding.shares)})"
+        share += f" (with {_name_other_faults(finding)}: {_describe_total(finding)})"
 
     loss = finding.fatal_loss
     if loss and finding.has_example_of(loss):
@@ -85,6 +85,14 @@ def _describe_annual_harm(finding: Finding) -> str:
         event = "is lost and returns" if needs_return else "is lost"
         return f"{share}. If {target} {event}, {_describe_outcome(loss)}"
     return share
+
+
+def _describe_total(finding: Finding) -> str:
+    """State the shares of all faults; the harms are named only if the other faults add one."""
+    total = combine_shares(finding.shares)
+    if total.keys() != finding.shares[0].amounts.keys():
+        return describe_shares(finding.shares)
+    return join_words([format_share(share) for share in total.values()])
 
 
 def _name_other_faults(finding: Finding) -> str:

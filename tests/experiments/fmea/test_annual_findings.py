@@ -87,7 +87,7 @@ def test_faults_with_one_cause_are_one_finding_with_a_share_for_each():
     ]
     assert [group.source.cause for group in finding.groups] == ["crash", "power"]
     screen = " ".join(format_by_fault([finding]))
-    assert "75 % of the downtime (with power: 100 % of the downtime)." in screen
+    assert "75 % of the downtime (with power: 100 %)." in screen
 
 
 def test_findings_are_ranked_by_the_share_of_all_their_faults():
