@@ -277,6 +277,7 @@ def _read_script(text: str, name: str) -> Directive:
 
 _FLAGS: Final = {
     "node": "node_name",
+    "dc": "datacenter",
     "bind": "bind_addr",
     "join": "start_join",
     "dev": "server",
@@ -284,7 +285,7 @@ _FLAGS: Final = {
 }
 _FLAG: Final = re.compile(
     r"(?:^| )--?(server|dev|bootstrap(?:-expect)?|(?:retry-)?join|node|bind"
-    r"|client|dns-port|(?:alt-)?domain)"
+    r"|datacenter|dc|client|dns-port|(?:alt-)?domain)"
     r"(?:[= ]([^-\s]\S*(?: [\d{\[:]\S*)*)|(?= |$))"
 )
 

@@ -31,13 +31,19 @@ _KEY: Final = re.compile(
 )
 """A hosts line whose address is the value of a Consul key."""
 
+_VARIABLES: Final = r"(?:\$\w*\s*(?:,\s*\$\w+\s*)?:=\s*)?"
 _LOOP: Final = re.compile(
-    r"\{\{-?\s*range\s+(?:(nodes)|service\s+(?:\"(?:[\w-]+\.)?([\w-]+)[^\"]*\"|\.Name))[^}]*\}\}\s*"
-    r"\{\{-?\s*\.(?:Node)?Address\s*-?\}\}[ \t]+[\w{]"
+    rf"\{{\{{-?\s*(?:(?:range|with)\s+)?{_VARIABLES}\(?"
+    r"(?:(nodes)|service\s+(?:\"(?:[\w-]+\.)?([\w-]+)[^\"]*\"|(?:\$\w+)?\.Name))[^}]*\}\}\s*"
+    # After `with` or an assignment, a second tag loops over the result.
+    rf"(?:\{{\{{-?\s*range\s+{_VARIABLES}(?:\.|\$\w+)\s*-?\}}\}}\s*)?"
+    r"\{\{-?\s*(?:\$\w+)?\.(?:Node)?Address\s*-?\}\}[ \t]+[\w{]"
 )
 """A loop that writes a hosts line for each node, or for each selected instance of a service."""
 
-_SERVICE_ARGUMENTS: Final = re.compile(r'service\s+(?:"([^"]*)"|\.Name)(?:\s+["`]([^"`]*)["`])?')
+_SERVICE_ARGUMENTS: Final = re.compile(
+    r'service\s+(?:"([^"]*)"|(?:\$\w+)?\.Name)(?:\s+["`]([^"`]*)["`])?'
+)
 
 _LINE_END: Final = re.compile(r"[\n#]|\{\{-?\s*(?:end|else)\b")
 _HOST_NAME: Final = re.compile(r"(?:\{\{[^}]*\}\}|\S)+")

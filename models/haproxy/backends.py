@@ -14,6 +14,7 @@ from typing import TYPE_CHECKING, Final, Literal
 
 from sengu.models.base.files.addresses import Address, address_of
 from sengu.models.base.files.directives import Directive
+from sengu.models.base.files.hosts import dns_name, host_of
 from sengu.models.base.files.placeholders import is_placeholder
 
 if TYPE_CHECKING:
@@ -56,6 +57,9 @@ _WITH_VALUE: Final = (
 _MAX_TEMPLATE_SERVERS: Final = 1000
 """The limit for one ``server-template``, so that a typo cannot exhaust the memory."""
 
+SERVICE_NAME: Final = re.compile(r"([^.]+)\.(?:service|query)\.")
+"""The part of a Consul name that selects a service or a prepared query, before its domain."""
+
 _ROLE: Final = re.compile(r"role:([\w-]+)")
 _REQUEST: Final = re.compile(r"(?:GET|HEAD|OPTIONS) (/\S*)")
 
@@ -81,10 +85,12 @@ class ServerLine:
     Attributes:
         line: the directive.
         above: the ``default-server`` lines, the nearest first.
+        consul_domains: the DNS domains that Consul serves.
     """
 
     line: Directive
     above: tuple[Directive, ...]
+    consul_domains: tuple[str, ...] = ("consul",)
 
     @property
     def name(self) -> str:
@@ -92,9 +98,21 @@ class ServerLine:
         return (*self.line.words, "")[1]
 
     @property
+    def _target(self) -> str:
+        return (*self.line.words, "", "", "")[_FIRST_OPTION[self.line.words[0]] - 1]
+
+    @property
+    def service_name(self) -> str:
+        """The Consul name that stands for the server's changing address; empty if it has none."""
+        name = dns_name(host_of(self._target.rpartition("@")[2]))
+        is_consul = any(name.endswith(f".{domain}") for domain in self.consul_domains)
+        return name if is_consul and SERVICE_NAME.search(name) else ""
+
+    @property
     def address(self) -> Address:
-        """The address of the server."""
-        return address_of((*self.line.words, "", "", "")[_FIRST_OPTION[self.line.words[0]] - 1])
+        """The address of the server. The name of a service is not a host."""
+        address = address_of(self._target)
+        return address._replace(host="") if self.service_name else address
 
     @property
     def server_count(self) -> int:
@@ -164,6 +182,7 @@ class Backend:
         store: the kind of data store behind it, if any.
         proxy: the proxy or pooler behind it, if it routes to one instead of a data store.
         is_other_cluster: whether its servers are a second cluster, which no file configures.
+        consul_domains: the DNS domains that Consul serves.
     """
 
     section: Directive
@@ -171,6 +190,7 @@ class Backend:
     store: str | None = None
     proxy: str = ""
     is_other_cluster: bool = False
+    consul_domains: tuple[str, ...] = ("consul",)
 
     @property
     def name(self) -> str:
@@ -197,7 +217,7 @@ class Backend:
             if line.words[0] == "default-server":
                 defaults = (*defaults, line)
             elif len(line.words) > 2 and line.words[0] in ("server", "server-template"):
-                servers.append(ServerLine(line, defaults[::-1]))
+                servers.append(ServerLine(line, defaults[::-1], self.consul_domains))
         return tuple(servers)
 
     @property

@@ -36,7 +36,10 @@ from sengu.models.base.files.placeholders import is_placeholder
 from sengu.models.base.files.programs import ConfiguredProgram
 from sengu.models.base.files.servers import Server
 from sengu.models.base.files.sourced import Sourced, as_name
+from sengu.models.consul.config import CONSUL_FILES
+from sengu.models.consul.config_services import registrations
 from sengu.models.haproxy.backends import (
+    SERVICE_NAME,
     Backend,
     ServerLine,
     detect_proxy,
@@ -91,7 +94,8 @@ def _server_aliases(root: Directive) -> Iterator[HostAliases]:
     """Yield the name and address of each server."""
     for section in root.inside:
         for server in section.each("server"):
-            if not is_generic_host(host_of("".join(server.words[2:3]))):
+            host = host_of("".join(server.words[2:3]))
+            if not is_generic_host(host) and not SERVICE_NAME.search(host.lower()):
                 yield host_aliases(server.words[2:3], server.words[1:2])
 
 
@@ -108,9 +112,10 @@ def _backends(deployment: Deployment) -> Iterator[Backend]:
     if not deployment.of(HAPROXY_FILES):
         return
     apis = rest_api_ports(deployment, filled_in=False)
+    domains = _list_consul_domains(deployment)
     for config in deployment.of(HAPROXY_FILES):
         candidates = [
-            backend
+            replace(backend, consul_domains=domains)
             for backend in iter_backends(config)
             if backend.servers and len(backend.section.words) > 1  # a name is required
         ]
@@ -126,6 +131,12 @@ def _backends(deployment: Deployment) -> Iterator[Backend]:
             detected.append(replace(backend, store=store, proxy=proxy))
         others = [*find_other_clusters(detected, deployment)]
         yield from (replace(backend, is_other_cluster=backend in others) for backend in detected)
+
+
+def _list_consul_domains(deployment: Deployment) -> tuple[str, ...]:
+    agents = (config.root for config in deployment.of(CONSUL_FILES))
+    names = (agent.text(key) for agent in agents for key in ("domain", "alt_domain"))
+    return ("consul", *(name.strip(".").lower() for name in names if name))
 
 
 def _server_lists(deployment: Deployment, store: str) -> Iterator[Iterator[Server]]:
@@ -288,6 +299,11 @@ def _store_sections(draft: Draft) -> Iterable[Section]:
             if any(not server.is_disabled for server in backend.servers):
                 draft.decisive.append(f"that {backend.name} ({place}) follows the source")
             continue
+        if backend.server_count == 1 and backend.servers[0].service_name:
+            _report_service_name(draft, backend)
+            if backend.check.passes in ("anyone", "unknown"):
+                continue  # over all servers, this check would send writes to replicas
+
         name = as_name(backend.section.words[1])
         section = Section(name, store, backend, build_store_section(draft, backend, store))
         first = sections.setdefault(name, section)
@@ -297,6 +313,20 @@ def _store_sections(draft: Draft) -> Iterable[Section]:
                 f"that each HAProxy has the checks of {simulated} ({place} differs)"
             )
     return sections.values()
+
+
+def _report_service_name(draft: Draft, backend: Backend) -> None:
+    """Report that HAProxy's lookups are left out. That is decisive unless Consul checks roles."""
+    name = backend.servers[0].service_name
+    services = registrations(draft.deployment.of(CONSUL_FILES))
+    has_role_check = any(
+        service.name in SERVICE_NAME.findall(name) and service.find_role_check()
+        for service in services
+    )
+    guesses = (
+        draft.guesses if has_role_check or backend.check.passes == "readers" else draft.decisive
+    )
+    guesses.append(f"that HAProxy follows {name} immediately (its lookups are not simulated)")
 
 
 def _is_internal(deployment: Deployment, backend: Backend) -> bool:
@@ -313,6 +343,8 @@ def _report_bypass(draft: Draft, files: Sequence[Config]) -> None:
         guesses, reason = draft.guesses, f"HAProxy is not simulated in front of {proxy}"
     elif draft.has_co_primaries:
         guesses, reason = draft.guesses, "HAProxy routes to several MySQL sources"
+    elif any(backend.store and backend.servers[0].service_name for backend in sections):
+        guesses, reason = draft.guesses, "it relies on a Consul name"
     elif any(backend.store and not backend.checked_servers for backend in sections):
         guesses, reason = draft.decisive, "HAProxy does not check the servers"
     elif names:

@@ -49,7 +49,9 @@ def iter_servers(backend: Backend) -> Iterator[Server]:
     """Yield the servers of a section, with their names and addresses."""
     for server in backend.servers:
         _, name, *rest = server.line.words
-        if server.line.words[0] == "server":
+        if server.service_name and server.server_count == 1:
+            yield Server(host_aliases(()), [server.line], server.address.port)
+        elif server.line.words[0] == "server":
             # The label of a loopback server names a port, not a host.
             names = [] if is_generic_host(host_of("".join(rest[:1]))) else [name]
             yield Server(host_aliases(rest[:1], names), [server.line], server.address.port)

@@ -6,7 +6,7 @@ import re
 from collections.abc import Iterator
 from typing import TYPE_CHECKING, Final
 
-from sengu.models.base.files.findings import Breach, rule
+from sengu.models.base.files.findings import Breach, Effect, rule
 from sengu.models.base.files.placeholders import is_filled_in
 from sengu.models.base.files.values import TimeSetting, format_seconds, read_int, time_setting
 from sengu.models.haproxy.backends import Backend, ServerLine
@@ -34,6 +34,20 @@ def _leader_backends(deployment: Deployment) -> Iterator[Backend]:
     for backend in backends(deployment):
         if backend.store and backend.checked_servers and backend.check.passes == "leader":
             yield backend
+
+
+def _choose_effect(deployment: Deployment, backend: Backend) -> Effect:
+    """Return an error's effect: it blocks no failover if another section carries the writes."""
+    writers = [other for other in backends(deployment) if _may_carry_writes(other)]
+    return "allows failover" if writers and backend not in writers else "blocks failover"
+
+
+def _may_carry_writes(backend: Backend) -> bool:
+    if backend.is_other_cluster or not (backend.store or backend.proxy):
+        return False
+    if backend.check.passes in ("leader", "readers"):
+        return backend.check.passes == "leader"
+    return READER_BACKEND.search(backend.name) is None
 
 
 def _detection_time(backend: Backend, server: ServerLine) -> tuple[float, str]:
@@ -212,12 +226,14 @@ def check_misses_patroni(deployment: Deployment) -> Iterator[Breach]:
             continue
         if check.passes == "unknown" and check.request:
             values = f"{backend.name} requests {check.request}"
-            yield _advise_leader_check(deployment, backend, values)
+            breach = _advise_leader_check(deployment, backend, values)
+            yield breach._replace(effect=_choose_effect(deployment, backend))
         for server in backend.checked_servers:
             port = backend.port(server)
             if port.isdecimal() and port not in ports:
                 values = f"check port {port}, restapi.listen port {', '.join(sorted(ports))}"
-                yield Breach(server.line.mark, values, f"check port {min(ports)}")
+                effect = _choose_effect(deployment, backend)
+                yield Breach(server.line.mark, values, f"check port {min(ports)}", effect=effect)
 
 
 @rule(
@@ -251,7 +267,13 @@ def servers_not_checked(deployment: Deployment) -> Iterator[Breach]:
             suffix = f", and for writes {leader}" if leader else ""
             values = f"{backend.name}: no check of {names}"
             instead = f"default-server check {options}".rstrip() + f", above the servers{suffix}"
-            yield Breach(unchecked[0].line.mark, values, instead, warnings=_warn_of_check(backend))
+            yield Breach(
+                unchecked[0].line.mark,
+                values,
+                instead,
+                effect=_choose_effect(deployment, backend),
+                warnings=_warn_of_check(backend),
+            )
 
 
 @rule(
@@ -268,7 +290,12 @@ def database_behind_http(deployment: Deployment) -> Iterator[Breach]:
             # HAProxy does not start with a frontend and a backend of different modes.
             is_listen = backend.section.words[0] == "listen"
             instead = "mode tcp" if is_listen else "mode tcp, in the backend and in its frontend"
-            yield Breach(backend.section.mark, f"{backend.name}: mode http", instead)
+            yield Breach(
+                backend.section.mark,
+                f"{backend.name}: mode http",
+                instead,
+                effect=_choose_effect(deployment, backend),
+            )
 
 
 @rule(
@@ -296,3 +323,26 @@ def leader_out_of_reach(deployment: Deployment) -> Iterator[Breach]:
                 if same == {False} and any(True in results for results in matches.values()):
                     values = f"{backend.name} has no server {name}"
                     yield Breach(backend.section.mark, values, "a 'server' line for it")
+
+
+@rule(
+    "error",
+    "HAProxy resolves a Consul name only when it starts",
+    happens="Without resolvers, HAProxy keeps the first address of the name. After a failover it "
+    "still routes to the old server, until it is reloaded.",
+    source=f"{_MANUAL}#5.3",
+    effect="blocks failover",
+)
+def name_resolved_once(deployment: Deployment) -> Iterator[Breach]:
+    """Find the name of a Consul service on a server without ``resolvers``."""
+    instead = (
+        "resolvers consul init-addr last,libc,none on this line; and a section resolvers consul "
+        "with the agent's DNS address, such as nameserver agent 127.0.0.1:8600"
+    )
+    for backend in backends(deployment):
+        for server in backend.servers:
+            if server.service_name and server.has_known_options and not server.option("resolvers"):
+                values = f"{backend.name}: {server.service_name}, and no resolvers"
+                yield Breach(
+                    server.line.mark, values, instead, effect=_choose_effect(deployment, backend)
+                )

@@ -121,6 +121,12 @@ def _report_unsimulated_paths(draft: Draft) -> None:
         else:
             draft.guesses.append(f"that {target} ({place}) is local or never fails")
 
+    shared_lists = draft.deployment.name_servers.shared_lists
+    asked_first = {shared.other.address: shared for shared in shared_lists if shared.order != "any"}
+    for address, shared in asked_first.items():
+        place = draft.place(shared.other.line)
+        draft.decisive.append(f"that {address} ({place}) resolves Consul's names")
+
     for loop in list_unhealthy_loops(draft.deployment)[:1]:
         place = draft.place(loop)
         draft.decisive.append(f"that the hosts file lists only healthy servers, despite {place}")

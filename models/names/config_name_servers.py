@@ -23,7 +23,13 @@ from sengu.models.consul_template.config import (
 from sengu.models.dnsmasq.config import Forwarder, select_domain
 from sengu.models.names.config_locality import Locality
 from sengu.models.names.config_resolver_files import RESOLVER_FILES
-from sengu.models.names.config_server_lists import PUBLIC_RESOLVERS, Asker, ServerList, ServerLists
+from sengu.models.names.config_server_lists import (
+    PUBLIC_RESOLVERS,
+    Asker,
+    Order,
+    ServerList,
+    ServerLists,
+)
 
 if TYPE_CHECKING:
     from sengu.models.assembly.configs.inventory import Inventory
@@ -46,12 +52,13 @@ class SoleServer(NamedTuple):
 
 
 class SharedList(NamedTuple):
-    """A list of equivalent servers, in which ``consul`` serves ``domain`` and ``other`` may not."""
+    """A list of servers, in which ``consul`` serves ``domain`` and ``other`` may not."""
 
     asker: Asker
     domain: str
     consul: Forwarder
     other: Forwarder
+    order: Order
 
 
 class NameServers:
@@ -174,10 +181,11 @@ class NameServers:
             return []
 
         others = lists.list_other_resolvers(asked)
-        if others:
-            consul = next(server for server in asked.servers if lists.is_consul(asked, server))
+        if others and (consul := lists.find_consul(asked)):
             domain = select_domain(lists.name, self._lookups.moving.domains) or "consul"
-            self.shared_lists.append(SharedList(asked.asker, domain, consul, others[0]))
+            self.shared_lists.append(
+                SharedList(asked.asker, domain, consul, others[0], lists.read_order(asked))
+            )
 
         paths = []
         for server in asked.servers:

@@ -1,6 +1,6 @@
 """Read the name servers in ``resolv.conf`` and in the files of systemd-resolved.
 
-Nothing else in these files is used, and neither program is simulated.
+Only the servers and their order are used, and neither program is simulated.
 """
 
 from __future__ import annotations
@@ -58,10 +58,10 @@ def detect_resolver_file(text: str, name: str) -> ConfiguredProgram | None:
     return None
 
 
-def list_name_servers(root: Directive) -> list[Forwarder]:
+def list_name_servers(root: Directive, limit: int | None = _MAX_NAME_SERVERS) -> list[Forwarder]:
     """Return the servers of ``resolv.conf`` that glibc asks."""
     lines = [line for line in root.each("nameserver") if line.value]
-    return [Forwarder("", line.words[1], "53", line) for line in lines[:_MAX_NAME_SERVERS]]
+    return [Forwarder("", line.words[1], "53", line) for line in lines[:limit]]
 
 
 def list_resolved_servers(configs: Sequence[Config]) -> list[Forwarder]:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from itertools import takewhile
 from typing import TYPE_CHECKING, Final, Literal, NamedTuple
 
 from sengu.models.base.files.directives import Directive
@@ -22,6 +23,7 @@ if TYPE_CHECKING:
     from sengu.models.names.config_locality import Locality
 
 Asker = Literal["resolv.conf", "systemd-resolved", "dnsmasq", "consul-template"]
+Order = Literal["as listed", "rotating", "any"]
 
 PUBLIC_RESOLVERS: Final = frozenset(
     {"8.8.8.8", "8.8.4.4", "1.1.1.1", "1.0.0.1", "9.9.9.9", "208.67.222.222", "208.67.220.220"}
@@ -98,15 +100,29 @@ class ServerLists:
         domains = list_resolved_domains(self._locality.get_files(asked.location, RESOLVED_FILES))
         return bool(select_domain(self.name, domains))
 
+    def find_consul(self, asked: ServerList) -> Forwarder | None:
+        """Return the first server that leads to Consul, even on a line that glibc ignores."""
+        servers = asked.servers
+        if asked.asker == "resolv.conf":
+            file = self._locality.get_files(asked.location, RESOLV_CONF)[0]
+            servers = list_name_servers(file.root, limit=None)
+        return next((server for server in servers if self.is_consul(asked, server)), None)
+
+    def read_order(self, asked: ServerList) -> Order:
+        """Return how a program chooses the server that it asks first."""
+        if asked.asker == "resolv.conf":
+            file = self._locality.get_files(asked.location, RESOLV_CONF)[0]
+            return "rotating" if "rotate" in file.root.values("options") else "as listed"
+        if asked.asker == "dnsmasq" and self._find_dnsmasq_option(asked.location, "strict-order"):
+            return "as listed"
+        return "any"
+
     def list_other_resolvers(self, asked: ServerList) -> list[Forwarder]:
-        """Return the ordinary resolvers that a program may ask in the place of Consul."""
-        is_ordered = asked.asker == "resolv.conf"
-        if asked.asker == "dnsmasq":
-            is_ordered = self._find_dnsmasq_option(asked.location, "strict-order") is not None
-        if is_ordered or not self.leads_to_consul(asked):
+        """Return the ordinary resolvers that may answer first. Their "no such name" is final."""
+        if self.find_consul(asked) is None:
             return []
 
-        return [
+        others = [
             server
             for server in asked.servers
             if server.port == "53"
@@ -115,6 +131,9 @@ class ServerLists:
             and not self._locality.is_own(asked.location, server.address)
             and not self._locality.runs_agent(asked.location, server.address)
         ]
+        if self.read_order(asked) == "as listed":
+            return list(takewhile(lambda server: server in others, asked.servers))
+        return others
 
     def _read_resolv_conf(self, location: str) -> list[Forwarder]:
         files = self._locality.get_files(location, RESOLV_CONF)

@@ -199,13 +199,7 @@ _LAG_QUERIES: Final = ("replicationlagquery", "slavelagquery")
 )
 def relay_log_discarded(deployment: Deployment) -> Iterator[Breach]:
     """Find semi-sync without an option that delays or fails the promotion of a late replica."""
-    switches = (
-        server.last(f"rpl-semi-sync-{side}-enabled")
-        for server in _monitored_servers(deployment)
-        for side in ("master", "source")
-    )
-    # In a design, "master" enables it on the first source only.
-    if not any(line and (is_on(line) or line.value == "master") for line in switches):
+    if not any(map(_waits_for_replicas, _monitored_servers(deployment))):
         return
     delay, fail = (f"{verb}MasterPromotionIfSQLThreadNotUpToDate" for verb in ("Delay", "Fail"))
     for root in _settings(deployment):
@@ -213,6 +207,42 @@ def relay_log_discarded(deployment: Deployment) -> Iterator[Breach]:
         if not any(is_enabled(line) or not is_filled_in(line) for line in guards):
             values = f"semi-sync is on, and neither {delay} nor {fail} is true"
             yield Breach((guards[0] or root).mark, values, f'"{delay}": true')
+
+
+def _find_semi_sync_option(server: Directive, suffix: str) -> Directive | None:
+    """Return an option of the source's side, under its new or its old name."""
+    renamed = server.last(f"rpl-semi-sync-source-{suffix.replace('slave', 'replica')}")
+    return renamed or server.last(f"rpl-semi-sync-master-{suffix}")
+
+
+def _waits_for_replicas(server: Directive) -> bool:
+    line = _find_semi_sync_option(server, "enabled")
+    # In a design, "master" or "source" enables it on the first source only.
+    return line is not None and (is_on(line) or line.value in ("master", "source"))
+
+
+@rule(
+    "warning",
+    "A planned takeover blocks writes until the semi-sync timeout",
+    happens="Orchestrator first moves the other replicas below the candidate, which leaves the "
+    "source one replica. Commits, and the takeover itself, then wait for a second acknowledgement "
+    "until rpl_semi_sync_master_timeout. This is not simulated.",
+    source="https://github.com/openark/orchestrator/blob/v3.2.6/go/logic/topology_recovery.go",
+)
+def takeover_blocks_writes(deployment: Deployment) -> Iterator[Breach]:
+    """Find a source that waits for several replicas, even while fewer are connected."""
+    servers = _monitored_servers(deployment)
+    if not any(map(_waits_for_replicas, servers)):
+        return
+
+    for server in servers:
+        count = _find_semi_sync_option(server, "wait-for-slave-count")
+        keeps_waiting = _find_semi_sync_option(server, "wait-no-slave")
+        if count and read_int(count, 1) > 1 and (keeps_waiting is None or is_on(keeps_waiting)):
+            option = count.words[0].replace("-", "_")
+            instead = f"{option} = 1, at least during each takeover"
+            warning = "an acknowledged write may then be on only one replica"
+            yield Breach(count.mark, f"{option} = {count.value}", instead, warnings=(warning,))
 
 
 @rule(

@@ -6,6 +6,7 @@ import os
 import re
 from collections.abc import Collection, Iterable, Iterator, Sequence
 from dataclasses import replace
+from functools import partial
 from typing import TYPE_CHECKING, Any, Final, Literal
 
 from sengu.models.base.files.addresses import Address, address_of
@@ -24,7 +25,12 @@ from sengu.models.base.files.shell.files import Span
 from sengu.models.base.files.sourced import Sourced
 from sengu.models.base.files.values import is_enabled, read_int
 from sengu.models.redis.role_reset import RoleReset
-from sengu.models.redis.start_command import command_line_options, flag_directives, master_line
+from sengu.models.redis.start_command import (
+    command_line_options,
+    find_bitnami_variable,
+    flag_directives,
+    master_line,
+)
 
 if TYPE_CHECKING:
     from sengu.models.assembly.configs.config import Config
@@ -317,22 +323,24 @@ def _to_configs(writer: DesignFileBuilder, store: str) -> Iterator[Config]:
 
 
 def _read_container(container: Container) -> Iterator[Directive]:
-    """Yield the settings of Bitnami's ``redis`` and ``redis-cluster`` images.
+    """Yield the settings of Bitnami's ``redis``, ``valkey`` and ``redis-cluster`` images.
 
     Source: their READMEs and ``redis-env.sh``. ``REDIS_RDB_POLICY`` and ``REDIS_DISABLE_COMMANDS``
     are not read.
     """
-    mode, nodes = map(container.variables.get, ("REDIS_REPLICATION_MODE", "REDIS_NODES"))
-    lines = container.setting("REDIS_AOF_ENABLED", "appendonly", default="yes")
+    variable = partial(find_bitnami_variable, container)
+    mode = container.variables.get(variable("REDIS_REPLICATION_MODE"))
+    nodes = container.variables.get("REDIS_NODES")
+    lines = container.setting(variable("REDIS_AOF_ENABLED"), "appendonly", default="yes")
     if nodes and "redis-cluster" in container.image:
         lines.append(Directive(("cluster-enabled", "yes"), nodes.mark))
     elif not mode:
         return
-    if mode and mode.value != "master":
-        for master in container.setting("REDIS_MASTER_HOST"):
-            port = container.setting("REDIS_MASTER_PORT_NUMBER", default="6379")[0].words
+    if mode and mode.value not in ("master", "primary"):
+        for master in container.setting(variable("REDIS_MASTER_HOST")):
+            port = container.setting(variable("REDIS_MASTER_PORT_NUMBER"), default="6379")[0].words
             lines.append(Directive(("replicaof", *master.words, *port), master.mark))
-    for flags in container.setting("REDIS_EXTRA_FLAGS"):
+    for flags in container.setting(variable("REDIS_EXTRA_FLAGS")):
         lines += flag_directives(Span(word, flags.mark) for word in flags.words[0].split())
     yield Directive((), container.mark, tuple(lines))
 

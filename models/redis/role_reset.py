@@ -19,7 +19,12 @@ from sengu.models.base.files.errors import Mark
 from sengu.models.base.files.shell.expansion import is_known
 from sengu.models.base.files.shell.files import is_below
 from sengu.models.base.files.shell.utilities import Command
-from sengu.models.redis.start_command import find_start_commands, flag_directives, master_line
+from sengu.models.redis.start_command import (
+    find_bitnami_variable,
+    find_start_commands,
+    flag_directives,
+    master_line,
+)
 
 Cause = Literal[
     "flag",
@@ -36,7 +41,10 @@ Cause = Literal[
 _ROLE_OPTIONS: Final = ("replicaof", "slaveof")
 _ROLE_LINE: Final = re.compile(r"\s*(?:replicaof|slaveof)\s", re.IGNORECASE)
 _SENTINEL_QUERY: Final = re.compile(r"get-(?:master|primary)-addr|sentinel\s+master", re.IGNORECASE)
-_SERVER_QUERY: Final = re.compile(r"-cli\b.* (?:role|info)\b", re.IGNORECASE)
+_SERVER_QUERY: Final = re.compile(
+    r"-cli\b.* (?:role|info(?! persistence| server))\b", re.IGNORECASE
+)
+_ROLE_CHANGE: Final = re.compile(r"(?<!-)\b(?:replicaof|slaveof)\b", re.IGNORECASE)
 
 _OFFICIAL_IMAGE: Final = re.compile(r"(?:library/|docker\.io/)?redis|valkey/valkey")
 """Images whose default command is the server without a file (``CMD`` of their Dockerfiles)."""
@@ -44,8 +52,7 @@ _OFFICIAL_IMAGE: Final = re.compile(r"(?:library/|docker\.io/)?redis|valkey/valk
 _OFFICIAL_DIRECTORY: Final = "/data"
 """Their working directory, which Redis's image also declares as a volume."""
 
-_BITNAMI_IMAGE: Final = re.compile(r"bitnami\w*/redis")
-_BITNAMI_FILE: Final = "/opt/bitnami/redis/mounted-etc/redis.conf"
+_BITNAMI_IMAGE: Final = re.compile(r"bitnami\w*/(?:redis|valkey)")
 
 
 class RoleReset(NamedTuple):
@@ -108,7 +115,21 @@ def _asks_for_role(container: Container) -> bool:
     service = container.service
     hooks = (service.section("lifecycle", "postStart"), *service.each("post_start"))
     texts += (" ".join(line.value for line in hook.everywhere()) for hook in hooks)
-    return any(_SENTINEL_QUERY.search(text) or _SERVER_QUERY.search(text) for text in texts)
+    if any(map(_SENTINEL_QUERY.search, texts)):
+        return True
+
+    only_waits = _has_literal_role(container) and not any(map(_ROLE_CHANGE.search, texts))
+    return not only_waits and any(map(_SERVER_QUERY.search, texts))
+
+
+def _has_literal_role(container: Container) -> bool:
+    """Return whether the server's only start command has a ``--replicaof`` that cannot vary."""
+    commands = find_start_commands(container)
+    flag = _find_role_flag(commands[0]) if len(commands) == 1 else None
+    if flag is None:
+        return False
+    is_chosen = any(_is_conditional(span.mark) for span in commands[0].spans)
+    return not is_chosen and all(map(is_known, flag.words))
 
 
 def _is_conditional(mark: Mark) -> bool:
@@ -148,17 +169,20 @@ def _check_official_entrypoint(container: Container) -> RoleReset | None:
 def _check_bitnami(container: Container) -> RoleReset | None:
     """Follow ``redis_initialize`` in ``libredis.sh`` of Bitnami's 7.0, which runs at each start."""
     variables = container.variables
-    extra = variables.get("REDIS_EXTRA_FLAGS")
+    extra = variables.get(find_bitnami_variable(container, "REDIS_EXTRA_FLAGS"))
     if extra and (flag := re.search(r"--(?:replicaof|slaveof)\b", extra.value)):
         return RoleReset("flag", extra.mark, flag[0])
 
-    if container.files.get(_BITNAMI_FILE):
-        return RoleReset("overwritten", container.mark, "/opt/bitnami/redis/etc/redis.conf")
+    name = posixpath.basename(container.image)
+    if container.files.get(f"/opt/bitnami/{name}/mounted-etc/{name}.conf"):
+        return RoleReset("overwritten", container.mark, f"/opt/bitnami/{name}/etc/{name}.conf")
 
-    mode = variables.get("REDIS_REPLICATION_MODE")
-    asks_sentinel = bool(container.setting("REDIS_SENTINEL_HOST"))
+    mode = variables.get(find_bitnami_variable(container, "REDIS_REPLICATION_MODE"))
+    asks_sentinel = bool(container.setting(find_bitnami_variable(container, "REDIS_SENTINEL_HOST")))
     if mode and mode.value in ("slave", "replica") and not asks_sentinel:
-        return RoleReset("variable", mode.mark, "REDIS_MASTER_HOST", "replica")
+        return RoleReset(
+            "variable", mode.mark, find_bitnami_variable(container, "REDIS_MASTER_HOST"), "replica"
+        )
     return None
 
 

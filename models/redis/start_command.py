@@ -15,9 +15,33 @@ from sengu.models.base.files.shell.utilities import Command
 def find_start_commands(container: Container, *, sentinel: bool = False) -> list[Command]:
     """Return the commands by which a container starts Redis, or else Sentinel."""
     commands = [*container.find_commands(r"(?:redis|valkey|keydb)-(?:server|sentinel)")]
+    if "redis-stack" in container.image:
+        commands = commands or [*_follow_stack_entrypoint(container)]
     if re.search("redis|valkey", container.image):
         commands = commands or [*container.find_commands(rf"{ENTRYPOINT}|run\.sh")]
     return [command for command in commands if _starts_sentinel(command) == sentinel]
+
+
+def _follow_stack_entrypoint(container: Container) -> Iterator[Command]:
+    """Yield the command of Redis Stack's ``entrypoint.sh``, if it appends ``REDIS_ARGS``."""
+    flags = container.variables.get("REDIS_ARGS")
+    is_replaced = container.commands and not any(container.find_commands(r"entrypoint\.sh"))
+    if flags is None or is_replaced:
+        return
+
+    file = ["/redis-stack.conf"] if container.files.get("/redis-stack.conf") else []
+    words = ["redis-server", *file, "--protected-mode", "no", *flags.value.split()]
+    yield Command(tuple(Span(word, flags.mark) for word in words))
+
+
+def find_bitnami_variable(container: Container, name: str) -> str:
+    """Return the spelling of a ``REDIS_`` variable that Bitnami's Redis or Valkey image has set.
+
+    Source: ``valkey-env.sh`` of that image.
+    """
+    renamed = name.replace("REDIS", "VALKEY")
+    spellings = (renamed.replace("MASTER", "PRIMARY"), renamed)
+    return next((spelling for spelling in spellings if spelling in container.variables), name)
 
 
 def _starts_sentinel(command: Command) -> bool:

@@ -1,14 +1,14 @@
-"""Lint rules for addresses and authentication between a master, its replicas and its Sentinels."""
+"""Lint rules for addresses and access between a master, its replicas and its Sentinels."""
 
 from __future__ import annotations
 
 from collections.abc import Iterator
-from itertools import chain
 from typing import TYPE_CHECKING, Final
 
 from sengu.models.base.files.addresses import address_of
 from sengu.models.base.files.directives import Directive
 from sengu.models.base.files.findings import Breach, rule
+from sengu.models.base.files.hosts import is_local
 from sengu.models.base.files.placeholders import is_placeholder
 from sengu.models.redis.config import REDIS_FILES
 from sengu.models.redis.start_command import master_line
@@ -33,59 +33,6 @@ _VANISHING_NAME_WARNING: Final = (
 )
 
 
-def _passwords_differ(first: Directive, second: Directive) -> bool:
-    """Return whether two passwords are known to differ."""
-    return first.value != second.value and not is_placeholder(first.value + second.value)
-
-
-@rule(
-    "error",
-    "After a failover, the old master cannot replicate from the new one",
-    happens="The other servers require a password, and this server's masterauth is missing or "
-    "wrong. It falls behind, which leaves no replica for the next failover.",
-    source=f"{_DOCS}/sentinel.md#configuring-sentinel-instances-with-authentication",
-    effect="blocks failover",
-)
-def master_cannot_log_in(deployment: Deployment) -> Iterator[Breach]:
-    """Find ``requirepass`` without a matching ``masterauth`` on a replicated server."""
-    for config in deployment.of(REDIS_FILES):
-        requirepass, masterauth = config.root.last("requirepass"), config.root.last("masterauth")
-        is_replicated = deployment.of(SENTINEL_FILES) or master_line(config.root)
-        if not (requirepass and requirepass.value and is_replicated):
-            continue
-        if masterauth is None or not masterauth.value:
-            yield Breach(
-                requirepass.mark, "requirepass, and no masterauth", "masterauth, on each server"
-            )
-        elif _passwords_differ(requirepass, masterauth):
-            values = "requirepass and masterauth differ"
-            yield Breach(masterauth.mark, values, "the same password for both, on each server")
-
-
-@rule(
-    "error",
-    "Sentinel cannot authenticate with Redis",
-    happens="Redis rejects the PING, so Sentinel considers a healthy master down, discovers no "
-    "replica, and never promotes one.",
-    source=f"{_DOCS}/sentinel.md#configuring-sentinel-instances-with-authentication",
-    effect="blocks failover",
-)
-def sentinel_cannot_log_in(deployment: Deployment) -> Iterator[Breach]:
-    """Find ``requirepass`` on the servers without ``sentinel auth-pass`` for their master."""
-    passwords = [
-        line for config in deployment.of(REDIS_FILES) if (line := config.root.last("requirepass"))
-    ]
-    if not any(line.value for line in passwords):
-        return
-    for config in deployment.of(SENTINEL_FILES):
-        masters = {line.words[2:3] for line in config.root.each("sentinel", "auth-pass")}
-        for monitor in config.root.each("sentinel", "monitor"):
-            if monitor.words[2:3] not in masters and not any(map(is_placeholder, chain(*masters))):
-                name = " ".join(monitor.words[2:3])
-                instead = f"sentinel auth-pass {name}, with the password of Redis"
-                yield Breach(monitor.mark, f"{name}: requirepass, and no auth-pass", instead)
-
-
 @rule(
     "error",
     "Redis or Sentinel listens only on loopback",
@@ -107,10 +54,33 @@ def listens_at_localhost(deployment: Deployment) -> Iterator[Breach]:
         for blocker in local_binds(
             [config], [*watched, *(replicaof.words[1:2] if replicaof else ())]
         ):
-            instead = "an address that other hosts can reach, in addition to 127.0.0.1"
+            instead = "an address that other hosts can reach, first in the list, before 127.0.0.1"
             if is_protected(deployment, config):
                 instead += f"; and {_PROTECTED_MODE_ADVICE}"
             yield Breach(blocker.line.mark, blocker.values, instead)
+
+
+@rule(
+    "error",
+    "Sentinel connects to other hosts from a loopback address",
+    happens="Before Redis 7, Sentinel connects from the first address of bind. From loopback it "
+    "reaches no server or Sentinel on another host, so it takes no part in a failover.",
+    source="https://github.com/redis/redis/blob/6.2.6/src/sentinel.c",
+    effect="blocks failover",
+)
+def loopback_bound_first(deployment: Deployment) -> Iterator[Breach]:
+    """Find such a ``bind``; ``sentinelReconnectInstance`` uses ``NET_FIRST_BIND_ADDR``."""
+    for config in deployment.of(SENTINEL_FILES):
+        bind = config.root.section("bind")
+        loopback = [word for word in bind.words[1:] if is_local(word.lstrip("-"))]
+        others = [word for word in bind.words[1:] if word not in loopback]
+        if not others or bind.words[1] in others or is_placeholder(bind.words[1]):
+            continue
+
+        monitors = config.root.each("sentinel", "monitor")
+        is_remote = any(not is_local(host) for line in monitors for host in line.words[3:4])
+        if is_remote and deployment.older("redis", "7", config):
+            yield Breach(bind.mark, " ".join(bind.words), " ".join(("bind", *others, *loopback)))
 
 
 _PROTECTED_MODE_ADVICE: Final = (

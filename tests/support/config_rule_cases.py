@@ -50,6 +50,13 @@ PARALLEL = (
 
 REDIS_UNIT = "[Service]\nExecStart=/usr/bin/redis-server /etc/redis/redis.conf\nRestart=always\n"
 
+WATCH = "sentinel monitor shop 192.0.2.11 6379 2\n"
+BOOTSTRAP = '{"node_name": "%s", "server": true, "bootstrap_expect": %d}'
+BY_SERVICE = "listen shop\n  bind :6379\n  server master shop.service.consul:6379 check"
+ACKNOWLEDGEMENTS = (
+    "[mysqld]\nrpl_semi_sync_source_enabled = 1\nrpl_semi_sync_source_wait_for_replica_count"
+)
+
 BY_READ_ONLY = "mysql_replication_hostgroups=({writer_hostgroup=1, reader_hostgroup=2})"
 
 
@@ -472,6 +479,26 @@ CASES = {
             sentinel=sentinel(2, B, C) + "\nsentinel auth-pass shop one",
             redis="requirepass one\nmasterauth one",
         ),
+    ),
+    "sentinel-passwords-differ": Case(
+        files(one=f"{WATCH}requirepass one", two=f"{WATCH}requirepass two"),
+        "requirepass, which two does not send",
+        files(one=f"{WATCH}requirepass one", two=f"{WATCH}requirepass one"),
+    ),
+    "several-servers-bootstrap": Case(
+        files(one=BOOTSTRAP % ("c1", 1), two=BOOTSTRAP % ("c2", 1)),
+        "bootstrap_expect 1 on c1, c2",
+        files(one=BOOTSTRAP % ("c1", 3), two=BOOTSTRAP % ("c2", 3)),
+    ),
+    "name-resolved-once": Case(
+        files(haproxy=BY_SERVICE),
+        "listen shop: shop.service.consul, and no resolvers",
+        files(haproxy=f"{BY_SERVICE} resolvers consul"),
+    ),
+    "takeover-blocks-writes": Case(
+        files(server=f"{ACKNOWLEDGEMENTS} = 2", watcher=DELAYED),
+        "rpl_semi_sync_source_wait_for_replica_count = 2",
+        files(server=f"{ACKNOWLEDGEMENTS} = 1", watcher=DELAYED),
     ),
     "listens-at-localhost": Case(
         files(redis=f"replicaof {A} 6379\nbind 127.0.0.1 -::1"),

@@ -45,6 +45,7 @@ class Instance:
         extra_hosts: the names that Compose adds to the container's hosts file.
         written_to: the names of the Ansible host that gets a file, if the file selects a name
             server or an agent. Such a program is no part of the design, so it has no ``hosts``.
+        has_password_variables: whether its image may set passwords from its environment.
     """
 
     mark: Mark
@@ -58,6 +59,7 @@ class Instance:
     inventory: str = ""
     extra_hosts: tuple[str, ...] = ()
     written_to: tuple[str, ...] = ()
+    has_password_variables: bool = False
 
 
 @dataclass(frozen=True)

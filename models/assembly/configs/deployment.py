@@ -207,11 +207,18 @@ class Deployment:
         """How the clients' hosts reach Consul, for both the rules and the draft."""
         return NameServers(self.inventory)
 
-    def older(self, program: str, than: str) -> bool | None:
-        """Return whether a program is older than a version; None if its version is unknown."""
+    def older(self, program: str, than: str, config: Config | None = None) -> bool | None:
+        """Return whether a program is older than a version; None if its version is unknown.
+
+        With ``config``, the image of that process outranks those of the others.
+        """
         if program == "redis" and "valkey" in self.versions:
             return False  # Valkey is a fork of Redis 7.2.4
-        if (known := self.release(program)) and known.number:
+
+        known = self.release(program)
+        if config and config.instance and program not in self.versions:
+            known = config.instance.release
+        if known and known.number:
             numbers = _parse_version(known.number)
             return numbers < _parse_version(than)[: len(numbers) if known.floating else None]
         minimum = self.needs.get(program)

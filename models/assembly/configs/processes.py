@@ -279,9 +279,19 @@ class ContainerPrograms:
             root,
             tuple(note for file in files for note in file.unread),
             self.names,
-            instance=replace(instance, files=(*dict.fromkeys(sources),)),
+            instance=replace(
+                instance,
+                files=(*dict.fromkeys(sources),),
+                has_password_variables=self._has_password_variables(),
+            ),
             role_reset=self._find_role_reset(program, root),
         )
+
+    def _has_password_variables(self) -> bool:
+        """Return whether there are such variables, and an unread script starts the server."""
+        if not any(re.search("PASS|AUTH", name) for name in self.container.variables):
+            return False
+        return not any(self.container.find_commands(r"\w+-(?:server|sentinel)"))
 
     def _find_role_reset(self, program: ConfiguredProgram, root: Directive) -> RoleReset | None:
         return find_container_reset(self.container, root) if program is REDIS_FILES else None

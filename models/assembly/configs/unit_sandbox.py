@@ -16,6 +16,7 @@ from sengu.models.assembly.configs.paths import shared_path_depth
 from sengu.models.assembly.configs.programs import SYSTEMD
 from sengu.models.base.files.containers import Container, Mount, start_command
 from sengu.models.base.files.directives import Directive
+from sengu.models.base.files.values import is_enabled
 
 _PROTECTED: Final = {
     **dict.fromkeys(("1", "yes", "true", "on"), ("/usr",)),
@@ -90,6 +91,9 @@ def _list_lines(service: Directive, option: str) -> list[Directive]:
 
 def _list_mounts(service: Directive) -> Iterator[Mount]:
     protection = service.section("protectsystem")
+    dynamic_user = service.last("dynamicuser")
+    if dynamic_user and is_enabled(dynamic_user):
+        protection = replace(dynamic_user, words=("protectsystem", "strict"))
     for path in _PROTECTED.get(protection.value.lower(), ()):
         yield Mount(path, protection.mark, path, is_read_only=True)
 

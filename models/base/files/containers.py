@@ -22,6 +22,9 @@ ENTRYPOINT: Final = "entrypoint"
 _LAUNCHER: Final = re.compile(r".*(?:\.sh|entrypoint|wait.*|python[\d.]*|service|systemctl|ize)")
 """Wrapper commands, which start the program given in their arguments."""
 
+_QUOTED: Final = re.compile(r"""\\.|"(?:\\.|[^"\\])*+"|'[^']*'""", re.DOTALL)
+"""An escaped character, or a string in single or double quotes."""
+
 
 class Mount(NamedTuple):
     """A file system in a container.
@@ -176,7 +179,16 @@ def start_command(entry: Directive, *keys: str) -> list[Span]:
 
 
 def _split(text: str) -> list[str]:
+    """Split a command as Compose does (``Parse`` of mattn/go-shellwords)."""
+    joined = text.replace("\\\n", " ")
     try:
-        return shlex.split(text.replace("\\\n", " "))
+        return shlex.split(_QUOTED.sub(_unescape_expansions, joined))
     except ValueError:
         return text.split()
+
+
+def _unescape_expansions(quoted: re.Match[str]) -> str:
+    """Remove the backslash before a dollar or backtick in double quotes, which `shlex` keeps."""
+    if not quoted[0].startswith('"'):
+        return quoted[0]
+    return re.sub(r"(\\\\)|\\([$`])", r"\1\2", quoted[0])

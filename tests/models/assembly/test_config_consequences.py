@@ -31,6 +31,7 @@ from tests.support.config_advice_cases import (
 )
 from tests.support.config_rule_cases import CASES, CLUSTER
 from tests.support.parameters import one_in
+from tests.validation.advice.trials import TRIALS
 
 
 def findings(files: Mapping[str, str]) -> dict[str, Breach]:
@@ -243,6 +244,7 @@ NOT_SIMULATED = {
         *("server-at-localhost", "same-name", "same-server-id", "sentinels-disagree"),
         *("master-cannot-log-in", "sentinel-cannot-log-in", "both-have-the-address"),
         *("plugin-has-other-words", "duration-without-unit"),
+        *("sentinel-passwords-differ", "loopback-bound-first", "several-servers-bootstrap"),
     },
     "a way that never works, or only to some servers": {
         *("check-misses-patroni", "servers-not-checked", "database-behind-http"),
@@ -272,6 +274,8 @@ NOT_SIMULATED = {
     "Connector/J stays with the first host that answers": {
         *("balances-over-replicas", "retries-first-host")
     },
+    "HAProxy knows the addresses of its servers": {"name-resolved-once"},
+    "a takeover moves the other replicas last": {"takeover-blocks-writes"},
     "poolers are left out": {"single-pooler"},
     "a design begins with no instance fenced": {"instance-fenced"},
     "a group is bootstrapped by people": {"begins-a-second-group"},
@@ -315,7 +319,10 @@ def test_every_error_is_simulated_or_reaches_the_verdict(rule: Rule) -> None:
 
     if rule.name in NEEDS_STORE:
         files["watch"] = WATCH
-    drafted = design(files).spec
+    if rule.name in CASES:
+        drafted = design(files).spec
+    else:
+        drafted = design(TRIALS[rule.name].files, TRIALS[rule.name].versions).spec
     verdict = design_verdict(drafted, [], [])
     is_reported = rule.name in {error.rule for error in verdict.errors}
     assert is_reported == (rule.effect == "blocks failover" and rule.name not in LEFT_OUT)

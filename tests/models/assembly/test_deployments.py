@@ -57,7 +57,11 @@ def test_inventory_rules_and_design_agree(
     """Servers are counted correctly, and the rules check the same system as the design."""
     deployment = read_deployment([DATA / name])
     guesses = [guess.partition(" (")[0] for guess in summarise(deployment).uncertain]
-    assert guesses == (["that ProxySQL follows the writer"] if name == "sql-of-proxysql" else [])
+    expected_guesses = {
+        "sql-of-proxysql": ["that ProxySQL follows the writer"],
+        "options-in-command": ["that an error is corrected"],  # same-server-id
+    }
+    assert guesses == expected_guesses.get(name, [])
     assert programs(deployment) == hosts
     assert rules(DATA / name) == expected
     design = design_of(DATA / name)

@@ -287,3 +287,42 @@ def test_an_inline_template_has_a_filter_too(tmp_path: Path, contents: str) -> N
     """If this fails, the filter is found only in a file of its own."""
     files = {GENERATOR: f'template {{\n destination = "/etc/hosts"\n contents = {contents}\n}}\n'}
     assert read(tmp_path, files) == ({CRITICAL}, True)
+
+
+LOCAL = "nameserver 127.0.0.1\n"
+OTHER = f"nameserver {OFFICE}\n"
+
+
+@pytest.mark.parametrize(
+    "files",
+    [
+        {RESOLV: OTHER + LOCAL},
+        {RESOLV: OTHER * 3 + LOCAL},
+        {RESOLV: f"{LOCAL}{OTHER}options timeout:1 rotate\noptions ndots:2\n"},
+        {MASQ: f"strict-order\nserver={OFFICE}\nserver=127.0.0.1#8600\n"},
+    ],
+)
+def test_another_resolver_may_answer_first(tmp_path: Path, files: dict[str, str]) -> None:
+    """If this fails, clients that never reach Consul pass the check."""
+    assert read(tmp_path, {MASQ: forward("127.0.0.1")} | files) == ({SHARED}, True)
+
+
+def test_rotating_among_consul_servers_is_harmless(tmp_path: Path) -> None:
+    """If this fails, ``options rotate`` is reported although every server knows the names."""
+    files = {MASQ: forward("127.0.0.1"), RESOLV: f"{LOCAL}nameserver {N1}\noptions rotate\n"}
+    assert read(tmp_path, files) == (set(), False)
+
+
+@pytest.mark.parametrize(
+    "loop",
+    [
+        '{{range $s := service "cache" "any"}}{{$s.Address}}',
+        '{{ range $i, $s := service "cache|any" }}\n{{ $s.Address }}',
+        '{{with service "cache" "any"}}{{range .}}{{.Address}}',
+        '{{$all := service "cache" "any"}}{{range $all}}{{.Address}}',
+    ],
+)
+def test_a_loop_may_use_variables(tmp_path: Path, loop: str) -> None:
+    """If this fails, the spelling of a loop hides its filter."""
+    template = {TEMPLATE: loop + " cache.service.consul\n{{end}}\n"}
+    assert read(tmp_path, generator("") | template) == ({CRITICAL}, True)

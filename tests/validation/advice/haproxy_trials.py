@@ -112,6 +112,21 @@ TRIALS: Final[Mapping[str, Trial]] = {
         {"patroni.yml": patroni_file(), "haproxy.cfg": proxy_file(_PRIMARY_CHECK, "")},
         (Change("haproxy.cfg", "server db1", f"default-server check {_OPTIONS}\n  server db1"),),
     ),
+    "name-resolved-once": Trial(
+        {"haproxy.cfg": proxy_file("server master shop.service.consul:5432")},
+        (
+            Change(
+                "haproxy.cfg",
+                "consul:5432",
+                "consul:5432 resolvers consul init-addr last,libc,none",
+            ),
+            Change(
+                "haproxy.cfg",
+                "frontend",
+                "resolvers consul\n  nameserver agent 127.0.0.1:8600\nfrontend",
+            ),
+        ),
+    ),
     "database-behind-http": Trial(
         {
             "patroni.yml": patroni_file(),

@@ -110,6 +110,15 @@ TRIALS: Final[Mapping[str, Trial]] = {
         (Change("orchestrator.conf.json", '"Debug": false', _DELAY),),
         tried=NO_PROGRAM,
     ),
+    "takeover-blocks-writes": Trial(
+        {
+            **ORCHESTRATOR_FILES,
+            "my.cnf": f"{ORCHESTRATOR_FILES['my.cnf']}rpl_semi_sync_master_enabled = 1\n"
+            "rpl_semi_sync_master_wait_for_slave_count = 2\n",
+        },
+        (Change("my.cnf", "slave_count = 2", "slave_count = 1"),),
+        tried=NO_PROGRAM,
+    ),
     "replicas-notice-late": _orchestrator_trial("my.cnf", "timeout = 4", "timeout = 60"),
     "even-number-of-orchestrators": Trial(
         {"orchestrator.conf.json": f'{{"RecoverMasterClusterFilters": ["*"], {_RAFT}}}'},

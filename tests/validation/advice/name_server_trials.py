@@ -1,4 +1,4 @@
-"""Trials of the advice on name servers and hosts templates. No real program has run them."""
+"""Trials of the advice on name servers and hosts templates."""
 
 from __future__ import annotations
 
@@ -7,6 +7,7 @@ from typing import Final
 from tests.validation.advice.trial import NO_PROGRAM, A, B, C, Change, Trial
 
 _AGENT: Final = {"agent.json": f'{{"data_dir": "/c", "retry_join": ["{A}", "{B}", "{C}"]}}'}
+_LOOKUPS: Final = "README.md, name servers"
 _FORWARD: Final = "server=/consul/127.0.0.1#8600"
 
 
@@ -23,6 +24,11 @@ TRIALS: Final = {
         "server=127.0.0.1#8600\nserver=192.0.2.53",
         "server=127.0.0.1#8600",
         _FORWARD,
+    )._replace(tried=_LOOKUPS),
+    "consul-among-other-resolvers, resolv.conf": Trial(
+        {"dnsmasq.conf": _FORWARD, "resolv.conf": "nameserver 192.0.2.53\nnameserver 127.0.0.1"},
+        (Change("resolv.conf", "nameserver", "nameserver 127.0.0.1\nnameserver", in_words=True),),
+        tried=_LOOKUPS,
     ),
     "consul-among-other-resolvers, systemd-resolved": _replace(
         "resolved.conf",

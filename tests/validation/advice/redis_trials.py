@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Final
 
-from tests.validation.advice.trial import NO_PROGRAM, A, B, C, Change, Trial
+from tests.validation.advice.trial import NO_PROGRAM, A, B, C, Change, D, Trial
 
 
 def _make_id(digit: str) -> str:
@@ -38,6 +38,8 @@ min-replicas-max-lag 10
 """
 
 REPLICA: Final = f"{REDIS}replicaof {A} 6379\n"
+
+_LONE_SERVER: Final = 'server = true\nbootstrap_expect = 1\ndata_dir = "/var/lib/consul"\n'
 
 NODES: Final = """{0}1 192.0.2.11:6379@16379 myself,master - 0 0 1 connected 0-5460
 {0}2 192.0.2.12:6379@16379 master - 0 1 2 connected 5461-10922
@@ -163,10 +165,23 @@ TRIALS: Final[Mapping[str, Trial]] = {
             ),
         ),
     ),
+    "sentinel-passwords-differ": Trial(
+        {f"{name}.conf": f"{SENTINEL_CONF}requirepass {name}\n" for name in ("one", "two")},
+        (Change("two.conf", "requirepass two", "requirepass one", in_words=True),),
+    ),
+    "loopback-bound-first": Trial(
+        {"sentinel.conf": f"bind 127.0.0.1 {A}\n{SENTINEL_CONF}"},
+        (Change("sentinel.conf", f"bind 127.0.0.1 {A}", f"bind {A} 127.0.0.1"),),
+        versions={"redis": "6.2.6"},
+    ),
+    "several-servers-bootstrap": Trial(
+        {f"{host}.hcl": f'{_LONE_SERVER}bind_addr = "{host}"\n' for host in (A, C, D)},
+        tuple(Change(f"{host}.hcl", "= 1", "= 3", in_words=True) for host in (A, C, D)),
+    ),
     "listens-at-localhost": Trial(
         {"redis.conf": f"{REPLICA}bind 127.0.0.1\n".replace("protected-mode no\n", "")},
         (
-            Change("redis.conf", "bind 127.0.0.1", f"bind 127.0.0.1 {B}", in_words=True),
+            Change("redis.conf", "bind 127.0.0.1", f"bind {B} 127.0.0.1", in_words=True),
             Change("redis.conf", "port", "protected-mode no\nport"),
         ),
     ),

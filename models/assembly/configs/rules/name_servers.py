@@ -17,6 +17,7 @@ _DNSMASQ_MANUAL: Final = "https://github.com/imp/dnsmasq/blob/v2.90/man/dnsmasq.
 _RESOLVED_MANUAL: Final = (
     "https://github.com/systemd/systemd/blob/v252/man/systemd-resolved.service.xml"
 )
+_RESOLV_CONF_MANUAL: Final = "https://github.com/mkerrisk/man-pages/blob/master/man5/resolv.conf.5"
 _TEMPLATE_SOURCE: Final = "https://github.com/hashicorp/consul-template/blob/v0.42.1"
 
 _MAX_CLIENTS: Final = 3
@@ -70,16 +71,24 @@ def _list_clients(deployment: Deployment, servers: list[SoleServer]) -> str:
 @rule(
     "warning",
     "Consul shares a list of name servers with another resolver",
-    happens="All servers of the list are taken as equivalent. Unless the other resolver knows "
-    "Consul's names too, lookups fail whenever it is asked. systemd-resolved switches to it when "
+    happens="Unless the other resolver knows Consul's names too, lookups fail whenever it is asked "
+    "first: its answer that a name does not exist is final. systemd-resolved switches to it when "
     "the agent restarts, and does not switch back until that resolver fails.",
     source=_RESOLVED_MANUAL,
 )
 def consul_among_other_resolvers(deployment: Deployment) -> Iterator[Breach]:
-    """Find such lists in systemd-resolved, and in dnsmasq without ``strict-order``."""
-    for asker, domain, consul, other in deployment.name_servers.shared_lists:
-        if asker == "dnsmasq":
+    """Find the lists in which another resolver may answer before Consul."""
+    for asker, domain, consul, other, order in deployment.name_servers.shared_lists:
+        if asker == "resolv.conf":
+            values = f"resolv.conf lists {other.address} before {consul.address}"
+            if order == "rotating":
+                values = f"options rotate alternates between {consul.address} and {other.address}"
+            instead = f"nameserver {consul.address} first, and no options rotate"
+            yield Breach(other.line.mark, values, instead, _RESOLV_CONF_MANUAL)
+        elif asker == "dnsmasq":
             values = f"dnsmasq asks {_format(consul, '#')} or {other.address} for the same names"
+            if order == "as listed":
+                values = f"strict-order asks {other.address} before {_format(consul, '#')}"
             instead = f"server=/{domain}/{_format(consul, '#')}"
             instead += ", and no other resolver for that domain"
             yield Breach(consul.line.mark, values, instead, _DNSMASQ_MANUAL)
