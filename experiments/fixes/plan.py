@@ -16,7 +16,7 @@ from sengu.experiments.fixes.credit import Credit, credit_steps
 from sengu.experiments.fixes.errors import RemainingError, count_errors, list_remaining_errors
 from sengu.experiments.fixes.incident_sample import IncidentSample
 from sengu.experiments.fixes.ranking import NEARLY
-from sengu.experiments.fixes.remedies import add_fixes, evaluate
+from sengu.experiments.fixes.remedies import add_fixes, evaluate, list_new_losses
 from sengu.experiments.fixes.residual import Residual, find_residual
 from sengu.experiments.fixes.screening import reduces, replay_worst
 from sengu.experiments.fixes.search import (
@@ -250,7 +250,28 @@ def _rank_steps(
                     steps = search.follow(fork)
             other = finish(steps, least=len(fork.steps) + 1)
             plan = _choose_branch(plan, other, limit_s)
+
+    if search.is_blocked(plan.steps):
+        plan = _try_own_fixes(evaluator, plan, findings, search)
     return replace(plan, vetoes=(*search.vetoes, *plan.vetoes))
+
+
+def _try_own_fixes(
+    evaluator: FixEvaluator, plan: Plan, findings: Sequence[Finding], search: StepSearch
+) -> Plan:
+    """Return the fixes of the first findings as steps, if they are much better than a plan.
+
+    Their search extends an unsafe change by its safeguard, whereas a race only vetoes it.
+    """
+    with_fixes = _fix_others(evaluator, Plan(findings=findings[:SHOWN])).findings
+    other = _confirm_joined(evaluator, with_fixes, search)
+    if plan.effect is None:
+        return other
+
+    new_losses = [loss for step in other.steps for loss in list_new_losses(step.remedy)]
+    if not all(loss.is_rare for loss in new_losses):
+        return plan
+    return _choose_branch(plan, other, NEARLY * weigh_year(plan.effect.after))
 
 
 def _search_again(
@@ -281,8 +302,7 @@ def _search_again(
     second = _rank_steps(changed, findings, new_year, sample, on_draft, may_restart=False)
     vetoes = tuple(veto._replace(base=changed.add(veto.base)) for veto in second.vetoes)
     if not second.steps:
-        with_fixes = _fix_others(changed, Plan(findings=findings[:SHOWN])).findings
-        second = _confirm_joined(changed, with_fixes, StepSearch(changed, sample, findings))
+        second = _try_own_fixes(changed, second, findings, StepSearch(changed, sample, findings))
 
     all_steps = _append_steps(steps, second.steps, changed)
     final_year = second.effect.after if second.effect else new_year

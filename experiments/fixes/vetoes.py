@@ -20,12 +20,14 @@ class Veto(NamedTuple):
     Attributes:
         base: the overrides of the steps on top of which it was tried.
         cost: the worst of the faults that it makes unacceptably worse.
+        gain_s: the weighted harm a year that it would remove, in the sample.
     """
 
     change: ProposedChange
     base: Settings = ()
     cost: Regression | None = None
     objection: Objection = ""
+    gain_s: float = 0.0
 
 
 def select_vetoes(vetoes: Iterable[Veto], steps: Sequence[PlanStep]) -> tuple[Veto, ...]:

@@ -129,6 +129,17 @@ def test_a_shared_action_is_listed_once():
     assert combine(fence.actions[0], fence).text == fence.text
 
 
+@pytest.mark.parametrize(
+    ("base", "gain_s", "expected"),
+    [(PERSIST.settings, 400, True), (PERSIST.settings, 200, False), ((), 400, False)],
+)
+def test_a_large_last_veto_blocks_the_search(base, gain_s, expected):
+    """A small step would end the advice, although a safeguard makes the main fix safe."""
+    search = StepSearch(FixEvaluator(SHOP, map), make_sample({"crash a": (1000, 900)}), [])
+    search.vetoes.append(Veto(GUARD, base, gain_s=gain_s))
+    assert search.is_blocked((make_step(PERSIST),)) == expected
+
+
 def test_only_vetoes_on_the_way_to_the_plan_are_named():
     """A change would be both advised and rejected, or rejected after a step that is not advised."""
     relevant = Veto(MOVE, PERSIST.settings, objection="moved")
