@@ -5,6 +5,8 @@ argument_types.py  argument types, from which the command line derives its optio
 arguments.py       argument parsing and validation
 annual_table.py    an annual estimate as text; year_table.py: the table of an average year
 answer.py          base classes of results; annual_results.py: of those with annual figures
+edited_file.py     a user's design file with some edits, for ``show --short`` and ``--save``
+fields.py          labelled fields for a terminal
 outputs.py         output files and directories, and the overwrite guard
 display.py         tables for a terminal, and as HTML for Jupyter
 hints.py           rewords command-line hints for Python

@@ -126,16 +126,19 @@ def describe_harm_without_fault(year: YearlyTotal) -> str:
 
 
 def remark_on_year(year: YearlyTotal, *, brief: bool = False) -> Iterator[str]:
-    """Yield a paragraph on the spread, the method and the caveats; if ``brief``, only caveats."""
-    details = () if brief else (describe_spread, describe_method, describe_first_year)
+    """Yield a paragraph on the spread, the method and the caveats.
+
+    ``brief`` gives only the caveats, for a table that shows a loss of all data itself.
+    """
+    details = (describe_spread, describe_method, describe_first_year, describe_data_loss)
     caveats = (
         describe_harm_without_fault,
         describe_escalation,
-        describe_data_loss,
         describe_three_faults,
         describe_wide_risk,
     )
-    if remarks := [*filter(None, (describe(year) for describe in (*details, *caveats)))]:
+    topics = caveats if brief else (*details, *caveats)
+    if remarks := [*filter(None, (describe(year) for describe in topics))]:
         yield " ".join(remarks)
 
 

@@ -14,7 +14,7 @@ from abc import ABC, abstractmethod
 from collections.abc import Iterable, Iterator, Sequence
 from html import escape
 from io import StringIO
-from typing import TYPE_CHECKING, Final
+from typing import TYPE_CHECKING, Final, Self
 
 from sengu.experiments.api.hints import reword_hints
 from sengu.experiments.results.wrapping import fill
@@ -77,6 +77,17 @@ class Verbatim(str):
     """Text that is never wrapped, such as a command to copy."""
 
     __slots__ = ()
+
+
+class Labelled(Verbatim):
+    """Formatted text whose first ``label_length`` characters are bold in a terminal."""
+
+    label_length: int
+
+    def __new__(cls, text: str, label_length: int = 0) -> Self:
+        labelled = super().__new__(cls, text)
+        labelled.label_length = label_length
+        return labelled
 
 
 class YamlText(Verbatim):

@@ -21,6 +21,8 @@ from sengu.experiments.cli.reporting import print_note, stream_output
 from sengu.experiments.results.atomic_write import atomic_write
 
 if TYPE_CHECKING:
+    from rich.table import Table
+
     from sengu.experiments.annual.estimate import YearlyTotal
     from sengu.experiments.api.designs import Design
     from sengu.experiments.results.summary import DesignSummary
@@ -61,21 +63,19 @@ SAVED_YEARS: Final = 10
 """The whole years that are saved for ``sengu incidents``: one service life."""
 
 _ORIGINAL: Final = "original"
+_FIXED: Final = "fixed"
 _FINDINGS_SHOWN: Final = 2
 
 _INTRODUCTION: Final = (
-    "The original design: a Redis master on host a (east), a replica on b (west), "
-    "Sentinels on a, b and c (west), and the application web on a and b."
+    "Design: Redis and web on a (east) and b (west); Sentinels on a, b and c (west)."
 )
-_FIX: Final = (
-    "The fix: four changes that `sengu FILE` found for this design.",
-    "1  Put c at a third site.",
-    "2  Give web's load balancer a readiness check that writes to Redis.",
-    "3  Add a replica on c; set min-replicas-to-write 1 and min-replicas-max-lag 2.",
-    "4  Set appendonly to yes.",
-    "It needs a third site, a third Redis and that load balancer. The master refuses "
-    "writes while no replica is in sync, and disk stalls now cause downtime.",
+_STEPS: Final = (
+    "Put host c at a third site",
+    "Give web a load balancer with a readiness check that writes to Redis",
+    "Add a replica on c; set min-replicas-to-write 1 and min-replicas-max-lag 2",
+    "Set appendonly to yes",
 )
+_COST: Final = "no writes while no replica is in sync; more downtime from disk stalls"
 
 _Years = Annotated[
     int,
@@ -116,7 +116,7 @@ def demo(
     from sengu.experiments.study.spec_json import SPEC
 
     original = parse_design(DESIGN).named(_ORIGINAL)
-    fixed = parse_design(FIXED_DESIGN).named("fixed")
+    fixed = parse_design(FIXED_DESIGN).named(_FIXED)
     is_whole = is_given(context, "years")
     request = StudyRequest(years) if is_whole else StudyRequest(SAVED_YEARS, method="annual")
     study = build_study([original, fixed], PROFILE, request)
@@ -136,10 +136,9 @@ def demo(
             result = _estimate_in_order(study, execution, out, force=force)
 
         year = result.estimates.totals.get((_ORIGINAL, PROFILE))
-        main_reason, *other_reasons = _list_reasons(original, year, execution.workers)
-        emit("", f"Why it fails: {main_reason}", *other_reasons)
-        emit("", *_FIX)
-        _print_comparison(result.estimates.summaries)
+        _print_problems(original, year, execution.workers)
+        _print_changes()
+        _print_comparison(result)
 
         inject(original, FAULT, until="300s").figure().save(out / "incident.png")
         Results(result).figure("ccdf").save(out / "downtime.png")
@@ -198,9 +197,10 @@ def _print_original_year(year: YearlyTotal) -> None:
     emit(f"Its average year: {', '.join(means)}.")
 
 
-def _list_reasons(design: Design, year: YearlyTotal | None, workers: int) -> list[str]:
-    """Describe the worst findings of a design. Without a year, single faults alone rank them."""
+def _print_problems(design: Design, year: YearlyTotal | None, workers: int) -> None:
+    """Print the worst findings of a design. Without a year, single faults alone rank them."""
     from sengu.experiments.commands.faults.answer import analyse_design
+    from sengu.experiments.commands.look.brief_findings import format_problems
     from sengu.experiments.fmea.analysis import analyse, find_weaknesses
     from sengu.experiments.fmea.evaluator import FixEvaluator
     from sengu.experiments.spec.catalogue import load_profile
@@ -213,37 +213,54 @@ def _list_reasons(design: Design, year: YearlyTotal | None, workers: int) -> lis
         weaknesses = find_weaknesses(evaluator, outcomes)
         findings = analyse(evaluator, outcomes, weaknesses, year).findings
 
-    return [f"{finding.title} Cause: {finding.cause}" for finding in findings[:_FINDINGS_SHOWN]]
+    emit(*format_problems(findings[:_FINDINGS_SHOWN], design.spec, with_shares=False))
 
 
-def _print_comparison(summaries: list[DesignSummary]) -> None:
-    """Print both designs' figures; the labels are short, so that no row wraps at 80 columns."""
+def _print_changes() -> None:
+    from sengu.experiments.api.fields import Field, format_fields, format_heading
+
+    steps = [Field(str(number), [step]) for number, step in enumerate(_STEPS, 1)]
+    emit("", format_heading("Changes that `sengu FILE` found (apply all, in this order)"))
+    emit(*format_fields(steps), *format_fields([Field("Cost", [_COST])]))
+
+
+def _print_comparison(result: StudyResult) -> None:
+    from sengu.experiments.commands.look.brief_year import RISK_LEGEND, compare_years
+
+    totals = result.estimates.totals
+    if totals:
+        table = compare_years(totals[_ORIGINAL, PROFILE], totals[_FIXED, PROFILE])
+    else:
+        table = _compare_whole_years(result.estimates.summaries)
+    emit("", table, f"{RISK_LEGEND} Operator mistakes are excluded.")
+
+
+def _compare_whole_years(summaries: list[DesignSummary]) -> Table:
+    """Return both designs' figures, each with its interval, since few years make it wide."""
     from sengu.experiments.api.year_table import read_summary
-    from sengu.experiments.results.metrics import DOWNTIME, LONG_SPLIT_BRAIN_S, STORE_METRICS
+    from sengu.experiments.results.metrics import DOWNTIME, STORE_METRICS
     from sengu.experiments.results.number_table import compact_table
 
-    heads = [f"Annual mean, {PROFILE}", *(f"{summary.design} (95 % CI)" for summary in summaries)]
+    heads = ["An average year", "now (95 % CI)", "with changes (95 % CI)"]
     original, fixed = (read_summary(summary) for summary in summaries)
     original = original._replace(risk_label="split-brain risk")
     rows = [
         [original.get_label(metric), original.estimates[metric], fixed.estimates[metric]]
         for metric in (DOWNTIME, *STORE_METRICS)
     ]
-
-    risk = f"The risk is that of a split brain of over {LONG_SPLIT_BRAIN_S:g} s."
-    table = compact_table(heads, *rows, text_columns=None)
-    emit("", table, f"{risk} Operator mistakes are excluded.")
+    return compact_table(heads, *rows, text_columns=None)
 
 
 def _print_next_steps(out: Path) -> None:
     from sengu.experiments.api.display import Verbatim
+    from sengu.experiments.api.fields import Field, format_fields
 
     arguments = f"{quote(str(out / DESIGN_FILE))} --profile {PROFILE}"
-    emit(
-        "",
-        f"In {out}: {FIXED_FILE}, incident.png (a partition) and downtime.png.",
-        "Next, see all findings, write a page to share, or list the worst incidents:",
-        Verbatim(f"  sengu {arguments}"),
-        Verbatim(f"  sengu review {arguments}"),
-        Verbatim(f"  sengu incidents {quote(str(out))}"),
-    )
+    fields = [
+        Field("Saved", [f"in {out}: {FIXED_FILE}, incident.png and downtime.png"]),
+        Field("Report", [Verbatim(f"sengu review {arguments}")]),
+        Field(
+            "More", [Verbatim(f"sengu {arguments}"), Verbatim(f"sengu incidents {quote(str(out))}")]
+        ),
+    ]
+    emit("", *format_fields(fields))

@@ -3,16 +3,23 @@
 from __future__ import annotations
 
 import os
+import sys
 import textwrap
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator, Mapping, Sequence
+from io import TextIOWrapper
 from pathlib import Path
 from typing import TYPE_CHECKING, Annotated
 
 import typer
 
+from sengu.experiments.api.edited_file import (
+    edit_design,
+    format_full_design,
+    has_byte_order_mark,
+    relocate,
+)
 from sengu.experiments.cli import output
 from sengu.experiments.cli.completion import complete_design
-from sengu.experiments.cli.edited_file import edit_design, print_file, relocate
 from sengu.experiments.cli.errors import UsageError
 from sengu.experiments.cli.options import Overrides, Profile, refuse_repeated_paths
 from sengu.experiments.cli.output import show_json, use_utf_8_if_redirected
@@ -127,9 +134,9 @@ def show(
     spec, completed = read_spec(document.root(), DesignSpec, for_design, folder=document.folder)
     appendix = [*_format_profile(*load_profile(profile, for_profile), spec)] if profile else []
     if short and (edited := edit_design(document, for_design)) is not None:
-        print_file(document, edited, appendix)
+        _print_file(document, edited, appendix)
         return
-    lines = _format_design(document.name, spec, assumption_comments(completed.assumptions))
+    lines = format_full_design(document.name, spec, assumption_comments(completed.assumptions))
     typer.echo("\n".join([*lines, *appendix]))
 
 
@@ -140,7 +147,7 @@ def _show_profile(word: str, document: Document, *, short: bool) -> None:
     from sengu.models.base.files.errors import SpecError
 
     if short:
-        print_file(document, relocate(document.text, document.folder))
+        _print_file(document, relocate(document.text, document.folder))
     else:
         typer.echo(document.text.rstrip("\n"))
     try:
@@ -165,20 +172,28 @@ def _format_study(directory: Path, profile: str) -> Iterator[str]:
             point for point in points if (point.design_name, point.design) == (name, design)
         ]
         points = tuple(point for point in points if point not in matching)
-        lines = list(_format_design(name, design))
+        lines = list(format_full_design(name, design))
         for point in matching:
             lines += _format_profile(point.profile_name, point.profile, design)
         yield "\n".join(lines)
 
 
-def _format_design(
-    name: str, design: DesignSpec, comments: Mapping[tuple[str, ...], str] | None = None
-) -> tuple[str, str]:
-    from sengu.experiments.spec.resolved import resolved_yaml
+def _print_file(document: Document, text: str, appendix: Sequence[str] = ()) -> None:
+    """Print a version of a document exactly as it is, followed by the lines of ``appendix``."""
+    from sengu.experiments.spec.rewriting.source import BYTE_ORDER_MARK, detect_newline
 
-    hint = "; replace the values marked as assumed with your own" if comments else ""
-    header = f"# design {name}, every default filled in{hint}"
-    return header, resolved_yaml(design, comments, ranges=True).rstrip("\n")
+    newline = detect_newline(text)
+    is_terminal = sys.stdout.isatty()
+    if (appendix or is_terminal) and not text.endswith(("\n", "\r")):
+        text += newline
+    text += "".join(f"{line}\n" for line in appendix).replace("\n", newline)
+
+    if not is_terminal:
+        if has_byte_order_mark(document):
+            text = BYTE_ORDER_MARK + text
+        if isinstance(sys.stdout, TextIOWrapper):
+            sys.stdout.reconfigure(newline="")  # Windows would write "\r\n" as "\r\r\n".
+    typer.echo(text, nl=False)
 
 
 def _format_profile(name: str, profile: ProfileSpec, design: DesignSpec) -> Iterator[str]:

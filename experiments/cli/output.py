@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import os
 import sys
 from collections.abc import Iterable
 from io import TextIOWrapper
@@ -18,17 +19,33 @@ if TYPE_CHECKING:
 
 def show(parts: Iterable[Table | str]) -> None:
     """Print tables and paragraphs, fitted to the width of the terminal."""
-    from sengu.experiments.api.display import Verbatim, YamlText, fit_parts, print_part, width
+    from sengu.experiments.api.display import (
+        Labelled,
+        Verbatim,
+        YamlText,
+        fit_parts,
+        print_part,
+        width,
+    )
 
     for part in fit_parts(parts, width()):
         if isinstance(part, YamlText):
             use_utf_8_if_redirected()
         if isinstance(part, Verbatim) and part.replace("\n", "").isprintable():
-            typer.echo(wrap_softly(part, sys.stdout))  # rich is slow to import
+            text = wrap_softly(part, sys.stdout)
+            if isinstance(part, Labelled) and _allows_bold():
+                end = part.label_length
+                text = typer.style(text[:end], bold=True) + text[end:]
+            typer.echo(text)  # rich is slow to import
         else:
             from rich.console import Console
 
             print_part(Console(width=width()), part)
+
+
+def _allows_bold() -> bool:
+    is_plain = os.environ.get("NO_COLOR") or os.environ.get("TERM") == "dumb"
+    return sys.stdout.isatty() and not is_plain
 
 
 def use_utf_8_if_redirected() -> None:

@@ -13,7 +13,14 @@ _NEXT_SITE: Final = {1: "a second site", 2: "a third site"}
 
 
 def describe_errors(errors: Sequence[RemainingError], *, with_titles: bool) -> str:
-    """Return the sentence for one or more errors; those with the same need share a clause.
+    """Return the sentence for one or more errors."""
+    clauses = list_error_needs(errors, with_titles=with_titles)
+    label = "Remaining error" if len(errors) == 1 else "Remaining errors"
+    return f"{label}: {'; '.join(clauses)}."
+
+
+def list_error_needs(errors: Sequence[RemainingError], *, with_titles: bool) -> list[str]:
+    """Say what each error needs; those with the same need share a clause.
 
     A reader who has seen the errors of the unchanged design needs no titles, except of new ones.
     """
@@ -27,9 +34,7 @@ def describe_errors(errors: Sequence[RemainingError], *, with_titles: bool) -> s
         names = [name + _format_repeats(count) for name, count in counts.items()]
         verb = "needs" if len(names) == 1 else "need"
         clauses.append(f"{join_words(names)} {verb} {need}")
-
-    label = "Remaining error" if len(errors) == 1 else "Remaining errors"
-    return f"{label}: {'; '.join(clauses)}."
+    return clauses
 
 
 def _name_error(remaining: RemainingError, *, with_title: bool) -> str:

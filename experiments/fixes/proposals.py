@@ -68,19 +68,12 @@ class Proposal(NamedTuple):
         text = self.remedy.change.text
         return f"{text} ({'; '.join(purposes)})." if purposes else f"{text}."
 
-    @property
-    def brief_title(self) -> str:
-        """The `title` for a screen without examples. If it names no purpose, it names a harm."""
-        if self.findings or self.fixed_rules or not self.harm:
-            return self.title
-        return f"{self.remedy.change.text} (against {self.harm})."
-
     def list_remarks(self, *, everything: bool = False) -> Iterator[str]:
         """Yield its results, what it needs, its main costs, perhaps its note, and its warnings."""
         remedy = self.remedy
         yield from self.results
 
-        needs = list(self._list_needs())
+        needs = list_needs([remedy])
         if needs:
             yield f"Needs: {'; '.join(needs)}."
 
@@ -96,33 +89,38 @@ class Proposal(NamedTuple):
         if remedy.warning:
             yield remedy.warning
 
-    def list_essentials(self) -> Iterator[str]:
-        """Yield the remarks of a step, for a reader who also sees the costs of the final design."""
-        remedy = self.remedy
-        needs = list(self._list_needs())
-        if needs:
-            yield f"Needs: {'; '.join(needs)}."
 
-        costs = list_costs(remedy.change, ())
-        if costs:
-            yield f"Cost: {'; '.join(costs)}."
-        if self.completed_by:
-            main_cost = remedy.main_costs[0].text
-            yield f"Do not stop here: without step {self.completed_by}, {main_cost}."
+class OpenFindings(NamedTuple):
+    """The numbers of the flaws that no single step and no separate fix is credited with.
 
-        if remedy.warning:
-            yield remedy.warning
+    Attributes:
+        reduced_jointly: those that the steps reduce together.
+        unfixed: the others.
+        is_searched: separate fixes were searched for.
+        persists: the unfixed ones are shown to remain; otherwise a gain is only unclear.
+    """
 
-    def _list_needs(self) -> Iterator[str]:
-        remedy = self.remedy
-        counts = {"more host": remedy.added_hosts, "more site": remedy.added_sites}
-        added = [pluralise(number, noun) for noun, number in counts.items() if number > 0]
-        if added:
-            yield join_words(added)
+    reduced_jointly: list[int]
+    unfixed: list[int]
+    is_searched: bool
+    persists: bool
+
+
+def list_needs(remedies: Sequence[Remedy]) -> list[str]:
+    """Return the hosts, sites and other parts that some changes need together."""
+    counts = {
+        "more host": sum(remedy.added_hosts for remedy in remedies),
+        "more site": sum(remedy.added_sites for remedy in remedies),
+    }
+    added = [pluralise(number, noun) for noun, number in counts.items() if number > 0]
+
+    needs = [join_words(added)] if added else []
+    for remedy in remedies:
         if remedy.change.needs_power_control:
-            yield POWER_CONTROL
+            needs.append(POWER_CONTROL)
         if remedy.change.requires:
-            yield remedy.change.requires
+            needs.append(remedy.change.requires)
+    return list(dict.fromkeys(needs))
 
 
 def describe_steps(plan: Plan) -> list[Proposal]:
@@ -212,29 +210,41 @@ def describe_vetoes(plan: Plan) -> Iterator[tuple[str, str]]:
             yield title, "two masters accept writes without any fault"
 
 
-def describe_unfixed(plan: Plan, *, with_reasons: bool = False) -> Iterator[str]:
-    """Yield sentences on the flaws that no single step and no separate fix is credited with."""
+def find_open_findings(plan: Plan) -> OpenFindings:
+    """Return the flaws that the titles of the changes do not name."""
     reduced_jointly = [
         number for number, credit in plan.credits.items() if credit.is_reduced and not credit.steps
     ]
-    if reduced_jointly:
-        yield f"Together, the steps reduce finding {_join_numbers(reduced_jointly)}."
 
-    unfixed = {}
+    unfixed = []
     for number, finding in enumerate(plan.findings, 1):
         is_addressed = finding.remedy or number in plan.reduced_by
         if finding.reason and not finding.inherent and not is_addressed:
-            unfixed[number] = finding
-    if not unfixed:
+            unfixed.append(number)
+
+    credits = [credit for number, credit in plan.credits.items() if number in unfixed]
+    return OpenFindings(
+        reduced_jointly=reduced_jointly,
+        unfixed=unfixed,
+        is_searched=not plan.steps or any(finding.is_searched for finding in plan.findings),
+        persists=all(credit.persists for credit in credits),
+    )
+
+
+def describe_unfixed(plan: Plan, *, with_reasons: bool = False) -> Iterator[str]:
+    """Yield sentences on the `OpenFindings`."""
+    left = find_open_findings(plan)
+    if left.reduced_jointly:
+        yield f"Together, the steps reduce finding {_join_numbers(left.reduced_jointly)}."
+    if not left.unfixed:
         return
 
-    numbers = _join_numbers(unfixed, "or")
+    numbers = _join_numbers(left.unfixed, "or")
     if with_reasons:
-        for number, finding in unfixed.items():
-            yield f"Fix for finding {number}: {finding.advice}"
-    elif plan.steps and not any(finding.is_searched for finding in plan.findings):
-        credits = [credit for number, credit in plan.credits.items() if number in unfixed]
-        verb = "reduces" if all(credit.persists for credit in credits) else "clearly reduces"
+        for number in left.unfixed:
+            yield f"Fix for finding {number}: {plan.findings[number - 1].advice}"
+    elif not left.is_searched:
+        verb = "reduces" if left.persists else "clearly reduces"
         yield f"No step {verb} finding {numbers}; --all searches for separate fixes."
     else:
         has_changes = plan.steps or any(finding.remedy for finding in plan.findings)
@@ -246,10 +256,10 @@ def _join_numbers(numbers: Iterable[int], conjunction: str = "and") -> str:
     return join_words([str(number) for number in numbers], conjunction)
 
 
-def describe_unchanged_errors(plan: Plan, *, with_titles: bool = True) -> Iterator[str]:
+def describe_unchanged_errors(plan: Plan) -> Iterator[str]:
     """Yield a sentence on what the errors of a design need, if it has some and gets no step."""
     if plan.errors:
-        yield describe_errors(plan.errors, with_titles=with_titles)
+        yield describe_errors(plan.errors, with_titles=True)
 
 
 def format_command(plan: Plan, design: Design, arguments: Sequence[str]) -> str:
@@ -261,7 +271,7 @@ def format_command(plan: Plan, design: Design, arguments: Sequence[str]) -> str:
     source, *options = arguments
     drafting = ""
     if design.draft_arguments:
-        draft = _choose_file(DRAFT_NAME)
+        draft = choose_file(DRAFT_NAME)
         drafting = f"sengu design {shlex.join(design.draft_arguments)} > {draft} && "
         source = draft
 
@@ -271,11 +281,11 @@ def format_command(plan: Plan, design: Design, arguments: Sequence[str]) -> str:
             words += [flag, value]
     for setting in plan.settings:
         words += ["--set", setting]
-    return f"{drafting}{shlex.join(words)} > {_choose_file('improved')}"
+    return f"{drafting}{shlex.join(words)} > {choose_file('improved')}"
 
 
-def _choose_file(stem: str) -> str:
-    """Return a name that does not exist, since the shell would empty that file."""
+def choose_file(stem: str) -> str:
+    """Return an unused name for a design, since a suggested command would replace that file."""
     name = f"{stem}.yaml"
     number = 1
     while Path(name).exists():

@@ -1,4 +1,4 @@
-"""Render the recommended changes for a terminal."""
+"""Render the recommended changes in full, for ``faults``, ``improve`` and ``--all``."""
 
 from __future__ import annotations
 
@@ -29,19 +29,17 @@ if TYPE_CHECKING:
 
 
 def format_changes(
-    plan: Plan, command: str = "", *, everything: bool = False, brief: bool = False
+    plan: Plan, command: str = "", *, everything: bool = False
 ) -> Iterator[Table | str]:
     """Yield the steps, the year with all of them, their ``command``, and any separate fixes.
 
     ``everything`` adds the notes, the lines for the real programs, and the vetoed changes.
-    ``brief`` omits what the errors, the findings and the remaining costs say.
     """
     if plan.steps:
         yield ""
         yield "Changes, each on top of those before it"
-        has_brief_steps = brief and bool(plan.residual)
         steps = describe_steps(plan)
-        yield from _format_proposals(steps, everything=everything, brief=has_brief_steps)
+        yield from _format_proposals(steps, everything=everything)
 
         if plan.effect:
             yield from _format_effect(plan.effect)
@@ -49,7 +47,7 @@ def format_changes(
             yield "No annual estimate has confirmed these changes."
 
         if plan.residual:
-            for sentence in plan.residual.describe(everything=everything, with_titles=not brief):
+            for sentence in plan.residual.describe(everything=everything):
                 yield wrap_item(sentence)
         if command:
             yield Verbatim(f"To try them: {command}")
@@ -63,7 +61,7 @@ def format_changes(
 
     for sentence in describe_unfixed(plan, with_reasons=everything):
         yield wrap_item(sentence)
-    for sentence in describe_unchanged_errors(plan, with_titles=not brief):
+    for sentence in describe_unchanged_errors(plan):
         yield wrap_item(sentence)
 
     if everything and plan.vetoes:
@@ -74,19 +72,10 @@ def format_changes(
             yield wrap_item(f"   Why: {reason}.")
 
 
-def _format_proposals(
-    proposals: Iterable[Proposal], *, everything: bool, brief: bool = False
-) -> Iterator[str]:
+def _format_proposals(proposals: Iterable[Proposal], *, everything: bool) -> Iterator[str]:
     for proposal in proposals:
-        if brief:
-            title = proposal.brief_title
-            remarks = proposal.list_essentials()
-        else:
-            title = proposal.title
-            remarks = proposal.list_remarks(everything=everything)
-
-        yield wrap_item(f"{proposal.label}  {title}")
-        for remark in remarks:
+        yield wrap_item(f"{proposal.label}  {proposal.title}")
+        for remark in proposal.list_remarks(everything=everything):
             yield wrap_item(f"   {remark}")
         if everything:
             yield from indent_steps(proposal.remedy.steps)

@@ -70,6 +70,14 @@ class RemainingCost(NamedTuple):
         return cost._replace(when=when).text
 
 
+class ShownCosts(NamedTuple):
+    """The costs that are printed, and the number of further faults that get worse."""
+
+    rises: Sequence[AnnualRise]
+    costs: Sequence[RemainingCost]
+    hidden: int = 0
+
+
 class Residual(NamedTuple):
     """The residual risk after all steps.
 
@@ -89,13 +97,10 @@ class Residual(NamedTuple):
     trade_off: str = ""
     rises: tuple[AnnualRise, ...] = ()
 
-    def describe(
-        self, *, everything: bool = False, details: str = "--all", with_titles: bool = True
-    ) -> Iterator[str]:
+    def describe(self, *, everything: bool = False, details: str = "--all") -> Iterator[str]:
         """Yield the sentences that follow the annual figures.
 
         By default they have only the main costs, and refer to ``details`` for the others.
-        ``with_titles`` is for a reader who has not seen the errors of the unchanged design.
         """
         if self.unlisted.targets:
             yield self.unlisted.text
@@ -103,21 +108,22 @@ class Residual(NamedTuple):
             yield self.trade_off
         yield f"Then it {describe_survival(self.survival, with_slowest=True)}"
         if self.errors:
-            yield describe_errors(self.errors, with_titles=with_titles)
+            yield describe_errors(self.errors, with_titles=True)
 
-        rises = self.rises if everything else self.rises[:_SHOWN_COSTS]
-        for rise in rises:
+        shown = ShownCosts(self.rises, self.costs) if everything else self.select_costs()
+        for rise in shown.rises:
             yield rise.text
-
-        # An annual rise stands for the trials of its fault.
-        others = [cost for cost in self.costs if not cost.is_part_of_any(rises)]
-        costs = self.costs if everything else _select_main_costs(others, shown=len(rises))
-        for cost in costs:
+        for cost in shown.costs:
             yield f"Remaining cost of step {cost.step}: {cost.text}."
+        if shown.hidden:
+            yield f"The steps make {pluralise(shown.hidden, 'more fault')} worse; see {details}."
 
-        hidden = 0 if everything else self._count_hidden(rises, costs)
-        if hidden:
-            yield f"The steps make {pluralise(hidden, 'more fault')} worse; see {details}."
+    def select_costs(self) -> ShownCosts:
+        """Return the main costs. An annual rise stands for the trials of its fault."""
+        rises = self.rises[:_SHOWN_COSTS]
+        others = [cost for cost in self.costs if not cost.is_part_of_any(rises)]
+        costs = _select_main_costs(others, shown=len(rises))
+        return ShownCosts(rises=rises, costs=costs, hidden=self._count_hidden(rises, costs))
 
     def _count_hidden(
         self, shown_rises: Sequence[AnnualRise], shown_costs: Sequence[RemainingCost]

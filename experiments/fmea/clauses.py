@@ -125,6 +125,10 @@ def describe_any(faults: Sequence[Fault], *, is_partial: bool = False) -> str:
 
     if sort == "pair":
         names = [f"between {join_words(fault.names)}" for fault in faults]
+    elif sort == "process":
+        names = _name_processes(faults)
+    elif sort == "group":
+        names = [", ".join(fault.names).replace("@", " on ") for fault in faults]
     else:
         names = compress_names([fault.target for fault in faults])
     targets = join_words(names, "or") if len(names) <= _MAX_NAMES else join_first(names)
@@ -143,6 +147,19 @@ def describe_any(faults: Sequence[Fault], *, is_partial: bool = False) -> str:
     else:
         noun = _TARGET_NOUNS.get(sort, sort)
     return template.format(f"{noun} {targets}")
+
+
+def _name_processes(faults: Sequence[Fault]) -> list[str]:
+    """Name the targets for a list, each program only once: ``redis on a``, ``b``."""
+    hosts_by_process: dict[str, list[str]] = {}
+    for fault in faults:
+        hosts_by_process.setdefault(fault.names[0], []).append(fault.host)
+
+    names = []
+    for process, hosts in hosts_by_process.items():
+        first, *others = compress_names(hosts)
+        names += [f"{process} on {first}", *others]
+    return names
 
 
 def describe_fault(

@@ -111,7 +111,9 @@ def _build_from_estimate(annual: AnnualShare, example: Example, design: DesignSp
 
 def _describe_events(annual: AnnualShare, evaluator: FixEvaluator) -> AnnualShare:
     """Describe the profile's fault on all targets of a finding, whichever its example has."""
-    event = _describe_source(annual.group.source, annual.targets, evaluator)
+    # A site with one host would hide that the fault can affect only part of another.
+    widest = max(annual.groups, key=lambda group: len(group.source.exposed_hosts))
+    event = _describe_source(widest.source, annual.targets, evaluator)
     if not annual.group.pairs:
         return annual._replace(event=event)
 

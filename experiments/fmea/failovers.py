@@ -120,10 +120,14 @@ def find_failover(outcome: FaultOutcome, failovers: Iterable[Failover]) -> Failo
 
 
 def describe_failovers(design: DesignSpec, failovers: Sequence[Failover]) -> str:
-    """State the median outages as a sentence; empty for none. A cause is stated once."""
+    """State the median outages as a sentence; empty for none."""
     if not failovers:
         return ""
+    return f"A failover typically takes {join_words(list_failover_times(design, failovers))}."
 
+
+def list_failover_times(design: DesignSpec, failovers: Sequence[Failover]) -> list[str]:
+    """Return each median outage with its slow case, as a phrase. A cause is stated once."""
     has_several_masters = len(hosts_of_masters(design)) > 1
     clauses = []
     stated_remarks = set()
@@ -137,4 +141,4 @@ def describe_failovers(design: DesignSpec, failovers: Sequence[Failover]) -> str
             clause += f" ({failover.remark})"
             stated_remarks.add(failover.remark)
         clauses.append(clause)
-    return f"A failover typically takes {join_words(clauses)}."
+    return clauses

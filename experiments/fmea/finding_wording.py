@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Final
+from typing import TYPE_CHECKING, Final, NamedTuple
 
 from sengu.experiments.fmea.annual_share import AnnualShare, describe_shares
 from sengu.experiments.fmea.clauses import describe_any, describe_fault_duration
@@ -22,6 +22,13 @@ NOT_SEARCHED: Final = "No search for a fix was run."
 HANG_ADVICE: Final = (
     "Add a watchdog that restarts the process if it stops answering (not simulated)."
 )
+
+
+class StoreCause(NamedTuple):
+    """A mechanism as a clause, and the stores that it harms if the design has several."""
+
+    stores: str
+    text: str
 
 
 def describe_heading(finding: Finding) -> str:
@@ -90,19 +97,28 @@ def list_explanations(finding: Finding) -> list[tuple[str, str]]:
 
 def describe_cause(finding: Finding) -> str:
     """Return the mechanism as a sentence, with the options that are shown to cause it."""
-    mechanism = finding.known_cause.describe(_list_blamed_settings(finding))
-    return f"{mechanism or NOT_IDENTIFIED}."
+    return f"{_describe_mechanism(finding)}."
+
+
+def _describe_mechanism(finding: Finding) -> str:
+    return finding.known_cause.describe(_list_blamed_settings(finding)) or NOT_IDENTIFIED
+
+
+def list_store_causes(finding: Finding) -> list[StoreCause]:
+    """Return the cause for each blocked data store, and each further blocker."""
+    factors = finding.known_cause.describe_factors(_list_blamed_settings(finding))
+    if not factors:
+        return [StoreCause(_name_sole_store(finding), _describe_mechanism(finding))]
+
+    has_several = finding.outcome.several_stores
+    return [StoreCause(stores if has_several else "", text) for stores, text in factors]
 
 
 def _list_causes(finding: Finding) -> list[tuple[str, str]]:
-    """Return a label and a sentence for each blocked data store, and each further blocker."""
-    factors = finding.known_cause.describe_factors(_list_blamed_settings(finding))
-    if not factors:
-        return [(_label_sole_cause(finding), describe_cause(finding))]
-
+    """Return a label and a sentence for each of `list_store_causes`."""
     causes: list[tuple[str, str]] = []
-    for stores, text in factors:
-        if stores and finding.outcome.several_stores:
+    for stores, text in list_store_causes(finding):
+        if stores:
             label = f"Cause for {stores}"
         elif causes:
             label = "Also"
@@ -112,10 +128,10 @@ def _list_causes(finding: Finding) -> list[tuple[str, str]]:
     return causes
 
 
-def _label_sole_cause(finding: Finding) -> str:
-    """Return the label of a finding's only cause. If one of several stores is harmed, name it."""
+def _name_sole_store(finding: Finding) -> str:
+    """Return the harmed store, if it is the only one among several; otherwise ""."""
     if not finding.known_cause or finding.harm == "lost redundancy":
-        return "Cause"
+        return ""
 
     if finding.incident:
         harmed_stores = list(finding.incident.stores)
@@ -124,8 +140,8 @@ def _label_sole_cause(finding: Finding) -> str:
         harmed_stores = list(worst_trial.stores_of(finding.harm))
 
     if finding.outcome.several_stores and len(harmed_stores) == 1:
-        return f"Cause for {harmed_stores[0]}"
-    return "Cause"
+        return harmed_stores[0]
+    return ""
 
 
 def _list_blamed_settings(finding: Finding) -> dict[str, tuple[str, ...]]:

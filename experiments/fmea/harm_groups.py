@@ -13,8 +13,10 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from itertools import accumulate
 from typing import TYPE_CHECKING, Final, NamedTuple
 
+import numpy as np
+
 from sengu.experiments.annual.distribution import DrawnYears
-from sengu.experiments.annual.harm import MEASURED, NEGLIGIBLE
+from sengu.experiments.annual.harm import MEASURED, NEGLIGIBLE, index_of
 from sengu.experiments.annual.incident_rows import (
     FaultPair,
     IncidentRow,
@@ -219,6 +221,16 @@ def _collect_interchangeable(year: YearlyTotal) -> Mapping[str, Sequence[YearlyF
         representative = representatives.get(fault.name, fault.name)
         faults[representative].append(fault)
     return faults
+
+
+def count_total_losses(year: YearlyTotal, store: str) -> float:
+    """Return how often a store loses all its data in a year; 0 if the incidents do not say."""
+    column = index_of(f"data_lost:{store}", year.stores)
+    if isinstance(year.distribution, DrawnYears):
+        # The row of two overlapping faults is their excess, which can be negative.
+        model = year.distribution.model
+        return max(0.0, float(model.frequencies @ np.sign(model.harms[:, column])))
+    return sum(row.per_year for row in _list_rows(year) if row.harm[column] > 0)
 
 
 def _list_rows(year: YearlyTotal) -> Iterable[IncidentRow]:

@@ -11,7 +11,7 @@ from sengu.experiments.fmea.failure_modes import FailureMode, lasting_stops
 from sengu.experiments.fmea.regressions import summarise_regressions
 from sengu.experiments.fmea.survey import FaultOutcome, survey_with
 from sengu.experiments.spec.phrases import join_words
-from sengu.experiments.spec.safeguards import assumed_safeguards
+from sengu.experiments.spec.safeguards import Safeguard, assumed_safeguards
 from sengu.models.assembly.design.design import DesignSpec
 from sengu.models.base.system import ProposedChange
 from sengu.models.haproxy.system import HAPROXY
@@ -22,16 +22,8 @@ def describe_safeguards(evaluator: FixEvaluator, *, with_minor: bool = True) -> 
 
     A safeguard is *minor* if no single fault is much worse without it.
     """
-    design = evaluator.design
     minor = []
-    for safeguard, settings in assumed_safeguards(design.spec, design.assumptions).items():
-        regressions = evaluator.regressions(ProposedChange(safeguard.name, settings))
-        effect: str | None = None
-        if regressions:
-            effect = summarise_regressions(regressions)
-        elif safeguard.key == "track-script":
-            effect = _describe_stopped_haproxy(evaluator, settings)
-
+    for safeguard, effect in try_without_safeguards(evaluator):
         if effect is None:
             minor.append(safeguard.name)
         else:
@@ -43,6 +35,19 @@ def describe_safeguards(evaluator: FixEvaluator, *, with_minor: bool = True) -> 
             f"This assumes {join_words(minor, 'and')} (off by default). "
             f"Without {absent}, no single fault is much worse."
         )
+
+
+def try_without_safeguards(evaluator: FixEvaluator) -> Iterator[tuple[Safeguard, str | None]]:
+    """Yield each assumed safeguard, and what happens without it; None if it is minor."""
+    design = evaluator.design
+    for safeguard, settings in assumed_safeguards(design.spec, design.assumptions).items():
+        regressions = evaluator.regressions(ProposedChange(safeguard.name, settings))
+        effect: str | None = None
+        if regressions:
+            effect = summarise_regressions(regressions)
+        elif safeguard.key == "track-script":
+            effect = _describe_stopped_haproxy(evaluator, settings)
+        yield safeguard, effect
 
 
 def _describe_stopped_haproxy(evaluator: FixEvaluator, settings: tuple[str, ...]) -> str | None:

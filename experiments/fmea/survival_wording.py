@@ -56,7 +56,7 @@ _MAX_KINDS: Final = 3
 
 def describe_survival(survival: Survival, *, with_slowest: bool = False) -> str:
     """Say what a design survives and what not. The first sentence lacks its subject."""
-    losses = name_losses(survival.losses)
+    losses = ", or of ".join(list_losses(survival.losses))
     if not survival.survives_hosts:
         clause = f"does not survive the loss of {losses}"
     elif survival.losses:
@@ -93,8 +93,8 @@ def describe_wait(failover: Failover) -> str:
     return f"{clause} ({failover.slow_case.text})" if failover.slow_case else clause
 
 
-def name_losses(losses: Sequence[FatalFault]) -> str:
-    """Name some fatal losses: ``a or site east, or of b while b is master``."""
+def list_losses(losses: Sequence[FatalFault]) -> list[str]:
+    """Name some fatal losses, by condition: ``a or site east`` and ``b while b is master``."""
     # The losses without a condition come first.
     by_condition: dict[str, list[FatalFault]] = {"": []}
     for loss in losses:
@@ -111,7 +111,7 @@ def name_losses(losses: Sequence[FatalFault]) -> str:
             names.insert(0, f"{alternatives} ({UNTIL_MOVED})")
         if names:
             clauses.append(_list_some(names, 2 * MAX_NAMED, "others") + condition)
-    return ", or of ".join(clauses)
+    return clauses
 
 
 def _name_targets(losses: Sequence[Fault]) -> list[str]:
@@ -132,6 +132,8 @@ def name_fault(fault: Fault) -> str:
     if fault.kind not in _NOUNS:
         return f"“{fault.name}”"
     target = fault.target.replace("@", " on ")
+    if fault.kind == "isolate" and fault.sort in ("host", "site"):
+        target = f"{fault.sort} {target}"
     return _NOUNS[fault.kind].format(target)
 
 

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from typing import TYPE_CHECKING, NamedTuple
+from typing import TYPE_CHECKING, Final, NamedTuple
 
 from sengu.experiments.fmea.changes import FEW_WRITES
 from sengu.experiments.fmea.failovers import Failover, describe_failovers, list_failovers
@@ -26,6 +26,7 @@ from sengu.experiments.spec.blocking_errors import (
     format_condition,
     list_blocking_errors,
 )
+from sengu.experiments.spec.fault_names import name_profile_fault
 from sengu.experiments.spec.phrases import join_first, join_words, lowercase_first
 from sengu.models.base.files.findings import finding_sort_key
 
@@ -35,6 +36,21 @@ if TYPE_CHECKING:
     from sengu.models.assembly.configs.deployment import Deployment
     from sengu.models.assembly.design.design import DesignSpec
     from sengu.models.base.files.findings import Finding as Violation
+
+
+class Reservation(NamedTuple):
+    """A limit of a verdict other than a fatal fault: as a labelled field, and as prose."""
+
+    label: str
+    facts: tuple[str, ...]
+    sentence: str
+
+
+_HARMFUL_PAIRS: Final = Reservation(
+    label="But",
+    facts=("much of its harm comes from two faults at once",),
+    sentence="But much of its harm comes from two faults at once.",
+)
 
 
 class DesignVerdict(NamedTuple):
@@ -49,6 +65,9 @@ class DesignVerdict(NamedTuple):
         failover: the failover time as a sentence, for places without the table; it may be empty.
         survival: the fatal faults and the failover times, as records.
         errors: the unsimulated errors that can prevent a failover; all else assumes their fixes.
+        reservations: what else speaks against the design.
+        is_partly_invented: it is a draft with uncertain guesses or extra hosts.
+        decisive_guesses: the guesses that decide what happens when a host is lost.
     """
 
     simulated: str
@@ -59,6 +78,9 @@ class DesignVerdict(NamedTuple):
     failover: str = ""
     survival: Survival = Survival()
     errors: tuple[BlockingError, ...] = ()
+    reservations: tuple[Reservation, ...] = ()
+    is_partly_invented: bool = False
+    decisive_guesses: tuple[str, ...] = ()
 
     @property
     def text(self) -> str:
@@ -115,20 +137,23 @@ def design_verdict(
     table = build_verdict_table(design, outcomes, weaknesses, cases, failovers)
 
     # A design without a flaw may still have something else that keeps it from being sound.
-    objection = "" if flaws else _describe_objection(design, files, single_rated, errors)
+    objection = None if flaws else _describe_objection(design, files, single_rated, errors)
     is_sound = not (flaws or is_fragile or objection or errors)
 
-    predicate = _describe_faults(survival, flaws)
+    if is_sound and any(finding.is_pair and finding.known_cause for finding in rated):
+        objection = _HARMFUL_PAIRS
+
+    survived_flaw = _describe_survived_flaw(survival, flaws)
+    predicate = _describe_faults(survival, survived_flaw)
     if is_sound:
         sentences = [f"The design is sound: it {predicate}"]
-        if any(finding.is_pair and finding.known_cause for finding in rated):
-            sentences.append("But much of its harm comes from two faults at once.")
     else:
         sentences = [_qualify_survival(design, predicate, fatal)]
-        if objection:
-            sentences.append(objection)
-        elif _is_inconclusive(design) and any(flaw.loses_all_data for flaw in flaws):
-            sentences.append("It can lose all data.")
+
+    if objection:
+        sentences.append(objection.sentence)
+    elif _is_inconclusive(design) and any(flaw.loses_all_data for flaw in flaws):
+        sentences.append("It can lose all data.")
 
     return DesignVerdict(
         simulated=" ".join(sentences),
@@ -139,6 +164,9 @@ def design_verdict(
         worst_flaw=cases[0] if flaws else None,
         failover="" if _is_inconclusive(design) else describe_failovers(design, failovers),
         survival=survival,
+        reservations=tuple(filter(None, [survived_flaw, objection])),
+        is_partly_invented=_is_partly_invented(design),
+        decisive_guesses=tuple(design.provenance.decisive) if design.provenance else (),
     )
 
 
@@ -151,12 +179,21 @@ def _collect_tables(outcomes: Sequence[FaultOutcome], weaknesses: Sequence[Findi
     return tables
 
 
-def _describe_faults(survival: Survival, flaws: Sequence[Finding]) -> str:
+def _describe_survived_flaw(survival: Survival, flaws: Sequence[Finding]) -> Reservation | None:
+    """Return the worst flaw of a design that has no fatal fault."""
+    if not flaws or survival.fatal_faults:
+        return None
+
+    worst = max(flaws, key=measure_severity)
+    when = lowercase_first(worst.when)
+    return Reservation("Flaw", (f"{when}, {worst.effect}",), f"But it has a flaw {when}.")
+
+
+def _describe_faults(survival: Survival, survived_flaw: Reservation | None) -> str:
     """State the fatal faults, or else the worst flaw. The first sentence lacks its subject."""
     sentences = [describe_survival(survival)]
-    if flaws and not survival.fatal_faults:
-        worst = max(flaws, key=measure_severity)
-        sentences.append(f"But it has a flaw {lowercase_first(worst.when)}.")
+    if survived_flaw:
+        sentences.append(survived_flaw.sentence)
     if not survival.has_sites:
         sentences.append("All hosts are at one site.")
     return " ".join(sentences)
@@ -199,8 +236,8 @@ def _describe_objection(
     files: Deployment | None,
     rated: Sequence[Finding],
     errors: Sequence[BlockingError],
-) -> str:
-    """Say why a design is not sound although no trial shows a flaw; empty if nothing says so."""
+) -> Reservation | None:
+    """Say why a design is not sound although no trial shows a flaw; None if nothing says so."""
     reported = {error.rule for error in errors}
     violations = [
         violation
@@ -216,29 +253,41 @@ def _describe_objection(
     shares = [finding.annual for finding in rated if finding.annual and finding.is_flaw]
     if shares:
         costliest = max(shares, key=lambda share: share.weighted_s).group
-        return f"But it can have {costliest.noun} ({costliest.source.cause})."
-    return ""
+        cause = costliest.source.cause
+        return Reservation(
+            label="Flaw",
+            facts=(f"{costliest.noun} from {name_profile_fault(cause)}",),
+            sentence=f"But it can have {costliest.noun} ({cause}).",
+        )
+    return None
 
 
-def _describe_violation(violation: Violation) -> str:
+def _describe_violation(violation: Violation) -> Reservation:
     """Describe a rule that a design breaks, which may take two faults to show."""
     rule = violation.rule
     breach = violation.breach
-    return (
-        f"But it breaks the rule “{rule.title}” ({breach.values}). "
-        f"{rule.happens} Fix (not simulated): {breach.advice}."
+    evidence = f"“{rule.title}” ({breach.values})"
+    fix = f"Fix (not simulated): {breach.advice}."
+    return Reservation(
+        label="Breaks the rule",
+        facts=(evidence, rule.happens, fix),
+        sentence=f"But it breaks the rule {evidence}. {rule.happens} {fix}",
     )
 
 
-def _describe_doubt(design: DesignSpec) -> str:
+def _describe_doubt(design: DesignSpec) -> Reservation:
     """Say why a partly invented design may not be the one that its files describe."""
     provenance = design.provenance
     assert provenance is not None
     if provenance.decisive:
-        return "Check this before you rely on the results."
+        advice = "this before you rely on the results"
+        return Reservation("Check", (advice,), f"Check {advice}.")
     if provenance.uncertain:
-        return f"This is inconclusive, since sengu guessed {join_words(provenance.uncertain)}."
-    return f"These hosts are in none of the files: {join_first(sorted(design.assumed_hosts))}."
+        reason = f"sengu guessed {join_words(provenance.uncertain)}"
+        return Reservation("Inconclusive", (reason,), f"This is inconclusive, since {reason}.")
+
+    hosts = join_first(sorted(design.assumed_hosts))
+    return Reservation("Assumed hosts", (hosts,), f"These hosts are in none of the files: {hosts}.")
 
 
 def _list_worst_cases(design: DesignSpec, flaws: Sequence[Finding]) -> list[Finding]:

@@ -51,12 +51,16 @@ class Step(NamedTuple):
         file: the name of the file; empty for commands.
         is_risk: whether the text states a harm that the change can do to a healthy system. It is
             printed wherever the change is recommended, even without the other steps.
+        summary: that harm in about one line.
+        is_warning: the harm comes from applying the change, not from a limit of the models.
     """
 
     text: str
     lines: tuple[str, ...] = ()
     file: str = ""
     is_risk: bool = False
+    summary: str = ""
+    is_warning: bool = False
 
     @property
     def comment(self) -> str:
@@ -142,6 +146,7 @@ class Renderer:
         advice: the target state for each key that is no real option, with its ``{value}``.
         warnings: for each option, how turning it on can stop a healthy system. A lint rule that
             advises the option prints the same text.
+        brief_warnings: the summary of each long warning.
         risks: for each timeout, the harm of a shorter ``{value}`` that no simulation shows.
     """
 
@@ -164,6 +169,7 @@ class Renderer:
     by_host: ClassVar[Mapping[str, str]] = {}
     advice: ClassVar[Mapping[str, str]] = {}
     warnings: ClassVar[Mapping[str, str]] = {}
+    brief_warnings: ClassVar[Mapping[str, str]] = {}
     risks: ClassVar[Mapping[str, str]] = {}
 
     def name(self, path: Path, version: str = "") -> str:
@@ -211,7 +217,7 @@ class Renderer:
         """Yield all steps of a change: warnings, members, options, and other requirements."""
         for path, value in change.values.items():
             if value and path[-1] in self.warnings:
-                yield warn(self.warnings[path[-1]])
+                yield warn(self.warnings[path[-1]], self.brief_warnings.get(path[-1], ""))
         yield from self.change_members(change)
         _, change = change.split(*self.members, "version")
         described, change = change.split(*self.advice)
@@ -370,14 +376,21 @@ def require(state: str, procedure: str = "") -> Step:
     return Step(f"{AFTERWARDS}{state}. See {procedure}" if procedure else AFTERWARDS + state)
 
 
-def warn(text: str) -> Step:
+def warn(text: str, summary: str = "") -> Step:
     """Return a warning that a change can stop a healthy system."""
-    return Step(f"warning: {text}", is_risk=True)
+    return Step(f"warning: {text}", is_risk=True, summary=summary or text, is_warning=True)
 
 
 def caution(harm: str) -> Step:
     """Return a harm of a change that the models leave out."""
-    return Step(f"not simulated: {harm}", is_risk=True)
+    return Step(f"not simulated: {harm}", is_risk=True, summary=harm)
+
+
+def summarise_risks(steps: Iterable[Step]) -> list[str]:
+    """Return the summaries of the warnings among some steps, or else those of the other risks."""
+    risks = [step for step in steps if step.is_risk]
+    warnings = [step for step in risks if step.is_warning]
+    return [step.summary for step in warnings or risks]
 
 
 def describe_risks(steps: Iterable[Step]) -> str:

@@ -65,6 +65,10 @@ class _OrchestratorRenderer(Renderer):
         "in seconds from a heartbeat table, which the master must update",
     }
     warnings: ClassVar = {"recover-non-writeable-master": NON_WRITEABLE_WARNING}
+    brief_warnings: ClassVar = {
+        "recover-non-writeable-master": "it runs the failover hooks, even fencing, on the "
+        "healthy master of any cluster"
+    }
 
     def name(self, path: Path, version: str = "") -> str:
         name = path[-1].title().replace("-", "")

@@ -62,6 +62,9 @@ class RedisRenderer(Renderer):
         "starts empty. Before you edit the file, run CONFIG SET and wait until INFO persistence "
         "shows no rewrite running, scheduled or failed"
     }
+    brief_warnings: ClassVar = {
+        "appendonly": "run CONFIG SET and let the rewrite finish first, or data can be lost"
+    }
     risks: ClassVar = {
         "repl-timeout": "a full sync that stalls for {value}, as a large one may, starts over",
         "min-replicas-max-lag": "a replica that is busy for {value} no longer counts for writes",

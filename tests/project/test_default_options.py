@@ -12,7 +12,6 @@ from pathlib import Path
 
 import pytest
 
-from sengu.experiments.api.terminal import pad_line
 from tests.support.terminal import COLUMNS, run_in_terminal
 
 pytestmark = pytest.mark.skipif(sys.platform == "win32", reason="needs a pseudo-terminal")
@@ -34,11 +33,6 @@ def record_work():
 
 TIME_ESTIMATE = re.compile(r"^sengu: (.*, )?about [\d.]+ (s|min|h)( left)?$", re.MULTILINE)
 """A pipe has these lines in place of a progress bar."""
-
-
-def fold_command(match):
-    """A command is one line, so that it can be pasted. A word wider than the screen is folded."""
-    return "\n".join(re.findall(f".{{1,{COLUMNS}}}", pad_line(match[0], COLUMNS)))
 
 
 def copy_inputs(directory):
@@ -73,7 +67,7 @@ def test_several_workers_leave_the_screen_of_one(arguments, tmp_path):
         stderr=subprocess.STDOUT,
         encoding="utf-8",
     )
-    piped = re.sub(r"(?m)^To try them: .*", fold_command, piped)
+    piped = piped.replace(" --workers 1 --save ", " --save ")
     assert screen.split() == TIME_ESTIMATE.sub("", piped).split()
     assert len([*shared.glob("worker-*")]) == 2, "one pool must have served the whole command"
     if arguments.startswith("review"):

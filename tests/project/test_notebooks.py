@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import ast
 import re
-import shlex
 from base64 import b64decode
 from pathlib import Path
 from typing import Any
@@ -13,7 +12,7 @@ from xml.etree import ElementTree
 import nbformat
 import pytest
 
-from sengu import design, parse_design
+from sengu import design
 from sengu.experiments.cli import main
 from tests.support.notebook_execution import NOTEBOOKS, execute_notebook
 from tests.support.paths import ROOT
@@ -102,15 +101,14 @@ def test_the_index_lists_every_notebook() -> None:
 
 @pytest.mark.slow
 def test_the_advised_design_is_the_advice_of_sengu_file(
-    monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
+    monkeypatch: pytest.MonkeyPatch, tmp_path: Path
 ) -> None:
     """The case study would credit `sengu FILE` with changes that it does not advise."""
     monkeypatch.chdir(ROOT / "notebooks")
-    main(["baseline.yaml", "--profile", "two-regions"])
-    (command,) = re.findall(r"To try them: sengu (.+) > improved.yaml", capsys.readouterr().out)
+    saved = tmp_path / "improved.yaml"
 
-    assert main(shlex.split(command)) == 0
-    assert parse_design(capsys.readouterr().out).spec == design("advised.yaml").spec
+    assert main(["baseline.yaml", "--profile", "two-regions", "--save", str(saved)]) == 0
+    assert design(saved).spec == design("advised.yaml").spec
 
 
 @pytest.mark.slow

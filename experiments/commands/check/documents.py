@@ -13,7 +13,7 @@ from sengu.experiments.api.client_paths import describe_paths
 from sengu.experiments.api.designs import Design, Profile
 from sengu.experiments.spec.catalogue import Document, find, is_path
 from sengu.experiments.spec.completion import format_assumptions, list_assumed_values
-from sengu.experiments.spec.phrases import capitalise_first, pluralise
+from sengu.experiments.spec.phrases import pluralise
 from sengu.experiments.spec.profile import ProfileSpec
 from sengu.experiments.spec.safeguards import assumed_safeguards
 from sengu.experiments.spec.shipped import Kind, shipped
@@ -65,17 +65,21 @@ def describe_design(design: Design) -> str:
 
 
 def introduce_design(design: Design) -> str:
-    """Describe a design with only the assumptions that shape the answer; others are counted."""
+    """Describe a design with only the assumptions that shape the answer."""
     lines = [f"{design.name}: {_summarise_design(design.spec)}", design.read_as]
+    main, _ = split_assumptions(design)
+    if main:
+        lines.append(f"Assumed: {'; '.join(main)}")
+    return "\n".join(filter(None, lines))
+
+
+def split_assumptions(design: Design) -> tuple[list[str], list[str]]:
+    """Return the assumptions that shape the answer, and the others, as phrases."""
     paths = describe_paths(design, only_assumed=True)
     defaults = list_assumed_values(design.assumptions)
-    named = [*paths[:_MAX_PATHS], *(text for text in defaults if text.startswith("write-rate"))]
-    if others := len(paths) + len(defaults) - len(named):
-        named.append(pluralise(others, "more value" if named else "default value"))
-    if named:
-        lines.append(f"Assumed: {'; '.join(named)}")
-    lines += map(capitalise_first, _describe_safeguards(design))
-    return "\n".join(filter(None, lines))
+    main = [*paths[:_MAX_PATHS], *(text for text in defaults if text.startswith("write-rate"))]
+    others = [text for text in (*paths, *defaults) if text not in main]
+    return main, others
 
 
 def _describe_safeguards(design: Design) -> list[str]:

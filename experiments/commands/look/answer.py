@@ -15,7 +15,7 @@ from typing import TYPE_CHECKING, Final
 from sengu.experiments.api.answer import Answer
 from sengu.experiments.api.arguments import ArgumentError
 from sengu.experiments.api.configs import check_configs, check_design, reject_unused_options
-from sengu.experiments.api.designs import Design, Profile
+from sengu.experiments.api.designs import Design, Profile, parse_design
 from sengu.experiments.api.display import Verbatim, width
 from sengu.experiments.api.progress import emit, print_status
 from sengu.experiments.commands.check.answer import describe_deployment, describe_findings
@@ -26,8 +26,10 @@ from sengu.experiments.commands.check.documents import (
     load_document,
 )
 from sengu.experiments.commands.look.files import read_all, write_draft
+from sengu.experiments.commands.look.saving import list_draft_options, require_one_result
 from sengu.experiments.commands.look.violations import format_headlines
-from sengu.experiments.spec.configs.drafts.build import list_not_simulated
+from sengu.experiments.spec.blocking_errors import list_blocking_errors
+from sengu.experiments.spec.configs.drafts.build import draft_yaml, list_not_simulated
 from sengu.experiments.spec.configs.reports import (
     format_counts,
     format_finding_lines,
@@ -67,6 +69,7 @@ def report_on(
     workers: int,
     everything: bool,
     no_fixes: bool,
+    save: Path | None,
 ) -> Printed:
     """Check the files, draft a design from them if necessary, and simulate each design.
 
@@ -79,26 +82,31 @@ def report_on(
         raise ArgumentError("out", "applies to configuration files, not to a design")
 
     documents = {path: load_document(path) for path in file_set.designs}
-    designs: dict[str, Design] = {}
-    profiles: dict[str, Profile] = {}
-    unprinted_violations: dict[str, list[Violation]] = {}
-    for path, document in documents.items():
-        if isinstance(document, Design):
-            designs[path] = document
-            unprinted_violations[path] = _check_design(document, everything=everything)
-        elif isinstance(document, Profile):
-            profiles[path] = document
+    designs = {path: each for path, each in documents.items() if isinstance(each, Design)}
+    profiles = {path: each for path, each in documents.items() if isinstance(each, Profile)}
+    design_count = len(designs) + bool(configs)
 
-    has_only_profiles = not designs and not configs
+    simulated_profiles: list[ProfileLike | None] = [profile]
+    if profiles and profile is None:
+        simulated_profiles = list(profiles.values())
+    if save is not None:
+        require_one_result(
+            designs=design_count, profiles=len(simulated_profiles), no_fixes=no_fixes
+        )
+
+    unprinted_violations = {
+        path: _check_design(design, everything=everything) for path, design in designs.items()
+    }
     for path, given_profile in profiles.items():
         has_caveat = given_profile.assumptions or given_profile.spec.people is None
-        if everything or has_caveat or has_only_profiles:
+        if everything or has_caveat or not design_count:
             emit(_wrap(describe_profile(given_profile)))
-        if has_only_profiles:
+        if not design_count:
             print_status(f"to simulate it: sengu run DESIGN --profile {quote(path)}")
         elif profile is not None:
             print_status(f"{path} is not used, because --profile is given")
 
+    sources = {path: [path] for path in designs}
     if configs:
         deployment = file_set.deployment(sites, versions, clients, places)
         emit(
@@ -106,20 +114,23 @@ def report_on(
             *_describe_unsimulated(deployment, everything=everything),
         )
         _check_files(deployment, everything=everything)
-        draft_path, draft = write_draft(deployment, out, paths)
+        draft_path, draft = write_draft(deployment, out, paths, save)
         designs[draft_path] = draft
+        sources[draft_path] = [path for path in paths if path not in documents]
 
-    simulated_profiles: list[ProfileLike | None] = [profile]
-    if profiles and profile is None:
-        simulated_profiles = list(profiles.values())
-
-    input_paths = [path for path in paths if path not in profiles]
     for (path, design), simulated_profile in product(designs.items(), simulated_profiles):
         from sengu.experiments.commands.look.simulation import FirstLook
 
-        sources = input_paths if configs else [path]
-        look = FirstLook(design, path, sources, simulated_profile, workers)
-        look.run(unprinted_violations.get(path, ()), everything=everything, no_fixes=no_fixes)
+        # A directory may also hold other designs, which --save would refuse.
+        inputs = [path]
+        if configs and design_count == 1:
+            inputs = sources[path] + list_draft_options(
+                sites=sites, versions=versions, clients=clients, places=places, out=out
+            )
+
+        look = FirstLook(design, path, sources[path], simulated_profile, workers, inputs)
+        violations = unprinted_violations.get(path, ())
+        look.run(violations, everything=everything, no_fixes=no_fixes, save=save)
     return Printed()
 
 
@@ -142,14 +153,24 @@ def _check_files(deployment: Deployment, *, everything: bool) -> None:
     findings = check_configs(
         deployment.configs, deployment.sites, deployment.versions, places=deployment.places
     )
-    serious = [finding for finding in findings if finding.rule.level != "notice"]
     if everything or not findings:
         emit(*describe_findings(findings, deployment))
     else:
-        emit(*format_headlines(serious))
+        explained = _list_blocking_rules(deployment)
+        serious = [finding for finding in findings if finding.rule.level != "notice"]
+        emit(*format_headlines(each for each in serious if each.rule.name not in explained))
         emit(f"{format_counts(findings)}; --all explains each one and how to fix it")
     for line in deployment.notes:
         print_status(line)
+
+
+def _list_blocking_rules(deployment: Deployment) -> set[str]:
+    """Return the rules whose errors are printed in full before the verdict."""
+    try:
+        draft = parse_design(draft_yaml(deployment)).require_service()
+    except SpecError:
+        return set()  # there will be no verdict
+    return {error.rule for error in list_blocking_errors(draft.spec.provenance)}
 
 
 def _check_design(design: Design, *, everything: bool) -> list[Violation]:

@@ -1,115 +1,239 @@
-"""The "What breaks" section of ``sengu FILE``: findings, grouped by the fault behind them.
-
-Each finding states its share of the annual downtime, split brain or lost writes, and its causes.
-"""
+"""The findings of ``sengu FILE`` as numbered problems: what breaks, when, why, and how much."""
 
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 from math import isfinite
-from typing import Final
+from typing import TYPE_CHECKING, Final
 
-from sengu.experiments.fmea.annual_share import combine_shares, describe_shares, format_share
-from sengu.experiments.fmea.findings import Finding
-from sengu.experiments.fmea.placements import UNTIL_MOVED
-from sengu.experiments.fmea.table import wrap_item
-from sengu.experiments.fmea.wording import fault_row
-from sengu.experiments.results.formatting import format_rate
-from sengu.experiments.spec.phrases import capitalise_first, join_first, join_words
+from sengu.experiments.api.fields import Field, format_fields, format_heading
+from sengu.experiments.fmea.annual_share import AnnualShare, describe_shares
+from sengu.experiments.fmea.clauses import SLOW_RECOVERY_S, describe_fault
+from sengu.experiments.fmea.finding_wording import list_store_causes
+from sengu.experiments.fmea.placements import UNTIL_MOVED, Placement
+from sengu.experiments.fmea.wording import PERSON, fault_row
+from sengu.experiments.results.formatting import format_rate, format_seconds
+from sengu.experiments.spec.fault_names import is_named_by_user, name_profile_fault
+from sengu.experiments.spec.phrases import join_words, pluralise
+from sengu.sim.clock import to_seconds
 
-_MAX_FAULTS: Final = 2
-"""Heuristic: if more faults than this repeat a finding, only the costliest of them is named."""
+if TYPE_CHECKING:
+    from sengu.experiments.commands.faults.search.preview import Preview
+    from sengu.experiments.fmea.findings import Finding
+    from sengu.models.assembly.design.design import DesignSpec
+
+_HEADINGS: Final = {
+    "split brain": "two writable masters",
+    "lost writes": "acknowledged writes are lost",
+    "outage": "users are down",
+    "lost redundancy": "redundancy is lost",
+}
 
 
-def format_by_fault(findings: Sequence[Finding]) -> Iterator[str]:
-    """Yield a heading for each fault, followed by its findings.
+def format_problems(
+    findings: Sequence[Finding], design: DesignSpec, *, with_shares: bool = True
+) -> Iterator[str]:
+    """Yield a paragraph for each finding. The recommended changes refer to their numbers.
 
-    Findings are numbered in the given order, since the recommended changes refer to those numbers.
+    Without the shares, a problem names only its main fault.
     """
-    by_fault: dict[str, list[tuple[int, Finding]]] = {}
     for number, finding in enumerate(findings, 1):
-        heading = _describe_fault(finding)
-        by_fault.setdefault(heading, []).append((number, finding))
+        faults = [_describe_main_fault(finding, design)]
+        shares = []
+        if with_shares:
+            faults += _list_other_faults(finding)
+            shares.append(_describe_share(finding))
 
-    if findings:
-        yield "What breaks"
-    for heading, numbered_findings in by_fault.items():
-        yield wrap_item(f"{heading}:")
-        for number, finding in numbered_findings:
-            first_line, *further_lines = _explain(finding)
-            yield wrap_item(f"{number}. {first_line}")
-            for line in further_lines:
-                yield wrap_item(f"   {line}")
+        fields = [
+            Field("When", faults),
+            Field("Why", _list_causes(finding)),
+            Field("Harm", _list_harms(finding)),
+            Field("Share", shares),
+            Field("Note", _list_notes(finding)),
+        ]
+        yield ""
+        yield format_heading(f"Problem {number}: {_name_harm(finding)}{_name_stores(finding)}")
+        yield from format_fields(fields, indent=2)
 
 
-def _describe_fault(finding: Finding) -> str:
-    """Name the fault behind a finding, with its frequency if there is an annual estimate."""
+def format_chain(result: Preview, design: DesignSpec) -> Iterator[str]:
+    """Yield the result of the short search for chains, unless it would repeat a single fault."""
+    chain = result.chain
+    if chain is None:
+        yield from ("", result.text)
+        return
+    if len(chain.outcome.mode.faults) == 1:
+        return
+
+    script = chain.outcome.mode.script
+    when = describe_fault(chain.outcome, design)
+    if span_ns := script[-1].at_ns - script[0].at_ns:
+        when += f", all within {format_seconds(to_seconds(span_ns))}"
+
+    fields = [Field("When", [when]), Field("Harm", [chain.effect])]
+    if result.crashes:
+        fields.append(Field("Note", [f"the simulator failed on {result.crashes} of the chains"]))
+    yield ""
+    yield format_heading(f"Worst chain in a short search ({result.scope})")
+    yield from format_fields(fields, indent=2, label_width=len("Share"))
+
+
+def _name_harm(finding: Finding) -> str:
+    if finding.loses_all_data:
+        return "all data is lost"
+    if _stops_writes_until_repair(finding):
+        return "nobody can write until the repair"
+
+    is_brief = finding.annual and not any(group.is_severe for group in finding.groups)
+    if finding.harm == "outage" and is_brief and not finding.fatal_loss:
+        return "users are down briefly"
+    return _HEADINGS[finding.harm]
+
+
+def _name_stores(finding: Finding) -> str:
+    """Return the harmed stores as a suffix; empty if the design has only one."""
+    stores = finding.outcome.erased if finding.loses_all_data else finding.stores
+    if not (stores and finding.outcome.several_stores and finding.known_cause):
+        return ""
+    return f" ({join_words(sorted(stores))})"
+
+
+def _stops_writes_until_repair(finding: Finding) -> bool:
+    """Return whether its example is a fatal loss that leaves no master until the repair."""
+    loss = finding.fatal_loss
+    if loss is None or loss.harm != "outage" or not finding.has_example_of(loss):
+        return False
+
+    row = fault_row(loss.outcome)
+    is_total = bool(loss.outcome.masterless) and row.affects_all_users
+    ends_with_repair = row.worst.ends != PERSON and row.worst.seconds < SLOW_RECOVERY_S
+    return is_total and ends_with_repair and not row.down.is_brief
+
+
+def _describe_main_fault(finding: Finding, design: DesignSpec) -> str:
+    """Describe the most harmful fault, with its frequency if there is an annual estimate."""
     annual = finding.annual
     if annual is None:
-        return f"{finding.when} ({finding.origin})"
-    if annual.second_event or not isfinite(annual.faults_per_year):
-        return f"{capitalise_first(annual.faults)}, {annual.frequency}"
+        return describe_fault(finding.outcome, design, finding.placement)
 
+    harm_rate = format_rate(annual.per_year)
+    is_whole_fault = not annual.second_event and annual.group.extent is None
+    if not is_whole_fault or not isfinite(annual.faults_per_year):
+        return _describe_event(annual, f"{annual.group.noun} {harm_rate}")
+
+    # The annual table has the rate of total losses, which must not seem to contradict this one.
     rate = format_rate(annual.faults_per_year)
-    return f"{capitalise_first(annual.event)} ({annual.group.causes[0]}, {rate})"
+    if finding.loses_all_data and harm_rate != rate:
+        rate += f"; this harm {harm_rate}"
+    return _describe_event(annual, rate)
 
 
-def _explain(finding: Finding) -> list[str]:
-    """Return a line with the harm and its first cause, and a line for each further cause."""
-    harm = _describe_annual_harm(finding) if finding.annual else finding.effect
-    first_cause, *further_causes = [f"{label}: {cause}" for label, cause in finding.explanations]
-    return [f"{capitalise_first(harm)}. {first_cause}", *further_causes]
+def _describe_event(share: AnnualShare, *remarks: str) -> str:
+    event = share.event
+    if share.second_event == event:
+        event += ", and meanwhile a second such fault occurs"
+    elif share.second_event:
+        event += f", and meanwhile {share.second_event}"
+
+    extent = share.group.extent
+    if extent and extent.spares_instances:
+        event += ", sparing an application instance"
+    elif extent:
+        event += ", with all instances of an application"
+
+    own_names = [cause for cause in share.group.causes if is_named_by_user(cause)]
+    details = ", ".join([*own_names, *remarks])
+    return f"{event} ({details})" if details else event
 
 
-def _describe_annual_harm(finding: Finding) -> str:
-    """State the share of the heading's fault in the annual harm, then that of all its faults.
+def _list_other_faults(finding: Finding) -> list[str]:
+    """Return a line with the next most harmful fault and a count of the rest, if there are any."""
+    ranked = sorted(finding.repeats, key=lambda share: -share.weighted_s)
+    events = list(dict.fromkeys(map(_describe_event, [*finding.shares[:1], *ranked])))
+    if len(events) < 2:
+        return []
 
-    If it includes the loss of a host or site that the design does not survive, also say what
-    happens then.
+    _, second, *rest = events
+    if rest:
+        return [f"or {second}, or {pluralise(len(rest), 'other fault')}"]
+    return [f"or {second}"]
+
+
+def _list_causes(finding: Finding) -> list[str]:
+    """Return the cause for each store. One of them may say where the masters are."""
+    causes = list_store_causes(finding)
+    premise = _describe_premise(finding.placement) if _depends_on_placement(finding) else ""
+    moved = [cause for cause in causes if cause.stores in finding.placement.moves]
+    conditional = (moved or causes)[0]
+
+    lines = []
+    for cause in causes:
+        text = premise + cause.text if cause is conditional else cause.text
+        is_in_heading = finding.stores == {cause.stores}
+        lines.append(f"{cause.stores}: {text}" if cause.stores and not is_in_heading else text)
+    return lines
+
+
+def _depends_on_placement(finding: Finding) -> bool:
+    """Return whether the example's moved masters help to explain it.
+
+    A rated example has the masters of some incident. They decide who is cut off for long, but
+    seldom any other harm, so naming them would suggest a condition.
     """
-    share = describe_shares(finding.shares[:1])
-    if finding.loses_all_data:
-        share += f" ({finding.effect})"
-    if finding.repeats:
-        share += f" (with {_name_other_faults(finding)}: {_describe_total(finding)})"
+    if not finding.reason:
+        return False
+    return finding.annual is None or (finding.harm == "outage" and finding.is_lasting)
+
+
+def _describe_premise(placement: Placement) -> str:
+    """Return the moved masters as the prefix of a clause; it may be empty."""
+    if placement.is_temporary:
+        return f"{placement.premise} and {UNTIL_MOVED}, "
+    return f"{placement.premise}, " if placement.moves else ""
+
+
+def _list_harms(finding: Finding) -> list[str]:
+    """Return the effects that neither the heading nor the share shows."""
+    if _stops_writes_until_repair(finding):
+        return []
+    if finding.annual is None:
+        return [finding.effect]
 
     loss = finding.fatal_loss
-    if loss and finding.has_example_of(loss):
-        return f"{_describe_outcome(loss)}: {share}"
+    if loss is None:
+        return []
 
-    if finding.reason and finding.placement.moves:
-        share += f", for example{finding.placement.condition}"
-    if loss:
-        target = f"{loss.fault.sort} {loss.fault.target}"
-        needs_return = loss.harm == "split brain" and "restarted-master" in loss.reason.kinds
-        event = "is lost and returns" if needs_return else "is lost"
-        return f"{share}. If {target} {event}, {_describe_outcome(loss)}"
-    return share
-
-
-def _describe_total(finding: Finding) -> str:
-    """State the shares of all faults; the harms are named only if the other faults add one."""
-    total = combine_shares(finding.shares)
-    if total.keys() != finding.shares[0].amounts.keys():
-        return describe_shares(finding.shares)
-    return join_words([format_share(share) for share in total.values()])
-
-
-def _name_other_faults(finding: Finding) -> str:
-    names = list(finding.other_faults)
-    if len(names) <= _MAX_FAULTS:
-        return join_words(names)
-    return join_first(names, _MAX_FAULTS - 1)
-
-
-def _describe_outcome(loss: Finding) -> str:
-    """Describe the lasting harm when a host or site is lost, and the condition for it, if any."""
-    outcome = loss.effect
+    effect = loss.effect
+    event = "is lost"
     if loss.harm == "split brain":
         duration = fault_row(loss.outcome).two_masters._replace(seconds=0.0)
-        outcome = f"two masters run {duration.text}"
+        effect = f"two masters run {duration.text}"
+        if "restarted-master" in loss.reason.kinds:
+            event = "is lost and returns"
 
-    premise = loss.placement.premise
-    if loss.placement.is_temporary:
-        premise += f" and {UNTIL_MOVED}"
-    return f"{premise}, {outcome}" if premise else outcome
+    target = f"{loss.fault.sort} {loss.fault.target}"
+    return [f"if {target} {event}, {_describe_premise(loss.placement)}{effect}"]
+
+
+def _describe_share(finding: Finding) -> str:
+    if finding.annual is None and finding.part_of:
+        return f"unknown; the year counts it among {name_profile_fault(finding.part_of)}"
+    if finding.annual is None:
+        return "not in the annual figures (no rate)"
+
+    shares = describe_shares(finding.shares)
+    if _list_other_faults(finding):
+        return f"together, {shares}"
+
+    # Two faults of a profile, such as a short and a long pause, can have the same description.
+    has_lookalike = any(share.group.causes != finding.sources for share in finding.repeats)
+    return f"with similar faults, {shares}" if has_lookalike else shares
+
+
+def _list_notes(finding: Finding) -> list[str]:
+    notes = []
+    if finding.is_shared_limit:
+        notes.append("sound designs share this limit")
+    if finding.assumed:
+        notes.append("it affects only assumed hosts")
+    return notes

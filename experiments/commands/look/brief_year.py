@@ -1,23 +1,39 @@
-"""The annual table of ``sengu FILE``, and how much of its figures comes from guessed rates."""
+"""The annual tables of ``sengu FILE``. Each interval has the unit of its estimate."""
 
 from __future__ import annotations
 
 from collections.abc import Iterator
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Final, NamedTuple
 
-from sengu.experiments.api.annual_table import HEADLINE
-from sengu.experiments.api.year_table import RATE_RANGE, label_risk, read_year
-from sengu.experiments.results.formatting import format_percent, format_seconds
+from sengu.experiments.api.annual_table import (
+    HEADLINE,
+    format_wide_range,
+    formatter_for,
+    write_mean,
+)
+from sengu.experiments.api.fields import format_heading
+from sengu.experiments.api.year_table import RATE_RANGE, read_year
+from sengu.experiments.fmea.harm_groups import count_total_losses
+from sengu.experiments.results.estimate_text import EstimateText, write_estimate, write_probability
+from sengu.experiments.results.formatting import (
+    format_percent,
+    format_rate,
+    format_seconds,
+    short_number,
+)
 from sengu.experiments.results.metrics import (
     DOWNTIME,
     LONG_SPLIT_BRAIN_S,
     SPLIT_BRAIN,
+    SPLIT_BRAIN_RISK,
     STORE_METRICS,
+    WRITES_LOST,
 )
 from sengu.experiments.results.number_table import compact_table
 from sengu.experiments.spec.phrases import join_words
 from sengu.experiments.spec.provenance import ProfileEntry, find_provenance
 from sengu.experiments.study.analysis.assumed_rates import describe_mistakes
+from sengu.experiments.study.analysis.first_year import list_erased_stores
 from sengu.experiments.study.analysis.materiality import ANNUAL_SHARE, NOTEWORTHY
 
 if TYPE_CHECKING:
@@ -30,27 +46,151 @@ if TYPE_CHECKING:
     from sengu.experiments.spec.profile import ProfileSpec
 
 
+RISK_LEGEND: Final = f"Risk: a split brain of over {LONG_SPLIT_BRAIN_S:g} s in a year."
+
+_INTERVAL: Final = "95 % CI"
+
+_UNITS: Final = (("days", 86400.0), ("h", 3600.0), ("min", 60.0))
+_MIN_UNITS: Final = 1.49
+"""Heuristic: a shorter time is written in the next smaller unit."""
+
+
+class _Cells(NamedTuple):
+    """An estimate, its confidence interval, and its range under uncertain rates."""
+
+    estimate: str = ""
+    interval: str = ""
+    rate_range: str = ""
+
+
 def format_year(year: YearlyTotal, profile: Profile) -> Iterator[Table | str]:
-    """Yield the table of an average year, and a paragraph on availability and assumptions."""
-    risk_label = label_risk(LONG_SPLIT_BRAIN_S, over=">")
-    column = read_year(year)._replace(risk_label=risk_label)
-
-    rows = [["An average year", f"under {profile.name} (95 % CI)", RATE_RANGE]]
+    """Yield the table of an average year, and the lines on availability and assumptions."""
+    column = read_year(year)
+    rows = []
     for metric in (DOWNTIME, *STORE_METRICS):
-        if metric not in column.estimates:
-            continue
-        label = column.get_label(metric)
-        rows.append([label, column.estimates[metric], column.ranges.get(metric, "")])
-        if details := _list_details(column, metric):
-            rows.append([f"  {'; '.join(details)}"])
+        if metric == WRITES_LOST and list_erased_stores(year):
+            rows += _list_loss_rows(year)
+        elif metric in column.estimates:
+            rows.append([metric.name, *_write_metric(year, metric)])
+            if details := _list_details(column, metric):
+                rows.append([f"  {'; '.join(details)}"])
 
-    has_rate_ranges = any(column.ranges.values())
-    if not has_rate_ranges:
-        rows = [row[:2] for row in rows]
+    rows.insert(0, ["", "estimate", _INTERVAL, RATE_RANGE])
+    if not any(column.ranges.values()):
+        rows = [row[:3] for row in rows]
+    yield format_heading(f"An average year under {profile.name}")
     yield compact_table(*rows, text_columns=None)
 
-    if remarks := " ".join(_list_remarks(year, profile.spec)):
-        yield remarks
+    legend = []
+    if year.mean_of(DOWNTIME.harm):
+        legend.append(f"{format_percent(year.availability)} available.")
+    if SPLIT_BRAIN_RISK in column.estimates:
+        legend.append(RISK_LEGEND)
+    for sentences in (legend, list(_list_assumptions(year, profile.spec))):
+        if sentences:
+            yield " ".join(sentences)
+
+
+def compare_years(before: YearlyTotal, after: YearlyTotal) -> Table:
+    """Return the table of an average year without and with the changes."""
+    has_risk = before.risk().estimate or after.risk().estimate
+    has_total_loss = list_erased_stores(before) or list_erased_stores(after)
+
+    rows = []
+    for metric in (DOWNTIME, *STORE_METRICS):
+        if metric == WRITES_LOST and has_total_loss:
+            rows += _compare_losses(before, after)
+        elif metric != SPLIT_BRAIN_RISK or has_risk:
+            old = _write_metric(before, metric)
+            new = _write_metric(after, metric)
+            rows.append([metric.name, old.estimate, new.estimate, new.interval])
+
+    headings = ["An average year", "now", "with changes", _INTERVAL]
+    return compact_table(headings, *rows, text_columns=None)
+
+
+def _list_loss_rows(year: YearlyTotal) -> Iterator[list[str]]:
+    """Yield the lost writes by store, since a loss of all data would dwarf the others."""
+    erased = list_erased_stores(year)
+    yield [WRITES_LOST.name]
+    for store in year.stores:
+        if store in erased:
+            yield [f"  all data of {store}{_describe_total_losses(year, store)}"]
+        else:
+            yield [f"  {store}", *_write_harm(year, f"{WRITES_LOST.harm}:{store}")]
+
+
+def _compare_losses(before: YearlyTotal, after: YearlyTotal) -> Iterator[list[str]]:
+    def write(year: YearlyTotal, store: str) -> _Cells:
+        if store in list_erased_stores(year):
+            return _Cells(f"all data{_describe_total_losses(year, store)}")
+        return _write_harm(year, f"{WRITES_LOST.harm}:{store}")
+
+    has_several = len(before.stores) > 1
+    if has_several:
+        yield [WRITES_LOST.name]
+    for store in before.stores:
+        label = f"  {store}" if has_several else WRITES_LOST.name
+        new = write(after, store)
+        yield [label, write(before, store).estimate, new.estimate, new.interval]
+
+
+def _describe_total_losses(year: YearlyTotal, store: str) -> str:
+    """Return a suffix with the frequency of a store's total losses, and its other lost writes."""
+    per_year = count_total_losses(year, store)
+    text = f", {format_rate(per_year)}" if per_year else ""
+
+    others = year.mean_of(f"{WRITES_LOST.harm}:{store}") - year.mean_of(f"data_lost:{store}")
+    if others >= NOTEWORTHY[WRITES_LOST.harm]:
+        text += f"; also {short_number(others)} a year"
+    return text
+
+
+def _write_metric(year: YearlyTotal, metric: Metric) -> _Cells:
+    if metric != SPLIT_BRAIN_RISK:
+        return _write_harm(year, metric.harm)
+
+    risk = year.risk()
+    text = write_probability(risk)
+    if not risk.estimate:
+        return _write_unseen(text)
+
+    bare = write_probability(risk, lambda p: format_percent(p).removesuffix(" %"))
+    return _Cells(text.estimate, bare.remark)
+
+
+def _write_harm(year: YearlyTotal, harm: str) -> _Cells:
+    mean = year.interval_of(harm)
+    if not mean.estimate:
+        return _write_unseen(write_mean(year, harm))
+    if mean.needed or year.is_undersampled(harm):
+        return _Cells(*write_mean(year, harm))
+
+    unit, size = _choose_unit(harm, mean.estimate)
+
+    def number(value: float) -> str:
+        return short_number(value / size) if unit else formatter_for(harm)(value)
+
+    text = write_estimate(mean, number)
+    return _Cells(
+        estimate=f"{text.estimate} {unit}".rstrip(),
+        interval=text.remark,
+        rate_range=format_wide_range(year.rate_range_of(harm), number),
+    )
+
+
+def _write_unseen(text: EstimateText) -> _Cells:
+    return _Cells(text.estimate, f"({text.remark})" if text.remark else "")
+
+
+def _choose_unit(harm: str, amount: float) -> tuple[str, float]:
+    """Return the unit for an amount of a harm, and its size; a count has no unit."""
+    if not harm.endswith("_s"):
+        return "", 1.0
+    for unit, size_s in _UNITS:
+        if amount >= _MIN_UNITS * size_s:
+            return unit, size_s
+    return "s", 1.0
 
 
 def _list_details(column: YearColumn, metric: Metric) -> list[str]:
@@ -66,11 +206,9 @@ def _list_details(column: YearColumn, metric: Metric) -> list[str]:
     return details
 
 
-def _list_remarks(year: YearlyTotal, profile: ProfileSpec) -> Iterator[str]:
-    if year.mean_of(DOWNTIME.harm):
-        yield f"{format_percent(year.availability)} available."
+def _list_assumptions(year: YearlyTotal, profile: ProfileSpec) -> Iterator[str]:
     if shares := _list_guessed_shares(year, profile):
-        yield f"Guessed rates account for {join_words(shares)}."
+        yield f"Guessed rates cause {join_words(shares)}."
     yield from describe_mistakes([profile], brief=True)
 
 

@@ -14,6 +14,7 @@ from sengu.experiments.api.arguments import report_write_errors
 from sengu.experiments.api.designs import Design
 from sengu.experiments.api.progress import print_status
 from sengu.experiments.commands.check.documents import document_of, kind_of
+from sengu.experiments.commands.look.saving import protect_draft
 from sengu.experiments.commands.review.differences import list_differences
 from sengu.experiments.results.atomic_write import atomic_write
 from sengu.experiments.spec.configs.drafts.build import describe_site_source, draft_yaml
@@ -59,9 +60,9 @@ def is_drafted(filename: str) -> bool:
 
 
 def write_draft(
-    deployment: Deployment, out: Path | None, arguments: Sequence[str]
+    deployment: Deployment, out: Path | None, arguments: Sequence[str], save: Path | None = None
 ) -> tuple[str, Design]:
-    """Draft a design and save it; return its path and the design."""
+    """Draft a design and write it, but never to ``save``; return its path and the design."""
     text = draft_yaml(deployment)
     if out is None:
         preferred = _choose_directory(arguments) / f"{DRAFT_NAME}.yaml"
@@ -70,6 +71,7 @@ def write_draft(
         path = _unused_path(preferred, text)
     else:
         preferred = path = out
+    protect_draft(save, preferred, path)
 
     with report_write_errors("out", path), atomic_write(path) as temporary:
         temporary.write_text(text, encoding="utf-8")

@@ -18,10 +18,11 @@ if TYPE_CHECKING:
     examples=(
         "sengu my-design.yaml",
         "sengu my-design.yaml my-profile.yaml",
+        "sengu my-design.yaml --save improved.yaml",
         "sengu patroni.yml haproxy.cfg",
     ),
-    outputs={"out": Output.FILE},
-    typed={"out": "--out FILE", "everything": "--all"},
+    outputs={"out": Output.FILE, "save": Output.FILE},
+    typed={"out": "--out FILE", "save": "--save FILE", "everything": "--all"},
     without_name=True,
 )
 def look(
@@ -35,21 +36,23 @@ def look(
     workers: int = 0,
     everything: bool = False,
     no_fixes: bool = False,
+    save: Path | None = None,
 ) -> Printed:
     """Check and simulate a design or configuration files, on one screen.
 
     Prints what was read, contradictory settings, a verdict, the annual figures,
-    three findings, and then changes that help. From configuration files, sengu
+    three problems, and then changes that help. From configuration files, sengu
     builds a design and saves it in the current directory as my-design.yaml.
 
     Args:
         files: a design, configuration files or directories. Each profile among them is simulated,
             unless --profile is given.
         sites, versions, clients, places: as for :func:`check`.
-        out: where to write the design.
+        out: where to write the design that is made from configuration files.
         everything: explain each rule violation, and print all findings, faults and sources, and
             the lines that apply each fix.
         no_fixes: skip the search for changes, which takes most of the time.
+        save: write the design with the recommended changes, and print their full warnings.
     """
     from sengu.experiments.commands.look.answer import report_on
 
@@ -64,4 +67,5 @@ def look(
         workers=workers,
         everything=everything,
         no_fixes=no_fixes,
+        save=save,
     )

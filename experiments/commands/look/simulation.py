@@ -4,18 +4,28 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Iterator, Sequence
+from pathlib import Path
 from shlex import join
 from typing import TYPE_CHECKING, Final, NamedTuple
 
-from sengu.experiments.api.arguments import read_workers
+from sengu.experiments.api.arguments import read_workers, report_write_errors
 from sengu.experiments.api.design_input import choose_profile
 from sengu.experiments.api.display import Verbatim, format_notes
+from sengu.experiments.api.edited_file import save_design
 from sengu.experiments.api.evidence import describe_unmeasured
+from sengu.experiments.api.fields import Field, format_fields
 from sengu.experiments.api.latent_faults import describe_latent_faults
 from sengu.experiments.api.progress import emit, print_status, show_annual_progress
 from sengu.experiments.api.year_table import read_year, year_table
+from sengu.experiments.commands.check.documents import split_assumptions
 from sengu.experiments.commands.faults.answer import Faults, analyse_design
-from sengu.experiments.commands.look.brief_findings import format_by_fault
+from sengu.experiments.commands.look.brief_changes import format_advice
+from sengu.experiments.commands.look.brief_findings import format_chain, format_problems
+from sengu.experiments.commands.look.brief_verdict import (
+    align_with_verdict,
+    format_safeguard,
+    list_verdict_fields,
+)
 from sengu.experiments.commands.look.brief_year import format_year
 from sengu.experiments.commands.look.violations import (
     format_blocking_errors,
@@ -24,19 +34,19 @@ from sengu.experiments.commands.look.violations import (
 )
 from sengu.experiments.fixes.causes import find_causes
 from sengu.experiments.fixes.plan import Plan, plan_changes
-from sengu.experiments.fixes.proposals import format_command
+from sengu.experiments.fixes.proposals import choose_file, format_command
 from sengu.experiments.fixes.report import format_changes
 from sengu.experiments.fmea.analysis import analyse, find_weaknesses
 from sengu.experiments.fmea.evaluator import FixEvaluator
 from sengu.experiments.fmea.findings import SHOWN, Finding
-from sengu.experiments.fmea.safeguards import describe_safeguards
+from sengu.experiments.fmea.safeguards import describe_safeguards, try_without_safeguards
 from sengu.experiments.fmea.source_table import format_sources
 from sengu.experiments.fmea.table import format_findings
 from sengu.experiments.results.formatting import format_percent
 from sengu.experiments.spec.blocking_errors import (
     list_blocking_errors,
 )
-from sengu.experiments.spec.phrases import join_words, pluralise
+from sengu.experiments.spec.phrases import pluralise
 from sengu.experiments.study.analysis.assumed_rates import (
     describe_mistakes,
     describe_profile_guess,
@@ -77,6 +87,7 @@ class FirstLook:
         sources: the files that it was made from.
         profile: the failure profile; None selects one that fits the design's sites.
         workers: the number of processes.
+        inputs: the arguments that read or draft it again.
     """
 
     def __init__(
@@ -86,6 +97,7 @@ class FirstLook:
         sources: Sequence[str],
         profile: ProfileLike | None,
         workers: int,
+        inputs: Sequence[str],
     ) -> None:
         self._design = design
         self._sources = sources
@@ -95,7 +107,20 @@ class FirstLook:
         # The arguments that select this design in the suggested commands.
         self._arguments = [path, *format_script_args(available_files())]
 
-    def run(self, violations: Sequence[Violation], *, everything: bool, no_fixes: bool) -> None:
+        self._command = ["sengu", *inputs, *format_script_args(available_files())]
+        if profile is not None:
+            self._command += ["--profile", self._profile.word]
+        if workers:
+            self._command += ["--workers", str(workers)]
+
+    def run(
+        self,
+        violations: Sequence[Violation],
+        *,
+        everything: bool,
+        no_fixes: bool,
+        save: Path | None,
+    ) -> None:
         """Print each part as soon as it is simulated; with ``everything``, include the tables.
 
         ``violations`` are the warnings and notices of the design that are not printed yet.
@@ -115,14 +140,18 @@ class FirstLook:
         )
         with worker_map(self._workers) as map_over:
             evaluator = FixEvaluator(self._design, map_over, faults.outcomes, profile=profile)
-            verdict, findings, year = self._assess(evaluator, faults, violations, everything)
+            assessment = self._assess(evaluator, faults, violations, everything)
+            verdict, findings, year = assessment
+            warnings = select_warnings(violations, findings[:SHOWN])
 
             if everything:
-                emit(*format_sources(year, profile, findings))
+                emit("", *format_sources(year, profile, findings))
                 emit(*format_findings(findings, self._arguments, everything=True))
                 emit(*faults.table_parts(), CAPACITY)
             else:
-                emit(*_summarise_findings(findings, violations))
+                emit(*format_problems(findings[:SHOWN], self._design.spec))
+                if warnings:
+                    emit("", *format_headlines(warnings))
 
             # A single fault that is not survived matters more than any chain of faults.
             search_command = ""
@@ -130,14 +159,51 @@ class FirstLook:
                 search_command = self._print_chain(everything)
             emit(*describe_unmeasured(self._design.spec))
 
+            plan = Plan()
             if not no_fixes:
-                self._print_changes(evaluator, findings, year, everything)
+                plan = self._print_changes(evaluator, assessment, everything, is_saved=bool(save))
 
-        review = f"sengu review {join([*self._arguments, '--profile', self._profile.word])}"
-        emit(Verbatim(f"Next: {review}"))
         if everything:
-            commands = self._suggest_commands(faults, search_command)
-            emit(*(Verbatim(f"  or: {command}") for command in commands))
+            more = [Verbatim(command) for command in self._suggest_commands(faults, search_command)]
+        else:
+            unprinted = [violation for violation in violations if violation not in warnings]
+            more = [self._describe_omitted(findings[SHOWN:], unprinted)]
+
+        saving = self._save(plan, save) if save else self._suggest_saving(plan)
+        review = join(["sengu", "review", *self._arguments, "--profile", self._profile.word])
+        emit("", *format_fields([saving, Field("Report", [Verbatim(review)]), Field("More", more)]))
+
+    def _save(self, plan: Plan, path: Path) -> Field:
+        """Write the design with all steps, if there are any, and say so."""
+        if not plan.steps:
+            return Field(
+                "Saved", [f"nothing: there is no step to apply, so {path} was not written"]
+            )
+
+        with report_write_errors("save", path):
+            save_design(self._design, plan.settings, path)
+
+        lines = [str(path)]
+        if any(step.remedy.warning for step in plan.steps):
+            lines.append("read the warnings above before you change the real system")
+        return Field("Saved", lines)
+
+    def _suggest_saving(self, plan: Plan) -> Field:
+        command = join([*self._command, "--save", choose_file("improved")])
+        return Field("Save", [Verbatim(command)] if plan.steps else [])
+
+    def _describe_omitted(
+        self, findings: Sequence[Finding], violations: Sequence[Violation]
+    ) -> str:
+        """Count what only ``--all`` prints."""
+        counts = Counter({"more problem": len(findings)})
+        counts.update(violation.rule.level for violation in violations)
+        if self._design.deployment is None:  # A draft lists its own assumptions.
+            _, minor_assumptions = split_assumptions(self._design)
+            counts["assumed value"] = len(minor_assumptions)
+
+        items = [pluralise(count, noun) for noun, count in counts.items() if count]
+        return f"--all: {', '.join(items) or 'the single faults'}"
 
     def _assess(
         self,
@@ -157,7 +223,7 @@ class FirstLook:
         # The annual estimate may still find a flaw; it changes no other verdict.
         is_verdict_final = verdict.worst_flaw is not None
         if is_verdict_final:
-            emit(*_format_verdict(verdict, everything))
+            emit(*self._format_verdict(verdict, everything))
 
         try:
             with show_annual_progress() as progress:
@@ -169,22 +235,31 @@ class FirstLook:
                 )
             if not is_verdict_final:
                 verdict, findings = find_causes(evaluator, outcomes, weaknesses, year)
-                emit(*_format_verdict(verdict, everything))
+                emit(*self._format_verdict(verdict, everything))
 
-            emit(*describe_safeguards(evaluator), "")
-            emit(*self._describe_year(year, everything), "")
+            emit(*_format_safeguards(evaluator, everything), "")
+            emit(*self._describe_year(year, everything))
             if is_verdict_final:
                 _, findings = find_causes(evaluator, outcomes, weaknesses, year)
         except BaseException:
-            emit(*format_findings(findings, is_rated=False, everything=everything))
+            if everything:
+                emit(*format_findings(findings, is_rated=False, everything=True))
+            else:
+                emit(*format_problems(findings[:SHOWN], self._design.spec, with_shares=False))
             emit(*format_headlines(violations))
             raise
         return _Assessment(verdict=verdict, findings=findings, year=year)
 
+    def _format_verdict(self, verdict: DesignVerdict, everything: bool) -> list[Table | str]:
+        if everything:
+            return [verdict.simulated, *verdict.table.parts()]
+        return list(align_with_verdict(list_verdict_fields(verdict, self._design.spec)))
+
     def _print_changes(
-        self, evaluator: FixEvaluator, findings: list[Finding], year: YearlyTotal, everything: bool
-    ) -> None:
+        self, evaluator: FixEvaluator, assessment: _Assessment, everything: bool, *, is_saved: bool
+    ) -> Plan:
         """Print the recommended changes; after Ctrl-C, those that were found so far."""
+        verdict, findings, year = assessment
         drafts = [Plan()]
         try:
             print_status("the answer above is complete; Ctrl-C stops the search for changes")
@@ -193,18 +268,26 @@ class FirstLook:
         finally:
             latest = drafts[-1]
             command = format_command(latest, self._design, self._arguments)
-            emit(*format_changes(latest, command, everything=everything, brief=not everything))
+            if everything:
+                emit(*format_changes(latest, command, everything=True))
+            else:
+                emit(*format_advice(latest, verdict, self._design.spec, full_warnings=is_saved))
+
+                # --save would finish the search, so only this command gives these very steps.
+                is_interrupted = latest.residual is None
+                if latest.steps and is_interrupted:
+                    emit(*format_fields([Field("Save", [Verbatim(command)])]))
+        return plan
 
     def _print_chain(self, everything: bool) -> str:
         """Print a quick search for harmful sequences of faults; return the full search command."""
         from sengu.experiments.commands.faults.search.preview import preview
 
         result = preview(self._design.spec, self._arguments)
-
-        # A single fault would repeat a finding.
-        is_single_fault = result.chain is not None and len(result.chain.outcome.mode.faults) <= 1
-        if everything or not is_single_fault:
+        if everything:
             emit(result.text)
+        else:
+            emit(*format_chain(result, self._design.spec))
         if everything and result.replay:
             emit(Verbatim(f"  {result.replay}"))
         return result.search
@@ -223,16 +306,15 @@ class FirstLook:
 
         if everything:
             yield yearly_table(year, "Annual cost of each fault")
-        if self._is_profile_guessed:
-            yield from describe_profile_guess([design])
-        else:
-            yield from describe_profile_mismatch(design, profile.name, profile.spec)
-
-        if everything:
             yield year_table(profile.name, {self._design.name: read_year(year)})
             yield from describe_mistakes([profile.spec])
         else:
             yield from format_year(year, profile)
+
+        if self._is_profile_guessed:
+            yield from describe_profile_guess([design])
+        else:
+            yield from describe_profile_mismatch(design, profile.name, profile.spec)
 
         yield from remark_on_year(year, brief=not everything)
         yield from format_notes(notes)
@@ -252,24 +334,9 @@ class FirstLook:
             yield f"sengu tune {join(self._sources)}"
 
 
-def _format_verdict(verdict: DesignVerdict, everything: bool) -> list[Table | str]:
+def _format_safeguards(evaluator: FixEvaluator, everything: bool) -> Iterator[str]:
     if everything:
-        return [verdict.simulated, *verdict.table.parts()]
-    return [f"{verdict.simulated} {verdict.failover}".rstrip()]
-
-
-def _summarise_findings(
-    findings: Sequence[Finding], violations: Sequence[Violation]
-) -> Iterator[str]:
-    """Yield the first findings, the warnings that they do not explain, and a count of the rest."""
-    shown = findings[:SHOWN]
-    warnings = select_warnings(violations, shown)
-    yield from format_by_fault(shown)
-    yield from format_headlines(warnings)
-
-    hidden_counts = Counter({"more finding": len(findings) - len(shown)})
-    for violation in violations:
-        if violation not in warnings:
-            hidden_counts[violation.rule.level] += 1
-    hidden = [pluralise(count, noun) for noun, count in hidden_counts.items() if count]
-    yield f"--all adds {join_words([*hidden, 'the single faults', 'examples'])}."
+        yield from describe_safeguards(evaluator)
+    else:
+        for safeguard, effect in try_without_safeguards(evaluator):
+            yield from format_safeguard(safeguard, effect)

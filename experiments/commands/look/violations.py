@@ -5,12 +5,12 @@ A violation comes from a static check of the settings, and a finding from a simu
 
 from __future__ import annotations
 
-import textwrap
 from collections import Counter
 from collections.abc import Iterable, Iterator, Sequence
 from typing import TYPE_CHECKING
 
-from sengu.experiments.api.display import Verbatim, width
+from sengu.experiments.api.display import Verbatim
+from sengu.experiments.api.fields import Field, format_fields, format_heading
 from sengu.experiments.spec.blocking_errors import (
     BlockingError,
     format_condition,
@@ -36,21 +36,18 @@ def format_headlines(violations: Iterable[Violation]) -> Iterator[str]:
 
 def format_blocking_errors(errors: Sequence[BlockingError]) -> Iterator[str]:
     """Yield the errors that outrank the simulation, and then the heading of its results."""
-    wrapper = textwrap.TextWrapper(
-        max(width(), 40), subsequent_indent=" " * 9, break_long_words=False, break_on_hyphens=False
-    )
     for error in errors:
-        lines = [
-            f"An error can prevent failover: {error.title}",
-            f"  Where  {error.evidence}",
-            f"  Why    {error.happens}",
-            f"  Fix    {error.fix}",
+        fields = [
+            Field("Where", [error.evidence]),
+            Field("Why", [error.happens] if error.happens else []),
+            Field("Fix", [error.fix]),
         ]
-        yield Verbatim("\n".join(map(wrapper.fill, lines)))
+        yield format_heading(f"An error can prevent failover: {error.title}")
+        yield from format_fields(fields, indent=2)
         yield ""
 
     if errors:
-        yield f"{format_condition(errors)}:"
+        yield format_heading(f"{format_condition(errors)}:")
 
 
 def select_warnings(violations: Sequence[Violation], shown: Sequence[Finding]) -> list[Violation]:

@@ -38,17 +38,24 @@ def describe_escalation(year: YearlyTotal) -> str:
     )
 
 
+def list_erased_stores(year: YearlyTotal) -> list[str]:
+    """Return the stores that can lose all data, if that adds much to the lost writes."""
+    stores = year.faults[0].stores if year.faults else ()
+    lost_by_store = {store: year.mean_of(f"data_lost:{store}") for store in stores}
+    if sum(lost_by_store.values()) <= ANNUAL_SHARE * year.mean_of(WRITES_LOST.harm):
+        return []
+    return [store for store, lost in lost_by_store.items() if lost]
+
+
 def describe_data_loss(year: YearlyTotal, designs: Sequence[str] = ()) -> str:
     """Say that the lost writes are an upper estimate, if the loss of all data adds much to them.
 
     ``designs`` names the designs that this concerns, if it does not concern all.
     """
-    stores = year.faults[0].stores if year.faults else ()
-    lost_by_store = {store: year.mean_of(f"data_lost:{store}") for store in stores}
-    if sum(lost_by_store.values()) <= ANNUAL_SHARE * year.mean_of(WRITES_LOST.harm):
+    affected = list_erased_stores(year)
+    if not affected:
         return ""
 
-    affected = [store for store, lost in lost_by_store.items() if lost]
     where = f" in {'; '.join(designs)}" if designs else ""
     return f"Lost writes are an upper estimate: {join_words(affected)} can lose all data{where}."
 

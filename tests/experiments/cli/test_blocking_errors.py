@@ -44,7 +44,9 @@ def test_a_saved_draft_keeps_its_error(capsys: pytest.CaptureFixture[str]) -> No
 def test_the_screen_leads_with_the_error(capsys: pytest.CaptureFixture[str]) -> None:
     """If this fails, the first screen says "survives" of Sentinels that never promote."""
     assert main(["etc", "--profile", "crashes.yaml", "--no-fixes"]) == 0
-    assert_error_leads(capsys.readouterr().out)
+    screen = capsys.readouterr().out
+    assert_error_leads(screen)
+    assert screen.count(TITLE) == 1
 
 
 @pytest.mark.slow

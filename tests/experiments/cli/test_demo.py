@@ -36,12 +36,14 @@ def test_the_demo_fits_one_screen(capsys: pytest.CaptureFixture[str]) -> None:
 
     printed = capsys.readouterr().out
     lines = printed.splitlines()
-    assert re.search(r"(?s)Why it fails: .*The fix: .*original.*fixed.*split-brain risk", printed)
+    assert re.search(r"(?s)Problem 1: .*Changes .*now +with changes.*split-brain risk", printed)
     assert len(lines) <= 30
     assert max(map(len, lines)) <= 80
 
     # The first cause is that of the split brain, and the second that of the downtime.
-    causes = "Cause: Sentinel promotes b .* Cause: web on a cannot reach the master on b"
+    causes = (
+        "Why +Sentinel promotes b .* Why +with b as master, web on a cannot reach the master on b"
+    )
     assert re.search(causes, " ".join(lines))
 
     saved = {path.name for path in demo.OUT.iterdir()}
@@ -73,30 +75,24 @@ def test_the_original_is_simulated_once_and_printed_first(
 
     # The interrupted demo is replaced by the next one, even if that has other options.
     assert main(["demo", "--workers", "1", "--years", "5", "--out", "first"]) == 0
-    assert "Why it fails: " in capsys.readouterr().out
+    assert "Problem 1: " in capsys.readouterr().out
 
 
 @pytest.mark.slow
 def test_the_fix_is_the_advice_of_sengu_file(capsys: pytest.CaptureFixture[str]) -> None:
     """If this fails, the demo would credit `sengu FILE` with other changes, or hide their costs."""
     Path("my-design.yaml").write_text(demo.DESIGN, encoding="utf-8")
-    assert main(["my-design.yaml", "--profile", demo.PROFILE]) == 0
+    assert main(["my-design.yaml", "--profile", demo.PROFILE, "--save", "new.yaml"]) == 0
     printed = capsys.readouterr().out
     advice = " ".join(printed.split())
 
-    (command,) = re.findall(r"To try them: sengu (.+) > improved.yaml", printed)
-    assert main(shlex.split(command)) == 0
-    advised = parse_design(capsys.readouterr().out)
+    advised = parse_design(Path("new.yaml").read_text(encoding="utf-8"))
     assert advised.spec == parse_design(demo.FIXED_DESIGN).spec
 
     assert re.findall(r"(?m)^(\d)  ", printed) == ["1", "2", "3", "4"]
-    assert re.findall(r"Needs: ([^.,]+)", advice) == [
-        "1 more site",
-        "a load balancer in front of web",
-    ]
-    assert re.findall(r"The steps raise (.+?) from none", advice) == [
-        "the downtime due to disk-stall"
-    ]
+    needs = "Needs 1 more site a load balancer in front of web, which sengu assumes"
+    cost = r"Cost [\d.]+ s more downtime a year from disk stalls"
+    assert re.search(f"{needs} {cost} An average year", advice)
 
 
 @pytest.mark.parametrize(("design", "refuses"), [(demo.DESIGN, False), (demo.FIXED_DESIGN, True)])

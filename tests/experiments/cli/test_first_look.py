@@ -44,6 +44,10 @@ def _in_tmp_path(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     Path("sentinel.conf").write_text(SENTINEL)
 
 
+def count_text_lines(text: str) -> int:
+    return sum(map(bool, text.splitlines()))
+
+
 def test_unsimulated_input_is_listed_first(capsys: pytest.CaptureFixture[str]) -> None:
     """If this fails, a script among the files would stop the command, or be ignored without a
     note.
@@ -105,20 +109,21 @@ def test_files_are_checked_drafted_and_simulated(capsys: pytest.CaptureFixture[s
 def test_a_design_is_simulated_as_it_is(
     capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """A design needs no options, writes no second file, and fits one screen but for the steps."""
+    """A design needs no options, writes no second file, and ends with its result."""
     monkeypatch.setenv("COLUMNS", "100")
     assert main(["sentinel-2-hosts"]) == 0
     out = capsys.readouterr().out
     assert out.startswith("sentinel-2-hosts: ")
     assert "error: No failover once one host is lost" in out
-    parts = "The design ", "An average year", "What breaks", "\n1. ", "\n3. ", "Changes, "
+    parts = "Does not survive", "An average year", "Problem 1: ", "Problem 3: ", "Changes ("
     assert sorted(parts, key=out.index) == [*parts]
-    assert out.count("Cause: ") == 3
-    assert "Next: sengu review sentinel-2-hosts" in out
+    assert out.count("\n  Why ") == 3
+    assert "Report  sengu review sentinel-2-hosts" in out
     assert not [line for line in out.splitlines() if line.startswith(" " * 5 + "#")]
-    answer, _, changes = out.partition("\nChanges, ")
-    assert len(answer.splitlines()) <= 30
-    assert len(changes.splitlines()) <= 30
+    answer, _, changes = out.partition("\nChanges (")
+    assert count_text_lines(answer) <= 36
+    assert count_text_lines(changes) <= 30
+    assert "with changes" in "".join(out.splitlines()[-24:])
     assert " -> " not in changes
     assert [path.name for path in Path().iterdir()] == ["sentinel.conf"]
 
@@ -133,9 +138,9 @@ def test_no_fixes_skips_the_search(
     options = ["--no-fixes", "--workers", "1"]
     assert main([*command, "sentinel-2-hosts", *options]) == 0
     out = capsys.readouterr().out
-    assert out.count("Cause: ") == 3
-    assert "Changes, " not in out
-    assert "No change" not in out
+    assert out.count("Cause: " if command else "\n  Why ") == 3
+    assert "Change" not in out
+    assert "No change" not in out and "No fix" not in out
 
 
 def test_the_first_screen_says_each_thing_once(
@@ -147,21 +152,21 @@ def test_the_first_screen_says_each_thing_once(
     command = ["shop.yaml", "--profile", "two-regions", "--no-fixes", "--workers", "1"]
     assert main(command) == 0
     out = capsys.readouterr().out
-    assert len(out.splitlines()) <= 30
+    assert count_text_lines(out) <= 32
     screen = " ".join(out.split())
     assert main([*command, "--all"]) == 0
     details = " ".join(capsys.readouterr().out.split())
-    for text in ("not of site west while b is master", "[majority-at-one-site]", "uncertain rates"):
+    for text in ("of site west while b is master", "[majority-at-one-site]", "uncertain rates"):
         assert text in screen and text in details
     for text in (
-        "zone-cut",
-        "typically takes",
-        "Guessed rates account for",
+        "Typical failover",
+        "Guessed rates cause",
         "asking the Sentinels",
     ):
         assert screen.count(text) == 1
     for text in ("One fault of", "Where it comes from", "Example", "[cut-off-master-takes-writes]"):
         assert text in details and text not in screen
+    assert "zone-cut" in details and "zone-cut" not in screen
     assert ", 1 warning, " in screen
 
 
@@ -261,10 +266,10 @@ def test_ctrl_c_keeps_the_findings(
     monkeypatch.setattr(remedies, "find_remedy", interrupt)
     assert main(["sentinel-2-hosts", "--profile", "no-faults", "--workers", "1"]) == 130
     out, err = capsys.readouterr()
-    assert "The design survives" in out or "The design does not survive" in out
-    assert [out.count(f"\n{number}. ") for number in (1, 2, 3)] == [1, 1, 1]
-    assert out.count("Cause: ") == 3
-    assert "Changes, " not in out
+    assert "\nDoes not survive  " in out
+    assert [out.count(f"\nProblem {number}: ") for number in (1, 2, 3)] == [1, 1, 1]
+    assert out.count("\n  Why ") == 3
+    assert "Change" not in out
     assert "the answer above is complete; Ctrl-C stops" in err
     assert "Traceback" not in err
 

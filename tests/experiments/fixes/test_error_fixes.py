@@ -7,16 +7,17 @@ import sengu
 from sengu.experiments.api.designs import Design, parse_design
 from sengu.experiments.api.display import render_text
 from sengu.experiments.commands.faults.answer import analyse_design
+from sengu.experiments.commands.look.brief_changes import format_advice
 from sengu.experiments.fixes import search
 from sengu.experiments.fixes.error_line import describe_errors
 from sengu.experiments.fixes.errors import count_errors, list_error_fixes, list_remaining_errors
 from sengu.experiments.fixes.plan import Plan, _is_worth_making, _list_attempts, plan_changes
-from sengu.experiments.fixes.report import format_changes
 from sengu.experiments.fixes.search import MAX_STEPS, StepSearch
 from sengu.experiments.fixes.steps import PlanStep
 from sengu.experiments.fmea.annual_effect import AnnualEffect
 from sengu.experiments.fmea.evaluator import FixEvaluator
 from sengu.experiments.fmea.remedy import Remedy
+from sengu.experiments.fmea.verdict import DesignVerdict
 from sengu.models.base.system import ProposedChange
 from tests.support.single_faults import year_with
 
@@ -152,8 +153,8 @@ def test_a_design_without_steps_learns_what_its_error_needs():
     """The screen would end with "no change", although `check` fails."""
     design = parse_design(TWO_SITES + "sentinel: {kv: [a, b, c]}")
     plan = Plan(errors=list_remaining_errors(FixEvaluator(design, map), ()))
-    text = render_text(format_changes(plan, brief=True))
-    assert text.strip() == "Remaining error: majority-at-one-site needs a third site."
+    text = render_text(format_advice(plan, DesignVerdict("", None, None), design.spec))
+    assert text.endswith("Errors left       majority-at-one-site needs a third site")
 
 
 @pytest.mark.slow

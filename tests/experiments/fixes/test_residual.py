@@ -71,7 +71,7 @@ def test_an_error_and_a_fatal_loss_are_printed(evaluator):
     plan = Plan(steps, residual=find_residual(evaluator, steps))
     assert " ".join(render_text(format_changes(plan)).split()).endswith(
         "Then it survives the loss of any host, but not of site west while b is master. "
-        "Nor does it survive a partition or the isolation of a. "
+        "Nor does it survive a partition or the isolation of host a. "
         "Remaining error: “Sentinel: no failover once west is lost” [majority-at-one-site] "
         "needs a third site."
     )

@@ -7,7 +7,7 @@ import pytest
 import sengu
 from sengu.experiments.annual.sources import IncidentSource
 from sengu.experiments.api.designs import Design, parse_design
-from sengu.experiments.commands.look.brief_findings import format_by_fault
+from sengu.experiments.commands.look.brief_findings import format_problems
 from sengu.experiments.commands.review.fault_table import build_verdict_rows
 from sengu.experiments.figures.timeline import MAX_ROWS
 from sengu.experiments.figures.timeline_layout import select_lanes
@@ -77,7 +77,7 @@ def test_the_worst_fatal_loss_is_shown_with_all_its_causes():
 
 
 def show(findings):
-    return " ".join(" ".join(format_by_fault(findings)).split())
+    return " ".join(" ".join(format_problems(findings, TICKETS.spec)).split())
 
 
 def test_a_fatal_loss_says_its_outcome_beside_its_share():
@@ -85,7 +85,8 @@ def test_a_fatal_loss_says_its_outcome_beside_its_share():
     weaknesses = list_weaknesses(TICKETS.spec, HOST_CRASHES, survey(TICKETS, "down az-a"))
     loss = find_worst_loss(TICKETS.spec, HOST_CRASHES, weaknesses, []).finding
     screen = show(rank_findings(weaknesses, [rate("down az-a", "outage", 100)], loss)[:1])
-    assert "1. Nobody can write until it is repaired: 100 % of the downtime. Cause" in screen
+    assert screen.startswith("Problem 1: nobody can write until the repair")
+    assert screen.endswith("Share 100 % of the downtime")
 
 
 def test_a_fatal_loss_joins_the_finding_that_has_its_cause():
@@ -94,7 +95,7 @@ def test_a_fatal_loss_joins_the_finding_that_has_its_cause():
     loss = find_worst_loss(TICKETS.spec, HOST_CRASHES, weaknesses, []).finding
     ranked = rank_findings(weaknesses, [rate("kill mysql@db-a", "split brain", 900)], loss)
     assert [finding.harm for finding in ranked].count("split brain") == 1
-    assert "If host db-a is lost and returns, two masters run until an operator acts." in show(
+    assert "if host db-a is lost and returns, two masters run until an operator acts" in show(
         ranked
     )
     assert ranked[0].details[-1][0] == "Not survived"

@@ -18,7 +18,7 @@ import sengu
 from sengu.experiments.annual.estimate import YearlyTotal
 from sengu.experiments.api.display import render_text
 from sengu.experiments.commands.faults.answer import Faults
-from sengu.experiments.fixes.report import format_changes
+from sengu.experiments.commands.look.brief_changes import format_advice
 from sengu.experiments.fmea.findings import Finding
 from sengu.experiments.fmea.harm_groups import ANNUAL_HARMS
 from sengu.experiments.fmea.violations import list_violations
@@ -44,7 +44,9 @@ def check_denials(faults: Faults, path: Path) -> int:
     """Check the advice as the first screen prints it; return the number of denials."""
     plan = faults._plan
     unsearched = [each._replace(remedy=None, is_searched=False) for each in plan.findings]
-    screen = render_text(format_changes(replace(plan, findings=unsearched), brief=True))
+    verdict = faults._analysis.verdict
+    advice = format_advice(replace(plan, findings=unsearched), verdict, faults.design.spec)
+    screen = render_text(advice)
     text = " ".join(screen.split())
 
     denials = [
@@ -61,11 +63,11 @@ def check_denials(faults: Faults, path: Path) -> int:
 
 def _check_unreduced(text: str, faults: Faults, path: Path) -> Iterator[tuple[str, str]]:
     """Yield each finding that no step is said to reduce, and any evidence that the steps do."""
-    match = re.search(r"No step reduces finding ([^;]+);", text)
+    match = re.search(r"Not reduced problems? ([\d, ]+)", text)
     for number in re.findall(r"\d+", match[1] if match else ""):
         finding = faults._plan.findings[int(number) - 1]
         refute = _find_annual_gain if finding.annual else _find_trial_gain
-        yield f"No step reduces finding {number}", refute(finding, faults, path)
+        yield f"Not reduced: problem {number}", refute(finding, faults, path)
 
 
 def _find_annual_gain(finding: Finding, faults: Faults, path: Path) -> str:
@@ -107,15 +109,15 @@ def _find_trial_gain(finding: Finding, faults: Faults, path: Path) -> str:
 
 def _check_survival(text: str, path: Path, settings: Sequence[str]) -> Iterator[tuple[str, str]]:
     """Yield each loss that the final design is said to survive, and any harm that it hides."""
-    match = re.search(r"Then it survives the loss of any host( or site)?(.*?)\.( |$)", text)
+    match = re.search(r"With the changes .*?(Survives the loss of any host( or site)?)(.*)", text)
     if match is None:
         return
 
     design = sengu.Design.of(path, settings).spec
     targets = {program.host for program in design.programs() if program.text}
-    if match[1]:
+    if match[2]:
         targets.update(design.sites)
-    mentions_wait = re.search(r"takes|wait", match[2])
+    mentions_wait = re.search(r"Slow recovery|Typical failover .*?\d (min|h)\b", match[3])
 
     for target in sorted(targets):
         # A sentence that rests on a few trials can miss a rare outcome, but not a usual one.
@@ -123,7 +125,7 @@ def _check_survival(text: str, path: Path, settings: Sequence[str]) -> Iterator[
         down_s = min(harms["outage"] for harms in trials)
         split_s = min(harms["split brain"] for harms in trials)
         is_hidden = down_s >= (_LASTING_S if mentions_wait else _SLOW_S) or split_s >= _LASTING_S
-        yield match[0].strip(), f"the loss of {target} gives {trials[0]}" if is_hidden else ""
+        yield match[1], f"the loss of {target} gives {trials[0]}" if is_hidden else ""
 
 
 def _check_rates(text: str, faults: Faults, path: Path) -> Iterator[tuple[str, str]]:

@@ -44,6 +44,7 @@ class Preview(NamedTuple):
         replay: the command that replays the worst chain or, if there is none, the first chain on
             which the simulator failed.
         search: the command for a full search.
+        crashes: the number of chains on which the simulator failed.
     """
 
     text: str
@@ -52,6 +53,7 @@ class Preview(NamedTuple):
     story: Sequence[StoryEvent]
     replay: str
     search: str
+    crashes: int = 0
 
 
 def preview(design: DesignSpec, called: Sequence[str], seed: int = 0) -> Preview:
@@ -94,6 +96,7 @@ def preview(design: DesignSpec, called: Sequence[str], seed: int = 0) -> Preview
         story=story,
         replay=replay,
         search=shlex.join(["sengu", "faults", *called, "--find", next_goal.name]),
+        crashes=len(search.crashes),
     )
 
 

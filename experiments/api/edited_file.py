@@ -1,0 +1,95 @@
+"""The user's own file with only the requested edits, for ``show --short`` and ``--save``."""
+
+from __future__ import annotations
+
+import codecs
+from collections.abc import Mapping, Sequence
+from dataclasses import replace
+from pathlib import Path
+from typing import TYPE_CHECKING
+
+from sengu.experiments.api.terminal import print_to_stderr
+
+if TYPE_CHECKING:
+    from sengu.experiments.api.designs import Design
+    from sengu.experiments.spec.catalogue import Document
+    from sengu.models.assembly.design.design import DesignSpec
+
+
+def edit_design(
+    document: Document, overrides: Sequence[str], destination: Path = Path()
+) -> str | None:
+    """Return the edited text; None if it would not read back as the same design.
+
+    ``destination`` is the directory of the new file. A note names the comments that are lost.
+    """
+    from sengu.experiments.api.designs import Design
+    from sengu.experiments.spec.rewriting.splicing import list_lost_comments
+    from sengu.models.base.files.errors import SpecError
+    from sengu.models.base.spec.quantities import printable
+
+    design = Design(document, overrides)
+    try:
+        text = relocate(design.short_yaml, document.folder, destination)
+        is_faithful = Design(replace(document, text=text)).spec == design.spec
+    except SpecError:
+        is_faithful = False
+
+    if not is_faithful:
+        print_to_stderr(
+            "sengu: note: these edits do not fit the file's short forms, so every value is "
+            "printed, without the file's comments"
+        )
+        return None
+
+    if overrides:
+        for comment in list_lost_comments(document.text, text):
+            print_to_stderr(f"sengu: note: the edits remove this comment: {printable(comment)}")
+    return text
+
+
+def save_design(design: Design, overrides: Sequence[str], path: Path) -> None:
+    """Write the file of a design with some edits, as ``show --short`` prints it."""
+    from sengu.experiments.api.designs import Design
+    from sengu.experiments.results.atomic_write import atomic_write
+    from sengu.experiments.spec.completion import assumption_comments
+
+    document = design._document
+    text = edit_design(document, overrides, path.parent)
+    if text is None:
+        changed = Design(document, overrides)
+        comments = assumption_comments(changed.assumptions)
+        text = "\n".join([*format_full_design(document.name, changed.spec, comments), ""])
+
+    encoding = "utf-8-sig" if has_byte_order_mark(document) else "utf-8"
+    with atomic_write(path) as temporary:
+        temporary.write_bytes(text.encode(encoding))
+
+
+def format_full_design(
+    name: str, design: DesignSpec, comments: Mapping[tuple[str, ...], str] | None = None
+) -> tuple[str, str]:
+    """Return a header, and the YAML of a design with every default."""
+    from sengu.experiments.spec.resolved import resolved_yaml
+
+    hint = "; replace the values marked as assumed with your own" if comments else ""
+    header = f"# design {name}, every default filled in{hint}"
+    return header, resolved_yaml(design, comments, ranges=True).rstrip("\n")
+
+
+def relocate(text: str, folder: Path | None, destination: Path = Path()) -> str:
+    """Make a file's paths absolute, if that is needed for a copy in ``destination`` to work."""
+    from sengu.experiments.spec.rewriting.editing import anchor_paths
+
+    if folder is None or folder.resolve() == destination.resolve():
+        return text
+    return anchor_paths(text, folder.resolve())
+
+
+def has_byte_order_mark(document: Document) -> bool:
+    """Return whether a document's file starts with the mark of UTF-8, which its text lacks."""
+    from sengu.models.base.files.contents import MAX_BYTES, read_bytes
+
+    if document.is_shipped:
+        return False
+    return read_bytes(Path(document.label), MAX_BYTES).startswith(codecs.BOM_UTF8)

@@ -1,0 +1,116 @@
+"""``sengu FILE --save`` writes the design that was estimated, and nothing else."""
+
+import codecs
+import re
+import shlex
+from pathlib import Path
+
+import pytest
+
+import sengu
+from sengu.experiments.api.edited_file import save_design
+from sengu.experiments.cli import main
+from sengu.experiments.commands.look import simulation
+from sengu.experiments.fixes.plan import Plan, plan_changes
+from sengu.experiments.fmea.evaluator import Scenario
+from tests.support.few_trials import one_trial_each
+
+DESIGN = """\
+# Our shop
+hosts: [a, w]
+redis:
+  db: {master: a, save: "", restart: 1s}  # the carts
+applications: {web: [w]}
+"""
+PROFILE = "faults: {crash: {fault: kill, on: redis, mtbf: 2y}}"
+
+
+@pytest.fixture(autouse=True)
+def _write_inputs(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    Path("my shop.yaml").write_text(DESIGN)
+    Path("rates.yaml").write_text(PROFILE)
+    Path("redis.conf").write_text('port 6379\nsave ""\nappendonly no\n')
+    with one_trial_each():
+        yield
+
+
+@pytest.mark.parametrize(
+    ("inputs", "source"),
+    [
+        ("'my shop.yaml'", "my shop.yaml"),
+        ("redis.conf --version redis=7.0 --out draft.yaml", "draft.yaml"),
+    ],
+)
+def test_the_printed_command_saves_the_estimated_design(inputs, source, capsys, monkeypatch):
+    """The saved file would differ from the one whose figures are printed, or lose its comments."""
+    results = []
+
+    def record_plan(evaluator, *arguments, **options):
+        plan = plan_changes(evaluator, *arguments, **options)
+        results.append((plan.settings, evaluator.require(Scenario(plan.settings))))
+        return plan
+
+    monkeypatch.setattr(simulation, "plan_changes", record_plan)
+    typed = f"{inputs} --profile rates.yaml --workers 1"
+    assert main(shlex.split(typed)) == 0
+    first = capsys.readouterr().out
+    assert re.search(r"all data of \w+, once in 2 years", first)
+    assert "billion" not in first and "INFO persistence" not in first
+
+    (command,) = re.findall(r"(?m)^Save +sengu (.+)", first)
+    assert command == f"{typed} --save improved.yaml"
+    assert main(shlex.split(command)) == 0
+    assert "INFO persistence" in " ".join(capsys.readouterr().out.split())
+
+    settings, estimated = results[0]
+    assert sengu.design("improved.yaml").spec == estimated
+    assert main(["show", source, "--short", *(f"--set={each}" for each in settings)]) == 0
+    assert Path("improved.yaml").read_text() == capsys.readouterr().out
+
+
+@pytest.mark.parametrize(
+    ("words", "reason"),
+    [
+        ("'my shop.yaml' --no-fixes --save new.yaml", "--no-fixes"),
+        ("'my shop.yaml' rates.yaml own-rooms --save new.yaml", "give only one"),
+        ("'my shop.yaml' sentinel-3-hosts --save new.yaml", "needs one design"),
+        ("rates.yaml --save new.yaml", "needs one design"),
+        ("'my shop.yaml' --profile rates.yaml --save rates.yaml", "is also an input"),
+        ("redis.conf --save ./my-design.yaml", "is the draft"),
+        ("'my shop.yaml' --save missing/new.yaml", "no such directory"),
+    ],
+)
+def test_a_refusal_precedes_the_simulation(words, reason, capsys, monkeypatch):
+    """A user would wait for minutes, and then get an error or lose a file."""
+    monkeypatch.setattr(simulation, "analyse_design", lambda *_, **__: pytest.fail("simulated"))
+    files = set(Path().iterdir())
+
+    assert main(shlex.split(words)) == 2
+    assert reason in capsys.readouterr().err
+    assert set(Path().iterdir()) == files
+
+
+def test_without_changes_nothing_is_written(capsys, monkeypatch):
+    """An unchanged copy would pass for an improved design."""
+    monkeypatch.setattr(simulation, "plan_changes", lambda *_, **__: Plan())
+
+    assert main(["my shop.yaml", "rates.yaml", "--workers", "1", "--save", "new.yaml"]) == 0
+    assert "new.yaml was not written" in capsys.readouterr().out
+    assert not Path("new.yaml").exists()
+
+
+def test_a_copy_in_another_directory_keeps_its_traces_and_bytes():
+    """The saved file would not load, or its diff would have every line."""
+    text = DESIGN.replace("1s", "{law: trace, file: restarts.csv}").replace("\n", "\r\n")
+    Path("shop.yaml").write_bytes(codecs.BOM_UTF8 + text.encode())
+    Path("restarts.csv").write_text("1\n2\n")
+    Path("new").mkdir()
+    settings = ["redis.db.appendonly=yes"]
+
+    save_design(sengu.design("shop.yaml"), settings, Path("new/shop.yaml"))
+
+    assert sengu.design("new/shop.yaml").spec == sengu.Design.of("shop.yaml", settings).spec
+    saved = Path("new/shop.yaml").read_bytes()
+    assert saved.startswith(codecs.BOM_UTF8 + b"# Our shop\r\n")
+    assert b"# the carts\r\n" in saved
