@@ -5,6 +5,7 @@ Each part is printed as soon as it is known, so the simulator is imported only w
 
 from __future__ import annotations
 
+import re
 import textwrap
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from itertools import product
@@ -45,6 +46,9 @@ if TYPE_CHECKING:
 
 MAX_LINES: Final = 5
 """Heuristic: how many unsimulated settings are listed without ``--all``."""
+
+_AFTER_COUNT: Final = re.compile(r"(?<=, \d) |(?<=, \d\d) ")
+_NO_BREAK: Final = "\N{NO-BREAK SPACE}"
 
 
 class Printed(Answer):
@@ -196,12 +200,13 @@ def _check_design(design: Design, *, everything: bool) -> list[Violation]:
 
 
 def _wrap(description: str) -> str:
-    """Wrap each line of a description at spaces, with a hanging indent."""
+    """Wrap each line of a description with a hanging indent; a count stays with its noun."""
     wrapper = textwrap.TextWrapper(
         max(width(), 40), subsequent_indent="      ", break_long_words=False, break_on_hyphens=False
     )
-    lines = [wrapper.fill(line) for line in description.splitlines()]
-    return Verbatim("\n".join(lines))
+    attached = _AFTER_COUNT.sub(_NO_BREAK, description)
+    lines = [wrapper.fill(line) for line in attached.splitlines()]
+    return Verbatim("\n".join(lines).replace(_NO_BREAK, " "))
 
 
 def _truncate(lines: Sequence[str]) -> list[str]:

@@ -20,7 +20,7 @@ from sengu.experiments.fixes.proposals import (
 from sengu.experiments.fmea.regressions import list_costs
 from sengu.experiments.spec.blocking_errors import format_condition
 from sengu.experiments.spec.fault_names import name_profile_fault
-from sengu.experiments.spec.phrases import join_words, pluralise
+from sengu.experiments.spec.phrases import join_words, lowercase_first, pluralise
 from sengu.models.base.instructions import summarise_risks
 
 if TYPE_CHECKING:
@@ -74,10 +74,11 @@ def _format_proposal(
     else:
         care += summarise_risks(remedy.steps)
 
-    title = remedy.change.text
+    first, *others = (action.text for action in remedy.change.actions)
+    actions = [first, *(f"and {lowercase_first(text)}" for text in others)]
     if purpose := _describe_purpose(proposal):
-        title += f" ({purpose})"
-    yield from format_fields([Field(proposal.label, [title])])
+        actions[-1] += f" ({purpose})"
+    yield from format_fields([Field(proposal.label, actions)])
     yield from format_fields([*fields, Field("Care", care), Field("Note", notes)], indent=3)
 
 

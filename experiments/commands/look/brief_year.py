@@ -50,9 +50,13 @@ RISK_LEGEND: Final = f"Risk: a split brain of over {LONG_SPLIT_BRAIN_S:g} s in a
 
 _INTERVAL: Final = "95 % CI"
 
-_UNITS: Final = (("days", 86400.0), ("h", 3600.0), ("min", 60.0))
-_MIN_UNITS: Final = 1.49
-"""Heuristic: a shorter time is written in the next smaller unit."""
+_UNITS: Final = (
+    ("days", 86400.0, 1.5),
+    ("h", 3600.0, 1.5),
+    ("min", 60.0, 1.49),
+    ("s", 1.0, 0.095),
+)
+"""Heuristic: each unit, its seconds, and the least number that is written in it."""
 
 
 class _Cells(NamedTuple):
@@ -187,10 +191,10 @@ def _choose_unit(harm: str, amount: float) -> tuple[str, float]:
     """Return the unit for an amount of a harm, and its size; a count has no unit."""
     if not harm.endswith("_s"):
         return "", 1.0
-    for unit, size_s in _UNITS:
-        if amount >= _MIN_UNITS * size_s:
+    for unit, size_s, least in _UNITS:
+        if amount >= least * size_s:
             return unit, size_s
-    return "s", 1.0
+    return "ms", 0.001
 
 
 def _list_details(column: YearColumn, metric: Metric) -> list[str]:
