@@ -66,16 +66,15 @@ def merge_repeats(marks: pd.DataFrame) -> pd.DataFrame:
     ordered = marks.sort_values("time_s", kind="stable")
     repeats = ordered.groupby(["lane", "label"], sort=False)
     count = repeats["time_s"].transform("size")
-    is_frequent = (count > _MAX_REPEATS) | ((count > 1) & (ordered["lane"] == CLASS_LANE))
+    is_frequent = count > _MAX_REPEATS
+    is_drawn_once = is_frequent | (ordered["lane"] == CLASS_LANE)
 
     label = ordered["label"].astype(str)
-    is_attempt = label == ATTEMPT
-    counted = label + ", " + count.astype(str) + " times"
-    counted = counted.mask(is_attempt, "operator's last of " + count.astype(str) + " attempts")
-    drawn_index = (count - 1).where(is_attempt, 0)
+    label_with_count = label + ", " + count.astype(str) + " times"
+    relabelled = ordered.assign(label=label.mask(is_frequent, label_with_count))
 
-    relabelled = ordered.assign(label=label.mask(is_frequent, counted))
-    return relabelled[(repeats.cumcount() == drawn_index) | ~is_frequent]
+    drawn_index = (count - 1).where(label == ATTEMPT, 0)
+    return relabelled[(repeats.cumcount() == drawn_index) | ~is_drawn_once]
 
 
 def place_labels(marks: Sequence[Mark], ax: Axes, levels: int) -> list[Label]:

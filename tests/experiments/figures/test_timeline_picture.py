@@ -250,7 +250,7 @@ def test_only_the_last_attempt_of_an_operator_is_drawn() -> None:
     """If this fails, an outage seems to be fixed three times."""
     rows = [(CLASS_LANE, time_s, "operator tries a fix") for time_s in (1010.0, 1050.0, 1170.0)]
     merged = merge_repeats(pd.DataFrame(rows, columns=["lane", "time_s", "label"]))
-    assert merged.to_numpy().tolist() == [[CLASS_LANE, 1170.0, "operator's last of 3 attempts"]]
+    assert merged.to_numpy().tolist() == [[CLASS_LANE, 1170.0, "operator tries a fix"]]
 
 
 def test_a_promoted_server_has_priority_over_replicas() -> None:
