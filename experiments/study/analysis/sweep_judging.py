@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 from dataclasses import replace
+from itertools import takewhile
 from typing import TYPE_CHECKING
 
 from sengu.experiments.results.metrics import WORST_YEAR, Metric
@@ -88,7 +89,7 @@ def _build_ranking(
     sweep: SweptPoints, points: _Points, reference: DesignSummary, ranked: Sequence[DesignSummary]
 ) -> Ranking:
     leader, *followers = ranked
-    tied = [summary for summary in followers if is_tied(sweep, summary, leader)]
+    tied = takewhile(lambda summary: is_tied(sweep, summary, leader), followers)
     in_order = [points[summary.design] for summary in ranked]
     lowest = [points[summary.design] for summary in (leader, *tied)]
     return Ranking(

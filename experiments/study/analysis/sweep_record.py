@@ -156,7 +156,7 @@ class Ranking(NamedTuple):
 
     Attributes:
         points: those with the reference's rates, the one with the least weighted harm first.
-        lowest: the first point, and those that are tied with it.
+        lowest: the first point, and the next ones as long as they are tied with it.
         rates: the values of the parameters that nobody chooses.
         caveat: the first reason not to rely on the lowest points, if any.
     """

@@ -185,7 +185,8 @@ def check_ranking(text, table, sweep):
     leaders = re.search(r"(.*?)(?: and \d more)? (has the least|lead,)", text)
     lowest = read_rows(leaders[1]) if leaders else list(harms_s)
     if leaders:
-        assert harms_s[lowest[0]] == pytest.approx(min(harms_s.values())), text
+        least_s = sorted(harms_s.values())[: len(lowest)]
+        assert [harms_s[row] for row in lowest] == pytest.approx(least_s), text
         assert ("leave users down" in text) == bool(sweep.outages.list_fatal_hosts(lowest[0]))
 
     del harms_s[table.reference]
