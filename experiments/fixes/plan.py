@@ -341,12 +341,13 @@ def _choose_branch(first: Plan, other: Plan, limit_s: float) -> Plan:
 
 def _repair(evaluator: FixEvaluator, plan: Plan, findings: Sequence[Finding]) -> Plan:
     """Return the plan with one more step, if that reduces an annual harm that its steps raise."""
-    if plan.effect is None or not plan.effect.losses:
+    effect = plan.effect
+    if effect is None or not effect.losses:
         return plan
 
     # Only the changed design's year has the incidents that do this harm, so draw a new sample.
     with show_phase("one more change"):
-        sample = IncidentSample(evaluator, plan.effect.after, plan.settings)
+        sample = IncidentSample(evaluator, effect.after, plan.settings)
         search = StepSearch(evaluator, sample, findings)
         step = search.find_repair(plan.steps)
     plan = replace(plan, vetoes=(*plan.vetoes, *search.vetoes))
@@ -354,8 +355,8 @@ def _repair(evaluator: FixEvaluator, plan: Plan, findings: Sequence[Finding]) ->
         return plan
 
     total_effect = estimate_effect(evaluator, step.settings)
-    step_effect = AnnualEffect(before=plan.effect.after, after=total_effect.after)
-    repaired_harms = set(step_effect.gains) & set(plan.effect.losses)
+    step_effect = AnnualEffect(before=effect.after, after=total_effect.after)
+    repaired_harms = set(step_effect.gains) & set(effect.losses)
     if not repaired_harms or not _is_worth_making([step], step_effect):
         return plan
 
