@@ -23,8 +23,8 @@ from sengu.experiments.fmea.violations import list_violations
 from sengu.experiments.fmea.weaknesses import Tables, measure_severity
 from sengu.experiments.spec.blocking_errors import (
     BlockingError,
+    find_design_errors,
     format_condition,
-    list_blocking_errors,
 )
 from sengu.experiments.spec.fault_names import name_profile_fault
 from sengu.experiments.spec.phrases import join_first, join_words, lowercase_first
@@ -112,7 +112,7 @@ def design_verdict(
     The ``rated`` findings of the annual estimate matter only if the table shows no flaw.
     ``failovers`` may have more trials than the table; see `measure_failovers`.
     """
-    errors = list_blocking_errors(design.provenance, files)
+    errors = find_design_errors(design, files)
     if design.provenance and errors:
         design = design.model_copy(update={"provenance": design.provenance.drop_assumed_fixes()})
 

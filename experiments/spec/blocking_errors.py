@@ -1,4 +1,4 @@
-"""Errors in configuration files that can prevent a failover, and that a drafted design lacks.
+"""Lint errors that can prevent a failover, and that the simulation lacks.
 
 Such an error outranks the simulation, whose results hold only once it is fixed.
 """
@@ -10,6 +10,7 @@ from typing import TYPE_CHECKING, NamedTuple
 
 if TYPE_CHECKING:
     from sengu.models.assembly.configs.deployment import Deployment
+    from sengu.models.assembly.design.design import DesignSpec
     from sengu.models.assembly.design.provenance import ProvenanceSpec
 
 
@@ -34,6 +35,30 @@ class BlockingError(NamedTuple):
     def sentence(self) -> str:
         """The error in one sentence, for places without room for its fields."""
         return f"An error can prevent failover: {self.title} ({self.evidence})."
+
+
+def find_design_errors(
+    design: DesignSpec, files: Deployment | None = None
+) -> tuple[BlockingError, ...]:
+    """Return the errors of a design's files, and its own: programs that would not start."""
+    from sengu.models.assembly.configs.from_design import design_to_deployments
+    from sengu.models.assembly.configs.rules.registry import FILE_RULES
+    from sengu.models.base.files.errors import Mark
+    from sengu.models.base.files.findings import find
+
+    errors = {error.rule: error for error in list_blocking_errors(design.provenance, files)}
+    rules = [rule for rule in FILE_RULES if rule.prevents_start]
+    for deployment in design_to_deployments(design, lambda path: Mark(".".join(path), 0, 0)):
+        for finding in find(rules, deployment):
+            error = BlockingError(
+                rule=finding.rule.name,
+                title=finding.rule.title,
+                evidence=f"{finding.breach.values}, {finding.breach.mark.source}",
+                happens=finding.rule.happens,
+                fix=finding.breach.advice,
+            )
+            errors.setdefault(error.rule, error)
+    return tuple(errors.values())
 
 
 def list_blocking_errors(

@@ -28,6 +28,7 @@ from sengu.models.base.spec.quantities import file_key
 from sengu.models.mysql.config import MYSQL_FILES, STORE, mysql_servers
 from sengu.models.mysql.drafting import read_only_lines, release_origin
 from sengu.models.mysqlfailover.command_line import find_commands, spellings
+from sengu.sim.clock import to_seconds
 
 if TYPE_CHECKING:
     from sengu.models.assembly.configs.config import Config
@@ -37,6 +38,9 @@ if TYPE_CHECKING:
 
 _ON_SERVER: Final = "runs-on-server"
 """The line by which a design says that a monitor shares a host with one of its servers."""
+
+WATCHES_MYSQL_8: Final = "watches-mysql-8"
+"""The line by which a design says that the monitored servers have that version."""
 
 MONITOR: Final = Options(
     "mysqlfailover.MysqlFailoverSpec",
@@ -276,6 +280,14 @@ def _to_configs(writer: DesignFileBuilder, store: str) -> Iterator[Config]:
                 lines.append(writer.line([*path, "host"], _ON_SERVER, monitor.host))
             if any(MAKE_WRITABLE in actions for actions in monitor.hooks.values()):
                 lines.append(writer.line(path, "exec-after", MAKE_WRITABLE))
+            if monitor.exec_fail_check is not None and monitor.master_fail_retry is not None:
+                retry_s = f"{to_seconds(monitor.master_fail_retry):g}"
+                lines.append(writer.line(path, "exec-fail-check"))
+                lines.append(
+                    writer.line([*path, "master-fail-retry"], "master-fail-retry", retry_s)
+                )
+            if servers.version.startswith("8"):
+                lines.append(writer.line(path, WATCHES_MYSQL_8))
             yield writer.config(MYSQLFAILOVER_FILES, path, lines)
             yield writer.unit("mysqlfailover", monitor, path)
 

@@ -9,7 +9,11 @@ from sengu.models.base.files.directives import Directive
 from sengu.models.base.files.findings import Breach, Level, rule
 from sengu.models.mysql.config import GTID_OPTIONS, is_mariadb, is_on, mysql_servers
 from sengu.models.mysql.instructions import READ_ONLY_WARNING, format_gtid_warning
-from sengu.models.mysqlfailover.config import MYSQLFAILOVER_FILES, find_shared_server
+from sengu.models.mysqlfailover.config import (
+    MYSQLFAILOVER_FILES,
+    WATCHES_MYSQL_8,
+    find_shared_server,
+)
 
 if TYPE_CHECKING:
     from sengu.models.assembly.configs.deployment import Deployment
@@ -31,15 +35,18 @@ def monitor_needs_gtids(deployment: Deployment) -> Iterator[Breach]:
     The tool needs the options in ``GTID_OPTIONS``, and creates a table on each server. With MySQL
     8.0 it exits with error 1694. The trials are in ``tests/fidelity/data/mysqlfailover-real``.
     """
-    if not deployment.of(MYSQLFAILOVER_FILES):
+    monitors = deployment.of(MYSQLFAILOVER_FILES)
+    if not monitors:
         return
+
+    watches_mysql_8 = any(monitor.root.last(WATCHES_MYSQL_8) for monitor in monitors)
     for server in mysql_servers(deployment):
         if is_mariadb(deployment, server):
             instead = (
                 "a monitor for MariaDB, such as MaxScale: mysqlfailover supports only MySQL's GTIDs"
             )
             yield Breach(server.mark, "a MariaDB server", instead)
-        elif deployment.older("mysql", "8") is False:
+        elif watches_mysql_8 or deployment.older("mysql", "8") is False:
             instead = (
                 "a monitor for MySQL 8, such as Orchestrator: mysqlfailover supports only "
                 "5.6 and 5.7"
@@ -71,6 +78,7 @@ def _unmet_requirements(server: Directive, deployment: Deployment) -> Iterator[B
     "mysqlfailover refuses these options together",
     happens="The monitor exits at once, so no replica is promoted when the master fails.",
     source=f"{_TOOL.removesuffix('/mysql/utilities')}/scripts/mysqlfailover.py",
+    prevents_start=True,
     effect="blocks failover",
 )
 def fail_check_with_retry(deployment: Deployment) -> Iterator[Breach]:

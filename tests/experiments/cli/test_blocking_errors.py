@@ -8,6 +8,7 @@ import pytest
 
 import sengu
 from sengu.experiments.cli import main
+from sengu.experiments.spec.blocking_errors import find_design_errors
 from tests.support.deployments import write
 
 TITLE = "Sentinel cannot authenticate with Redis"
@@ -54,3 +55,26 @@ def test_the_page_leads_with_the_error() -> None:
     """If this fails, a shared review hides what `check` has found."""
     sengu.review("saved.yaml", profile="crashes.yaml", no_fixes=True, out="page.html")
     assert_error_leads(Path("page.html").read_text(encoding="utf-8").partition("<body>")[2])
+
+
+@pytest.mark.filterwarnings("ignore:mysqlfailover does not start")
+@pytest.mark.parametrize(
+    ("version", "options", "expected"),
+    [
+        ("5.7", "", []),
+        ("8.0", "", ["monitor-needs-gtids"]),
+        (
+            "5.7",
+            ", exec-fail-check: query-master, master-fail-retry: 9s",
+            ["fail-check-with-retry"],
+        ),
+    ],
+)
+def test_a_designs_monitor_may_not_start(version: str, options: str, expected: list[str]) -> None:
+    """If this fails, a written design "survives" thanks to a monitor that would exit at once."""
+    design = sengu.parse_design(f"""hosts: [a, b, c]
+mysql: {{db: {{version: "{version}", master: a, replicas: [b]}}}}
+mysqlfailover: {{monitor: {{host: c{options}}}}}
+applications: {{web: {{instances: [c]}}}}
+""")
+    assert [error.rule for error in find_design_errors(design.spec)] == expected
