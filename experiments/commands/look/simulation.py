@@ -44,7 +44,7 @@ from sengu.experiments.fmea.source_table import format_sources
 from sengu.experiments.fmea.table import format_findings
 from sengu.experiments.results.formatting import format_percent
 from sengu.experiments.spec.blocking_errors import (
-    list_blocking_errors,
+    find_design_errors,
 )
 from sengu.experiments.spec.phrases import pluralise
 from sengu.experiments.study.analysis.assumed_rates import (
@@ -131,7 +131,7 @@ class FirstLook:
         refuse_large_design(self._design.name, self._design.spec)
         (point,) = build_study(self._design, self._profile, StudyRequest(years=1)).points
         emit(*format_notes([*describe_frequent_faults(point)]), "")
-        errors = list_blocking_errors(self._design.spec.provenance, self._design.deployment)
+        errors = find_design_errors(self._design.spec, self._design.deployment)
         emit(*format_blocking_errors(errors))
 
         profile = self._profile.spec
