@@ -126,8 +126,13 @@ def describe_failovers(design: DesignSpec, failovers: Sequence[Failover]) -> str
     return f"A failover typically takes {join_words(list_failover_times(design, failovers))}."
 
 
-def list_failover_times(design: DesignSpec, failovers: Sequence[Failover]) -> list[str]:
-    """Return each median outage with its slow case, as a phrase. A cause is stated once."""
+def list_failover_times(
+    design: DesignSpec, failovers: Sequence[Failover], *, brief: bool = False
+) -> list[str]:
+    """Return each median outage with its slow case, as a phrase. A cause is stated once.
+
+    ``brief`` omits the cause of a slow case, which is that of only one trial.
+    """
     has_several_masters = len(hosts_of_masters(design)) > 1
     clauses = []
     stated_remarks = set()
@@ -137,7 +142,9 @@ def list_failover_times(design: DesignSpec, failovers: Sequence[Failover]) -> li
             clause += f" from {failover.fault.host}"
 
         is_repeated = failover.remark in stated_remarks and not failover.slow_case
-        if failover.remark and not is_repeated:
+        if brief and failover.slow_case:
+            clause += f" ({failover.slow_case.text})"
+        elif failover.remark and not is_repeated:
             clause += f" ({failover.remark})"
             stated_remarks.add(failover.remark)
         clauses.append(clause)

@@ -132,7 +132,7 @@ def name_fault(fault: Fault) -> str:
     if fault.kind not in _NOUNS:
         return f"“{fault.name}”"
     target = fault.target.replace("@", " on ")
-    if fault.kind == "isolate" and fault.sort in ("host", "site"):
+    if fault.kind in ("isolate", "hang") and fault.sort in ("host", "site"):
         target = f"{fault.sort} {target}"
     return _NOUNS[fault.kind].format(target)
 

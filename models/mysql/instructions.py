@@ -61,6 +61,9 @@ class MySqlRenderer(Renderer):
         "typo": "the stray brace in the name that register-master-db.sh registers is {value}",
     }
     warnings: ClassVar = {"read-only": READ_ONLY_WARNING, "super-read-only": READ_ONLY_WARNING}
+    brief_warnings: ClassVar = dict.fromkeys(
+        warnings, "set it only in the option file; a restarted master refuses writes"
+    )
 
     def name(self, path: Path, version: str = "") -> str:
         name = super().name(path)

@@ -98,7 +98,8 @@ def _describe_scripts(change: BlockChange) -> Iterator[Step]:
     if change.values.get(("exec-fail-check",)):
         yield warn(
             "until the first failover, the tool passes UNKNOWN as the master, and a check that "
-            "trusts that fails a healthy master over"
+            "trusts that fails a healthy master over",
+            summary="the script must handle the master UNKNOWN, or it starts a failover",
         )
         yield require(
             "--exec-fail-check names a script that finds the master, sends it one query, and exits "

@@ -65,7 +65,7 @@ def _format_proposal(
     remedy = proposal.remedy
     care = []
     if proposal.completed_by:
-        care.append(f"harmful without step {proposal.completed_by}")
+        care.append(f"harmful alone; apply it with step {proposal.completed_by}")
 
     notes = []
     if full_warnings:
@@ -142,7 +142,8 @@ def _list_costs(plan: Plan) -> Iterator[str]:
 
 def _describe_rise(rise: AnnualRise) -> str:
     amount = formatter_for(rise.harm)(rise.after - rise.before)
-    return f"{amount} more {HEADLINE[rise.harm]} a year from {name_profile_fault(rise.cause)}"
+    faults = name_profile_fault(rise.cause)
+    return f"{amount} more {HEADLINE[rise.harm]} a year from {faults} (included below)"
 
 
 def _format_result(plan: Plan, verdict: DesignVerdict, design: DesignSpec) -> Iterator[Table | str]:
@@ -186,7 +187,8 @@ def _format_unchanged(plan: Plan, verdict: DesignVerdict, design: DesignSpec) ->
     yield ""
     yield from _format_condition(verdict)
     if not has_fixes:
-        yield format_heading("No change is recommended")
+        change = "further change" if verdict.errors else "change"
+        yield format_heading(f"No {change} is recommended")
     elif lines:
         yield format_heading("Without the separate fixes")
     else:

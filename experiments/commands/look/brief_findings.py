@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections import defaultdict
 from collections.abc import Iterator, Sequence
 from math import isfinite
 from typing import TYPE_CHECKING, Final
@@ -29,6 +30,9 @@ _HEADINGS: Final = {
     "lost redundancy": "redundancy is lost",
 }
 
+_MAJOR_PART: Final = 0.2
+"""Heuristic: among several, a fault with less of a problem's harm is only counted."""
+
 
 def format_problems(
     findings: Sequence[Finding], design: DesignSpec, *, with_shares: bool = True
@@ -41,7 +45,7 @@ def format_problems(
         faults = [_describe_main_fault(finding, design)]
         shares = []
         if with_shares:
-            faults += _list_other_faults(finding)
+            faults = _add_other_faults(faults[0], finding)
             shares.append(_describe_share(finding))
 
         fields = [
@@ -137,26 +141,36 @@ def _describe_event(share: AnnualShare, *remarks: str) -> str:
 
     extent = share.group.extent
     if extent and extent.spares_instances:
-        event += ", sparing an application instance"
+        event += ", if an application instance is spared"
     elif extent:
-        event += ", with all instances of an application"
+        event += ", if that affects a whole application"
 
     own_names = [cause for cause in share.group.causes if is_named_by_user(cause)]
     details = ", ".join([*own_names, *remarks])
     return f"{event} ({details})" if details else event
 
 
-def _list_other_faults(finding: Finding) -> list[str]:
-    """Return a line with the next most harmful fault and a count of the rest, if there are any."""
-    ranked = sorted(finding.repeats, key=lambda share: -share.weighted_s)
-    events = list(dict.fromkeys(map(_describe_event, [*finding.shares[:1], *ranked])))
-    if len(events) < 2:
-        return []
+def _weigh_other_faults(finding: Finding) -> dict[str, float]:
+    """Return the weighted annual harm of each fault but the main one, by its description."""
+    harms_s = defaultdict[str, float](float)
+    for share in finding.repeats:
+        harms_s[_describe_event(share)] += share.weighted_s
+    if finding.annual:
+        harms_s.pop(_describe_event(finding.annual), None)
+    return harms_s
 
-    _, second, *rest = events
-    if rest:
-        return [f"or {second}, or {pluralise(len(rest), 'other fault')}"]
-    return [f"or {second}"]
+
+def _add_other_faults(main_fault: str, finding: Finding) -> list[str]:
+    """Return a line for each fault with a major part of the harm; the last counts the others."""
+    harms_s = _weigh_other_faults(finding)
+    ranked = sorted(harms_s, key=lambda event: -harms_s[event])
+    major = [event for event in ranked if harms_s[event] >= _MAJOR_PART * finding.weighted_s]
+    named = ranked if len(ranked) == 1 else major
+
+    lines = [main_fault, *(f"or {event}" for event in named)]
+    if minor_count := len(ranked) - len(named):
+        lines[-1] += f", or {pluralise(minor_count, 'other fault')}"
+    return lines
 
 
 def _list_causes(finding: Finding) -> list[str]:
@@ -221,8 +235,12 @@ def _describe_share(finding: Finding) -> str:
     if finding.annual is None:
         return "not in the annual figures (no rate)"
 
+    # "100 %" would deny the other lost writes in the annual table.
+    if finding.loses_all_data and finding.annual.share_of(finding.harm) > 0.99:
+        return "over 99 % of the lost writes"
+
     shares = describe_shares(finding.shares)
-    if _list_other_faults(finding):
+    if _weigh_other_faults(finding):
         return f"together, {shares}"
 
     # Two faults of a profile, such as a short and a long pause, can have the same description.

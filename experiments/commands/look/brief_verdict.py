@@ -2,16 +2,17 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Sequence
 from typing import TYPE_CHECKING, Final
 
 from sengu.experiments.api.fields import Field, format_fields
 from sengu.experiments.fmea.failovers import list_failover_times
 from sengu.experiments.fmea.survival_wording import describe_wait, list_losses, name_faults
+from sengu.experiments.fmea.wording import fault_row
 from sengu.experiments.spec.phrases import join_words, lowercase_first
 
 if TYPE_CHECKING:
-    from sengu.experiments.fmea.survival import Survival
+    from sengu.experiments.fmea.survival import FatalFault, Survival
     from sengu.experiments.fmea.verdict import DesignVerdict
     from sengu.experiments.spec.safeguards import Safeguard
     from sengu.models.assembly.design.design import DesignSpec
@@ -47,7 +48,7 @@ def list_survival_fields(
         return
 
     if verdict.is_partly_invented:
-        yield Field("Depends on", ["the parts that sengu guessed"])
+        yield Field("Assumes", ["the guesses at the top of the drafted design"])
     if survival.survives_hosts:
         survives_sites = survival.has_sites and not survival.losses
         targets = "host or site" if survives_sites else "host"
@@ -55,18 +56,25 @@ def list_survival_fields(
 
     yield Field(_FATAL, _list_fatal_faults(survival))
     yield data_loss
-    yield Field("Typical failover", list_failover_times(design, survival.failovers))
+    yield Field("Typical failover", list_failover_times(design, survival.failovers, brief=True))
     if survival.slowest and survival.slowest not in survival.failovers:
         yield Field("Slow recovery", [describe_wait(survival.slowest)])
 
 
 def _list_fatal_faults(survival: Survival) -> list[str]:
-    lines = [f"the loss of {names}" for names in list_losses(survival.losses)]
+    harm = _name_common_harm(survival.losses)
+    lines = [f"the loss of {names}{harm}" for names in list_losses(survival.losses)]
     if survival.other_faults:
         lines.append(name_faults(survival.other_faults))
     if not survival.has_sites:
         lines.append("the loss of its only site")
     return lines
+
+
+def _name_common_harm(losses: Sequence[FatalFault]) -> str:
+    """Return a suffix if service returns after each loss, which would then seem to be survived."""
+    has_outage = any(not fault_row(loss.outcome).worst.is_brief for loss in losses)
+    return "" if has_outage else " (a lasting split brain)"
 
 
 def _list_data_losses(survival: Survival) -> list[str]:

@@ -46,7 +46,7 @@ if TYPE_CHECKING:
     from sengu.experiments.spec.profile import ProfileSpec
 
 
-RISK_LEGEND: Final = f"Risk: a split brain of over {LONG_SPLIT_BRAIN_S:g} s in a year."
+RISK_LEGEND: Final = f"Risk: yearly chance of a split brain over {LONG_SPLIT_BRAIN_S:g} s."
 
 _INTERVAL: Final = "95 % CI"
 
@@ -67,10 +67,10 @@ class _Cells(NamedTuple):
     rate_range: str = ""
 
 
-def format_year(year: YearlyTotal, profile: Profile) -> Iterator[Table | str]:
+def format_year(year: YearlyTotal, profile: Profile, condition: str = "") -> Iterator[Table | str]:
     """Yield the table of an average year, and the lines on availability and assumptions."""
     column = read_year(year)
-    rows = []
+    rows: list[list[str]] = []
     for metric in (DOWNTIME, *STORE_METRICS):
         if metric == WRITES_LOST and list_erased_stores(year):
             rows += _list_loss_rows(year)
@@ -82,7 +82,9 @@ def format_year(year: YearlyTotal, profile: Profile) -> Iterator[Table | str]:
     rows.insert(0, ["", "estimate", _INTERVAL, RATE_RANGE])
     if not any(column.ranges.values()):
         rows = [row[:3] for row in rows]
-    yield format_heading(f"An average year under {profile.name}")
+
+    heading = f"An average year under {profile.name}"
+    yield format_heading(f"{heading}, {condition}" if condition else heading)
     yield compact_table(*rows, text_columns=None)
 
     legend = []
@@ -100,7 +102,7 @@ def compare_years(before: YearlyTotal, after: YearlyTotal) -> Table:
     has_risk = before.risk().estimate or after.risk().estimate
     has_total_loss = list_erased_stores(before) or list_erased_stores(after)
 
-    rows = []
+    rows: list[list[str]] = []
     for metric in (DOWNTIME, *STORE_METRICS):
         if metric == WRITES_LOST and has_total_loss:
             rows += _compare_losses(before, after)

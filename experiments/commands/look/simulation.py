@@ -163,6 +163,7 @@ class FirstLook:
             if not no_fixes:
                 plan = self._print_changes(evaluator, assessment, everything, is_saved=bool(save))
 
+        more: list[str]
         if everything:
             more = [Verbatim(command) for command in self._suggest_commands(faults, search_command)]
         else:
@@ -238,7 +239,7 @@ class FirstLook:
                 emit(*self._format_verdict(verdict, everything))
 
             emit(*_format_safeguards(evaluator, everything), "")
-            emit(*self._describe_year(year, everything))
+            emit(*self._describe_year(year, verdict, everything))
             if is_verdict_final:
                 _, findings = find_causes(evaluator, outcomes, weaknesses, year)
         except BaseException:
@@ -292,7 +293,9 @@ class FirstLook:
             emit(Verbatim(f"  {result.replay}"))
         return result.search
 
-    def _describe_year(self, year: YearlyTotal, everything: bool) -> Iterator[Table | str]:
+    def _describe_year(
+        self, year: YearlyTotal, verdict: DesignVerdict, everything: bool
+    ) -> Iterator[Table | str]:
         """Yield the annual table, and the caveats about the profile and the design."""
         from sengu.experiments.api.annual_table import remark_on_year, yearly_table
         from sengu.experiments.api.planning import StudyRequest, build_study
@@ -309,7 +312,8 @@ class FirstLook:
             yield year_table(profile.name, {self._design.name: read_year(year)})
             yield from describe_mistakes([profile.spec])
         else:
-            yield from format_year(year, profile)
+            condition = "once failover works" if verdict.errors else ""
+            yield from format_year(year, profile, condition)
 
         if self._is_profile_guessed:
             yield from describe_profile_guess([design])

@@ -91,7 +91,7 @@ def test_files_are_checked_drafted_and_simulated(capsys: pytest.CaptureFixture[s
     assert places == sorted(places)
     title = rest[rest.index("\n1. ") : rest.index("\n   Cause: ")]
     assert "192.0.2.1" in title and "app1" not in title
-    assert "\n  or: sengu tune sentinel.conf\n" in rest
+    assert "\n        sengu tune sentinel.conf\n" in rest
     assert "my-design.yaml: the design made from these files" in err
     first = Path("my-design.yaml").read_text()
     Path("my-design.yaml").write_text(f"{first}# mine\n")
@@ -152,7 +152,7 @@ def test_the_first_screen_says_each_thing_once(
     command = ["shop.yaml", "--profile", "two-regions", "--no-fixes", "--workers", "1"]
     assert main(command) == 0
     out = capsys.readouterr().out
-    assert count_text_lines(out) <= 32
+    assert count_text_lines(out) <= 33
     screen = " ".join(out.split())
     assert main([*command, "--all"]) == 0
     details = " ".join(capsys.readouterr().out.split())

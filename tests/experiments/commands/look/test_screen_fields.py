@@ -82,7 +82,7 @@ def test_a_risky_step_keeps_a_line(risks, care):
     """A step that can stop writes would look harmless."""
     advice = print_advice(risks=risks)
     assert f"2  Do it\n   Care  {care}\n3  " in advice
-    assert "1  Do it\n   Care  harmful without step 2\n" in advice
+    assert "1  Do it\n   Care  harmful alone; apply it with step 2\n" in advice
     assert "9 more hosts" in advice
 
     in_full = print_advice(risks=risks, full_warnings=True)
