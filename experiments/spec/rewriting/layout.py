@@ -77,8 +77,17 @@ def rewrite_item(source: Source, item: Item, entries: Sequence[Entry]) -> list[s
     lines: list[str] = []
     for entry, own in zip(entries, _distribute(remarks, entries), strict=True):
         is_same_key = entry.key == (item.key.value if item.key else None)
-        lines += _lay_out(entry, own, column, is_block=is_same_key)
+        indent = _measure_indent(source, item, entry.value)
+        lines += _lay_out(entry, own, column, is_block=is_same_key, indent=indent)
     return lines
+
+
+def _measure_indent(source: Source, item: Item, value: Any) -> int:
+    """Return the indentation of a new value. A block keeps its own, unless its type changes."""
+    span = item.span
+    if span.form != "block" or not isinstance(value, type(span.value)):
+        return _INDENT
+    return source.get_column(span.items[0].start) - source.get_column(item.start)
 
 
 def _list_remarks(source: Source, item: Item) -> Iterator[Remark]:
@@ -119,7 +128,9 @@ def _distribute(remarks: Sequence[Remark], entries: Sequence[Entry]) -> list[lis
     return shares
 
 
-def _lay_out(entry: Entry, remarks: list[Remark], column: int, *, is_block: bool) -> list[str]:
+def _lay_out(
+    entry: Entry, remarks: list[Remark], column: int, *, is_block: bool, indent: int = _INDENT
+) -> list[str]:
     """Write an entry on one line, or as a block if its remarks need several lines."""
     children = list_entries(entry.value)
     if not (children and (is_block or len(remarks) > 1)):
@@ -131,7 +142,7 @@ def _lay_out(entry: Entry, remarks: list[Remark], column: int, *, is_block: bool
 
     lines = _attach(own, heading, column)
     for child, child_remarks in zip(children, _distribute(others, children), strict=True):
-        lines += _lay_out(child, child_remarks, column + _INDENT, is_block=False)
+        lines += _lay_out(child, child_remarks, column + indent, is_block=False)
     return lines
 
 

@@ -55,6 +55,7 @@ def test_the_order_of_other_keys_does_not_count() -> None:
     ("before", "after"),
     [
         (" [far, near]", " [near, far]"),
+        ("\n    # slow\n    - far\n    - near", "\n    - near\n    # slow\n    - far"),
         (" {api1: far, api2: near}", " {api2: near, api1: far}"),
         ("\n      - far  # slow\n      - near", "\n      - near\n      - far  # slow"),
         (
