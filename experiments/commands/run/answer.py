@@ -549,6 +549,8 @@ class Results(AnnualResults):
         """A sweep's best value and clear effects, in words; empty if nothing can be said."""
         if not self._is_sweep:
             return ""
+        if self._stored.known_errors:
+            return " ".join(self._stored.known_errors)
         return " ".join(paragraph.strip() for paragraph in conclude(self._record))
 
     def __repr__(self) -> str:

@@ -233,8 +233,9 @@ class Sweep(Results):
         if has_effect:
             paragraphs += describe_effect(self._record) or [self._describe_no_effect()]
             paragraphs[0] = f"Conclusion: {paragraphs[0]}"
-        yield from paragraphs
-        yield from ineffective.values()
+        if not stored.known_errors:  # Otherwise their warning replaces the conclusion.
+            yield from paragraphs
+            yield from ineffective.values()
 
         for metric in self._metrics:
             is_risk_of_store = metric.store and metric.total == SPLIT_BRAIN_RISK

@@ -173,11 +173,13 @@ def _list_settings(result: StudyResult) -> list[str]:
     designs = {point.design_name: point.design for point in result.points}
     summaries = result.estimates.summaries
 
+    def has_other_design(line: Sequence[DesignSummary]) -> bool:
+        first, *others = (designs.get(point.design) for point in line)
+        return any(design != first for design in others)
+
     settings = []
     for name in swept_values(summaries[0].design):
-        line = group_into_lines(summaries, name)[0]
-        first, *others = (designs.get(point.design) for point in line)
-        changes_design = any(design != first for design in others)
+        changes_design = any(map(has_other_design, group_into_lines(summaries, name)))
         if changes_design and not name.endswith("rate"):
             settings.append(name)
     return settings
