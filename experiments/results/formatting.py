@@ -87,6 +87,12 @@ def format_percent(share: float) -> str:
     """Format a share as a percentage, with more digits near 100 %: ``7.5 %``, ``99.95 %``."""
     if 0.99 < share < 1:
         decimals = min(12, math.ceil(-math.log10(1 - share)) - 1)
+
+        # Rounding must not add a nine: 99.9895 % misses an SLO of 99.99 %.
+        percent = round(100 * share, 12)
+        next_nines = round(100 - 10.0 ** (1 - decimals), 12)
+        if percent < next_nines <= round(percent, decimals):
+            share = (next_nines - 10.0**-decimals) / 100
         return f"{100 * share:.{decimals}f}".rstrip("0").rstrip(".") + " %"
     return f"{short_number(100 * share)} %"
 
