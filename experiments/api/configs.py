@@ -13,7 +13,7 @@ from sengu.experiments.api.display import render_html_table
 from sengu.experiments.spec.configs.drafts.sites import infer_sites_from_directories
 from sengu.experiments.spec.configs.file_set import read_files
 from sengu.experiments.spec.configs.reports import as_text, finding_to_row, format_counts
-from sengu.models.application.config import APPLICATION_FILES, connections
+from sengu.models.application.config.reader import APPLICATION_FILES, connections
 from sengu.models.assembly.configs.config import Config
 from sengu.models.assembly.configs.deployment import Deployment
 from sengu.models.assembly.configs.lint import RULES

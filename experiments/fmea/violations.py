@@ -16,7 +16,7 @@ if TYPE_CHECKING:
 
 def list_violations(design: DesignSpec, files: Deployment | None = None) -> list[Finding]:
     """Return the errors and warnings. A draft may have mended an error that its files have."""
-    from sengu.models.application.path_rules import no_client_uses_it
+    from sengu.models.application.config.path_rules import no_client_uses_it
     from sengu.models.assembly.configs.from_design import design_to_deployments
     from sengu.models.assembly.configs.lint import RULES
 

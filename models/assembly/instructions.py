@@ -118,7 +118,8 @@ def _find_manager(design: DesignSpec, block: str, name: str) -> Renderer:
     """Return the renderer of a block, or that of the program that writes its file."""
     for package in ("patroni", "cloudnative_pg"):
         if block == "postgresql" and name in getattr(design, package):
-            renderer: Renderer = resolve_name(f"sengu.models.{package}.instructions:SERVERS")
+            module = f"sengu.models.{package}.config.instructions"
+            renderer: Renderer = resolve_name(f"{module}:SERVERS")
             return renderer
     return find_renderer(block)
 

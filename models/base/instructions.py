@@ -367,7 +367,7 @@ def has_renderer(package: str) -> bool:
 
 def load_renderer(package: str) -> Renderer:
     """Return the renderer of a system's package."""
-    renderer: Renderer = resolve_name(f"sengu.models.{package}.instructions:RENDERER")
+    renderer: Renderer = resolve_name(f"sengu.models.{package}.config.instructions:RENDERER")
     return renderer
 
 

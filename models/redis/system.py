@@ -22,7 +22,7 @@ from sengu.models.base.evidence import Evidence, Level
 from sengu.models.base.fault_coverage import FaultCoverage
 from sengu.models.base.override import format_name_table, format_names
 from sengu.models.base.system import HALTED, ProposedChange, System, label_lost_writes
-from sengu.models.redis.instructions import RENDERER
+from sengu.models.redis.config.instructions import RENDERER
 from sengu.models.redis.log_lines import REDIS_LOG
 
 if TYPE_CHECKING:

@@ -36,7 +36,7 @@ from sengu.experiments.spec.configs.reports import (
     format_finding_lines,
 )
 from sengu.experiments.study.size_limit import refuse_large_design
-from sengu.models.application.path_rules import LOOSE_END_RULES
+from sengu.models.application.config.path_rules import LOOSE_END_RULES
 from sengu.models.assembly.configs.deployment import Deployment
 from sengu.models.base.files.errors import SpecError
 

@@ -27,17 +27,17 @@ from sengu.models.base.files.placeholders import is_placeholder
 from sengu.models.base.files.programs import ConfiguredProgram
 from sengu.models.base.files.sourced import as_name
 from sengu.models.base.files.values import is_enabled
-from sengu.models.consul.config import CONSUL_FILES
-from sengu.models.etcd.config import ETCD_FILES
-from sengu.models.haproxy.config import HAPROXY_FILES
-from sengu.models.keepalived.config import instances, instances_of_first_address
-from sengu.models.mysql.config import MYSQL_FILES
-from sengu.models.patroni.config import PATRONI_FILES
+from sengu.models.consul.config.reader import CONSUL_FILES
+from sengu.models.etcd.config.reader import ETCD_FILES
+from sengu.models.haproxy.config.reader import HAPROXY_FILES
+from sengu.models.keepalived.config.reader import instances, instances_of_first_address
+from sengu.models.mysql.config.reader import MYSQL_FILES
+from sengu.models.patroni.config.reader import PATRONI_FILES
 from sengu.models.patroni.system import CONFIG_FILE, PATRONICTL
-from sengu.models.postgresql.config import POSTGRESQL_FILES, primary_conninfo
-from sengu.models.redis.config import REDIS_FILES
-from sengu.models.redis_cluster.config import clusters, node_host
-from sengu.models.sentinel.config import SENTINEL_FILES
+from sengu.models.postgresql.config.reader import POSTGRESQL_FILES, primary_conninfo
+from sengu.models.redis.config.reader import REDIS_FILES
+from sengu.models.redis_cluster.config.reader import clusters, node_host
+from sengu.models.sentinel.config.reader import SENTINEL_FILES
 
 _LOOP: Final = re.compile(r"for h in ([^;]+); do (.*); done(   # .*)?")
 _SSH: Final = re.compile(r"ssh (?:-t )?(\S+)")

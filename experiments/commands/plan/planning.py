@@ -30,7 +30,7 @@ from sengu.models.assembly.configs.deployment import Deployment
 from sengu.models.assembly.design.design import DesignSpec
 from sengu.models.assembly.systems import SYSTEMS
 from sengu.models.base.system import System
-from sengu.models.keepalived.config import KEEPALIVED_FILES
+from sengu.models.keepalived.config.reader import KEEPALIVED_FILES
 from sengu.sim.distributions import Distribution, Fixed
 
 _RESTART: Final[Distribution] = Fixed(1.0)

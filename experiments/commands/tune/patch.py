@@ -16,7 +16,7 @@ from sengu.models.assembly.configs import programs as configured
 from sengu.models.assembly.configs.deployment import Deployment
 from sengu.models.base.files.edits import Edit, manual_edit
 from sengu.models.base.files.errors import redact_secrets
-from sengu.models.patroni.config import PATRONI_FILES
+from sengu.models.patroni.config.reader import PATRONI_FILES
 
 _LINE_END: Final = re.compile("\r\n|\r|\n")
 _BYTE_ENCODING: Final = "latin-1"

@@ -7,7 +7,7 @@ from collections import Counter
 from collections.abc import Sequence
 from typing import Any, Final
 
-from sengu.models.application.path_rules import LOOSE_END_RULES
+from sengu.models.application.config.path_rules import LOOSE_END_RULES
 from sengu.models.base.files.findings import LEVELS, Finding
 
 _INDENT: Final = "    "

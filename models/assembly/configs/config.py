@@ -10,8 +10,8 @@ from typing import Final, NamedTuple
 from sengu.models.base.files.directives import Directive
 from sengu.models.base.files.errors import Mark
 from sengu.models.base.files.programs import ConfiguredProgram
-from sengu.models.kubernetes.pods import PodSet
-from sengu.models.redis.role_reset import RoleReset
+from sengu.models.kubernetes.config.pods import PodSet
+from sengu.models.redis.config.role_reset import RoleReset
 
 TEMPLATE_NOTE: Final = "a template, so its variables are assumed; pass the rendered file"
 

@@ -10,7 +10,7 @@ from functools import cached_property
 from pathlib import PurePath
 from typing import Final, NamedTuple
 
-from sengu.models.application.config import Connection, list_writers
+from sengu.models.application.config.reader import Connection, list_writers
 from sengu.models.assembly.configs.config import TEMPLATE_NOTE, Config, Release
 from sengu.models.assembly.configs.inventory import Inventory, build_inventory
 from sengu.models.assembly.configs.kubernetes.workloads import resolve_pods
@@ -30,8 +30,8 @@ from sengu.models.base.files.gaps import Gap, is_within
 from sengu.models.base.files.hosts import host_in_path
 from sengu.models.base.files.placeholders import is_placeholder
 from sengu.models.base.files.programs import ConfiguredProgram
-from sengu.models.names.config_lookups import Lookups
-from sengu.models.names.config_name_servers import NameServers
+from sengu.models.names.config.lookups import Lookups
+from sengu.models.names.config.name_servers import NameServers
 
 _SKIPPED_FILE: Final = re.compile(
     r"(?:.*: not read|left out): (?P<file>\S+)"

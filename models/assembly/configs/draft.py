@@ -10,8 +10,8 @@ from collections.abc import Iterable, Sequence
 from dataclasses import replace
 from typing import TYPE_CHECKING, Any
 
-from sengu.models.application.config import APPLICATION_FILES
-from sengu.models.application.destinations import STORE_BLOCKS
+from sengu.models.application.config.destinations import STORE_BLOCKS
+from sengu.models.application.config.reader import APPLICATION_FILES
 from sengu.models.assembly.configs.comparison import choose, merge_options, server_settings
 from sengu.models.assembly.configs.error_ledger import ErrorLedger
 from sengu.models.assembly.configs.host_assignment import require_known_programs

@@ -15,9 +15,9 @@ from collections.abc import Collection, Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace
 from typing import Final
 
-from sengu.models.application.config import APPLICATION_FILES
-from sengu.models.application.connections.connection import HOST_VARIABLE
-from sengu.models.application.connections.lines import find_connections, is_auxiliary
+from sengu.models.application.config.connections.connection import HOST_VARIABLE
+from sengu.models.application.config.connections.lines import find_connections, is_auxiliary
+from sengu.models.application.config.reader import APPLICATION_FILES
 from sengu.models.assembly.configs.config import Config
 from sengu.models.assembly.configs.parsing import Parser, parse_lines, parse_plain
 from sengu.models.assembly.configs.programs import PROGRAMS_BY_PRECEDENCE

@@ -16,7 +16,7 @@ from itertools import count, islice
 from pathlib import Path
 from typing import TYPE_CHECKING, Final, Self
 
-from sengu.models.application.config import Connection, connections, list_writers
+from sengu.models.application.config.reader import Connection, connections, list_writers
 from sengu.models.assembly.configs.host_assignment import (
     find_host_for_file,
     place_group,
@@ -38,9 +38,9 @@ from sengu.models.base.files.placeholders import is_placeholder
 from sengu.models.base.files.programs import ConfiguredProgram
 from sengu.models.base.files.servers import Server
 from sengu.models.base.files.sourced import ASSUMED, ASSUMED_HOSTS, MAX_HOSTS, PLACED, as_name
-from sengu.models.haproxy.config import HAPROXY_FILES
-from sengu.models.kubernetes.config import pod_sets, running_pods
-from sengu.models.kubernetes.pods import PodSet
+from sengu.models.haproxy.config.reader import HAPROXY_FILES
+from sengu.models.kubernetes.config.pods import PodSet
+from sengu.models.kubernetes.config.reader import pod_sets, running_pods
 
 if TYPE_CHECKING:
     from sengu.models.assembly.configs.config import Config

@@ -17,7 +17,7 @@ from typing import TYPE_CHECKING
 from sengu.models.assembly.configs.programs import PROGRAMS_BY_PRECEDENCE
 from sengu.models.base.files.hosts import HostAliases, is_address, is_site_name, own_aliases
 from sengu.models.base.files.placeholders import is_placeholder
-from sengu.models.names.config_hosts import HOSTS, list_machine_aliases
+from sengu.models.names.config.hosts import HOSTS, list_machine_aliases
 
 if TYPE_CHECKING:
     from sengu.models.assembly.configs.config import Config

@@ -10,7 +10,7 @@ from itertools import zip_longest
 from pathlib import Path
 from typing import Final
 
-from sengu.models.application.config import APPLICATION_FILES
+from sengu.models.application.config.reader import APPLICATION_FILES
 from sengu.models.assembly.configs.config import TEMPLATE_NOTE, Config
 from sengu.models.assembly.configs.includes import Includes
 from sengu.models.assembly.configs.programs import SYSTEMD, is_unit, is_weak_match, program_of
@@ -20,10 +20,10 @@ from sengu.models.base.files.formats.mappings import read_documents
 from sengu.models.base.files.placeholders import strip_template, trim_blocks
 from sengu.models.base.files.programs import ConfiguredProgram
 from sengu.models.base.files.shell.files import Text, join_lines, lines_at
-from sengu.models.consul_template.config import CONSUL_TEMPLATE_FILES, HOSTS_TEMPLATES
-from sengu.models.etcd.config import ETCD_FILES
-from sengu.models.mysqlfailover.config import MYSQLFAILOVER_FILES
-from sengu.models.patroni.config import PATRONI_FILES
+from sengu.models.consul_template.config.reader import CONSUL_TEMPLATE_FILES, HOSTS_TEMPLATES
+from sengu.models.etcd.config.reader import ETCD_FILES
+from sengu.models.mysqlfailover.config.reader import MYSQLFAILOVER_FILES
+from sengu.models.patroni.config.reader import PATRONI_FILES
 
 Parser = Callable[[str, str], list[Config]]
 """A function that parses a text, given the name of its file."""

@@ -18,7 +18,7 @@ from sengu.models.assembly.configs.processes import overlay_settings
 from sengu.models.base.files.directives import Directive
 from sengu.models.base.files.hosts import is_address, own_aliases
 from sengu.models.base.files.placeholders import is_placeholder
-from sengu.models.redis.start_command import master_line
+from sengu.models.redis.config.start_command import master_line
 
 _DEFAULT_STEMS: Final = ("compose", "docker-compose")
 

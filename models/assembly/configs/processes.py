@@ -24,9 +24,9 @@ from sengu.models.base.files.gaps import Gap, report_gap
 from sengu.models.base.files.programs import ConfiguredProgram
 from sengu.models.base.files.shell.files import Span, first_gap
 from sengu.models.base.files.shell.utilities import Command
-from sengu.models.redis.config import REDIS_FILES
-from sengu.models.redis.role_reset import RoleReset, find_container_reset
-from sengu.models.sentinel.config import SENTINEL_FILES
+from sengu.models.redis.config.reader import REDIS_FILES
+from sengu.models.redis.config.role_reset import RoleReset, find_container_reset
+from sengu.models.sentinel.config.reader import SENTINEL_FILES
 
 TOOLS: Final = re.compile(
     r"exporter|insight|-stat\b|monitor|commander|admin|shell|backup|client|_ui\b|-ui\b"

@@ -6,42 +6,42 @@ import re
 from functools import lru_cache
 from typing import Final
 
-from sengu.models.application.config import APPLICATION_FILES, PGBOUNCER
+from sengu.models.application.config.reader import APPLICATION_FILES, PGBOUNCER
 from sengu.models.assembly.systems import SYSTEMS
 from sengu.models.base.files.formats.mappings import is_yaml
 from sengu.models.base.files.formats.sections import read_unit
 from sengu.models.base.files.known_options import KnownOptions
 from sengu.models.base.files.programs import ConfiguredProgram, key_pattern
-from sengu.models.cloudnative_pg.config import CLOUDNATIVE_PG_FILES
-from sengu.models.consul.config import CONSUL_FILES, CONSUL_SCRIPTS
-from sengu.models.consul_template.config import CONSUL_TEMPLATE_FILES, HOSTS_TEMPLATES
-from sengu.models.dnsmasq.config import DNSMASQ_FILES
-from sengu.models.etcd.config import ETCD_FILES
-from sengu.models.galera.config import GALERA_FILES, GARBD_FILES
-from sengu.models.group_replication.config import GROUP_FILES
-from sengu.models.haproxy.config import HAPROXY_FILES
-from sengu.models.keepalived.config import KEEPALIVED_FILES
-from sengu.models.kubernetes.config import KUBECTL, MANIFESTS
-from sengu.models.mysql.config import MYSQL_FILES
-from sengu.models.mysql.drafting import REPLICATION_FILES
-from sengu.models.mysql.topology import TOPOLOGY_FILES
-from sengu.models.mysql_router.config import ROUTER_FILES
-from sengu.models.mysqlfailover.config import MYSQLFAILOVER_FILES
-from sengu.models.names.config import NAME_FILES
-from sengu.models.names.config_hosts import HOSTS
-from sengu.models.names.config_resolver_files import (
+from sengu.models.cloudnative_pg.config.reader import CLOUDNATIVE_PG_FILES
+from sengu.models.consul.config.reader import CONSUL_FILES, CONSUL_SCRIPTS
+from sengu.models.consul_template.config.reader import CONSUL_TEMPLATE_FILES, HOSTS_TEMPLATES
+from sengu.models.dnsmasq.config.reader import DNSMASQ_FILES
+from sengu.models.etcd.config.reader import ETCD_FILES
+from sengu.models.galera.config.reader import GALERA_FILES, GARBD_FILES
+from sengu.models.group_replication.config.reader import GROUP_FILES
+from sengu.models.haproxy.config.reader import HAPROXY_FILES
+from sengu.models.keepalived.config.reader import KEEPALIVED_FILES
+from sengu.models.kubernetes.config.reader import KUBECTL, MANIFESTS
+from sengu.models.mysql.config.drafting import REPLICATION_FILES
+from sengu.models.mysql.config.reader import MYSQL_FILES
+from sengu.models.mysql.config.topology import TOPOLOGY_FILES
+from sengu.models.mysql_router.config.reader import ROUTER_FILES
+from sengu.models.mysqlfailover.config.reader import MYSQLFAILOVER_FILES
+from sengu.models.names.config.hosts import HOSTS
+from sengu.models.names.config.reader import NAME_FILES
+from sengu.models.names.config.resolver_files import (
     RESOLV_CONF,
     RESOLVED_FILES,
     detect_resolver_file,
 )
-from sengu.models.orchestrator.config import ORCHESTRATOR_FILES
-from sengu.models.patroni.config import PATRONI_FILES
-from sengu.models.postgresql.config import POSTGRESQL_FILES
-from sengu.models.proxysql.config import ADMIN_SQL, PROXYSQL_FILES
-from sengu.models.redis.config import REDIS_FILES
-from sengu.models.redis_cluster.config import CLUSTER_NODES
-from sengu.models.sentinel.config import SENTINEL_FILES
-from sengu.models.vip_manager.config import VIP_MANAGER_FILES
+from sengu.models.orchestrator.config.reader import ORCHESTRATOR_FILES
+from sengu.models.patroni.config.reader import PATRONI_FILES
+from sengu.models.postgresql.config.reader import POSTGRESQL_FILES
+from sengu.models.proxysql.config.reader import ADMIN_SQL, PROXYSQL_FILES
+from sengu.models.redis.config.reader import REDIS_FILES
+from sengu.models.redis_cluster.config.reader import CLUSTER_NODES
+from sengu.models.sentinel.config.reader import SENTINEL_FILES
+from sengu.models.vip_manager.config.reader import VIP_MANAGER_FILES
 
 SYSTEMD: Final = ConfiguredProgram(
     # All sections count as one signature word, so that mysqlfailover's unit is detected as

@@ -10,8 +10,8 @@ from functools import partial
 from pathlib import Path
 from typing import Final
 
-from sengu.models.application.config import APPLICATION_FILES
-from sengu.models.application.connections.connection import assign_client
+from sengu.models.application.config.connections.connection import assign_client
+from sengu.models.application.config.reader import APPLICATION_FILES
 from sengu.models.assembly.configs.compose import read_compose
 from sengu.models.assembly.configs.compose_file import is_compose
 from sengu.models.assembly.configs.config import TEMPLATE_NOTE, Config, attach_notes
@@ -46,9 +46,9 @@ from sengu.models.base.files.directives import Directive
 from sengu.models.base.files.errors import Mark, SpecError
 from sengu.models.base.files.formats.mappings import is_yaml, read_documents
 from sengu.models.base.files.placeholders import strip_template
-from sengu.models.consul.config import CONSUL_SCRIPTS
-from sengu.models.mysql.topology import TOPOLOGY_FILES
-from sengu.models.mysqlfailover.config import MYSQLFAILOVER_FILES
+from sengu.models.consul.config.reader import CONSUL_SCRIPTS
+from sengu.models.mysql.config.topology import TOPOLOGY_FILES
+from sengu.models.mysqlfailover.config.reader import MYSQLFAILOVER_FILES
 
 URL: Final = "URL"
 """The file name used in messages when a connection URL is passed instead of a file."""

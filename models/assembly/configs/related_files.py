@@ -11,9 +11,9 @@ from typing import Final
 from sengu.models.assembly.configs.config import Config
 from sengu.models.assembly.configs.text import read_text_or_empty
 from sengu.models.base.files.local_scripts import command_words, read_local_script, script_name
-from sengu.models.consul.config import CONSUL_FILES
-from sengu.models.dnsmasq.config import DNSMASQ_FILES
-from sengu.models.names.config_resolver_files import RESOLV_CONF, RESOLVED_FILES
+from sengu.models.consul.config.reader import CONSUL_FILES
+from sengu.models.dnsmasq.config.reader import DNSMASQ_FILES
+from sengu.models.names.config.resolver_files import RESOLV_CONF, RESOLVED_FILES
 
 _DNS_OPTION: Final = re.compile(
     r"""(?m)^[^#\n]*?(?:(?<![\w-])--?(?:client|dns-port|(?:alt-)?domain)[= ]"""

@@ -14,7 +14,7 @@ from sengu.models.assembly.configs.programs import PROGRAMS, SYSTEMD
 from sengu.models.assembly.configs.unit_sandbox import unit_as_container
 from sengu.models.base.files.containers import Container, start_command
 from sengu.models.base.files.directives import Directive
-from sengu.models.redis.role_reset import find_role_reset
+from sengu.models.redis.config.role_reset import find_role_reset
 
 _STARTED_AS: Final = {
     **{name: program.started_as[0] for program in PROGRAMS for name in program.started_as},

@@ -10,7 +10,7 @@ import pytest
 import sengu
 from sengu.experiments.api.client_paths import describe_paths
 from sengu.experiments.api.designs import Design
-from sengu.models.application.loose_ends import find_unpublished_names, find_unused_parts
+from sengu.models.application.config.loose_ends import find_unpublished_names, find_unused_parts
 from sengu.models.assembly.systems import SYSTEMS
 from sengu.models.base.files.errors import SpecError
 from tests.support.short_trials import downtime_s, run_faults

@@ -8,7 +8,7 @@ import pytest
 
 import sengu
 from sengu.experiments.spec.configs.drafts.build import draft_yaml
-from sengu.models.application.config import Connection, connections
+from sengu.models.application.config.reader import Connection, connections
 from sengu.models.application.spec import StoreUseSpec
 from sengu.models.assembly.configs.deployment import Deployment
 from sengu.models.assembly.configs.reading import assign_clients, parse_configs

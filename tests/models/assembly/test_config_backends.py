@@ -6,8 +6,8 @@ import pytest
 
 from sengu.models.assembly.configs.deployment import Deployment
 from sengu.models.assembly.configs.reading import parse_configs
-from sengu.models.haproxy.backends import Backend
-from sengu.models.haproxy.config import backends
+from sengu.models.haproxy.config.backends import Backend
+from sengu.models.haproxy.config.reader import backends
 
 PATRONI = """\
 scope: shop

@@ -14,23 +14,23 @@ from sengu.models.assembly.design.design import DesignSpec
 from sengu.models.base.files.directives import Directive
 from sengu.models.base.files.errors import Mark
 from sengu.models.base.files.options import Options, file_options
-from sengu.models.consul import config as consul
-from sengu.models.consul import config_services
-from sengu.models.etcd import config as keys
-from sengu.models.galera import config as galera
-from sengu.models.group_replication import config as group_replication
-from sengu.models.haproxy import config as haproxy
-from sengu.models.keepalived import config as keepalived
-from sengu.models.mysql.config import SERVER as MYSQL_SERVER
-from sengu.models.mysql_router import config as mysql_router
-from sengu.models.mysqlfailover import config as mysql
-from sengu.models.orchestrator import config as orchestrator
-from sengu.models.patroni import config as patroni
-from sengu.models.proxysql import config as proxysql
-from sengu.models.redis import config as redis
-from sengu.models.redis_cluster import config as redis_cluster
-from sengu.models.sentinel import config as sentinel
-from sengu.models.vip_manager import config as vip_manager
+from sengu.models.consul.config import reader as consul
+from sengu.models.consul.config import services as config_services
+from sengu.models.etcd.config import reader as keys
+from sengu.models.galera.config import reader as galera
+from sengu.models.group_replication.config import reader as group_replication
+from sengu.models.haproxy.config import reader as haproxy
+from sengu.models.keepalived.config import reader as keepalived
+from sengu.models.mysql.config.reader import SERVER as MYSQL_SERVER
+from sengu.models.mysql_router.config import reader as mysql_router
+from sengu.models.mysqlfailover.config import reader as mysql
+from sengu.models.orchestrator.config import reader as orchestrator
+from sengu.models.patroni.config import reader as patroni
+from sengu.models.proxysql.config import reader as proxysql
+from sengu.models.redis.config import reader as redis
+from sengu.models.redis_cluster.config import reader as redis_cluster
+from sengu.models.sentinel.config import reader as sentinel
+from sengu.models.vip_manager.config import reader as vip_manager
 from tests.support.config_rule_cases import GTIDS, nodes
 
 REDIS = """\

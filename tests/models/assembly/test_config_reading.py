@@ -15,7 +15,7 @@ from sengu.models.assembly.configs.kubernetes.manifests import Manifest
 from sengu.models.assembly.configs.reading import parse_configs, read_configs
 from sengu.models.base.files.errors import SpecError
 from sengu.models.base.files.placeholders import is_placeholder, strip_template
-from sengu.models.mysql.config import mysql_servers
+from sengu.models.mysql.config.reader import mysql_servers
 
 
 def read(folder: Path, name: str, text: str | bytes) -> list[Config]:

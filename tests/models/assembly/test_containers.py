@@ -10,8 +10,8 @@ from sengu.experiments.spec.configs.drafts.build import summarise
 from sengu.models.assembly.configs.dockerfile import read_dockerfile
 from sengu.models.base.files.errors import Mark, SpecError
 from sengu.models.base.files.formats.mappings import read_yaml
-from sengu.models.redis_cluster.config import node_host
-from sengu.models.redis_cluster.creation import cluster_nodes
+from sengu.models.redis_cluster.config.creation import cluster_nodes
+from sengu.models.redis_cluster.config.reader import node_host
 from sengu.sim.clock import to_seconds
 from tests.support.deployments import design_of, programs, rules, write
 

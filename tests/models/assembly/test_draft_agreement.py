@@ -14,7 +14,7 @@ from sengu.experiments.api.configs import check_configs, check_design, read_depl
 from sengu.experiments.commands.inject.answer import plan_trials
 from sengu.experiments.simulation.trials.trial import run_trial
 from sengu.models.assembly.configs.lint import RULES
-from sengu.models.mysqlfailover.config import MYSQLFAILOVER_FILES
+from sengu.models.mysqlfailover.config.reader import MYSQLFAILOVER_FILES
 from sengu.sim.clock import NS_PER_S
 
 MY_CNF = "[mysqld]\nlog_bin = bin\nlog_slave_updates\ngtid_mode = ON\nenforce_gtid_consistency\n"

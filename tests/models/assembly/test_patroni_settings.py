@@ -7,8 +7,8 @@ from pathlib import Path
 import pytest
 
 import sengu
-from sengu.models.patroni.config import DYNAMIC
-from sengu.models.patroni.config_dynamic import CLUSTER_WIDE
+from sengu.models.patroni.config.dynamic import CLUSTER_WIDE
+from sengu.models.patroni.config.reader import DYNAMIC
 from sengu.sim.clock import NS_PER_S
 from tests.support.deployments import design_of, rules, write
 

@@ -12,7 +12,7 @@ from typing import Any, Final
 from ruamel.yaml import YAML
 
 from sengu.models.base.instructions import Step
-from sengu.models.patroni.instructions import DYNAMIC_FILE
+from sengu.models.patroni.config.instructions import DYNAMIC_FILE
 
 _OWN_NAMES: Final = {DYNAMIC_FILE: "patroni.yml"}
 

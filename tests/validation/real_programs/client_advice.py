@@ -16,8 +16,8 @@ from functools import cache
 from pathlib import Path
 from typing import Final, NamedTuple
 
-from sengu.models.application import rules
-from sengu.models.application.config import connections
+from sengu.models.application.config import rules
+from sengu.models.application.config.reader import connections
 from sengu.models.assembly.configs.deployment import Deployment
 from sengu.models.assembly.configs.reading import assign_clients, parse_configs
 from sengu.models.base.files.findings import Rule

@@ -9,7 +9,7 @@ from typing import Final
 
 from sengu.experiments.spec.configs.drafts.sites import assign_sites
 from sengu.experiments.spec.configs.drafts.writing import format_draft
-from sengu.models.application.config import connections
+from sengu.models.application.config.reader import connections
 from sengu.models.assembly.configs.deployment import Deployment
 from sengu.models.assembly.configs.draft import Draft
 from sengu.models.assembly.configs.programs import STORE_PROGRAMS
@@ -17,9 +17,9 @@ from sengu.models.assembly.configs.reading import NOISE
 from sengu.models.assembly.configs.summary import Summary
 from sengu.models.base.files.errors import SpecError
 from sengu.models.base.files.sourced import PLACED
-from sengu.models.galera.config import GALERA_FILES
-from sengu.models.group_replication.config import GROUP_FILES
-from sengu.models.mysql.topology import TOPOLOGY_FILES
+from sengu.models.galera.config.reader import GALERA_FILES
+from sengu.models.group_replication.config.reader import GROUP_FILES
+from sengu.models.mysql.config.topology import TOPOLOGY_FILES
 
 _TEMPLATES: Final = Path(__file__).parents[1] / "templates"
 

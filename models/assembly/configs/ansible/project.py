@@ -34,8 +34,8 @@ from sengu.models.base.files.errors import Mark, SpecError
 from sengu.models.base.files.gaps import Gap, refuse_file, report_gap, unevaluated_gap
 from sengu.models.base.files.hosts import is_generic_host
 from sengu.models.base.files.placeholders import strip_template
-from sengu.models.consul.config import CONSUL_FILES
-from sengu.models.mysql.topology import TOPOLOGY_FILES
+from sengu.models.consul.config.reader import CONSUL_FILES
+from sengu.models.mysql.config.topology import TOPOLOGY_FILES
 
 if TYPE_CHECKING:
     from sengu.models.assembly.configs.ansible.plays import PlaybookRun

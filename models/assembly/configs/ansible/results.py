@@ -8,7 +8,7 @@ from dataclasses import replace
 from pathlib import Path
 from typing import TYPE_CHECKING, Final
 
-from sengu.models.application.config import PGBOUNCER
+from sengu.models.application.config.reader import PGBOUNCER
 from sengu.models.assembly.configs.ansible.aliases import find_aliases, merge_aliases
 from sengu.models.assembly.configs.config import Config, Instance
 from sengu.models.assembly.configs.parsing import Parser, parse_lines, parse_synthetic
@@ -28,12 +28,12 @@ from sengu.models.base.files.errors import SpecError
 from sengu.models.base.files.hosts import is_generic_host
 from sengu.models.base.files.shell.files import Span, Text, join_lines
 from sengu.models.base.files.shell.utilities import Command
-from sengu.models.consul_template.config import CONSUL_TEMPLATE_FILES
-from sengu.models.haproxy.config import HAPROXY_FILES
-from sengu.models.mysql.config import MYSQL_FILES
-from sengu.models.names.config_resolver_files import RESOLVER_FILES
-from sengu.models.patroni.config import PATRONI_FILES
-from sengu.models.proxysql.config import ADMIN_SQL, PROXYSQL_FILES
+from sengu.models.consul_template.config.reader import CONSUL_TEMPLATE_FILES
+from sengu.models.haproxy.config.reader import HAPROXY_FILES
+from sengu.models.mysql.config.reader import MYSQL_FILES
+from sengu.models.names.config.resolver_files import RESOLVER_FILES
+from sengu.models.patroni.config.reader import PATRONI_FILES
+from sengu.models.proxysql.config.reader import ADMIN_SQL, PROXYSQL_FILES
 
 if TYPE_CHECKING:
     from sengu.models.assembly.configs.ansible.modules import Host

@@ -29,7 +29,7 @@ from sengu.models.base.files.directives import Directive
 from sengu.models.base.files.formats.mappings import read_documents
 from sengu.models.base.files.sourced import as_name
 from sengu.models.base.files.values import is_enabled, read_int
-from sengu.models.kubernetes.pods import (
+from sengu.models.kubernetes.config.pods import (
     NODE,
     PREFERS_NODES,
     ZONE,

@@ -14,7 +14,7 @@ from sengu.models.assembly.configs.parsing import parse_as, parse_lines
 from sengu.models.assembly.configs.paths import shared_path_depth
 from sengu.models.base.files.directives import Directive
 from sengu.models.base.files.errors import SpecError
-from sengu.models.redis.config import REDIS_FILES
+from sengu.models.redis.config.reader import REDIS_FILES
 
 
 def include_config_maps(configs: Sequence[Config], manifests: Sequence[Manifest]) -> list[Config]:

@@ -29,7 +29,7 @@ from sengu.models.base.files.errors import Mark, SpecError
 from sengu.models.base.files.formats.mappings import read_documents
 from sengu.models.base.files.placeholders import strip_template
 from sengu.models.base.files.shell.files import Text, join_lines
-from sengu.models.kubernetes.config import MANIFESTS
+from sengu.models.kubernetes.config.reader import MANIFESTS
 
 IS_MANIFEST: Final = re.compile(r"^kind *: *['\"]?(\w+)", re.MULTILINE)
 _DOCUMENT_START: Final = re.compile(r"^(?=---(?:\s|$))", re.MULTILINE)

@@ -19,10 +19,10 @@ from sengu.models.assembly.configs.kubernetes.pod_files import (
 )
 from sengu.models.base.files.directives import Directive
 from sengu.models.base.files.values import is_enabled
-from sengu.models.haproxy.config import HAPROXY_FILES
-from sengu.models.kubernetes.pods import NODE, PodSet, pod_names, unknown_keys
-from sengu.models.mysql_router.config import ROUTER_FILES
-from sengu.models.proxysql.config import PROXYSQL_FILES
+from sengu.models.haproxy.config.reader import HAPROXY_FILES
+from sengu.models.kubernetes.config.pods import NODE, PodSet, pod_names, unknown_keys
+from sengu.models.mysql_router.config.reader import ROUTER_FILES
+from sengu.models.proxysql.config.reader import PROXYSQL_FILES
 
 _HAPROXY: Final = (
     "defaults\nmode tcp\nretries 10\ntimeout client 28800s\ntimeout connect 100500\n"

@@ -24,9 +24,8 @@ from sengu.models.assembly.configs.kubernetes.pod_files import (
 from sengu.models.base.files.directives import Directive
 from sengu.models.base.files.sourced import as_name
 from sengu.models.base.files.values import is_enabled, read_int
-from sengu.models.cloudnative_pg.config import CLOUDNATIVE_PG_FILES, UNSIMULATED
-from sengu.models.kubernetes.config import MANIFESTS
-from sengu.models.kubernetes.pods import (
+from sengu.models.cloudnative_pg.config.reader import CLOUDNATIVE_PG_FILES, UNSIMULATED
+from sengu.models.kubernetes.config.pods import (
     NO_VOLUME,
     NODE,
     PREFERS_NODES,
@@ -40,6 +39,7 @@ from sengu.models.kubernetes.pods import (
     read_spread,
     unknown_keys,
 )
+from sengu.models.kubernetes.config.reader import MANIFESTS
 
 Translator = Callable[[Directive, Directive, str], Iterator[PodFile]]
 """A translator from a resource, its ``spec`` and its name to the files of its pods."""

@@ -24,7 +24,7 @@ from sengu.models.assembly.configs.kubernetes.pod_files import (
 from sengu.models.base.files.directives import Directive
 from sengu.models.base.files.sourced import as_name
 from sengu.models.base.files.values import is_enabled
-from sengu.models.kubernetes.pods import (
+from sengu.models.kubernetes.config.pods import (
     NO_VOLUME,
     REDIS_OPERATOR,
     PodSet,

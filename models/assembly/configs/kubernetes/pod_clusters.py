@@ -42,13 +42,13 @@ from sengu.models.base.files.directives import Directive
 from sengu.models.base.files.errors import SpecError
 from sengu.models.base.files.gaps import Gap, report_gap
 from sengu.models.base.files.placeholders import is_placeholder
-from sengu.models.kubernetes.config import MANIFESTS
-from sengu.models.kubernetes.pods import NO_VOLUME, NODE, PodSet
-from sengu.models.patroni.config import PATRONI_FILES
-from sengu.models.redis.config import REDIS_FILES
-from sengu.models.redis.start_command import master_line
-from sengu.models.redis_cluster.config import CLUSTER_NODES
-from sengu.models.sentinel.config import SENTINEL_FILES
+from sengu.models.kubernetes.config.pods import NO_VOLUME, NODE, PodSet
+from sengu.models.kubernetes.config.reader import MANIFESTS
+from sengu.models.patroni.config.reader import PATRONI_FILES
+from sengu.models.redis.config.reader import REDIS_FILES
+from sengu.models.redis.config.start_command import master_line
+from sengu.models.redis_cluster.config.reader import CLUSTER_NODES
+from sengu.models.sentinel.config.reader import SENTINEL_FILES
 
 _UNREAD: Final = re.compile("maxscale|pgpool|proxysql|haproxy|orchestrator|twemproxy|predixy")
 _HOOKS: Final = {"safely": re.compile(r"prestop-(?:redis|valkey)"), "plain": re.compile("failover")}

@@ -35,10 +35,10 @@ from sengu.models.base.files.errors import Mark
 from sengu.models.base.files.gaps import report_gap, unevaluated_gap
 from sengu.models.base.files.shell.files import Span, Text, lines_at
 from sengu.models.base.files.values import is_enabled
-from sengu.models.kubernetes.pods import get_labels
-from sengu.models.mysql.config import MYSQL_FILES
-from sengu.models.redis.config import REDIS_FILES
-from sengu.models.sentinel.config import SENTINEL_FILES
+from sengu.models.kubernetes.config.pods import get_labels
+from sengu.models.mysql.config.reader import MYSQL_FILES
+from sengu.models.redis.config.reader import REDIS_FILES
+from sengu.models.sentinel.config.reader import SENTINEL_FILES
 
 _SERVERS: Final = re.compile(r"(?:redis|valkey|mysql|mariadb)(?:-\w+)?|.*(?:patroni|spilo).*")
 """Images that run a data store even without settings; other images may just have a similar name."""

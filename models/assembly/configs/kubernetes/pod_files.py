@@ -18,13 +18,13 @@ from sengu.models.base.files.formats.lines import read_lines
 from sengu.models.base.files.programs import ConfiguredProgram
 from sengu.models.base.files.sourced import MAX_HOSTS
 from sengu.models.base.files.values import read_int
-from sengu.models.kubernetes.pods import PodSet, pod_names, read_allowed_zones, read_spread
-from sengu.models.mysql.config import MYSQL_FILES
-from sengu.models.patroni.config import PATRONI_FILES
-from sengu.models.redis.config import REDIS_FILES
-from sengu.models.redis_cluster.config import CLUSTER_NODES
-from sengu.models.redis_cluster.creation import cluster_nodes
-from sengu.models.sentinel.config import SENTINEL_FILES
+from sengu.models.kubernetes.config.pods import PodSet, pod_names, read_allowed_zones, read_spread
+from sengu.models.mysql.config.reader import MYSQL_FILES
+from sengu.models.patroni.config.reader import PATRONI_FILES
+from sengu.models.redis.config.reader import REDIS_FILES
+from sengu.models.redis_cluster.config.creation import cluster_nodes
+from sengu.models.redis_cluster.config.reader import CLUSTER_NODES
+from sengu.models.sentinel.config.reader import SENTINEL_FILES
 
 
 class PodFile(NamedTuple):

@@ -12,10 +12,10 @@ from sengu.models.assembly.configs.kubernetes.pod_containers import Workload
 from sengu.models.assembly.configs.paths import shared_path_depth
 from sengu.models.base.files.formats.mappings import is_yaml
 from sengu.models.base.files.values import is_enabled
-from sengu.models.redis.config import REDIS_FILES
-from sengu.models.redis.start_command import master_line
-from sengu.models.redis_cluster.config import CLUSTER_NODES
-from sengu.models.sentinel.config import SENTINEL_FILES
+from sengu.models.redis.config.reader import REDIS_FILES
+from sengu.models.redis.config.start_command import master_line
+from sengu.models.redis_cluster.config.reader import CLUSTER_NODES
+from sengu.models.sentinel.config.reader import SENTINEL_FILES
 
 _PRIMARY_NAME: Final = re.compile("master|primary|source|leader|seed|bootstrap")
 ROLE: Final = re.compile(

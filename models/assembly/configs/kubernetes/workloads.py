@@ -17,8 +17,8 @@ from sengu.models.assembly.configs.kubernetes.pod_files import directive
 from sengu.models.assembly.configs.paths import sort_production_first
 from sengu.models.base.files.directives import Directive
 from sengu.models.base.files.values import is_enabled
-from sengu.models.kubernetes.config import KUBECTL, MANIFESTS, listed_pods
-from sengu.models.kubernetes.pods import NODE, PodSet, Spread
+from sengu.models.kubernetes.config.pods import NODE, PodSet, Spread
+from sengu.models.kubernetes.config.reader import KUBECTL, MANIFESTS, listed_pods
 
 
 def resolve_pods(configs: Sequence[Config]) -> list[Config]:

@@ -9,10 +9,10 @@ from typing import Final
 from sengu.models.assembly.configs.deployment import Deployment
 from sengu.models.base.files.findings import Breach, rule
 from sengu.models.base.files.placeholders import is_placeholder
-from sengu.models.etcd.instructions import list_growth_warnings
-from sengu.models.galera import rules as galera_rules
-from sengu.models.group_replication.instructions import NEW_MEMBER_WARNING
-from sengu.models.patroni.config import PATRONI_FILES, member_lines
+from sengu.models.etcd.config.instructions import list_growth_warnings
+from sengu.models.galera.config import rules as galera_rules
+from sengu.models.group_replication.config.instructions import NEW_MEMBER_WARNING
+from sengu.models.patroni.config.reader import PATRONI_FILES, member_lines
 
 _LEASE_STORES: Final = ("etcd", "consul", "zookeeper", "raft")
 

@@ -8,10 +8,10 @@ from typing import Final
 
 from sengu.models.assembly.configs.deployment import Deployment
 from sengu.models.base.files.findings import Breach, rule
-from sengu.models.dnsmasq.config import DNSMASQ_FILES, Forwarder, select_domain
-from sengu.models.names.config import list_unhealthy_loops
-from sengu.models.names.config_name_servers import SoleServer
-from sengu.models.names.config_server_lists import Asker
+from sengu.models.dnsmasq.config.reader import DNSMASQ_FILES, Forwarder, select_domain
+from sengu.models.names.config.name_servers import SoleServer
+from sengu.models.names.config.reader import list_unhealthy_loops
+from sengu.models.names.config.server_lists import Asker
 
 _DNSMASQ_MANUAL: Final = "https://github.com/imp/dnsmasq/blob/v2.90/man/dnsmasq.8"
 _RESOLVED_MANUAL: Final = (

@@ -12,8 +12,8 @@ from sengu.models.base.files.hosts import is_local
 from sengu.models.base.files.placeholders import is_placeholder
 from sengu.models.base.files.sourced import as_name
 from sengu.models.base.files.values import is_enabled
-from sengu.models.haproxy.config import backends
-from sengu.models.patroni.config import (
+from sengu.models.haproxy.config.reader import backends
+from sengu.models.patroni.config.reader import (
     PATRONI_FILES,
     dynamic_setting,
     format_setting_advice,

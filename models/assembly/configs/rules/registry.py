@@ -5,6 +5,7 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator
 from importlib import import_module
+from importlib.util import find_spec
 from pkgutil import iter_modules
 from types import ModuleType
 from typing import Final
@@ -21,9 +22,13 @@ from sengu.models.base.files.findings import Rule
 
 
 def _system_modules() -> Iterator[ModuleType]:
-    """Yield each system's ``rules.py`` and ``*_rules.py`` modules."""
+    """Yield each system's ``config/rules.py`` and ``config/*_rules.py`` modules."""
     for name in dict.fromkeys(system.name for system in SYSTEMS):
-        package = import_module(f"sengu.models.{name}")
+        package_name = f"sengu.models.{name}.config"
+        if find_spec(package_name) is None:
+            continue
+
+        package = import_module(package_name)
         for file in iter_modules(package.__path__, f"{package.__name__}."):
             if re.search(r"[._]rules$", file.name):
                 yield import_module(file.name)

@@ -10,8 +10,8 @@ from sengu.models.assembly.configs.programs import SYSTEMD
 from sengu.models.assembly.configs.units import find_started_program, restarts_itself
 from sengu.models.base.files.findings import Breach, rule
 from sengu.models.base.files.placeholders import is_filled_in
-from sengu.models.mysqlfailover.instructions import RENDERER
-from sengu.models.sentinel.rules import save_lines_without_persistence
+from sengu.models.mysqlfailover.config.instructions import RENDERER
+from sengu.models.sentinel.config.rules import save_lines_without_persistence
 
 _RESTARTING_POLICIES: Final = ("always", "on-failure", "on-abnormal", "on-abort")
 """The policies that restart a killed program (table 1 of systemd.service(5))."""

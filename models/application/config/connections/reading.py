@@ -1,0 +1,72 @@
+"""Detect the format of an application's file, and read its connections."""
+
+from __future__ import annotations
+
+import re
+from typing import Final
+
+from sengu.models.application.config.connections.lines import (
+    HOST_NAME,
+    find_connections,
+    flatten_yaml,
+    iter_lines,
+)
+from sengu.models.application.config.connections.python import read_python
+from sengu.models.application.config.connections.sections import POOLER, read_pgbouncer, read_rails
+from sengu.models.base.files.directives import Directive
+from sengu.models.base.files.errors import Mark, SpecError
+from sengu.models.base.files.formats.mappings import is_yaml, read_documents
+
+SIGNATURE: Final = (
+    r"(?:postgres(?:ql)?|mysql|mariadb|redis(?:s|-sentinel)?)(?=(?:[+:][\w-]{1,20})?://)"
+    r"|^DATABASES(?=\s*=)|django\.db\.backends|^SQLALCHEMY_\w+|create_(?:async_)?engine"
+    r"|(?<![\w.-])(?:host|dbname|user)(?==[^\s;]{1,200}+\s+(?:host|port|dbname|user|password)=)"
+    r"|^\s+adapter(?=:)|^\[(?:databases|pgbouncer)\]"
+    r"|^spring(?=:)|spring[._](?:datasource|(?:data[._])?redis)|hikari"
+    rf"|^(?:export )?(?-i:{HOST_NAME})(?==)"
+)
+"""The pattern that detects a file with connections."""
+
+_SOURCE: Final = re.compile(r"^(?:from [\w.]+ )?import [\w.*(]|^SQLALCHEMY_\w+\s*=", re.MULTILINE)
+"""Lines that suggest Python, although other languages have them too."""
+
+_PYTHON: Final = re.compile(r"^DATABASES\s*=|\bcreate_(?:async_)?engine\(", re.MULTILINE)
+
+_NO_APPLICATION: Final = re.compile(r"^\s+(?:runs-on|script):|^scrape_configs:", re.MULTILINE)
+"""Files to ignore: GitHub and GitLab CI jobs, which use test databases, and Prometheus targets."""
+
+
+def read_connections(text: str, name: str) -> Directive:
+    """Return a directive for each connection, in the format defined in ``connection.py``."""
+    return Directive((), Mark(name, 1, 1), tuple(_read(text, name)))
+
+
+def _read(text: str, name: str) -> list[Directive]:
+    if _NO_APPLICATION.search(text):
+        return []
+    is_python = _PYTHON.search(text) is not None
+    if is_python or _SOURCE.search(text):
+        try:
+            return read_python(text, name)
+        except SpecError:
+            connections = find_connections(iter_lines(text, name))
+            if is_python and not connections and not name.endswith(".sh"):
+                raise
+            return connections
+    if POOLER.search(text):
+        return [*read_pgbouncer(text, name)]
+    roots = _parse_documents(text, name)
+    if rails := [directive for root in roots for directive in read_rails(root)]:
+        return rails
+    lines = [line for root in roots for line in flatten_yaml(root)]
+    return find_connections(lines or iter_lines(text, name))
+
+
+def _parse_documents(text: str, name: str) -> list[Directive]:
+    """Return the documents of a YAML or JSON file; an empty list for other or invalid files."""
+    if not is_yaml(name) and not text.lstrip().startswith("{"):
+        return []
+    try:
+        return read_documents(text, name)
+    except SpecError:
+        return []

@@ -1,0 +1,74 @@
+"""Read files with a section for each database: ``pgbouncer.ini`` and Rails' ``database.yml``.
+
+Sources: ``doc/config.md`` of PgBouncer; Rails' ``PostgreSQLAdapter``, which passes unknown options
+to libpq; the README of mysql2.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator
+from typing import Final
+
+from sengu.models.application.config.connections.connection import (
+    Setting,
+    connection,
+    extend_connection,
+)
+from sengu.models.application.config.connections.urls import parse_urls, split_hosts
+from sengu.models.base.files.directives import Directive
+from sengu.models.base.files.errors import Mark
+from sengu.models.base.files.formats.lines import numbered_lines
+
+POOLER: Final = re.compile(r"^[ \t]*\[(databases|pgbouncer)\][ \t]*$", re.MULTILINE | re.IGNORECASE)
+
+_ADAPTERS: Final = {
+    "postgresql": "libpq for Ruby",
+    "postgis": "libpq for Ruby",
+    "mysql2": "mysql2 for Ruby",
+}
+_NON_PRODUCTION: Final = ("development", "test")
+"""Environments that serve no users."""
+
+
+def read_pgbouncer(text: str, file: str) -> Iterator[Directive]:
+    """Yield a connection to each host, with the settings of ``[pgbouncer]``."""
+    section = ""
+    databases: dict[str, Mark] = {}
+    settings = []
+    for mark, line in numbered_lines(text, file):
+        name, _, value = (part.strip() for part in line.partition("="))
+        if line.startswith("["):
+            section = line.strip("[] ").lower()
+        elif line[0] in ";#":
+            continue
+        elif section == "databases":
+            if host := re.search(r"(?<!\w)host\s*=\s*'?([^\s']+)", value):
+                databases.setdefault(host[1], mark)
+        elif section == "pgbouncer":
+            settings.append(Setting(name, f"{name} = ", value, mark))
+    for hosts, mark in databases.items():
+        yield connection("PgBouncer", "pgbouncer", "ini", split_hosts(hosts), settings, mark)
+
+
+def read_rails(root: Directive) -> Iterator[Directive]:
+    """Yield the connection of each section that names an adapter."""
+    for section in root.inside:
+        adapter, url, host = (section.last(key) for key in ("adapter", "url", "host"))
+        driver = _ADAPTERS.get(adapter.value) if adapter else None
+        if driver is None or section.words[0] in _NON_PRODUCTION:
+            yield from read_rails(section)  # with several databases, each has a section of its own
+            continue
+        settings = [
+            Setting(entry.words[0], f"{entry.words[0]}: ", entry.value, entry.mark)
+            for entry in section.inside
+        ]
+        if url:
+            for entry in parse_urls(url.value, url.mark):
+                yield extend_connection(
+                    entry, {entry.words[1]: driver}, "activerecord", "yaml", settings
+                )
+        elif host:
+            yield connection(
+                driver, "activerecord", "yaml", split_hosts(host.value), settings, host.mark
+            )

@@ -1,0 +1,112 @@
+"""Parse database URLs, and libpq connection strings such as ``host=db1 port=5432``.
+
+Credentials are discarded. Sources: the manuals of PostgreSQL ("Connection Strings"), SQLAlchemy
+("Database URLs") and Connector/J ("Connection URL Syntax").
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator, Sequence
+from typing import Final
+
+from sengu.models.application.config.connections.connection import Setting, connection
+from sengu.models.application.config.connections.drivers import DRIVERS, MULTI_HOST_MODE
+from sengu.models.base.files.directives import Directive
+from sengu.models.base.files.errors import Mark
+
+SCHEMES: Final = (
+    r"(?:jdbc:)?(?:postgres(?:ql)?|mysql|mariadb)(?:\+\w+)?|redis(?:s|-sentinel|\+sentinel)?"
+)
+
+MULTI_HOST_MODES: Final = "loadbalance|load-balance|sequential|failover|replication"
+"""The multi-host modes of both Connector/J drivers. ``replication`` writes only to the first host.
+"""
+
+_URL: Final = re.compile(
+    rf"(?<![\w+:-])(?P<scheme>{SCHEMES})(?::(?P<mode>{MULTI_HOST_MODES}))?://"
+    r"(?:[^\s\"'?]*@)?(?P<hosts>[^/\s\"'?]*)"
+    r"[^?\s\"'<]*\??(?P<options>[^\s\"'<]*)"
+)
+
+_HOST: Final = re.compile(
+    r"(?:\$?\{[^{}]*\}|\$\w+|<\w+>|\[[\da-fA-F:]+\]|[\w.-])+(?::(?:\d+|[$<].*))?", re.ASCII
+)
+"""A host with an optional port; anything else could be part of a password."""
+
+_DRIVERS: Final = {
+    "psycopg": "libpq",
+    "psycopg2": "libpq",
+    "psycopg2cffi": "libpq",
+    "asyncpg": "asyncpg",
+    "pymysql": "PyMySQL",
+    "aiomysql": "PyMySQL",
+    "mysqldb": "mysqlclient",
+    "jdbc:postgresql": "pgjdbc",
+    "jdbc:mysql": "Connector/J",
+    "jdbc:mariadb": "MariaDB Connector/J",
+}
+"""The driver that each URL scheme implies."""
+
+_WORD: Final = r"(?:'[^']{0,200}+'|[^\s'\"]{0,200}+(?<!,))"
+"""A libpq value. Without the length limit, a long line with no spaces would take hours to match."""
+
+_LIBPQ: Final = re.compile(
+    r"(?<![\w.-])(?:(?:host|hostaddr|port|dbname|user|password|passfile|sslmode|sslrootcert|sslcert"
+    r"|sslkey|application_name|options|connect_timeout|tcp_user_timeout|keepalives\w*"
+    rf"|target_session_attrs|load_balance_hosts|gssencmode|channel_binding)={_WORD}(?:\s+|$|(?=\"))"
+    r"){2,}"
+)
+_PAIR: Final = re.compile(rf"(\w+)=({_WORD})")
+
+
+def parse_urls(
+    text: str, mark: Mark, java_pool: str = "", pool_settings: Sequence[Setting] = ()
+) -> Iterator[Directive]:
+    """Yield the connection of each URL in a line.
+
+    JDBC URLs also get ``pool_settings``; options in the URL take precedence.
+    """
+    for url in _URL.finditer(text):
+        scheme = url["scheme"]
+        base, _, dialect_driver = scheme.partition("+")
+        kind = "redis" if base.startswith("redis") else base.replace("postgres:", "postgresql:")
+        driver = (
+            _DRIVERS.get(dialect_driver)
+            or _DRIVERS.get(kind)
+            or f"{_normalise_store_kind(kind)}://"
+        )
+        pairs = (pair.partition("=") for pair in re.split("&(?:amp;)?", url["options"]))
+        settings = [Setting(name, f"{name}=", value, mark) for name, _, value in pairs]
+        client = "sqlalchemy" if dialect_driver and kind != "redis" else ""
+        if url["mode"]:
+            is_read_only_on_failover = str(url["mode"] == "replication").lower()
+            settings.append(
+                Setting("failOverReadOnly", "failOverReadOnly=", is_read_only_on_failover, mark)
+            )
+            settings.append(Setting(MULTI_HOST_MODE, ":", url["mode"], mark))
+        if kind.startswith("jdbc:"):
+            client, settings = java_pool, [*pool_settings, *settings]
+        yield connection(driver, client, "URL", split_hosts(url["hosts"]), settings, mark)
+
+
+def _normalise_store_kind(kind: str) -> str:
+    return {"postgres": "postgresql", "mariadb": "mysql"}.get(kind, kind)
+
+
+def split_hosts(text: str) -> list[str]:
+    """Split a list of hosts, dropping entries that could be part of a password."""
+    return [host for host in text.split(",") if _HOST.fullmatch(host)]
+
+
+def parse_libpq_strings(text: str, mark: Mark) -> Iterator[Directive]:
+    """Yield the connection of each libpq string in a line."""
+    for string in _LIBPQ.finditer(text):
+        pairs = {name: value.strip("'") for name, value in _PAIR.findall(string[0])}
+        if hosts := split_hosts(pairs.get("host") or pairs.get("hostaddr", "")):
+            settings = [
+                Setting(name, f"{name}=", value, mark)
+                for name, value in pairs.items()
+                if name in DRIVERS["libpq"].options
+            ]
+            yield connection("libpq", "", "words", hosts, settings, mark)

@@ -1,0 +1,180 @@
+"""The text of a change for an application: the options of its drivers and HTTP clients."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from typing import TYPE_CHECKING, Any, ClassVar, Final
+
+from sengu.models.application.config.connections.driver import KERNEL, READ_TIMEOUT_KEYS, Driver
+from sengu.models.application.config.connections.drivers import DRIVERS, find_driver_name
+from sengu.models.base.instructions import (
+    BlockChange,
+    MissingTextError,
+    Renderer,
+    Step,
+    format_with_suffix,
+    phrase_in_words,
+    read_duration,
+    require,
+    warn,
+)
+from sengu.sim.clock import NS_PER_S
+
+if TYPE_CHECKING:
+    from sengu.models.assembly.design.design import DesignSpec
+
+JVM_PROPERTIES: Final = ("networkaddress.cache.ttl=0", "networkaddress.cache.negative.ttl=0")
+"""Security properties, which ``-D`` does not set ("Networking Properties", "Address Cache")."""
+
+_RESOLVERS: Final = {
+    "sentinel": "use their Sentinel mode, with the addresses of all Sentinels and the "
+    "name under which they monitor {store}",
+    "hosts": "list all servers of {store} in the connection string, with {role}",
+    "address": "connect to the virtual IP {lookup}",
+    "consul": "connect to {lookup}; the resolver must forward the domain consul to the local agent",
+}
+
+_BEHAVIOUR: Final = {
+    ("leaves-on-read-only", True): "close the connection after a read-only error",
+    ("leaves-on-read-only", False): "keep the connection after a read-only error",
+    ("keeps-slots", True): "do not refresh the topology",
+    ("keeps-slots", False): "refresh the topology; in Lettuce, with "
+    "ClusterTopologyRefreshOptions",  # Source: redis/lettuce, discussion 2814.
+    ("tries-next-address", True): "try each address of the name until one accepts the connection",
+    ("runtime", "libc"): "look the name up for each new connection. nginx does so only with a "
+    "variable in proxy_pass and a resolver with a short valid=, which ignores /etc/hosts",
+}
+"""The values that describe what a client does, whatever its options are called."""
+
+
+def find_driver(design: DesignSpec, store: str, client: str | None) -> Driver | None:
+    """Return the driver that a client library uses for a store, or None if it is unknown.
+
+    The options depend on the kind of store: HikariCP's ``socketTimeout=30`` is 30 s with
+    PostgreSQL, and 30 ms with MySQL.
+    """
+    is_redis = store in design.redis or store in design.redis_cluster
+    kind = "postgresql" if store in design.postgresql else "redis" if is_redis else "mysql"
+    return DRIVERS.get(find_driver_name(kind, client) or "") if client else None
+
+
+def find_timeout_option(driver: Driver | None) -> tuple[str, str]:
+    """Return the client's setting that drops an unresponsive host after 30 s, and its design key.
+
+    Both are empty if the client has no such option.
+    """
+    if driver is None:
+        return "a TCP user timeout of 30 seconds", "tcp-user-timeout"
+    for option, value in driver.advised.items():
+        if (key := driver.options[option].key) in READ_TIMEOUT_KEYS:
+            return f"{option}={value}", key
+    if not driver.code or driver.code == KERNEL:
+        return "", ""
+    return driver.code, "tcp-user-timeout" if "tcp_user" in driver.code else "read-timeout"
+
+
+def find_connect_option(driver: Driver | None) -> tuple[str, str]:
+    """Return the client's advised connect timeout, as its setting and as a duration; or nothing."""
+    if driver is None:
+        return "a connect timeout of 5 seconds", "5s"
+    for name, value in driver.advised.items():
+        if (option := driver.options[name]).key == "connect-timeout":
+            return f"{name}={value}", f"{value}{option.unit}"
+    return "", ""
+
+
+def find_role_option(driver: Driver | None) -> str:
+    """Return the setting that selects the primary among several hosts; libpq's by default."""
+    role = ("target_session_attrs", "read-write") if driver is None else driver.role
+    return "=".join(role or ())
+
+
+def format_call_timeout(call: Any, key: str, value_ns: int) -> str:
+    """Return the setting of an HTTP client's connect timeout, or of nginx's read timeout."""
+    option = call.library.connect_option if key == "connect-timeout" else "proxy_read_timeout {s}s"
+    return option.format(s=f"{value_ns / NS_PER_S:g}", ms=value_ns * 1000 // NS_PER_S)
+
+
+class _ApplicationRenderer(Renderer):
+    members = ("instances",)
+    joining = "{name} runs on {hosts}, and its load balancer sends requests there"
+    leaving = "the load balancer no longer uses the instance on {hosts}"
+    risks: ClassVar = {
+        "read-timeout": "a query or request that takes longer than {value} fails",
+        "max-lifetime": "each connection is opened again after {value}, which loads the server",
+    }
+
+    def phrase(self, key: str, value: object, version: str = "") -> str:
+        return phrase_in_words(key, value)
+
+    def write(self, change: BlockChange) -> Iterator[Step]:
+        check, change = change.split("readiness-check")
+        if check:
+            yield from _write_readiness_check(change)
+        # A new instance takes a share of the load, which needs no setting.
+        rates = {path for path in change.values if path[-1].endswith("rate")}
+        options = {path: value for path, value in change.values.items() if path not in rates}
+        for (kind, target, key), value in options.items():
+            if kind not in ("stores", "calls"):
+                raise MissingTextError(key)
+            old, new = (getattr(spec, kind)[target] for spec in (change.old, change.new))
+            where = f"in {change.name}, for {target}"
+            driver = find_driver(change.design, target, new.client) if kind == "stores" else None
+            if key in ("resolver", "lookup"):
+                names = {"store": target, "role": find_role_option(driver), "lookup": new.lookup}
+                state = _RESOLVERS[new.resolver].format(**names)
+                yield require(f"the clients of {change.name} {state}")
+            elif old.resolver != new.resolver:
+                continue  # The client library's defaults for the new resolver.
+            elif key == "retry-interval" and rates and new.client:
+                continue  # The library's default follows the load of an instance.
+            elif key == "runtime" and old.runtime == "jvm":
+                text = f"in the file java.security of {change.name}'s JVM; -D has no effect"
+                yield Step(text, JVM_PROPERTIES, "java.security")
+            elif (key, value) in _BEHAVIOUR:
+                yield require(f"the clients of {target} in {change.name} {_BEHAVIOUR[key, value]}")
+            elif (value_ns := read_duration(value)) is None:
+                raise MissingTextError(key)
+            elif kind == "calls" and new.library.values:
+                line = format_call_timeout(new, key, value_ns) + ";" * (new.runtime == "nginx")
+                yield Step(where, (line,), "the application")
+            else:
+                yield _set_driver_timeout(where, driver, key, value_ns)
+
+
+def _write_readiness_check(change: BlockChange) -> Iterator[Step]:
+    """Yield the endpoint and the timing, as measured in ``tests/fidelity/data/readiness``."""
+    name, check = change.name, change.new.readiness_check
+    interval = format_with_suffix(check.interval)
+    timing = f"default-server check inter {interval} fall {check.fall} rise {check.rise}"
+    if change.old.readiness_check is None:
+        stores = " and ".join([*change.new.stores, *change.new.calls])
+        if not check.fail_open:
+            yield warn("an instance that does not serve the check gets no requests")
+        yield require(
+            f"{name} serves /ready, which writes to {stores} through the connections that requests "
+            "use, and returns 503 if that fails. Its load balancer checks that page"
+            + ", and uses all instances while none is ready" * check.fail_open
+            + ". The instances that stay ready can bear all the load"
+        )
+    yield Step(f"if HAProxy is in front of {name}, in its backend", (timing,), "haproxy.cfg")
+
+
+def _set_driver_timeout(where: str, driver: Driver | None, key: str, value_ns: int) -> Step:
+    """Return the driver's option for a timeout or, if it is unknown, the time in both units."""
+    amounts = {"s": f"{value_ns / NS_PER_S:g}", "ms": str(value_ns * 1000 // NS_PER_S)}
+    for name, option in driver.options.items() if driver else ():
+        if option.key == key:
+            line = f"{name}={amounts[option.unit]}"
+            return Step(
+                f"{where}, in the connection's options; needs new connections",
+                (line,),
+                "the application",
+            )
+    if driver and find_timeout_option(driver) == (driver.code, key) and amounts["s"] == "30":
+        return Step(f"{where}, {driver.code_location}", (driver.code,), "the application")
+    time = f"{amounts['s']} if its unit is seconds, or {amounts['ms']} if it is milliseconds"
+    return Step(f"{where}, set the client's {key.replace('-', ' ')}: {time}")
+
+
+RENDERER: Final = _ApplicationRenderer()

@@ -1,0 +1,357 @@
+"""Lint rules for client settings that keep an application down after its data store recovers."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from typing import TYPE_CHECKING, Final
+
+from sengu.models.application.config.connections.driver import (
+    KERNEL,
+    KERNEL_DOCS,
+    READ_TIMEOUT_KEYS,
+)
+from sengu.models.application.config.connections.drivers import FALL_BACK, MULTI_HOST_MODE
+from sengu.models.application.config.destinations import STORE_BLOCKS, find_pin
+from sengu.models.application.config.instructions import RENDERER
+from sengu.models.application.config.pinned_names import PinnedName, find_pinned_names
+from sengu.models.application.config.reader import APPLICATION_FILES, Connection, connections
+from sengu.models.base.files.addresses import address_of
+from sengu.models.base.files.errors import Mark
+from sengu.models.base.files.findings import Breach, rule
+from sengu.models.base.files.values import format_seconds, is_enabled
+from sengu.models.mysql.config.reader import is_galera, mysql_servers
+from sengu.sim.clock import to_seconds
+
+if TYPE_CHECKING:
+    from sengu.models.assembly.configs.deployment import Deployment
+
+_LONG_S: Final = 300
+_LONG_TO_CONNECT_S: Final = 60
+
+_HANG_TITLE: Final = "Requests hang when the database stops responding"
+_HANG_CONSEQUENCE: Final = (
+    "If a host loses power or its network, pending requests hang until Linux drops the connection. "
+    "Once they fill the pool, no request is served, although there is a new leader. Set 'client' "
+    "in a design to simulate this."
+)
+
+
+_ONE_ADDRESS: Final = "one address that routes to the primary"
+
+
+def _format_minutes(time_s: float) -> str:
+    return f"{time_s / 60:.0f} min"
+
+
+def _find_missing_read_timeouts(deployment: Deployment, *, java: bool) -> Iterator[Breach]:
+    """Yield a violation for each distinct connection that has no read timeout."""
+    groups: dict[tuple[str, str, str], list[Mark]] = {}
+    for connection in connections(deployment):
+        if (
+            connection.is_java is java
+            and connection.is_remote
+            and connection.lacks_read_timeout
+            and connection.max_hang_s > _LONG_S
+        ):
+            groups.setdefault(_describe_hang(connection), []).append(connection.mark)
+    for (values, instead, source), marks in groups.items():
+        suffix = f" (and {len(marks) - 1} more like it)" if len(marks) > 1 else ""
+        yield Breach(marks[0], values + suffix, instead, source)
+
+
+def _describe_hang(connection: Connection) -> tuple[str, str, str]:
+    """Return how long a connection can hang, the suggested fix, and its documentation URL."""
+    driver, unset = connection.driver, ""
+    if driver.code:
+        instead = f"{driver.code} {driver.code_location}"
+    else:
+        instead = connection.format_options(driver.advised)
+        name = next(
+            name for name in driver.advised if connection.options[name].key in READ_TIMEOUT_KEYS
+        )
+        unset = f", {name} not set"
+    if driver.clients:
+        instead = f"{instead} for {driver.clients}; for other clients, pass --client"
+    if KERNEL not in instead and "tcp_user_timeout" not in instead:
+        instead += "; this also aborts slow queries, so allow 3 times your slowest query"
+    return (
+        f"{connection.name}{unset}: up to {_format_minutes(connection.max_hang_s)}",
+        instead,
+        driver.source,
+    )
+
+
+@rule("error", _HANG_TITLE, happens=_HANG_CONSEQUENCE, source=KERNEL_DOCS, effect="simulated")
+def no_socket_timeout(deployment: Deployment) -> Iterator[Breach]:
+    """Find JDBC drivers without ``socketTimeout``, unless the database is on the same host."""
+    return _find_missing_read_timeouts(deployment, java=True)
+
+
+@rule("warning", _HANG_TITLE, happens=_HANG_CONSEQUENCE, source=KERNEL_DOCS)
+def no_answer_timeout(deployment: Deployment) -> Iterator[Breach]:
+    """Find other clients without a read timeout."""
+    return _find_missing_read_timeouts(deployment, java=False)
+
+
+@rule(
+    "error",
+    "This timeout is in seconds, not in milliseconds",
+    happens="The application waits for hours if the database stops responding. Other drivers use "
+    "milliseconds here.",
+    source="https://jdbc.postgresql.org/documentation/use/#connection-parameters",
+    effect="simulated",
+)
+def timeout_in_milliseconds(deployment: Deployment) -> Iterator[Breach]:
+    """Find timeouts that are in seconds but look like milliseconds (multiples of 1000)."""
+    for connection in connections(deployment):
+        for name, option in connection.options.items():
+            line = connection.option(name)
+            if not line or option.unit != "s" or "timeout" not in name.lower():
+                continue
+            if line.value.isdecimal() and int(line.value) and line.value.endswith("000"):
+                text = "".join(line.words[1:])
+                values = f"{text} is {int(line.value) / 3600:.2g} hours"
+                instead = f"{line.words[1]}{int(line.value) // 1000}"
+                yield Breach(line.mark, values, instead, connection.source)
+
+
+@rule(
+    "error",
+    "This duration is in milliseconds, not in seconds",
+    happens="Ordinary requests time out, or the pool rejects such a short value and uses its "
+    "default.",
+    source="https://github.com/brettwooldridge/HikariCP#gear-configuration-knobs-baby",
+    effect="allows failover",
+)
+def timeout_in_seconds(deployment: Deployment) -> Iterator[Breach]:
+    """Find durations in milliseconds that are so short that seconds were probably intended."""
+    for connection in connections(deployment):
+        for name, option in connection.options.items():
+            line = connection.option(name)
+            if not line or option.unit != "ms" or not line.value.isdecimal():
+                continue
+            value_ms = int(line.value)
+            # 1800 was meant as seconds; 15000 is too short, but was meant as milliseconds.
+            looks_like_seconds = value_ms < 1000 or value_ms % 1000 != 0
+            if looks_like_seconds and 0 < value_ms < option.min_ms <= value_ms * 1000:
+                values = f"{''.join(line.words[1:])} is {format_seconds(int(line.value) / 1000)}"
+                instead = f"{line.words[1]}{line.value}000"
+                source = connection.source if name in connection.driver.options else ""
+                yield Breach(line.mark, values, instead, source)
+
+
+@rule(
+    "error",
+    "The application may be left with a read-only connection",
+    happens="The driver uses the first host that responds. After a failover that can be a replica, "
+    "or a host to which the driver itself allows no writes. Every write then fails.",
+    source="https://jdbc.postgresql.org/documentation/use/#connection-fail-over",
+    effect="simulated",
+)
+def takes_any_host(deployment: Deployment) -> Iterator[Breach]:
+    """Find connections to several hosts whose driver does not look for the primary.
+
+    Read pools that use load balancing are exempt. So are connections to proxies, which are
+    recognised by their port.
+    """
+    for connection in connections(deployment):
+        if len(connection.hosts) > 1 and connection.writes_to_first_host:
+            values = (
+                f"{len(connection.hosts)} hosts, and {connection.name} writes only to the first"
+            )
+            instead = _ONE_ADDRESS
+            if any(map(is_galera, mysql_servers(deployment))) and not connection.option(
+                MULTI_HOST_MODE
+            ):
+                # Every node of Galera accepts writes.
+                instead = connection.format_options(
+                    {"failOverReadOnly": "false"} | dict.fromkeys(FALL_BACK, "0")
+                )
+            yield Breach(connection.mark, values, instead, _FAILOVER)
+    databases = {"5432", *(address.port for address in deployment.listening["postgresql"])}
+    for connection in connections(deployment):
+        ports = {address_of(host, "5432").port for host in connection.hosts}
+        if (
+            len(connection.hosts) < 2
+            or connection.driver.role is None
+            or not ports <= databases - deployment.proxied
+        ):
+            continue
+        name, primary = connection.driver.role
+        target, balancing = connection.option(name), connection.option("load_balance_hosts")
+        if is_enabled(connection.option("loadBalanceHosts")) or (
+            balancing and balancing.value != "disable"
+        ):
+            continue
+        if target is None or target.value == "any":
+            values = f"{len(connection.hosts)} hosts, {name} any{'' if target else ' (default)'}"
+            instead = connection.format_options({name: primary})
+            yield Breach((target or connection).mark, values, instead, connection.source)
+
+
+@rule(
+    "warning",
+    "A client bypasses the failover",
+    happens="Another host takes over, but the client knows only the one that failed. It is down "
+    "until that host returns to its role, or somebody changes the client's address.",
+    source="https://www.postgresql.org/docs/current/libpq-connect.html#LIBPQ-MULTIPLE-HOSTS",
+)
+def bypasses_failover(deployment: Deployment) -> Iterator[Breach]:
+    """Find pinned names, and clients that name only one of several servers or proxies."""
+    for config in deployment.of(APPLICATION_FILES):
+        for line in config.root.each("pinned"):
+            yield Breach(line.mark, line.words[1], line.words[2])
+    pinned_names = find_pinned_names(deployment.inventory)
+    yield from map(_describe_pinned_name, pinned_names)
+    reported = {pinned.pin.line for pinned in pinned_names}
+    for connection in deployment.writers:
+        for store in deployment.inventory.groups_of(*STORE_BLOCKS[connection.driver.store]):
+            pin = find_pin(deployment.inventory, connection, store)
+            if pin is None:
+                continue
+            answer = deployment.lookups.find_certain_pin(connection.mark, connection.names[0])
+            if answer is None:
+                yield Breach(connection.mark, pin.problem, pin.instead)
+            elif answer.line not in reported:
+                place = deployment.inventory.place(answer.line)
+                yield Breach(connection.mark, f"{pin.problem} (by {place})", pin.instead)
+
+
+def _describe_pinned_name(pinned: PinnedName) -> Breach:
+    name, address, line, _ = pinned.pin
+    values = f"{line.mark.source} pins {name} to {address}"
+    if not pinned.is_used:
+        values += "; no client in these files looks it up there"
+    return Breach(
+        line.mark,
+        values,
+        f"no fixed address for {name}, so that Consul answers",
+        source="https://thekelleys.org.uk/dnsmasq/docs/dnsmasq-man.html",
+        level=None if pinned.is_used else "notice",
+        title="A fixed address overrides a name that should follow the failover",
+    )
+
+
+_FAILOVER: Final = "https://dev.mysql.com/doc/connector-j/en/connector-j-config-failover.html"
+
+
+@rule(
+    "error",
+    "The driver spreads writes over read-only servers",
+    happens="With loadbalance, the driver picks hosts regardless of their role, by default at "
+    "random. Most writes then fail, even when nothing is down. This is not simulated.",
+    source="https://github.com/mysql/mysql-connector-j/blob/9.1.0/src/main/user-impl/java/com/mysql/cj/jdbc/ha/LoadBalancedConnectionProxy.java",
+    effect="blocks failover",
+)
+def balances_over_replicas(deployment: Deployment) -> Iterator[Breach]:
+    """Find deployments without Galera whose MySQL connections are all load-balanced."""
+    servers, mysql_connections = [*mysql_servers(deployment)], [*connections(deployment, "mysql")]
+    if not servers or any(map(is_galera, servers)):
+        return
+    if not all(connection.balances_load for connection in mysql_connections):
+        return  # the balanced ones may be for readers
+    ports = {"3306", *(address.port for address in deployment.listening["mysql"])}
+    ports -= deployment.proxied
+    for connection in mysql_connections:
+        if {address_of(host, "3306").port for host in connection.hosts} <= ports:
+            values = f"loadbalance over {len(connection.hosts)} hosts, of which one accepts writes"
+            yield Breach(connection.mark, values, _ONE_ADDRESS)
+
+
+@rule(
+    "warning",
+    "After a failover, requests keep waiting for the first host",
+    happens="Connector/J retries the first host after 50 statements or 30 s, in the thread of a "
+    "request. While that host is silent, each retry takes a full connect timeout. This is not "
+    "simulated.",
+    source=_FAILOVER,
+)
+def retries_first_host(deployment: Deployment) -> Iterator[Breach]:
+    """Find multi-host connections with ``failOverReadOnly=false`` that retry the first host."""
+    for connection in connections(deployment, "mysql"):
+        if connection.uses_fallback_host:
+            instead = connection.format_options(dict.fromkeys(FALL_BACK, "0"))
+            yield Breach(connection.mark, f"{' and '.join(FALL_BACK)} are not both 0", instead)
+
+
+@rule(
+    "warning",
+    "Each new connection waits for an unresponsive host first",
+    happens="The driver tries the hosts in order. While the first is silent, every new connection "
+    "takes a full connect timeout, by which time most requests have given up.",
+    source=KERNEL_DOCS,
+)
+def no_connect_timeout(deployment: Deployment) -> Iterator[Breach]:
+    """Find drivers that try the next host only after minutes, or never."""
+    for connection in connections(deployment):
+        if (
+            len(connection.hosts) < 2
+            or not (connection.driver.role or connection.is_java)
+            or connection.writes_to_first_host
+        ):
+            continue  # most clients support only one host, or write only to the first
+        count, waits_s = (
+            f"{len(connection.hosts)} hosts",
+            to_seconds(connection.spec.connect_timeout),
+        )
+        min_version = connection.driver.skips_silent_since
+        if min_version == "never":
+            values = (
+                f"{count}, and {connection.name} has one timeout for all of them: {waits_s:.0f} s"
+            )
+            yield Breach(connection.mark, values, _ONE_ADDRESS, connection.source)
+            continue
+        names = [
+            name for name, option in connection.options.items() if option.key == "connect-timeout"
+        ]
+        if waits_s > _LONG_TO_CONNECT_S and names and not connection.option(names[0]):
+            values = f"{count}, {names[0]} not set: {_format_minutes(waits_s)} for each"
+            instead = connection.format_options(
+                {names[0]: "5" if connection.options[names[0]].unit == "s" else "5000"}
+            )
+            if min_version:
+                instead += f", with {min_version} or later; with older ones, {_ONE_ADDRESS}"
+            yield Breach(connection.mark, values, instead, connection.source)
+
+
+@rule(
+    "error",
+    "This option in the URL makes every connection fail",
+    happens="SQLAlchemy passes the value on as a string, but asyncpg needs a number.",
+    source="https://magicstack.github.io/asyncpg/current/api/index.html",
+    effect="blocks failover",
+)
+def timeout_as_text(deployment: Deployment) -> Iterator[Breach]:
+    """Find ``timeout`` in a SQLAlchemy URL for asyncpg."""
+    for connection in connections(deployment, "postgresql"):
+        line = connection.option("timeout")
+        if connection.directive.words[1] == "asyncpg" and line and line.words[1] == "timeout=":
+            instead = f'connect_args={{"timeout": {line.value}}} where the engine is created'
+            yield Breach(line.mark, f"timeout={line.value} in the URL", instead)
+
+
+_RECYCLE_OPTION: Final = {"sqlalchemy": "pool_recycle=300", "django": '"CONN_MAX_AGE": 300'}
+"""The option that limits the lifetime of connections, as each pool spells it."""
+
+
+@rule(
+    "notice",
+    "The application keeps its connections to a server that becomes read-only",
+    happens="After a switchover, the old primary may become a replica without closing its "
+    "connections. That server refuses every write, but the pool keeps using it.",
+    source="https://docs.sqlalchemy.org/en/20/core/pooling.html#setting-pool-recycle",
+)
+def keeps_connections(deployment: Deployment) -> Iterator[Breach]:
+    """Find pools that are configured in code without a maximum connection lifetime."""
+    for connection in connections(deployment):
+        if (
+            connection.client in _RECYCLE_OPTION
+            and connection.is_in_code
+            and connection.spec.max_lifetime is None
+        ):
+            yield Breach(
+                connection.mark,
+                f"{connection.name}: no maximum lifetime",
+                _RECYCLE_OPTION[connection.client],
+                warnings=(RENDERER.risks["max-lifetime"].format(value="that time"),),
+            )

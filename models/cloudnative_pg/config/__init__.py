@@ -1,0 +1,1 @@
+"""The configuration of CloudNativePG: its reader, lint rules and the text of fixes."""

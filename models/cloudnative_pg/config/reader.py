@@ -1,0 +1,190 @@
+"""Read CloudNativePG from its ``Cluster`` resource, or from the values of its ``cluster`` chart.
+
+Source: ``api/v1/cluster_types.go`` of CloudNativePG 1.30.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator
+from functools import partial
+from typing import TYPE_CHECKING, Any, Final
+
+from sengu.models.base.files.directives import Directive
+from sengu.models.base.files.formats.mappings import read_yaml
+from sengu.models.base.files.groups import Group
+from sengu.models.base.files.known_options import KnownOptions
+from sengu.models.base.files.options import Options
+from sengu.models.base.files.programs import ConfiguredProgram
+from sengu.models.base.files.sourced import ASSUMED, RESTART, Sourced
+from sengu.models.base.files.values import read_int
+from sengu.models.kubernetes.config.reader import (
+    MANIFESTS,
+    add_control_plane,
+    add_service,
+    running_pods,
+)
+from sengu.models.postgresql.config.reader import SERVER
+
+if TYPE_CHECKING:
+    from sengu.models.assembly.configs.draft import Draft
+    from sengu.models.assembly.configs.inventory import Inventory
+
+OPTIONS: Final = Options("cloudnative_pg.CloudNativePgSpec")
+SYNCHRONOUS: Final = Options("cloudnative_pg.SynchronousSpec")
+
+UNSIMULATED: Final = (
+    "spec.replica.enabled",
+    "spec.postgresql.synchronous.method",
+    "spec.postgresql.synchronous.standbyNamesPre",
+    "spec.postgresql.synchronous.standbyNamesPost",
+    "spec.postgresql.synchronous.maxStandbyNamesFromCluster",
+    "spec.postgresql.syncReplicaElectionConstraint.enabled",
+    "spec.probes.readiness",
+    "spec.probes.liveness.failureThreshold",
+    "spec.probes.liveness.periodSeconds",
+    "spec.nodeMaintenanceWindow.inProgress",
+)
+"""Fields that can affect the result but are not simulated."""
+
+NESTED_OPTIONS: Final = {
+    "isolation-check": ("probes", "liveness", "isolationCheck", "enabled"),
+    "lease-duration": ("primaryLease", "leaseDurationSeconds"),
+    "lease-retry-period": ("primaryLease", "retryPeriodSeconds"),
+}
+"""Design options that have a different name and path in the resource."""
+
+_SET_BY_OPERATOR: Final = "CloudNativePG sets it"
+"""The origin of values from ``CnpgConfigurationSettings`` in ``pkg/postgres/configuration.go``."""
+
+_OPERATOR_NAME: Final = re.compile(r"cnpg-controller-manager|(?:.+-)?cloudnative-pg")
+"""The name of the operator's Deployment, in its manifest and in its chart."""
+
+
+def iter_dashed_children(section: Directive | None) -> Iterator[Directive]:
+    """Yield a section's children with kebab-case names, such as ``failover-delay``."""
+    for line in section.inside if section is not None else ():
+        name = re.sub(r"(?<!^)([A-Z])", r"-\1", line.words[0]).lower()
+        yield Directive((name, *line.words[1:]), line.mark, line.inside)
+
+
+def _locate(inventory: Inventory) -> None:
+    """Add the pods of each cluster."""
+    for config in inventory.deployment.of(CLOUDNATIVE_PG_FILES):
+        assert config.pod_set is not None
+        spec, pods = config.root.last("spec") or config.root, config.pod_set
+        members = inventory.members(pods.pods, inventory.origin(spec.last("instances") or spec))
+        inventory.add(Group("postgresql", members, pods.group, title="CloudNativePG"))
+
+
+def _add(draft: Draft) -> None:
+    """Add the cluster, its control plane, and the Service of its primary."""
+    for config in draft.deployment.of(CLOUDNATIVE_PG_FILES):
+        assert config.pod_set is not None
+        spec, name = config.root.last("spec") or config.root, config.pod_set.group
+        pods, origin = draft.servers_of(name), draft.groups["postgresql", name].listed.origin
+        server = draft.role_options(pods, "primary", "replicas")
+        server |= {
+            f"wal-{side}-timeout": Sourced("5s", _SET_BY_OPERATOR)
+            for side in ("sender", "receiver")
+        }
+        parameters = spec.at("postgresql", "parameters")
+        server |= draft.options(SERVER, parameters.inside if parameters else ())
+        draft.blocks["postgresql"] = {name: server}
+        nested = ((key, spec.at(*path)) for key, path in NESTED_OPTIONS.items())
+        others = [Directive((key, line.value), line.mark) for key, line in nested if line]
+        cluster: dict[str, Any] = {
+            **draft.version_option("cloudnative-pg"),
+            **draft.options(OPTIONS, [*iter_dashed_children(spec), *others]),
+            **_build_synchronous_block(draft, config.root, spec),
+            **_find_operator_hosts(draft, name, pods),
+            "restart": Sourced(RESTART, ASSUMED),
+        }
+        draft.blocks["cloudnative-pg"] = {name: cluster}
+        if _lacks_readiness_guard(draft):
+            draft.omitted.append(
+                "that this version of CloudNativePG fails over when a status call to a ready "
+                "primary fails (fixed in 1.28.3 and 1.29.1)"
+            )
+        add_control_plane(draft, origin)
+        add_service(draft, name, origin)
+
+
+def _lacks_readiness_guard(draft: Draft) -> bool:
+    """Return whether the stated version predates ``IsPodReadyAndNotReporting``."""
+    older = partial(draft.deployment.older, "cloudnative-pg")
+    return bool(older("1.28.3") or (older("1.29.1") and not older("1.29")))
+
+
+def _build_synchronous_block(draft: Draft, root: Directive, spec: Directive) -> dict[str, Any]:
+    """Return the ``synchronous`` block, from that section or the older ``maxSyncReplicas``.
+
+    Source: ``getSyncReplicasData`` in ``pkg/postgres/replication/legacy.go``.
+    """
+    section, maximum = spec.at("postgresql", "synchronous"), spec.last("maxSyncReplicas")
+    if section is not None and section.inside:
+        # In 1.27, this option was an annotation.
+        annotation = root.at("metadata", "annotations", "alpha.cnpg.io/failoverQuorum")
+        quorum = (
+            [Directive(("failover-quorum", annotation.value), annotation.mark)]
+            if annotation
+            else []
+        )
+        return {
+            "synchronous": draft.options(SYNCHRONOUS, [*quorum, *iter_dashed_children(section)])
+        }
+    if maximum is None or read_int(maximum, 0) < 1:
+        return {}
+    minimum = read_int(spec.last("minSyncReplicas"), 0)
+    options = {
+        "number": read_int(maximum, 0),
+        "data-durability": "preferred",
+        "min-sync-replicas": minimum,
+    }
+    return {"synchronous": Sourced(options, draft.origin(maximum))}
+
+
+def _find_operator_hosts(draft: Draft, name: str, pods: list[str]) -> dict[str, Sourced]:
+    """Return the operator's hosts, as found in kubectl output.
+
+    An operator pod on the same node as a database pod is placed on that database's host.
+    """
+    listed = running_pods(draft.deployment)
+    database_on_node = {pod.node: pod.name for pod in reversed(listed) if pod.name in pods}
+    operator_pods = [
+        server for server in listed if _OPERATOR_NAME.fullmatch(server.name.rsplit("-", 2)[0])
+    ]
+    if operator_pods and database_on_node:
+        origin = draft.origin(*(Directive((), pod.mark) for pod in operator_pods))
+        hosts = [
+            *dict.fromkeys(
+                draft.host(database_on_node.get(pod.node, pod.name), origin)
+                for pod in operator_pods
+            )
+        ]
+        draft.pods |= {host: "" for host in hosts if host not in pods}
+        return {"operator": Sourced(hosts, origin)}
+    roots = (config.root for config in draft.deployment.of(MANIFESTS))
+    sets = [root for root in roots if _OPERATOR_NAME.fullmatch(root.text("metadata", "name"))]
+    if len(pods) > 1 and not any(
+        read_int(pod_set.at("spec", "replicas"), 1) > 1 for pod_set in sets
+    ):
+        draft.omitted.append(
+            "the operator's pod, which never fails in the simulation. If that pod fails together "
+            "with the primary, there is no failover for 6 min with the default tolerations. To "
+            f"simulate this: --set cloudnative-pg.{name}.operator=[{pods[0]}]"
+        )
+    return {}
+
+
+CLOUDNATIVE_PG_FILES: Final = ConfiguredProgram(
+    "CloudNativePG",
+    read_yaml,
+    # The resource is detected by its kind, since a file may hold several.
+    re.compile("(?!)"),
+    versions=("cloudnative-pg",),
+    block="cloudnative-pg",
+    locate=_locate,
+    add=_add,
+    known_options=KnownOptions("cloudnative_pg/config"),
+)

@@ -1,0 +1,1 @@
+"""The configuration of Consul: its reader, lint rules and the text of fixes."""

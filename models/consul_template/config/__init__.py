@@ -1,0 +1,1 @@
+"""The configuration of consul-template: its reader."""

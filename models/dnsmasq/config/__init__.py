@@ -1,0 +1,1 @@
+"""The configuration of dnsmasq: its reader."""

@@ -1,0 +1,1 @@
+"""The configuration of managed endpoints: the text of fixes."""

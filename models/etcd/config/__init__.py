@@ -1,0 +1,1 @@
+"""The configuration of etcd: its reader and the text of fixes."""

@@ -1,0 +1,152 @@
+"""Read etcd from its YAML or environment file, its systemd unit, or its command line."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator, Sequence
+from typing import TYPE_CHECKING, Final
+
+from sengu.models.base.files.containers import Container
+from sengu.models.base.files.differences import ServerSettings
+from sengu.models.base.files.directives import Directive
+from sengu.models.base.files.errors import Mark
+from sengu.models.base.files.groups import Group
+from sengu.models.base.files.hosts import host_aliases, host_of
+from sengu.models.base.files.known_options import KnownOptions
+from sengu.models.base.files.options import Options
+from sengu.models.base.files.placeholders import is_placeholder
+from sengu.models.base.files.programs import ConfiguredProgram
+from sengu.models.base.files.sourced import Sourced
+
+if TYPE_CHECKING:
+    from sengu.models.assembly.configs.config import Config
+    from sengu.models.assembly.configs.draft import Draft
+    from sengu.models.assembly.configs.inventory import Inventory
+    from sengu.models.base.files.shell.utilities import Command
+
+_SETTING: Final = re.compile(
+    r"(?m)^[ \t]*(?:export )?([A-Za-z][\w-]*) *[:=] *(?:[>|]-?\s+)?((?:,[ \\]*\n(?=.*=http)|.)*)"
+)
+"""An option in YAML or an environment file; a member list may continue after a comma."""
+
+_FLAG: Final = re.compile(r"(?:(?<!\S)--?|\bETCD_)(\w[\w-]*)[= ]+((?:,[ \\]*\n *|\S)+)")
+
+
+def read_etcd(text: str, name: str) -> Directive:
+    """Parse YAML, an environment file, or the flags and variables in a systemd unit."""
+    lines = (
+        _make_directive(match[1], match[2], Mark(name, text.count("\n", 0, match.start()) + 1, 1))
+        for match in (_FLAG if "[Service]" in text else _SETTING).finditer(text)
+    )
+    return Directive((), Mark(name, 1, 1), tuple(lines))
+
+
+def _make_directive(name: str, value: str, mark: Mark) -> Directive:
+    """Build a directive, normalising ``ETCD_INITIAL_CLUSTER`` to ``initial-cluster``.
+
+    Source: etcd's manual, "Configuration options".
+    """
+    words = (word.strip(" \t\r\n\\'\"") for word in value.partition(" #")[0].split(","))
+    key = name.removeprefix("ETCD_").lower().replace("_", "-")
+    return Directive((key, *filter(None, words)), mark)
+
+
+ETCD_MEMBER: Final = Options("etcd.EtcdSpec")
+
+
+def merge_etcd_options(draft: Draft) -> dict[str, Sourced]:
+    """Return the members' options. A unit that only names a file does not imply any default."""
+    by_timeout: dict[str, list[ServerSettings]] = {}
+    for config in draft.deployment.of(ETCD_FILES):
+        root = config.root
+        is_main = any(map(root.last, ("name", "initial-cluster")))
+        member = draft.server_settings(config, root.inside, is_main=is_main)
+        by_timeout.setdefault(root.text("election-timeout"), []).append(member)
+    # Both timers come from the same members, because etcd limits their ratio.
+    groups = sorted(by_timeout.values(), key=lambda group: (-len(group), group[0].host))
+    timers = ("heartbeat-interval", "election-timeout")
+    members = [member._replace(decides=timers) for group in groups[:1] for member in group]
+    members += (member for group in groups[1:] for member in group)
+    return draft.merge_options(ETCD_MEMBER, members)
+
+
+def locate_etcd(inventory: Inventory) -> None:
+    """Add the members in ``initial-cluster``, or else the declared etcd containers or hosts."""
+    configs = inventory.deployment.of(ETCD_FILES)
+    lines = _member_lists(configs)
+    peers = {word for line in lines for word in line.words[1:] if not is_placeholder(word)}
+    lists = ((config, {*config.root.values("initial-cluster")}) for config in configs)
+    # A file that lists none of these members belongs to another cluster, such as a standby cluster.
+    in_cluster = (
+        config
+        for config, own_peers in lists
+        if not (peers and own_peers and peers.isdisjoint(own_peers))
+    )
+    placed = ((config.hosts, config.instance) for config in in_cluster if config.hosts)
+    declared = [*{hosts[0]: instance.mark for hosts, instance in placed if instance}.values()]
+    entries = (word.partition("=") for line in lines for word in line.words[1:])
+    names = [*{url: _parse_peer_host(inventory, name, url) for name, _, url in entries}.values()]
+    if len(declared) > 1 and (len(declared) > len(names) or not all(names)):
+        lines, members = (
+            [Directive((), declared[0])],
+            inventory.locate_copies(ETCD_FILES, "").members,
+        )
+    elif len(names) > 1 or (names and inventory.machine(host_aliases(lines[0].words[1:]))):
+        members = inventory.name_members(names, "etcd", inventory.origin(*lines))
+    else:
+        return
+    hosts = [member.host for member in members]
+    inventory.add(Group("etcd", members, line=lines[0], voters=hosts, title="etcd"))
+
+
+def _member_lists(configs: Sequence[Config]) -> list[Directive]:
+    """Return the ``initial-cluster`` lines of the largest cluster.
+
+    If all the lines are templates, only the longest is returned.
+    """
+    all_lines = [line for config in configs if (line := config.root.last("initial-cluster"))]
+    filled = [line for line in all_lines if not is_placeholder("".join(line.words))]
+    lines = filled or sorted(all_lines, key=lambda line: -len(line.words))[:1]
+    longest = max((line.words[1:] for line in lines), key=len, default=())
+    if len(longest) == 1 and len({line.words for line in lines}) > 1:
+        return []  # each member lists only itself; Patroni's files show which belong together
+    return [line for line in lines if {*longest} & {*line.words}]
+
+
+def _parse_peer_host(inventory: Inventory, name: str, url: str) -> str:
+    """Return the host of a member's peer URL, or its name if the host is a placeholder."""
+    is_template = is_placeholder(host_of(url)) and not is_placeholder(name)
+    return inventory.machine(host_aliases([url])) or (name if is_template else "")
+
+
+def _read_container(container: Container) -> Iterator[Directive]:
+    variables = (line for name, line in container.variables.items() if name.startswith("ETCD_"))
+    settings = (*variables, *container.flags("etcd"))
+    if lines := tuple(_make_directive(line.words[0], line.value, line.mark) for line in settings):
+        yield Directive((), container.mark, lines)
+
+
+def _read_script(command: Command) -> Iterator[Directive]:
+    if command.name == "etcd" and command.option("--initial-cluster"):
+        for name, value in _FLAG.findall(" ".join(command.arguments)):
+            yield _make_directive(name, value, command.mark)
+
+
+ETCD_FILES: Final = ConfiguredProgram(
+    "etcd",
+    read_etcd,
+    re.compile(
+        r"^\s*(?:export\s+)?(?:ETCD_)?(initial[-_]cluster|initial[-_]advertise[-_]peer[-_]urls"
+        r"|listen[-_]peer[-_]urls|advertise[-_]client[-_]urls)\s*[:=]",
+        re.MULTILINE | re.IGNORECASE,
+    ),
+    in_yaml=True,
+    images="etcd(?!.?(?:keeper|browser|manager|viewer))",
+    in_script=_read_script,
+    in_container=_read_container,
+    started_as=("etcd",),
+    log=r"etcd(?:\[|server/)|raft/\w+\.go|became leader at term",
+    block="etcd",
+    locate=locate_etcd,
+    known_options=KnownOptions("etcd/config"),
+)

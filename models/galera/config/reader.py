@@ -1,0 +1,268 @@
+"""Read a Galera cluster from the ``my.cnf`` of its nodes and the environment file of ``garbd``.
+
+Sources: "Galera Parameters" (``wsrep_provider_options``, periods such as ``PT5S``), and
+``garb/files/garb.cnf`` of codership/galera.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator, Sequence
+from dataclasses import replace
+from typing import TYPE_CHECKING, Any, Final
+
+from sengu.models.base.files.containers import Container
+from sengu.models.base.files.directives import Directive
+from sengu.models.base.files.edits import Edit, LineEdit, insert_line_after
+from sengu.models.base.files.formats.sections import read_ini
+from sengu.models.base.files.hosts import host_aliases, host_in_path, host_of
+from sengu.models.base.files.known_options import KnownOptions
+from sengu.models.base.files.options import Options
+from sengu.models.base.files.placeholders import is_filled_in, is_placeholder
+from sengu.models.base.files.programs import ConfiguredProgram
+from sengu.models.base.files.servers import Roster, Server
+from sengu.models.base.files.sourced import ASSUMED, Sourced, as_name
+from sengu.models.mysql.config.comparison import list_settings
+from sengu.models.mysql.config.drafting import is_complete, locate_peers
+from sengu.models.mysql.config.reader import (
+    MYSQL_FILES,
+    STORE,
+    is_galera,
+    mysql_servers,
+    servers_with_aliases,
+)
+
+if TYPE_CHECKING:
+    from sengu.models.assembly.configs.config import Config
+    from sengu.models.assembly.configs.deployment import Deployment
+    from sengu.models.assembly.configs.draft import Draft
+    from sengu.models.assembly.configs.from_design import DesignFileBuilder
+    from sengu.models.assembly.configs.inventory import Inventory
+
+PROVIDER: Final = Options("galera.GaleraSpec")
+_KNOWN: Final = KnownOptions("galera/config")
+
+ADDRESS: Final = "wsrep-cluster-address"
+_OPTIONS: Final = "wsrep-provider-options"
+
+_PERIOD: Final = re.compile(r"P(?:T(?:(\d+)H)?(?:(\d+)M)?(?:(\d*\.?\d+)S)?)?", re.IGNORECASE)
+
+
+def nodes(deployment: Deployment) -> Iterator[Directive]:
+    """Yield the servers that are Galera nodes."""
+    return (server for server in mysql_servers(deployment) if is_galera(server))
+
+
+def provider_options(server: Directive) -> Iterator[Directive]:
+    """Yield the entries of ``wsrep_provider_options``, with dashes in their names."""
+    for line in server.each(_OPTIONS):
+        for part in line.value.split(";"):
+            name, equals, value = part.partition("=")
+            key = re.sub("[._]", "-", name.strip().lower())
+            if equals:
+                yield Directive((key, _period_to_seconds(value.strip())), line.mark)
+
+
+def provider_option_name(key: str) -> str:
+    """Convert a design key to Galera's name, such as ``evs.suspect_timeout``."""
+    return key.replace("-", ".", 1).replace("-", "_")
+
+
+def _period_to_seconds(value: str) -> str:
+    """Convert an ISO 8601 period such as ``PT1M30S`` to ``90s``; return other values as is."""
+    match = _PERIOD.fullmatch(value)
+    if match is None or not any(match.groups()):
+        return value
+    hours, minutes, seconds = (float(part or 0) for part in match.groups())
+    return f"{3600 * hours + 60 * minutes + seconds:g}s"
+
+
+def cluster_address_hosts(address: Directive) -> list[str]:
+    """Return the hosts in ``wsrep_cluster_address``; an empty list bootstraps a cluster."""
+    words = address.value.partition("://")[2].partition("?")[0].split(",")
+    return [host_of(word) for word in words if word.strip()]
+
+
+def bootstrap_line(node: Directive) -> Directive | None:
+    """Return the option that makes a node bootstrap a cluster at every start, if any."""
+    address = node.last(ADDRESS)
+    is_empty = (
+        address is not None
+        and address.value.startswith("gcomm:")
+        and not cluster_address_hosts(address)
+    )
+    return node.last("wsrep-new-cluster") or (address if is_empty else None)
+
+
+def _find_longest_address(deployment: Deployment) -> Directive | None:
+    """Return the ``wsrep_cluster_address`` with the most members."""
+    lines = [line for node in nodes(deployment) if (line := node.last(ADDRESS))]
+    return max(lines, key=lambda line: len(cluster_address_hosts(line)), default=None)
+
+
+def _find_arbitrators(deployment: Deployment) -> Iterator[tuple[Directive, Sequence[str]]]:
+    """Yield the ``GALERA_NODES`` line of each ``garbd``, with the hosts that it may run on.
+
+    These are its declared hosts, or else the cluster members that the line does not list.
+    """
+    members = cluster_address_hosts(line) if (line := _find_longest_address(deployment)) else []
+    for config in deployment.of(GARBD_FILES):
+        for child in config.root.everywhere():
+            if child.words[:1] == ("galera-nodes",):
+                with_data = {host_of(word) for word in re.split(r"[\s,]+", child.value)}
+                yield child, config.hosts or [name for name in members if name not in with_data]
+
+
+def _read_container(container: Container) -> Iterator[Directive]:
+    """Yield an arbitrator for a ``garbd`` container, regardless of its options."""
+    yield Directive((), container.mark, (Directive(("galera-nodes",), container.mark),))
+
+
+def _add(draft: Draft) -> None:
+    """Add the cluster, with the options of its nodes."""
+    if not (group := draft.groups.get(("galera", STORE))):
+        return
+    servers = [*nodes(draft.deployment)]
+    cluster: dict[str, Any] = {"members": group.listed}
+    cluster |= draft.merge_options(PROVIDER, list_settings(draft, group, servers, provider_options))
+    for server in servers:
+        for option in provider_options(server):
+            key = option.words[0]
+            if not (_KNOWN.is_harmless(key) or is_placeholder(key) or key in PROVIDER):
+                draft.left_out.setdefault(option.mark.source, []).append(provider_option_name(key))
+        draft.origin(*server.each(_OPTIONS))
+    names = dict.fromkeys(
+        line.value
+        for node in servers
+        for line in node.each("wsrep-cluster-name")
+        if is_filled_in(line)
+    )
+    if len(names) > 1:
+        draft.uncertain.append(
+            f"that {' and '.join(names)} are one cluster (if not, pass each separately)"
+        )
+    settings = {host: server for host, _, server in group.members if server}
+    weights = {
+        host: Sourced(int(option.value), draft.origin(option))
+        for host, server in settings.items()
+        for option in provider_options(server)
+        if option.words[0] == "pc-weight" and option.value.isdecimal()
+    }
+    if weights:
+        cluster["weights"] = weights
+    if bootstraps := {
+        host: line for host, server in settings.items() if (line := bootstrap_line(server))
+    }:
+        cluster["begins-alone"] = Sourced([*bootstraps], draft.origin(*bootstraps.values()))
+    if arbitrators := [host for host in group.voters if host not in group.hosts]:
+        cluster["garbd"] = Sourced(arbitrators, draft.hosts[arbitrators[0]])
+    draft.blocks["galera"] = {STORE: {**cluster, **draft.restart_option("mysqld")}}
+    draft.stores[STORE] = {"resolver": "hosts"}
+
+
+def _locate(inventory: Inventory) -> None:
+    """Add the data nodes, starting with the proxy's first backend, and the arbitrators."""
+    deployment = inventory.deployment
+    servers = [*nodes(deployment)]
+    if not servers:
+        return
+    arbitrators = [*_find_arbitrators(deployment)]
+    without_data = {name for _, names in arbitrators for name in names}
+    longest = _find_longest_address(deployment)
+    size = len(cluster_address_hosts(longest)) if longest else 0
+    servers_with_files = (
+        Server(aliases, [*server.each("wsrep-node-address")][-1:], settings=server)
+        for config, server, aliases in servers_with_aliases(deployment)
+        # A Compose file for one host often has variants, so it counts only by its address.
+        if is_galera(server)
+        and (size < 2 or config.hosts or not config.instance or inventory.machine(aliases))
+    )
+    roster = Roster(inventory, servers_with_files)
+    lists = [line for server in servers if (line := server.last(ADDRESS))]
+    for line in lists:
+        words = (word for word in cluster_address_hosts(line) if word not in without_data)
+        roster.add(Server(host_aliases([word]), [line]) for word in words)
+    backends = [entries for servers in inventory.before(STORE) if (entries := [*servers])]
+    for backend in backends:
+        roster.add(backend)
+    writer = as_name(inventory.machine(backends[0][0].aliases)) if backends else ""
+    members = sorted(roster.members("db"), key=lambda member: member.host != writer)
+    group = locate_peers(inventory, "galera", members)
+    if 1 < size < len(members) and ASSUMED in map(inventory.hosts.get, group.hosts):
+        counts = f"{len(members)} in the files, {size} in wsrep_cluster_address"
+        inventory.uncertain.append(f"the number of Galera servers ({counts})")
+    voters = group.hosts
+    for number, (line, names) in enumerate(arbitrators, 1):
+        name = (*names, *host_in_path(line.mark.source), f"garbd{number}")[0]
+        voters.append(inventory.host(name, inventory.origin(line)))
+    filled = [word for line in lists if is_filled_in(line) for word in cluster_address_hosts(line)]
+    is_known = is_complete(inventory, group, filled)
+    first = (longest or servers[0]) if is_known else None
+    inventory.add(replace(group, line=first, voters=voters, title="Galera"))
+
+
+def _iter_edits(
+    deployment: Deployment, path: Sequence[str], name: str, value: str
+) -> Iterator[Edit]:
+    """Yield edits of each node's provider options, adding the line if it is missing."""
+    wanted = f"{name}={value}"
+    for node in nodes(deployment):
+        line = node.last(_OPTIONS)
+        if line is not None:
+            yield Edit(line.mark, _set_provider_option(name, wanted), wanted)
+        else:
+            above = node.last(ADDRESS) or node.inside[0]
+            text = f'wsrep_provider_options = "{wanted}"'
+            yield Edit(above.mark, insert_line_after(text), text)
+
+
+def _set_provider_option(name: str, wanted: str) -> LineEdit:
+    """Return an edit that replaces a provider option, or inserts it first."""
+    old = re.compile(rf"{re.escape(name)}\s*=\s*[^;\"']+", re.IGNORECASE)
+
+    def edit_line(line: str) -> str | None:
+        if old.search(line):
+            return old.sub(wanted, line, count=1)
+        begin = re.match(r"([^=]+=\s*[\"']?)", line)
+        return f"{begin[1]}{wanted}; {line[begin.end() :]}" if begin else None
+
+    return edit_line
+
+
+def _to_configs(writer: DesignFileBuilder, store: str) -> Iterator[Config]:
+    """Yield the file that all nodes share."""
+    if store not in writer.design.galera:
+        return
+    spec, path = writer.design.galera[store], ("galera", store)
+    members = ",".join((*spec.members, *spec.garbd))
+    options = ";".join("=".join(line.words) for line in writer.options(spec, path, PROVIDER))
+    lines = [
+        writer.line([*path, "members"], ADDRESS, f"gcomm://{members}"),
+        writer.line(path, _OPTIONS, options),
+    ]
+    yield writer.config(MYSQL_FILES, path, [writer.line(path, "mysqld", inside=lines)])
+    if spec.begins_alone:
+        alone = writer.line([*path, "begins-alone"], ADDRESS, "gcomm://")
+        yield writer.config(MYSQL_FILES, path, [writer.line(path, "mysqld", inside=[alone])])
+    yield writer.unit("mysqld", spec, path)
+
+
+GALERA_FILES: Final = ConfiguredProgram(
+    "Galera",
+    block="galera",
+    locate=_locate,
+    add=_add,
+    tuned=("evs-suspect-timeout", "evs-keepalive-period"),
+    edit_option=_iter_edits,
+    written=_to_configs,
+)
+
+GARBD_FILES: Final = ConfiguredProgram(
+    "garbd",
+    read_ini,
+    re.compile(r"^[ \t]*(GALERA_(?:NODES|GROUP|OPTIONS))=", re.MULTILINE),
+    images="garb(?!age)|galera.?arbit",
+    in_container=_read_container,
+    started_as=("garbd",),
+    known_options=_KNOWN,
+)

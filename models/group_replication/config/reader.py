@@ -1,0 +1,197 @@
+"""Read a Group Replication cluster from the ``my.cnf`` of its members."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from dataclasses import replace
+from typing import TYPE_CHECKING, Any, Final
+
+from sengu.models.base.files.directives import Directive
+from sengu.models.base.files.edits import Edit
+from sengu.models.base.files.hosts import host_aliases
+from sengu.models.base.files.options import Options
+from sengu.models.base.files.programs import ConfiguredProgram
+from sengu.models.base.files.servers import Roster, Server
+from sengu.models.base.files.sourced import ASSUMED, Sourced
+from sengu.models.mysql.config.comparison import list_settings
+from sengu.models.mysql.config.drafting import is_complete, locate_peers, release_origin
+from sengu.models.mysql.config.reader import (
+    MYSQL_FILES,
+    READ_ONLY,
+    STORE,
+    group_members,
+    group_servers,
+    implies_group,
+    is_on,
+    routed_groups,
+    servers_with_aliases,
+    timeout_edit,
+)
+from sengu.models.mysql.config.topology import topology_lines
+
+if TYPE_CHECKING:
+    from sengu.models.assembly.configs.config import Config
+    from sengu.models.assembly.configs.deployment import Deployment
+    from sengu.models.assembly.configs.draft import Draft
+    from sengu.models.assembly.configs.from_design import DesignFileBuilder
+    from sengu.models.assembly.configs.inventory import Inventory
+
+SERVER: Final = Options("group_replication.GroupReplicationSpec")
+
+SEEDS: Final = "group-replication-group-seeds"
+_WEIGHT: Final = "group-replication-member-weight"
+_PORT: Final = 33061
+_OLD_DEFAULTS: Final = {
+    "group-replication-member-expel-timeout": "0s",
+    "group-replication-autorejoin-tries": 0,
+}
+"""The defaults that MySQL 8.0.21 changed (WL#13773 and WL#13706)."""
+
+
+def _locate(inventory: Inventory) -> None:
+    """Add the members found in option files, then in seed lists, then in proxy backends."""
+    servers, routed = group_servers(inventory.deployment), routed_groups(inventory.deployment)
+    if not servers and not implies_group(inventory.deployment):
+        return
+    roster = Roster(inventory, _servers_with_files(inventory))
+    seeds = [line for server in servers if (line := server.last(SEEDS))]
+    for line in seeds:
+        roster.add(Server(host_aliases([word]), [line]) for word in _seed_addresses(line))
+    for listed in inventory.before(STORE):
+        roster.add(listed)
+    if not seeds:
+        _drop_spares(roster)
+    group = locate_peers(inventory, "group-replication", [*roster.members("db")])
+    if len(group.known_hosts) < 2 and routed:
+        doubt = "routes to a group with unknown members; add the output of `cluster.status()`"
+        inventory.doubts.append(f"{inventory.place(routed[0])}: {doubt}")
+    added = {line.words[2] for line in topology_lines(inventory.deployment, "server", "added")}
+    is_partial = topology_lines(inventory.deployment, "unnamed") or len(added) == len(group.hosts)
+    if is_partial and not (roster.is_closed or seeds or servers[1:]):
+        inventory.uncertain.append("the number of servers (the script does not name all members)")
+    addresses = [host for line in seeds for host in host_aliases(_seed_addresses(line)).addresses]
+    if servers and is_complete(inventory, group, addresses):
+        line = (*seeds, *servers)[0]
+        inventory.add(replace(group, line=line, voters=group.hosts, title="Group Replication"))
+
+
+def _drop_spares(roster: Roster) -> None:
+    """If a MySQL Shell script lists all members, drop the servers that it does not add."""
+    inventory, deployment = roster.inventory, roster.inventory.deployment
+    seeds = topology_lines(deployment, "server", "seed")
+    lines = (*seeds, *topology_lines(deployment, "server", "added"))
+    named = {line.words[2] for line in lines}
+    hosts = [inventory.machine(server.aliases) for server in roster.servers]
+    spare = [host for host in hosts if named.isdisjoint(inventory.aliases(host))]
+    names_all = seeds and not topology_lines(deployment, "unnamed")
+    if names_all and spare and 2 < len(hosts) - len(spare) == len(named):
+        inventory.guesses.append(f"that {', '.join(spare)} never join (no script adds them)")
+        pairs = zip(roster.servers, hosts, strict=True)
+        roster.servers = [server for server, host in pairs if host not in spare]
+
+
+def _add(draft: Draft) -> None:
+    """Add the group, with the options of its members."""
+    if not (members := draft.groups.get(("group-replication", STORE))):
+        return
+    servers = group_servers(draft.deployment)
+    group: dict[str, Any] = {"members": members.listed, **_choose_version(draft)}
+    if has_old_defaults(draft.deployment):
+        origin = f"the default before 8.0.21 ({release_origin(draft)})"
+        group |= {key: Sourced(value, origin) for key, value in _OLD_DEFAULTS.items()}
+    settings = list_settings(draft, members, servers, lambda server: server.inside)
+    group |= draft.merge_options(
+        SERVER, settings, exempt=READ_ONLY, defaults=lambda: _list_defaults(draft, group["version"])
+    )
+    modes = (server.last("group-replication-single-primary-mode") for server in servers)
+    if multi_primary := next(
+        (line for line in modes if line and line.value.lower() in ("off", "0", "false")), None
+    ):
+        place = draft.origin(multi_primary)
+        draft.uncertain.append(
+            f"how multi-primary mode fails (simulated with a single primary, {place})"
+        )
+    names = {server.text("group-replication-group-name") for server in servers} - {""}
+    if len(names) > 1 or topology_lines(draft.deployment, "creates", "clusterset"):
+        draft.uncertain.append("that all servers are in one group (pass each group separately)")
+    weights = {
+        host: Sourced(int(line.value), draft.origin(line))
+        for host, _, server in members.members
+        if server and (line := server.last(_WEIGHT)) and line.value.isdecimal()
+    }
+    if weights:
+        group["member-weights"] = weights
+    draft.blocks["group-replication"] = {STORE: {**group, **draft.restart_option("mysqld")}}
+    draft.stores[STORE] = {"resolver": "hosts"}
+
+
+def _list_defaults(draft: Draft, version: Sourced) -> dict[str, object]:
+    consistency = "EVENTUAL" if version.value == "8.0" else "BEFORE_ON_PRIMARY_FAILOVER"
+    return {
+        "group-replication-exit-state-action": SERVER.default_spec(version).exit_state_action,
+        "group-replication-consistency": consistency,
+        **(dict.fromkeys(_OLD_DEFAULTS, 0) if has_old_defaults(draft.deployment) else {}),
+    }
+
+
+def has_old_defaults(deployment: Deployment) -> bool:
+    """Return whether MySQL is known to be older than 8.0.21, which enabled auto-rejoin."""
+    return bool(deployment.older("mysql", "8.0.21"))
+
+
+def _seed_addresses(seeds: Directive) -> Iterator[str]:
+    return filter(None, (word.strip() for word in ",".join(seeds.words[1:]).split(",")))
+
+
+def _choose_version(draft: Draft) -> dict[str, Sourced]:
+    """Return the nearest simulated version: 8.0 for anything older than 8.4, else 8.4."""
+    nearest = "8.0" if draft.deployment.older("mysql", "8.4") else "8.4"
+    if draft.deployment.older("mysql", "8"):
+        draft.guesses.append("that Group Replication 5.7 behaves like 8.0")
+    return {"version": Sourced(nearest, release_origin(draft) or ASSUMED)}
+
+
+def _servers_with_files(inventory: Inventory) -> Iterator[Server]:
+    """Yield each configured server; the one that bootstraps the group is the initial primary."""
+    grouped = group_servers(inventory.deployment)
+    for _, server, aliases in servers_with_aliases(inventory.deployment):
+        if server not in grouped:
+            continue
+        address_lines = [
+            server.last(name) for name in ("report-host", "group-replication-local-address")
+        ]
+        bootstrap = server.last("group-replication-bootstrap-group")
+        first = True if bootstrap is not None and is_on(bootstrap) else None
+        yield Server(aliases, [*filter(None, address_lines)][:1], first=first, settings=server)
+
+
+def _iter_edits(
+    deployment: Deployment, path: Sequence[str], name: str, value: str
+) -> Iterator[Edit]:
+    """Yield edits that set an option on each member, adding the line if it is missing."""
+    for server in group_members(deployment):
+        first = next((line for line in server.inside if "group" in line.words[0]), server.inside[0])
+        yield timeout_edit(server.last(path[-1]), first, name, value)
+
+
+def _to_configs(writer: DesignFileBuilder, store: str) -> Iterator[Config]:
+    """Yield the file that all members share."""
+    if store not in writer.design.group_replication:
+        return
+    spec, path = writer.design.group_replication[store], ("group-replication", store)
+    seeds = ",".join(f"{host}:{_PORT}" for host in spec.members)
+    lines = [writer.line([*path, "members"], SEEDS, seeds), *writer.options(spec, path, SERVER)]
+    yield writer.config(MYSQL_FILES, path, [writer.line(path, "mysqld", inside=lines)])
+    yield writer.unit("mysqld", spec, path)
+
+
+GROUP_FILES: Final = ConfiguredProgram(
+    "Group Replication",
+    versions=("mysql",),
+    block="group-replication",
+    locate=_locate,
+    add=_add,
+    tuned=("group-replication-member-expel-timeout",),
+    edit_option=_iter_edits,
+    written=_to_configs,
+)

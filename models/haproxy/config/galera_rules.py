@@ -1,0 +1,59 @@
+"""Lint rules for HAProxy in front of Galera: health checks and the number of writers."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from typing import TYPE_CHECKING
+
+from sengu.models.base.files.findings import Breach, rule
+from sengu.models.galera.config.reader import nodes
+from sengu.models.haproxy.config.backends import Backend
+from sengu.models.haproxy.config.instructions import CHECK_WARNING
+from sengu.models.haproxy.config.reader import backends
+from sengu.models.haproxy.config.rules import READER_BACKEND
+
+if TYPE_CHECKING:
+    from sengu.models.assembly.configs.deployment import Deployment
+
+
+def _galera_backends(deployment: Deployment) -> Iterator[Backend]:
+    """Yield the checked backends that have several Galera nodes."""
+    if any(nodes(deployment)):
+        for backend in backends(deployment):
+            if backend.store == "mysql" and backend.server_count > 1 and backend.checked_servers:
+                yield backend
+
+
+@rule(
+    "error",
+    "HAProxy routes clients to a node that refuses every query",
+    happens="A node outside the primary component accepts logins, but answers each query with "
+    "error 1047. HAProxy considers the node healthy, so the requests sent there fail.",
+    source="https://github.com/olafz/percona-clustercheck",
+    effect="simulated",
+)
+def login_tells_nothing(deployment: Deployment) -> Iterator[Breach]:
+    """Find checks that connect or log in, but do not test whether the node is synced."""
+    for backend in _galera_backends(deployment):
+        check = backend.check
+        if check.passes == "anyone" and check.kind != "httpchk":
+            method = "only connects" if check.kind == "connect" else f"option {check.kind}"
+            instead = "option httpchk, and on each server: check port 9200, with clustercheck there"
+            warning = CHECK_WARNING.format("on port 9200")
+            yield Breach(check.line.mark, f"{backend.name}: {method}", instead, warnings=(warning,))
+
+
+@rule(
+    "warning",
+    "Clients write to several nodes at once",
+    happens="When two nodes change the same row, one commit fails with error 1213 (deadlock), even "
+    "for a single statement. An application that does not retry loses that write.",
+    source="https://galeracluster.com/library/kb/deadlock-found.html",
+)
+def several_nodes_written(deployment: Deployment) -> Iterator[Breach]:
+    """Find write backends with several servers that are not marked ``backup``."""
+    for backend in _galera_backends(deployment):
+        active = [server for server in backend.servers if not server.option("backup")]
+        if len(active) > 1 and not READER_BACKEND.search(backend.name):
+            values = f"{backend.name}: {len(active)} servers without backup"
+            yield Breach(active[1].line.mark, values, "backup, on all servers but the first")

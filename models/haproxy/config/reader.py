@@ -1,0 +1,479 @@
+"""Read ``haproxy.cfg``, and add the sections that route to a data store to the draft design.
+
+``backends.py`` interprets the sections, and ``sections.py`` translates them to a design.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterable, Iterator, Sequence
+from dataclasses import replace
+from functools import lru_cache
+from typing import TYPE_CHECKING, Any, Final
+
+from sengu.models.base.files.addresses import Address, address_of
+from sengu.models.base.files.containers import Container
+from sengu.models.base.files.directives import Directive, with_mark
+from sengu.models.base.files.edits import (
+    Edit,
+    format_like,
+    insert_after_word,
+    insert_line_before,
+    replace_value,
+)
+from sengu.models.base.files.formats.lines import numbered_lines, split_line
+from sengu.models.base.files.formats.sections import build_sections
+from sengu.models.base.files.hosts import (
+    HostAliases,
+    host_aliases,
+    host_of,
+    is_address,
+    is_generic_host,
+    is_local,
+)
+from sengu.models.base.files.known_options import KnownOptions
+from sengu.models.base.files.placeholders import is_placeholder
+from sengu.models.base.files.programs import ConfiguredProgram
+from sengu.models.base.files.servers import Server
+from sengu.models.base.files.sourced import Sourced, as_name
+from sengu.models.consul.config.reader import CONSUL_FILES
+from sengu.models.consul.config.services import registrations
+from sengu.models.haproxy.config.backends import (
+    SERVICE_NAME,
+    Backend,
+    ServerLine,
+    detect_proxy,
+    detect_store,
+    iter_backends,
+)
+from sengu.models.haproxy.config.other_clusters import STORE_PORTS, find_other_clusters, is_database
+from sengu.models.haproxy.config.routes import find_main_backends
+from sengu.models.haproxy.config.sections import (
+    PROXY,
+    SERVER,
+    Section,
+    build_application_section,
+    build_store_section,
+    iter_servers,
+    proxy_timeouts,
+    route_clients,
+)
+from sengu.models.mysql.config.reader import is_managed
+from sengu.models.patroni.config.reader import PATRONI_FILES, rest_api_ports
+from sengu.sim.clock import to_seconds
+
+if TYPE_CHECKING:
+    from sengu.models.assembly.configs.config import Config
+    from sengu.models.assembly.configs.deployment import Deployment
+    from sengu.models.assembly.configs.draft import Draft
+    from sengu.models.assembly.configs.from_design import DesignFileBuilder
+    from sengu.models.assembly.configs.inventory import Inventory
+
+__all__ = ["HAPROXY_FILES", "PROXY", "SERVER", "backends"]
+
+_SECTIONS: Final = re.compile(
+    "global|defaults|frontend|backend|listen|peers|resolvers|mailers|userlist|program|cache|ring"
+    "|http-errors|fcgi-app|log-forward|log-profile|crt-store|traces|acme"
+)
+"""The keywords that start a section; any other line belongs to the section above."""
+
+
+def _read(text: str, name: str) -> Directive:
+    """Parse the file into sections such as ``backend db``."""
+    sections: list[tuple[Directive, list[Directive]]] = []
+    for mark, line in numbered_lines(text, name):
+        words = tuple(split_line(line, mark, comments=True))
+        if _SECTIONS.fullmatch(words[0]):
+            sections.append((Directive(words, mark), []))
+        elif words[0] and sections:
+            sections[-1][1].append(Directive(words, mark))
+    return build_sections(sections, name)
+
+
+def _server_aliases(root: Directive) -> Iterator[HostAliases]:
+    """Yield the name and address of each server."""
+    for section in root.inside:
+        for server in section.each("server"):
+            host = host_of("".join(server.words[2:3]))
+            if not is_generic_host(host) and not SERVICE_NAME.search(host.lower()):
+                yield host_aliases(server.words[2:3], server.words[1:2])
+
+
+@lru_cache(maxsize=2)
+def backends(deployment: Deployment) -> tuple[Backend, ...]:
+    """Return the reachable sections that have servers, each with its data store.
+
+    The result is cached, because most HAProxy rules need it.
+    """
+    return tuple(_backends(deployment))
+
+
+def _backends(deployment: Deployment) -> Iterator[Backend]:
+    if not deployment.of(HAPROXY_FILES):
+        return
+    apis = rest_api_ports(deployment, filled_in=False)
+    domains = _list_consul_domains(deployment)
+    for config in deployment.of(HAPROXY_FILES):
+        candidates = [
+            replace(backend, consul_domains=domains)
+            for backend in iter_backends(config)
+            if backend.servers and len(backend.section.words) > 1  # a name is required
+        ]
+        check_ports = {port for backend in candidates for port in backend.separate_check_ports}
+        if deployment.of(PATRONI_FILES):
+            apis |= {port for port in check_ports if is_placeholder(port)}
+        detected = []
+        for backend in candidates:
+            ports = {server.address.port for server in backend.servers}
+            is_interface = backend.check.kind == "httpchk" and ports <= apis | check_ports
+            proxy = detect_proxy(backend, deployment)
+            store = None if is_interface or proxy else detect_store(backend, apis, deployment)
+            detected.append(replace(backend, store=store, proxy=proxy))
+        others = [*find_other_clusters(detected, deployment)]
+        yield from (replace(backend, is_other_cluster=backend in others) for backend in detected)
+
+
+def _list_consul_domains(deployment: Deployment) -> tuple[str, ...]:
+    agents = (config.root for config in deployment.of(CONSUL_FILES))
+    names = (agent.text(key) for agent in agents for key in ("domain", "alt_domain"))
+    return ("consul", *(name.strip(".").lower() for name in names if name))
+
+
+def _server_lists(deployment: Deployment, store: str) -> Iterator[Iterator[Server]]:
+    """Yield the servers of each section for this kind of data store, except disabled ones."""
+    for backend in backends(deployment):
+        if backend.is_other_cluster:
+            continue
+        if backend.store == store and not _relies_on_failover_manager(deployment, backend):
+            spare = [server.line for server in backend.servers if server.is_disabled]
+            yield (server for server in iter_servers(backend) if server.lines[0] not in spare)
+
+
+def _relies_on_failover_manager(deployment: Deployment, backend: Backend) -> bool:
+    """Return whether this section relies on a MySQL failover manager to reach the source.
+
+    Such a section has at most one server: a floating address, or a slot that a script fills.
+    """
+    active = [server for server in backend.servers if not server.is_disabled]
+    is_single = sum(server.server_count for server in active) < 2
+    is_filled = not any(is_placeholder(word) for server in active for word in server.line.words)
+    return backend.store == "mysql" and is_single and is_filled and is_managed(deployment)
+
+
+_BLOCKS: Final = {"mysql": ("mysql", "group-replication", "galera")}
+"""The design blocks for each kind of store that can appear in more than one block."""
+
+
+def _locate(inventory: Inventory) -> None:
+    """Add the HAProxy instances that route to a data store, or all of them if none does."""
+    deployment = inventory.deployment
+    files = deployment.of(HAPROXY_FILES)
+    if not files:
+        return
+    store_sections = [
+        backend.section for backend in backends(deployment) if backend.store or backend.proxy
+    ]
+    store_files = [
+        file for file in files if any(section in file.root.inside for section in store_sections)
+    ]
+    bound = {address.host for address in _listen_addresses(deployment) if is_address(address.host)}
+    assumed = sorted(bound) if len(bound) == len(files) else ()
+    binds = [line for file in store_files for line in _list_binds(file, store_sections)]
+    is_loopback = bool(binds) and all(is_local(line.words[1]) for line in binds)
+    inventory.locate_copies(
+        HAPROXY_FILES, "proxy", assumed, store_files, binds_loopback=is_loopback
+    )
+
+
+def _list_binds(config: Config, sections: Sequence[Directive]) -> Iterator[Directive]:
+    """Yield the ``bind`` lines of these sections, and of the frontends that lead to them."""
+    names = {section.words[1] for section in sections}
+    for section in config.root.inside:
+        routes = (*section.each("default_backend"), *section.each("use_backend"))
+        if section in sections or any(names.intersection(line.words[1:2]) for line in routes):
+            yield from (line for line in section.each("bind") if line.value)
+
+
+def _add(draft: Draft) -> None:
+    """Add the sections that route to a data store or, if none does, the application sections."""
+    listen: dict[str, Any] = {}
+    limits: dict[str, Sourced] = {}
+    sections = _store_sections(draft)
+    route_clients(draft, sections)
+    for name, _, backend, options in sections:
+        listen[name] = options
+        limits = limits or proxy_timeouts(draft, backend)
+    remaining = _leave_out_other_clusters(draft)
+    if not listen:
+        for backend in _choose_applications(draft, remaining):
+            name = as_name(backend.section.words[1])
+            if name not in listen:
+                listen[name] = build_application_section(draft, backend, name)
+                limits = limits or proxy_timeouts(draft, backend)
+    files = draft.deployment.of(HAPROXY_FILES)
+    if files and draft.stores and not any("haproxy" in use for use in draft.stores.values()):
+        _report_bypass(draft, files)
+    if listen:
+        proxy = {"hosts": draft.groups["haproxy", "proxy"].listed, **limits, "listen": listen}
+        draft.blocks["haproxy"] = {"proxy": {**proxy, **draft.restart_option("haproxy")}}
+
+
+def _choose_applications(draft: Draft, sections: Sequence[Backend]) -> list[Backend]:
+    """Return the sections that the simulated requests need, and report the others."""
+    applications = []
+    for backend in sections:
+        if draft.stores and _is_internal(draft.deployment, backend):
+            place = draft.place(backend.section)
+            draft.omitted.append(f"{place}: HAProxy's {backend.name}; simulated clients bypass it")
+        else:
+            applications.append(backend)
+    files = draft.deployment.of(HAPROXY_FILES)
+    chosen = find_main_backends([config.root for config in files], applications)
+    if not chosen and not draft.stores:
+        chosen = applications[:1]  # a design needs something to serve
+    names = dict.fromkeys(backend.name for backend in chosen)
+    others = [backend for backend in applications if backend.name not in names]
+    _leave_out_conditional(draft, others)
+    if len(names) > 1 or (names and others):
+        draft.guesses.append(f"that every request needs {' and '.join(names)}")
+    return chosen
+
+
+def _leave_out_conditional(draft: Draft, conditional: Sequence[Backend]) -> None:
+    """Report these sections. Their hosts stay in the design, so that a fault can name them."""
+    sections = [backend.section for backend in conditional]
+    for config in draft.deployment.of(HAPROXY_FILES):
+        ignored = [section for section in config.root.inside if section in sections]
+        draft.ignore(config, ignored, "used only under a condition")
+    for backend in conditional:
+        for server in iter_servers(backend):
+            if server.addresses and (machine := draft.machine(server.aliases)):
+                draft.host(machine, draft.place(server.lines[0]))
+
+
+def _leave_out_other_clusters(draft: Draft) -> list[Backend]:
+    """Report the database sections that match no store of the design, and return the rest."""
+    deployment = draft.deployment
+    if not draft.stores:
+        return [*backends(deployment)]
+    databases = (backend for backend in backends(deployment) if is_database(backend, deployment))
+    others = [backend.section for backend in databases if _find_store(draft, backend) is None]
+    for config in deployment.of(HAPROXY_FILES):
+        sections = [section for section in config.root.inside if section in others]
+        draft.ignore(config, sections, "not matched to a simulated data store")
+    return [backend for backend in backends(deployment) if backend.section not in others]
+
+
+def _find_store(draft: Draft, backend: Backend) -> str | None:
+    """Return the design's store behind a section: of several, the one whose servers it lists."""
+    if backend.store is None or backend.is_other_cluster:
+        return None
+    blocks = (draft.blocks.get(key, {}) for key in _BLOCKS.get(backend.store, (backend.store,)))
+    stores = [name for block in blocks for name in block]
+    listed = {as_name(draft.machine(server.aliases)) for server in iter_servers(backend)}
+    if masters := {*_list_masters(draft.deployment, backend)}:
+        stores = [store for store in stores if store in masters]
+    return max(stores, key=lambda store: len(listed & {*draft.servers_of(store)}), default=None)
+
+
+def _list_masters(deployment: Deployment, backend: Backend) -> Iterator[str]:
+    """Yield the Redis masters whose host and port, as Sentinel has them, a section may list."""
+    lines = (line for file in deployment.configs for line in file.root.each("sentinel", "monitor"))
+    for line in lines:
+        if len(line.words) < 5 or is_placeholder(line.words[2]):
+            continue
+        master = address_of(":".join(line.words[3:5]))
+        if any(server.address.may_match(master, deployment.machines) for server in backend.servers):
+            yield as_name(line.words[2])
+
+
+def _store_sections(draft: Draft) -> Iterable[Section]:
+    """Return the sections that route to data stores. For a repeated name, the first is used."""
+    sections: dict[str, Section] = {}
+    for backend in backends(draft.deployment):
+        store = _find_store(draft, backend)
+        if store is None:
+            continue
+        place = draft.place(backend.section)
+        if _relies_on_failover_manager(draft.deployment, backend):
+            if any(not server.is_disabled for server in backend.servers):
+                draft.decisive.append(f"that {backend.name} ({place}) follows the source")
+            continue
+        if backend.server_count == 1 and backend.servers[0].service_name:
+            _report_service_name(draft, backend)
+            if backend.check.passes in ("anyone", "unknown"):
+                continue  # over all servers, this check would send writes to replicas
+
+        name = as_name(backend.section.words[1])
+        section = Section(name, store, backend, build_store_section(draft, backend, store))
+        first = sections.setdefault(name, section)
+        if first.check != section.check:
+            simulated = draft.place(first.backend.section)
+            draft.decisive.append(
+                f"that each HAProxy has the checks of {simulated} ({place} differs)"
+            )
+    return sections.values()
+
+
+def _report_service_name(draft: Draft, backend: Backend) -> None:
+    """Report that HAProxy's lookups are left out. That is decisive unless Consul checks roles."""
+    name = backend.servers[0].service_name
+    services = registrations(draft.deployment.of(CONSUL_FILES))
+    has_role_check = any(
+        service.name in SERVICE_NAME.findall(name) and service.find_role_check()
+        for service in services
+    )
+    guesses = (
+        draft.guesses if has_role_check or backend.check.passes == "readers" else draft.decisive
+    )
+    guesses.append(f"that HAProxy follows {name} immediately (its lookups are not simulated)")
+
+
+def _is_internal(deployment: Deployment, backend: Backend) -> bool:
+    """Return whether a section routes to a data store or a proxy, not to an application."""
+    ports = {server.address.port for server in backend.servers}
+    return bool(backend.store or backend.proxy) or ports <= _proxy_ports(deployment)
+
+
+def _report_bypass(draft: Draft, files: Sequence[Config]) -> None:
+    """Report why HAProxy is left out. That is decisive if it may not follow a failover."""
+    names = ", ".join({draft.label(config.name): None for config in files if config.root.inside})
+    sections = [*backends(draft.deployment)]
+    if proxy := max((backend.proxy for backend in sections), default=""):
+        guesses, reason = draft.guesses, f"HAProxy is not simulated in front of {proxy}"
+    elif draft.has_co_primaries:
+        guesses, reason = draft.guesses, "HAProxy routes to several MySQL sources"
+    elif any(backend.store and backend.servers[0].service_name for backend in sections):
+        guesses, reason = draft.guesses, "it relies on a Consul name"
+    elif any(backend.store and not backend.checked_servers for backend in sections):
+        guesses, reason = draft.decisive, "HAProxy does not check the servers"
+    elif names:
+        guesses, reason = draft.guesses, f"{names} routes to none of these servers"
+    else:
+        guesses, reason = draft.decisive, "its configuration was not provided"
+    guesses.append(f"that clients bypass HAProxy ({reason})")
+
+
+def _proxy_ports(deployment: Deployment) -> set[str]:
+    """Return the ports of other proxies, such as ProxySQL."""
+    others = {config.program for config in deployment.configs if not config.program.store}
+    others -= {HAPROXY_FILES}
+    return {address.port for proxy in others for address in proxy.listens(deployment)}
+
+
+def _iter_edits(
+    deployment: Deployment, path: Sequence[str], name: str, value: str
+) -> Iterator[Edit]:
+    """Yield edits of an option on each server, or on the section's ``default-server``."""
+    for backend in backends(deployment):
+        if as_name(backend.section.words[1]) == path[-2]:
+            edits = (_build_server_edit(backend, server, name, value) for server in backend.servers)
+            yield from {(edit.mark, edit.wanted): edit for edit in edits}.values()
+
+
+def _build_server_edit(backend: Backend, server: ServerLine, key: str, value: str) -> Edit:
+    defaults = [line for line in server.above if line in backend.section.inside]
+    option = server.option(key)
+    if option is not None and option.mark in (server.line.mark, *(line.mark for line in defaults)):
+        written = format_like(value, option.value, "ms")
+        return Edit(option.mark, replace_value(option.words, written), f"{key} {written}")
+    # Leave the `defaults` section alone: it applies to other sections, too.
+    wanted = f"{key} {format_like(value, '1s', 'ms')}"
+    if defaults:
+        return Edit(defaults[0].mark, insert_after_word("default-server", wanted), wanted)
+    wanted = f"default-server {wanted}"
+    return Edit(backend.servers[0].line.mark, insert_line_before(wanted), wanted)
+
+
+def _to_configs(writer: DesignFileBuilder, store: str) -> Iterator[Config]:
+    """Yield the files that a design implies, with the sections for this data store."""
+    block = next((key for key in STORE_PORTS if store in getattr(writer.design, key)), "")
+    if store and not block:
+        return
+    for name, proxy in writer.design.haproxy.items():
+        path = ("haproxy", name)
+        lines = [
+            writer.line([*path, f"timeout_{kind}"], "timeout", kind, f"{to_seconds(timeout):g}s")
+            for kind in ("connect", "check")
+            if (timeout := getattr(proxy, f"timeout_{kind}")) is not None
+        ]
+        sections = [writer.line(path, "defaults", inside=lines)]
+        for port, listen in proxy.listen.items():
+            if store and listen.of == store:
+                servers = getattr(writer.design, block)[store]
+                first, others = servers.short_form
+                hosts = (getattr(servers, first), *getattr(servers, others))
+                listen_path = [*path, "listen", port]
+                sections.append(
+                    _build_listen_section(writer, listen_path, port, listen, hosts, block)
+                )
+        if len(sections) > 1 or not block:
+            yield writer.config(HAPROXY_FILES, path, sections)
+            yield writer.unit("haproxy", proxy, path)
+
+
+def _build_listen_section(
+    writer: DesignFileBuilder,
+    path: Sequence[str],
+    name: str,
+    listen: Any,
+    hosts: Sequence[str],
+    block: str,
+) -> Directive:
+    options = [word for line in writer.options(listen, path, SERVER) for word in line.words]
+    port = ("port", "8008") if block == "postgresql" and listen.check == "httpchk" else ()
+    lines = []
+    if listen.check != "connect":
+        lines.append(
+            writer.line([*path, "check"], "option", listen.check, *filter(None, [listen.uri]))
+        )
+    if listen.expect:
+        lines.append(writer.line([*path, "expect"], "tcp-check", "expect", "string", listen.expect))
+    lines.append(writer.line(path, "default-server", "check", *port, *options))
+    lines += [writer.line(path, "server", host, f"{host}:{STORE_PORTS[block]}") for host in hosts]
+    return writer.line(path, "listen", name, inside=lines)
+
+
+def _listen_addresses(deployment: Deployment) -> Iterator[Address]:
+    for config in deployment.of(HAPROXY_FILES):
+        for section in config.root.inside:
+            yield from (address_of(line.words[1]) for line in section.each("bind") if line.value)
+
+
+_PATRONI_IMAGE_CONFIG: Final = """defaults
+timeout connect 4s
+timeout server 30m
+timeout check 5s
+retries 2
+listen primary
+option httpchk OPTIONS /primary
+default-server inter 3s fall 3 rise 2 on-marked-down shutdown-sessions
+server <member> <address>:5432 check port 8008"""
+"""The file that confd writes in Patroni's image (``extras/confd/templates/haproxy.tmpl``)."""
+
+
+def _read_container(container: Container) -> Iterator[Directive]:
+    if "PATRONI_SCOPE" in container.variables:
+        yield with_mark(_read(_PATRONI_IMAGE_CONFIG, ""), container.mark)
+
+
+HAPROXY_FILES: Final = ConfiguredProgram(
+    "HAProxy",
+    _read,
+    # A section header. Similar lines in nginx.conf end in a semicolon or a brace.
+    re.compile(r"^[ \t]*(global|defaults|frontend|backend|listen)\b[^;{=\n]*$", re.MULTILINE),
+    images="haproxy",
+    started_as=("haproxy",),
+    log=r"haproxy\[|Server \S+/\S+ is (?:UP|DOWN)",
+    known_options=KnownOptions("haproxy/config"),
+    lists=_server_aliases,
+    block="haproxy",
+    locate=_locate,
+    add=_add,
+    in_container=_read_container,
+    before=_server_lists,
+    tuned=("inter", "fastinter", "downinter", "fall", "rise"),
+    edit_option=_iter_edits,
+    written=_to_configs,
+    listens=_listen_addresses,
+)

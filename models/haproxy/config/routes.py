@@ -1,0 +1,85 @@
+"""Choose the application backends that ordinary requests depend on.
+
+A frontend sends a request to one backend: that of the first ``use_backend`` rule that matches, or
+else its ``default_backend`` (HAProxy's configuration manual, section 4.2). The files do not say how
+many requests match a condition, so a draft simulates one backend for each frontend.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from typing import NamedTuple
+
+from sengu.models.base.files.directives import Directive
+from sengu.models.base.files.placeholders import is_placeholder
+from sengu.models.haproxy.config.backends import Backend
+
+
+class _Frontend(NamedTuple):
+    """The conditional rules of a frontend, and the name of the backend for all other requests."""
+
+    rules: list[Directive]
+    default: str
+
+
+def find_main_backends(roots: Sequence[Directive], backends: Sequence[Backend]) -> list[Backend]:
+    """Return the backends of these files, without those that get only some of the requests."""
+    by_name = {backend.section.words[1]: backend for backend in backends}
+    lines = (line for root in roots for line in root.everywhere() if line.value)
+    routes = (line for line in lines if line.words[0] in ("use_backend", "default_backend"))
+    routed = {name for line in routes for name in _list_targets(line, by_name)}
+    frontends = (frontend for root in roots for frontend in _read_frontends(root))
+    main = {_choose_backend(frontend, by_name) for frontend in frontends}
+    return [backend for backend in backends if backend.section.words[1] not in routed - main]
+
+
+def count_instances(backend: Backend) -> int:
+    """Return the number of servers. Heuristic: a placeholder as a name is a loop over two."""
+    is_loop = any(is_placeholder(server.name) for server in backend.servers)
+    return max(backend.server_count, 2) if is_loop else backend.server_count
+
+
+def _choose_backend(frontend: _Frontend, backends: dict[str, Backend]) -> str:
+    """Return the name of a frontend's main backend; empty if it has none.
+
+    Heuristic: this is the default, unless it has no server or a negated rule leaves it only the
+    exceptions. A conditional backend takes its place only if it is larger, and redundant.
+    """
+    rules = frontend.rules
+    names = []
+    if frontend.default in backends:
+        names.append(frontend.default)
+        rules = [rule for rule in rules if " ".join(rule.words[2:]).startswith(("unless", "if !"))]
+    targets = (name for rule in rules for name in _list_targets(rule, backends))
+    names += (name for name in targets if count_instances(backends[name]) > 1)
+    return max(names, key=lambda name: count_instances(backends[name]), default="")
+
+
+def _list_targets(rule: Directive, backends: dict[str, Backend]) -> list[str]:
+    """Return the backends that a rule may choose; ``%[...]`` is evaluated for each request."""
+    prefix, dynamic, _ = rule.words[1].partition("%[")
+    return [name for name in backends if name == prefix or (dynamic and name.startswith(prefix))]
+
+
+def _read_frontends(root: Directive) -> Iterator[_Frontend]:
+    inherited = ""
+    for section in root.inside:
+        kind, name = (*section.words, "")[:2]
+        default = section.text("default_backend")
+        if kind == "defaults":
+            inherited = default
+        elif kind == "frontend":
+            yield _read_rules(section, default or inherited)
+        elif kind == "listen" and (section.last("bind") or section.words[2:]):
+            yield _read_rules(section, default or name)
+
+
+def _read_rules(section: Directive, default: str) -> _Frontend:
+    rules: list[Directive] = []
+    for rule in section.each("use_backend"):
+        if not rule.value:
+            continue
+        if rule.words[2:] in ((), ("if", "TRUE")) and "%[" not in rule.words[1]:
+            return _Frontend(rules, rule.words[1])
+        rules.append(rule)
+    return _Frontend(rules, default)

@@ -1,0 +1,137 @@
+"""The text of a change for keepalived: its ``vrrp_instance`` and its ``vrrp_script`` blocks."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator
+from typing import TYPE_CHECKING, ClassVar, Final
+
+from sengu.models.base.files.sourced import as_name
+from sengu.models.base.instructions import (
+    BlockChange,
+    Path,
+    Renderer,
+    Step,
+    require,
+    warn,
+)
+from sengu.models.keepalived.config.reader import KEEPALIVED_FILES, instances_of_first_address
+
+if TYPE_CHECKING:
+    from sengu.models.assembly.configs.deployment import Deployment
+    from sengu.models.base.files.differences import Difference
+    from sengu.models.base.files.directives import Directive
+
+HAPROXY_IS_ALIVE: Final = "/usr/bin/pgrep -x haproxy"
+"""The check of a process. ``killall -0`` would fail on every host if the user may not signal it."""
+
+_INTERVAL_WARNING: Final = "with VRRP 2, hosts whose advert_int differs all claim the address"
+SCRIPT_WARNING: Final = "if the script fails on every host, none keeps the address"
+
+_HAPROXY_ANSWERS: Final = "/usr/bin/curl -fs http://127.0.0.1:8405/alive"
+_MONITOR: Final = (
+    "frontend alive",
+    "    mode http",
+    "    bind 127.0.0.1:8405",
+    "    timeout client 5s",
+    "    monitor-uri /alive",
+)
+"""A page that HAProxy serves itself. The kernel accepts connections even if HAProxy hangs."""
+
+_SCRIPT_SECURITY: Final = Step("global_defs needs enable_script_security and a script_user")
+
+_ADVERT_INT: Final = (
+    "keepalived: hosts with different advert_int values all claim the address. Therefore:",
+    "  1. stop keepalived on the hosts without the address",
+    "  2. write the new value on every host",
+    "  3. reload keepalived on the host with the address",
+    "  4. start the others",
+)
+
+_DUTIES: Final = {
+    "alive": "the process of {} runs",
+    "answers": "{} answers a request on this host",
+    "role:master": "the local server of {} is the master",
+}
+
+
+class _KeepalivedRenderer(Renderer):
+    file = "keepalived.conf"
+    separator = "_"
+    flags = ("nopreempt",)
+    members = ("priority",)
+    advice: ClassVar = {"state": "every host has state BACKUP"}
+    risks: ClassVar = {"timeout": "a check that takes {value} under load moves the address"}
+
+    def commands(self, change: BlockChange) -> Iterable[Step]:
+        """Return the steps to change ``advert_int`` safely.
+
+        VRRP version 2 drops advertisements with another interval (``keepalived/vrrp/vrrp.c``,
+        ``vrrp_check_packet``).
+        """
+        files = change.deployment.of(KEEPALIVED_FILES) if change.deployment else []
+        versions = (config.root.at("global_defs", "vrrp_version") for config in files)
+        is_version_3 = files and all(version and version.value == "3" for version in versions)
+        return (
+            map(Step, _ADVERT_INT) if ("advert-int",) in change.values and not is_version_3 else ()
+        )
+
+    def list_sections(
+        self, change: BlockChange, deployment: Deployment, path: Path
+    ) -> Iterable[Directive]:
+        files = super().list_sections(change, deployment, path)
+        scripts = (script for file in files for script in file.each("vrrp_script"))
+        own = [script for script in scripts if path[1:2] == (as_name(script.value),)]
+        return own or [instance.line for instance in instances_of_first_address(deployment)]
+
+    def list_drift_warnings(self, difference: Difference, deployment: Deployment) -> Iterator[str]:
+        yield from super().list_drift_warnings(difference, deployment)
+        if difference.key == "advert-int":
+            yield _INTERVAL_WARNING
+        if difference.key == "track-script":
+            yield SCRIPT_WARNING
+
+    def write(self, change: BlockChange) -> Iterator[Step]:
+        if ("advert-int",) in change.values and not change.with_commands:
+            yield warn(_INTERVAL_WARNING)
+        scripts, instance = change.split("track-script")
+        nopreempt, instance = instance.split("nopreempt")
+        lines = self.format_lines(instance)
+        if any(nopreempt.values()):  # keepalived.conf(5): the initial state must not be MASTER.
+            lines += ("state BACKUP", "nopreempt")
+        elif nopreempt:
+            yield Step(f"remove nopreempt from the vrrp_instance of {self.file}; {self.activation}")
+        for name in dict.fromkeys(path[1] for path in scripts):
+            own = {path: value for path, value in scripts.items() if path[1] == name}
+            command, options = change._replace(values=own).split("of", "asks")
+            body = self.format_lines(options)
+            if command:
+                script, notes = _choose_script(change, name)
+                body = (f'script "{script}"', *body)
+                yield warn(SCRIPT_WARNING)
+                yield from notes
+            if name in change.old.track_script:
+                yield self.edit(change._replace(values=own), body, f"the vrrp_script {name}")
+            else:
+                block = (f"vrrp_script {name} {{", *(f"    {line}" for line in body), "}")
+                yield Step(
+                    f"above the vrrp_instance in {self.file} {change.where}", block, self.file
+                )
+                lines += ("track_script {", f"    {name}", "}")
+        if lines:
+            yield self.edit(change, lines, "the vrrp_instance")
+
+
+def _choose_script(change: BlockChange, name: str) -> tuple[str, list[Step]]:
+    """Return the command of a track script, and what it needs."""
+    spec = change.new.track_script[name]
+    if spec.asks == "alive" and spec.of in change.design.haproxy:
+        return HAPROXY_IS_ALIVE, []
+    if spec.asks == "answers" and spec.of in change.design.haproxy:
+        text = f"at the end of haproxy.cfg {change.where}; HAProxy must serve it first"
+        return _HAPROXY_ANSWERS, [Step(text, _MONITOR, "haproxy.cfg"), _SCRIPT_SECURITY]
+    script = f"/usr/local/bin/check-{name}"
+    duty = _DUTIES[spec.asks].format(spec.of)
+    return script, [require(f"{script} exits with 0 only if {duty}")]
+
+
+RENDERER: Final = _KeepalivedRenderer()

@@ -1,0 +1,384 @@
+"""Read ``keepalived.conf``, and add its virtual IP to the draft design.
+
+``instance.py`` reads one ``vrrp_instance``, and ``hosts.py`` finds the hosts.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterable, Iterator, Sequence
+from pathlib import PurePath
+from typing import TYPE_CHECKING, Any, Final
+
+from sengu.models.base.files.containers import Container
+from sengu.models.base.files.differences import ServerSettings, Setting
+from sengu.models.base.files.directives import Directive
+from sengu.models.base.files.edits import (
+    Edit,
+    insert_line_before,
+    manual_edit,
+    replace_value,
+)
+from sengu.models.base.files.known_options import KnownOptions
+from sengu.models.base.files.local_scripts import read_local_script
+from sengu.models.base.files.options import Options
+from sengu.models.base.files.programs import ConfiguredProgram, line_pattern
+from sengu.models.base.files.servers import Server
+from sengu.models.base.files.sourced import ASSUMED, Sourced, as_name
+from sengu.models.keepalived.config.braces import read_braces
+from sengu.models.keepalived.config.hosts import PROXIES, find_hosts, locate
+from sengu.models.keepalived.config.instance import TRACKED, TRACKS, Instance
+
+if TYPE_CHECKING:
+    from sengu.models.assembly.configs.config import Config
+    from sengu.models.assembly.configs.deployment import Deployment
+    from sengu.models.assembly.configs.draft import Draft
+    from sengu.models.assembly.configs.from_design import DesignFileBuilder
+    from sengu.models.assembly.configs.inventory import Inventory
+
+__all__ = [
+    "INSTANCE",
+    "KEEPALIVED_FILES",
+    "SCRIPT",
+    "TRACKED",
+    "TRACKS",
+    "Instance",
+    "find_hosts",
+    "instances",
+    "instances_of_first_address",
+]
+
+INSTANCE: Final = Options("keepalived.VrrpInstanceSpec", separator="_", exclude=("nopreempt",))
+SCRIPT: Final = Options("keepalived.TrackScriptSpec", separator="_", exclude=("of", "asks"))
+_DATABASES: Final = re.compile("postgres|patroni|pg_isready|mysql|mariadb|redis")
+_LEADER: Final = re.compile("primary|master|leader|read-write", re.IGNORECASE)
+"""Words in the name or arguments of a script that passes only on the primary."""
+
+_REQUEST: Final = re.compile(r"\b(?:curl|wget|socat)\b")
+"""The commands that wait for an answer, unlike ``pgrep`` and ``nc -z``."""
+
+_ROLE_QUERY: Final = re.compile(
+    r"/(?:primary|master|leader|read-write)\b|pg_is_in_recovery|read_only|\brole\b", re.IGNORECASE
+)
+"""Role queries in a script: Patroni's API, ``pg_is_in_recovery``, ``read_only``, INFO."""
+
+
+def instances(deployment: Deployment) -> list[Instance]:
+    """Return the instances in all files; each host has its own file."""
+    return [
+        Instance(line, config.root, config.hosts)
+        for config in deployment.of(KEEPALIVED_FILES)
+        for line in config.root.each("vrrp_instance")
+    ]
+
+
+def _vip_target(deployment: Deployment) -> str:
+    """Return the target of the virtual IP: a tracked proxy, any proxy, or else ``store``."""
+    roots = [instance.root for instance in instances_of_first_address(deployment)]
+    scripts = [script for root in roots for kind in TRACKED for script in root.each(kind)]
+    script_text = str([line.words for script in scripts for line in script.everywhere()]).lower()
+    tracked = [proxy for proxy in PROXIES if proxy.removeprefix("mysql-") in script_text]
+    blocks = {config.program.block for config in deployment.configs}
+    configured = [proxy for proxy in PROXIES if proxy in blocks]
+    return next(iter(tracked or configured), "store")
+
+
+def _locate(inventory: Inventory) -> None:
+    deployment = inventory.deployment
+    if sharing := instances_of_first_address(deployment):
+        locate(inventory, deployment.of(KEEPALIVED_FILES), sharing, _vip_target(deployment))
+
+
+def _add(draft: Draft) -> None:
+    """Add the virtual IP of the proxies, or of the servers of the only data store."""
+    sharing, target = instances_of_first_address(draft.deployment), _vip_target(draft.deployment)
+    hosts = [host for group in draft.groups_of("keepalived") for host in group.hosts]
+    proxy = target == "haproxy" and "haproxy" in draft.blocks
+    store = next(iter(draft.stores)) if target == "store" and len(draft.stores) == 1 else ""
+    if len(hosts) < max(2, len(sharing)) or not (proxy or store) or draft.has_co_primaries:
+        return
+    if store:
+        draft.stores[store] = {"resolver": "keepalived"}
+    files = {id(config.root): config for config in draft.deployment.of(KEEPALIVED_FILES)}
+    peers = [
+        (
+            instance,
+            draft.server_settings(
+                files[id(instance.root)], instance.line.each("advert_int"), host=host
+            ),
+        )
+        for instance, host in zip(sharing, hosts, strict=False)
+    ]
+    block: dict[str, Any] = {
+        "priority": _priorities(draft, sharing, hosts),
+        **draft.merge_options(INSTANCE, [peer for _, peer in peers]),
+        **_nopreempt_option(draft, sharing),
+    }
+    draft.origin(*sharing[0].line.each("higher_prio_send_advert"))
+    block |= _higher_prio_advert_option(draft, sharing)
+    if scripts := dict(_track_scripts(draft, peers, "proxy" if proxy else store)):
+        block["track-script"] = scripts
+    queries = {script["asks"].value for script in scripts.values() if "asks" in script}
+    if not proxy and "operator" in draft.blocks and "role:master" not in queries:
+        draft.doubts.append(
+            "keepalived moves the address to an unpromoted server. In the simulation, an operator "
+            "promotes that server. If yours accepts writes immediately, real outages are shorter"
+        )
+    other_addresses = {
+        word for instance in instances(draft.deployment) for word in instance.addresses
+    }
+    if other_addresses := other_addresses - {
+        word for instance in sharing for word in instance.addresses
+    }:
+        draft.doubts.append(
+            "Only the first vrrp_instance is simulated. Users of "
+            f"{', '.join(sorted(other_addresses))} see similar outages when the host that holds "
+            "the address fails"
+        )
+    draft.blocks["keepalived"] = {"address": {**block, **draft.restart_option("keepalived")}}
+
+
+def instances_of_first_address(deployment: Deployment) -> list[Instance]:
+    """Return the instances that share the first virtual IP.
+
+    An address on a database or proxy host takes precedence over other addresses.
+    """
+    hosts = {
+        host
+        for config in deployment.configs
+        if config.program.store or config.program.block in PROXIES
+        for host in config.hosts
+    }
+    sharing: list[Instance] = []
+    for instance in sorted(instances(deployment), key=lambda other: hosts.isdisjoint(other.hosts)):
+        is_new = all(
+            instance.root is not old.root or instance.hosts != old.hosts for old in sharing
+        )
+        if is_new and all(map(instance.shares_address, sharing)):
+            sharing.append(instance)
+    return sharing
+
+
+def _priorities(draft: Draft, sharing: list[Instance], hosts: list[str]) -> Sourced:
+    """Return the priority of each host; a host without a file gets the lowest.
+
+    A design allows at most 254, so a priority of 255 pushes the next ones down.
+    """
+    lines = [line for instance in sharing if (line := instance.line.last("priority"))]
+    adjusted: dict[int, int] = {}
+    for priority in sorted({instance.priority for instance in sharing}, reverse=True):
+        adjusted[priority] = min(priority, min(adjusted.values(), default=255) - 1)
+    priorities = [adjusted[instance.priority] for instance in sharing]
+    origin = draft.origin(*lines) if lines else ASSUMED
+    for host in hosts[len(sharing) :]:
+        priorities.append(max(1, min(priorities) - 1))
+        origin += f"; {ASSUMED} for {host}"
+    return Sourced(dict(zip(hosts, priorities, strict=True)), origin)
+
+
+def _higher_prio_advert_option(draft: Draft, sharing: list[Instance]) -> dict[str, Sourced]:
+    """Return ``higher_prio_send_advert`` if it is on for every host that may have to yield.
+
+    It defaults to the global setting, and strict mode clears it (``vrrp_complete_instance``).
+    """
+    ranked = sorted(sharing, key=lambda instance: instance.priority)
+    lines = []
+    for instance in ranked[:-1] or ranked:
+        line = _find_setting(instance, "higher_prio_send_advert", "vrrp_higher_prio_send_advert")
+        strict = _find_setting(instance, "strict_mode", "vrrp_strict")
+        if line is None or not _is_enabled(line) or (strict and _is_enabled(strict)):
+            return {}
+        lines.append(line)
+    return {"higher-prio-send-advert": Sourced("yes", draft.origin(*lines))}
+
+
+def _find_setting(instance: Instance, name: str, global_name: str) -> Directive | None:
+    return instance.line.last(name) or instance.root.at("global_defs", global_name)
+
+
+def _is_enabled(line: Directive) -> bool:
+    return line.words[1:2] not in (("no",), ("false",), ("off",))
+
+
+def _nopreempt_option(draft: Draft, sharing: list[Instance]) -> dict[str, Sourced]:
+    """Return ``nopreempt`` if it takes effect on the host with the highest priority."""
+    lines = [line for instance in sharing if (line := instance.line.last("nopreempt"))]
+    if not lines:
+        return {}
+    origin = draft.origin(*lines)
+    if max(sharing, key=lambda instance: instance.priority).has_nopreempt:
+        return {"nopreempt": Sourced("yes", origin)}
+    reason = "nopreempt (it has no effect: the highest-priority host takes the address back)"
+    draft.left_out.setdefault(lines[0].mark.source, []).append(reason)
+    return {}
+
+
+def _checked_program(draft: Draft, command: Directive, target: str) -> str:
+    """Return what a script checks: the service behind the virtual IP, or a database it names."""
+    text = " ".join(command.words[1:]).lower()
+    if target != "proxy" or "proxy" in text or not _DATABASES.search(text):
+        return target
+    hosts = {*draft.groups["keepalived", "address"].hosts}
+    local_stores = (store for store in draft.stores if hosts <= {*draft.servers_of(store)})
+    if store := next(local_stores, ""):
+        return store
+    reason = f"{draft.place(command)} names only a database on other hosts"
+    draft.decisive.append(f"that keepalived checks HAProxy ({reason})")
+    return target
+
+
+def _list_tracked(instance: Instance) -> list[Directive]:
+    """Return the scripts and processes that an instance tracks."""
+    names = {line.words[0] for kind in TRACKED.values() for line in instance.line.inside_of(kind)}
+    return [line for kind in TRACKED for line in instance.root.each(kind) if line.value in names]
+
+
+def _track_scripts(
+    draft: Draft, peers: Sequence[tuple[Instance, ServerSettings]], target: str
+) -> Iterator[tuple[str, Any]]:
+    """Yield the tracked scripts and processes, as blocks of a design."""
+    tracked = [(peer, _list_tracked(instance)) for instance, peer in peers]
+    tracked = [(peer, lines) for peer, lines in tracked if lines or peer.is_complete] or tracked
+    counts = [
+        Setting(peer, len(lines), str(len(lines)), next(iter(lines), None))
+        for peer, lines in tracked
+    ]
+    chosen = draft.choose(
+        "track-script", counts, "the number of tracked scripts", package="keepalived"
+    )
+    scripts = tracked[counts.index(chosen)][1]
+    for script in scripts:
+        copies = [
+            peer._replace(lines=copy.inside)
+            for peer, lines in tracked
+            for copy in lines
+            if copy.value == script.value or len(lines) == len(scripts) == 1
+        ]
+        command = script.last("script") or script.last("process")
+        subject = _checked_program(draft, command, target) if command else target
+        options = draft.merge_options(SCRIPT, copies)
+        if script.words[0] == "vrrp_track_process":
+            # keepalived gets process events at once; a fast script approximates that.
+            options.setdefault("interval", Sourced("100ms", ASSUMED))
+        asks = {}
+        if subject != "proxy" and command is not None:
+            path, text = _read_script(draft, command)
+            file = PurePath(path).name
+            checks_role = (
+                _ROLE_QUERY.search(text) if file else _LEADER.search(" ".join(command.words[1:]))
+            )
+            asks = {"asks": Sourced("role:master" if checks_role else "answers", file or ASSUMED)}
+        elif command and _REQUEST.search(f"{command.words[1:]} {_read_script(draft, command)[1]}"):
+            asks = {"asks": Sourced("answers", draft.origin(command))}
+        origin = draft.origin(command) if command is not None else ASSUMED
+        yield as_name(script.value), {"of": Sourced(subject, origin), **asks, **options}
+
+
+def _read_script(draft: Draft, command: Directive) -> tuple[str, str]:
+    files = draft.deployment.of(KEEPALIVED_FILES)
+    return read_local_script(command, [script for file in files for script in file.scripts])
+
+
+def _script_commands(root: Directive) -> Iterator[Directive]:
+    for section in root.each("vrrp_script"):
+        yield from section.each("script")
+
+
+def _server_lists(deployment: Deployment, store: str) -> Iterator[Iterable[Server]]:
+    """Yield keepalived's hosts as the MySQL servers, since ``my.cnf`` does not list servers."""
+    if store == "mysql" and _vip_target(deployment) == "store":
+        yield (
+            server
+            for server in find_hosts(instances_of_first_address(deployment))
+            if server.aliases.addresses
+        )
+
+
+def _to_configs(writer: DesignFileBuilder, store: str) -> Iterator[Config]:
+    """Yield a file for each host, because the lint rules compare the hosts' files."""
+    if store:
+        return
+    for name, spec in writer.design.keepalived.items():
+        path = ("keepalived", name)
+        scripts = []
+        for script, script_spec in spec.track_script.items():
+            script_path = [*path, "track_script", script]
+            scripts.append(
+                writer.line(
+                    script_path,
+                    "vrrp_script",
+                    script,
+                    inside=writer.options(script_spec, script_path, SCRIPT),
+                )
+            )
+        common = [
+            writer.line(path, "virtual_router_id", "51"),
+            writer.line(path, "virtual_ipaddress", inside=[writer.line(path, name)]),
+            writer.line(
+                path, "track_script", inside=[writer.line(path, key) for key in spec.track_script]
+            ),
+        ]
+        if spec.nopreempt:
+            common.append(writer.line([*path, "nopreempt"], "nopreempt"))
+        for priority in spec.priority.values():
+            lines = [*common, writer.line([*path, "priority"], "priority", priority)]
+            instance = writer.line(path, "vrrp_instance", name, inside=lines)
+            yield writer.config(KEEPALIVED_FILES, path, [*scripts, instance])
+
+
+def _iter_edits(
+    deployment: Deployment, path: Sequence[str], name: str, value: str
+) -> Iterator[Edit]:
+    """Yield edits of the named script, or of the instances that share the address."""
+    wanted = f"{name} {value}"
+    sections = [instance.line for instance in instances_of_first_address(deployment)]
+    if "track-script" in path:
+        files = (config.root for config in deployment.of(KEEPALIVED_FILES))
+        scripts = (script for root in files for script in root.each("vrrp_script"))
+        sections = [script for script in scripts if as_name(script.value) == path[-2]]
+    for section in sections:
+        if line := section.last(name):
+            yield Edit(line.mark, replace_value(line.words, value), wanted)
+        elif section.inside:
+            first = section.inside[0].mark
+            is_below = first.line > section.mark.line
+            yield Edit(first, insert_line_before(wanted) if is_below else manual_edit, wanted)
+
+
+def _read_container(container: Container) -> Iterator[Directive]:
+    """Yield osixia/keepalived's settings (``assets/keepalived.conf``, ``default.yaml``)."""
+    if container.image == "osixia/keepalived":
+        lines = (
+            *container.setting("KEEPALIVED_PRIORITY", "priority", default="150"),
+            *container.setting("KEEPALIVED_STATE", "state"),
+            *container.setting("KEEPALIVED_ROUTER_ID", "virtual_router_id", default="51"),
+            Directive(("nopreempt",), container.mark),
+        )
+        instance = Directive(("vrrp_instance", "VI_1"), container.mark, lines)
+        yield Directive((), container.mark, (instance,))
+
+
+KEEPALIVED_FILES: Final = ConfiguredProgram(
+    "keepalived",
+    read_braces,
+    line_pattern(
+        "global_defs|vrrp_instance|vrrp_sync_group|vrrp_script|virtual_server|virtual_router_id"
+        "|virtual_ipaddress|advert_int|nopreempt"
+    ),
+    ("include",),
+    started_as=("keepalived",),
+    log=r"Keepalived\w*(?:\[|:)|Entering (?:MASTER|BACKUP|FAULT) STATE",
+    known_options=KnownOptions("keepalived/config"),
+    machines=lambda root: root.each("vrrp_instance"),
+    addresses=(("unicast_src_ip",), ("mcast_src_ip",)),
+    block="keepalived",
+    images="keepalived",
+    in_container=_read_container,
+    locate=_locate,
+    add=_add,
+    before=_server_lists,
+    written=_to_configs,
+    tuned=("advert-int", "interval", "timeout", "fall", "rise", "weight"),
+    scripts=_script_commands,
+    edit_option=_iter_edits,
+)

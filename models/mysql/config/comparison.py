@@ -1,0 +1,151 @@
+"""Merge the options of MySQL servers, allowing for those that depend on a server's role."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterable, Sequence
+from pathlib import PurePath
+from typing import TYPE_CHECKING, Final
+
+from sengu.models.base.files.differences import Consequence, ServerSettings
+from sengu.models.base.files.directives import Directive
+from sengu.models.base.files.groups import Group
+from sengu.models.base.files.sourced import Sourced
+from sengu.models.base.files.values import read_int
+from sengu.models.mysql.config.reader import (
+    READ_ONLY,
+    SERVER,
+    SYNONYM,
+    is_on,
+    is_persisted,
+    is_server_specific,
+    lacks_plugin,
+    servers_with_aliases,
+)
+
+if TYPE_CHECKING:
+    from sengu.models.assembly.configs.draft import Draft
+
+_WAITS: Final = "rpl-semi-sync-master-enabled"
+_ACKNOWLEDGES: Final = "rpl-semi-sync-slave-enabled"
+_TIMEOUT: Final = "rpl-semi-sync-master-timeout"
+_COUNT: Final = "rpl-semi-sync-master-wait-for-slave-count"
+_WAIT_POINT: Final = "rpl-semi-sync-master-wait-point"
+_WAIT_OPTIONS: Final = (_TIMEOUT, _COUNT, _WAIT_POINT, "rpl-semi-sync-master-wait-no-slave")
+
+_REPLICA_OPTIONS: Final = ("skip-slave-start", "slave-net-timeout", "master-retry-count")
+"""Options that affect only a replica, so that the source's file may omit them."""
+
+_NO_SPARE_REPLICA: Final = Consequence(
+    "Without one of the replicas that acknowledge, all writes wait for the semi-sync timeout",
+    "warning",
+    "ON on every replica, with the replica's semi-sync plugin loaded",
+    "https://dev.mysql.com/doc/refman/8.0/en/replication-semisync-installation.html",
+)
+"""MySQL 5.7's ``repl_semi_binlog_dump_start`` registers only replicas that enable semi-sync."""
+
+_MIXED_GTIDS: Final = Consequence(
+    harm="Replication does not start between a server with ON and one with OFF",
+    level="warning",
+    source="https://dev.mysql.com/doc/refman/8.4/en/replication-mode-change-online-concepts.html",
+)
+
+
+def list_settings(
+    draft: Draft,
+    group: Group,
+    sections: Sequence[Directive],
+    read: Callable[[Directive], Iterable[Directive]],
+) -> list[ServerSettings]:
+    """Return the settings of each server; ``read`` selects them from one of ``sections``.
+
+    A file that describes no single server applies to those below its directory, or else to all.
+    """
+    files = [entry for entry in servers_with_aliases(draft.deployment) if entry[1] in sections]
+    paths = [PurePath(config.name) for config, _, _ in files]
+    names = [path.name for path in paths]
+    has_main_file = any(path.parent.suffix != ".d" for path in paths)
+    members = [*group.members]
+    servers, shared = list[ServerSettings](), list[ServerSettings]()
+    for (config, section, _), path in zip(files, paths, strict=True):
+        member = next((member for member in members if member.settings == section), None)
+        if member:
+            members.remove(member)
+        elif config.instance and config.hosts:
+            continue  # such as Orchestrator's backend
+        is_part = (has_main_file and path.parent.suffix == ".d") or is_persisted(config.name)
+        is_copy = member is not None and names.count(path.name) > 1
+        is_own = bool(config.instance) or is_server_specific(section) or is_copy
+        is_own = is_own or any(section.last(*key) for key in config.program.addresses[:-1])
+        is_main = member is not None and is_own and bool(config.instance or not is_part)
+        host = member.host if member else ""
+        settings = draft.server_settings(config, read(section), host=host, is_main=is_main)
+        (servers if is_own else shared).append(settings)
+    for file in reversed(shared):
+        directory = PurePath(file.mark.source).parent
+        below = [each for each in servers if directory in PurePath(each.mark.source).parents]
+        servers = [
+            each._replace(lines=(*file.lines, *each.lines)) if each in below or not below else each
+            for each in servers
+        ]
+    return servers or shared
+
+
+def merge_replication_options(
+    draft: Draft, group: Group, sections: Sequence[Directive], version: Sourced
+) -> dict[str, Sourced]:
+    """Return the options of a source and its replicas."""
+    servers = list_settings(draft, group, sections, _supported_lines)
+    sources = [server for server in servers if server.host == group.hosts[0]]
+    replicas = [server for server in servers if server not in sources]
+    waiting = [server for server in servers if _enables(server, _WAITS)]
+    is_by_role = len(waiting) == 1 and waiting == sources and bool(replicas)
+    acknowledging = [server for server in replicas if _enables(server, _ACKNOWLEDGES)]
+    compared = []
+    for server in sources:
+        unused = [key for key in _REPLICA_OPTIONS if _find_line(server, key) is None]
+        if not _enables(server, _ACKNOWLEDGES):
+            unused.append(_ACKNOWLEDGES)
+        compared.append(server._replace(is_master=True, exempt=unused))
+    for server in replicas:
+        unused = [] if server in waiting else [*_WAIT_OPTIONS]
+        if is_by_role:
+            unused.append(_WAITS)
+        decides = [_ACKNOWLEDGES] if server in (acknowledging or replicas) else []
+        compared.append(server._replace(exempt=unused, decides=decides))
+    consequences = {"gtid-mode": _MIXED_GTIDS}
+    if waiting and len(acknowledging) <= read_int(_find_line(waiting[0], _COUNT), 1):
+        has_timeout = _find_line(waiting[0], _TIMEOUT) is not None  # the default is only 10 s
+        consequences[_ACKNOWLEDGES] = _NO_SPARE_REPLICA._replace(is_decisive=has_timeout)
+    options = draft.merge_options(
+        SERVER, compared, defaults=lambda: _list_defaults(version), consequences=consequences
+    )
+    if is_by_role and _WAITS in options:
+        options[_WAITS] = Sourced("master", options[_WAITS].origin)
+    return options
+
+
+def _supported_lines(section: Directive) -> Iterable[Directive]:
+    """Return a server's lines, without ``read_only`` and the options of plugins that it lacks."""
+    unknown = (*(f"rpl-semi-sync-{side}-" for side in SYNONYM if lacks_plugin(section, side)),)
+    lines = (line for line in section.inside if line.words[0] not in READ_ONLY)
+    return (line for line in lines if not line.words[0].startswith(unknown))
+
+
+def _find_line(server: ServerSettings, key: str) -> Directive | None:
+    """Return the last line of an option, under its old or its new name."""
+    names = key, "-".join(SYNONYM.get(word, word) for word in key.split("-"))
+    return next((line for line in reversed(server.lines) if line.words[0] in names), None)
+
+
+def _enables(server: ServerSettings, key: str) -> bool:
+    line = _find_line(server, key)
+    return line is not None and is_on(line)
+
+
+def _list_defaults(version: Sourced) -> dict[str, object]:
+    spec = SERVER.default_spec(version).model_copy(update={"rpl_semi_sync_master_enabled": True})
+    return {
+        "slave-net-timeout": spec.net_timeout_ns,
+        "sync-binlog": spec.commits_per_sync,
+        _WAIT_POINT: spec.semi_sync.upper(),
+    }

@@ -1,0 +1,279 @@
+"""Add a MySQL source and its replicas to the draft design, from their ``my.cnf`` files."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator, Sequence
+from dataclasses import replace
+from typing import TYPE_CHECKING, Any, Final
+
+from sengu.models.base.files.chains import describe_chain
+from sengu.models.base.files.directives import Directive
+from sengu.models.base.files.edits import Edit
+from sengu.models.base.files.groups import Group, Member
+from sengu.models.base.files.hosts import host_aliases
+from sengu.models.base.files.placeholders import is_placeholder
+from sengu.models.base.files.programs import ConfiguredProgram
+from sengu.models.base.files.servers import Roster, Server
+from sengu.models.base.files.sourced import ASSUMED, Sourced
+from sengu.models.mysql.config.comparison import merge_replication_options
+from sengu.models.mysql.config.images import has_replication_option
+from sengu.models.mysql.config.reader import (
+    READ_ONLY,
+    SERVER,
+    STORE,
+    group_servers,
+    implies_group,
+    is_galera,
+    is_managed,
+    is_mariadb,
+    is_on,
+    is_server_specific,
+    mysql_servers,
+    servers_with_aliases,
+    timeout_edit,
+)
+from sengu.models.mysql.config.topology import topology_lines
+from sengu.models.mysql.versions import Version
+
+if TYPE_CHECKING:
+    from sengu.models.assembly.configs.deployment import Deployment
+    from sengu.models.assembly.configs.draft import Draft
+    from sengu.models.assembly.configs.inventory import Inventory
+
+_SINCE_8_4: Final = "mysql-native-password"
+"""An option introduced in 8.4 ("What Is New in MySQL 8.4")."""
+
+_REPLICATION_OPTION: Final = re.compile(
+    r"read-only|semi-sync|master-host|replication-mode|^relay-log$|^replicate-|auto-increment-inc"
+)
+_REPLICA: Final = re.compile(r"slave|replica(?!t)")
+
+
+def _locate(inventory: Inventory) -> None:
+    """Add the source and its replicas: servers with a file, and those named in other files.
+
+    If the files do not identify the source, it is the first server that is not read-only. Group
+    Replication and Galera have no source, and are handled by their own packages.
+    """
+    deployment = inventory.deployment
+    sections = [*mysql_servers(deployment)]
+    if group_servers(deployment) or implies_group(deployment) or any(map(is_galera, sections)):
+        return
+    is_set_up = sections or is_managed(deployment) or topology_lines(deployment, "creates")
+    if not (is_set_up or inventory.assumes("mysql")):
+        return
+    servers = [*_servers_with_files(inventory)]
+    if len(servers) > 1 and all(server.first is False for server in servers):
+        servers = [replace(server, first=None) for server in servers]  # all are read-only: no hint
+    roster = Roster(inventory, sorted(servers, key=_rank_as_source))
+    source_lines = (server.last("master-host") for server in sections)
+    sources = [
+        Server(host_aliases([line.value]), [line], first=True) for line in source_lines if line
+    ]
+    others = [[source] for source in sources[1:] if _is_other_host(inventory, source, sources[0])]
+    for listed in (sources[:1], *others, *inventory.before("mysql")):
+        roster.add(listed)
+    _report_chain(roster)
+    _drop_unrelated_servers(roster)
+    members = [*roster.members("db")]
+    if len(members) > 1:
+        _report_sources(roster, members[0].host)
+    inventory.add(Group("mysql", inventory.pad(members, "db", 2), STORE))
+
+
+def _is_other_host(inventory: Inventory, source: Server, first: Server) -> bool:
+    names = (inventory.machine(server.aliases) for server in (source, first))
+    return inventory.machines.same(*names) is False
+
+
+def _report_chain(roster: Roster) -> None:
+    """Report the sources that are replicas themselves, and count them as replicas."""
+    inventory = roster.inventory
+    lines = topology_lines(inventory.deployment, "chained")
+    sources = [server for server in roster.servers if server.first]
+    relays = [server for server in sources if _has_source(server)]
+    if len(sources) - len(relays) == 1:
+        for relay in relays:
+            relay.first = False
+            lines += (line for line in relay.lines if {"source", "master-host"} & {*line.words[:2]})
+    if lines:
+        inventory.decisive.append(describe_chain(inventory, lines[0]))
+
+
+def _has_source(server: Server) -> bool:
+    if server.settings and server.settings.last("master-host"):
+        return True
+    return any(line.words[:2] == ("server", "replica") for line in server.lines)
+
+
+def _report_sources(roster: Roster, source: str) -> None:
+    """Report the assumptions made if the source is unknown or there are several sources.
+
+    Sources of a master-master pair interleave their keys with ``auto_increment_increment``.
+    """
+    inventory = roster.inventory
+    sources = [server for server in roster.servers if server.first]
+    unknown = sum(server.first is None for server in roster.servers)
+    increments = (
+        server_options.text("auto-increment-increment")
+        for server_options in mysql_servers(inventory.deployment)
+    )
+    interleaves = any(increment.isdecimal() and increment != "1" for increment in increments)
+    if len(sources) > 1 or (interleaves and not sources and unknown > 1):
+        simulated = f"simulated with {source} as the only source"
+        inventory.uncertain.append(f"how several MySQL sources fail over ({simulated})")
+        inventory.has_co_primaries = not is_managed(inventory.deployment)
+    elif not sources and unknown != 1:
+        inventory.guesses.append(f"that {source} is the source")
+
+
+def _drop_unrelated_servers(roster: Roster) -> None:
+    """Drop servers that are unrelated to the others, such as Orchestrator's backend."""
+    unlisted = (
+        server for server in roster.servers if not server.lines[1:] and server.first is None
+    )
+    strays = [
+        server
+        for server in unlisted
+        if server.settings and not has_replication_option(server.settings)
+    ]
+    others = [server for server in roster.servers if server not in strays]
+    is_known = is_managed(roster.inventory.deployment) or any(server.first for server in others)
+    if roster.is_closed and is_known and strays and len(others) > 1:
+        roster.servers = others
+        names = ", ".join(roster.inventory.machine(server.aliases) for server in strays)
+        roster.inventory.guesses.append(f"that MySQL on {names} does not replicate")
+
+
+def _add(draft: Draft) -> None:
+    """Add the servers with their options; without a failover manager, an operator promotes."""
+    if volatile := topology_lines(draft.deployment, "set", "global"):
+        draft.guesses.append(f"that SET GLOBAL ({draft.place(volatile[0])}) survives a restart")
+    if not (members := draft.groups.get(("mysql", STORE))):
+        return
+    sections = [*mysql_servers(draft.deployment)]
+    group: dict[str, Any] = {"version": _choose_version(draft, sections)}
+    group |= draft.role_options(members.hosts, "master", "slaves")
+    for line in (line for section in sections for line in section.inside):
+        if line.words[0].startswith("ndbcluster"):
+            raise line.mark.error("NDB Cluster is not simulated")
+    group |= merge_replication_options(draft, members, sections, group["version"])
+    group |= draft.options(SERVER, topology_lines(draft.deployment))
+    lines = [read_only_lines(section) for section in sections]
+    if any(lines):
+        writable = any(
+            is_server_specific(options) and not read_only
+            for options, read_only in zip(sections, lines, strict=True)
+        )
+        origin = draft.origin(*(line for read_only in lines for line in read_only))
+        group["read-only"] = Sourced("replicas" if writable else "yes", origin)
+    group |= draft.restart_option("mysqld", members.hosts[0])
+    draft.blocks["mysql"] = {STORE: group}
+    # An application that stayed with the first master would gain nothing from a failover.
+    draft.stores[STORE] = {"resolver": "hosts"}
+    if not is_managed(draft.deployment):
+        draft.add_operator(STORE, "Orchestrator")
+        names = (line.words[0] for server in sections for line in server.inside)
+        is_named = any(_REPLICA.search(f"{host} {file}") for host, file, _ in members.members[1:])
+        is_set_up = any(line.words[0] != "set" for line in topology_lines(draft.deployment))
+        if is_named or is_set_up or any(map(_REPLICATION_OPTION.search, names)):
+            draft.guesses.append("that an operator promotes a replica")
+        elif sections:
+            draft.uncertain.append("the kind of cluster (no file shows how MySQL replicates)")
+
+
+def _rank_as_source(server: Server) -> tuple[bool, bool]:
+    """Return a key that sorts writable servers first, then those that wait for semi-sync."""
+    names = (f"rpl-semi-sync-{side}-enabled" for side in ("master", "source"))
+    lines = [*map(server.settings.last, names)] if server.settings else []
+    return server.first is False, not any(line and is_on(line) for line in lines)
+
+
+def simulated_version(deployment: Deployment) -> Version:
+    """Return the simulated version nearest to the deployed one; MariaDB maps to 5.7."""
+    sections = [*mysql_servers(deployment)]
+    if any(is_mariadb(deployment, server) for server in sections):
+        return "5.7"
+    if deployment.release("mysql"):
+        successors: dict[Version, str] = {"5.6": "5.7", "5.7": "8", "8.0": "8.1"}
+        older = (
+            version
+            for version, successor in successors.items()
+            if deployment.older("mysql", successor)
+        )
+        return next(older, "8.4")
+    return "8.4" if any(server.last(_SINCE_8_4) for server in sections) else "8.0"
+
+
+def release_origin(draft: Draft) -> str:
+    """Return the file and line that state the version of MySQL; empty if none does."""
+    release = draft.deployment.release("mysql")
+    return "" if release is None else draft.origin(release.line) if release.line else "--version"
+
+
+def _choose_version(draft: Draft, sections: Sequence[Directive]) -> Sourced:
+    version = simulated_version(draft.deployment)
+    if any(is_mariadb(draft.deployment, server) for server in sections):
+        return Sourced(version, "MariaDB is simulated as the nearest version of MySQL")
+    new = [line for server in sections if (line := server.last(_SINCE_8_4))]
+    if origin := release_origin(draft) or draft.origin(*new[:1]):
+        return Sourced(version, origin)
+    if minimum := draft.deployment.needs.get("mysql"):
+        return Sourced(
+            version, f"{ASSUMED}: {minimum.release} or later ({draft.place(minimum.line)})"
+        )
+    return Sourced(version, ASSUMED)
+
+
+def locate_peers(inventory: Inventory, block: str, members: Sequence[Member]) -> Group:
+    """Add the members of a group or Galera cluster; assume three if only one is known."""
+    if len(members) < 2:
+        return inventory.add(Group(block, inventory.pad(members, "db", 3), STORE, origin=ASSUMED))
+    origins = dict.fromkeys(inventory.hosts[host].partition("; ")[0] for host, *_ in members)
+    return inventory.add(Group(block, members, STORE, origin="; ".join(origins)))
+
+
+def is_complete(inventory: Inventory, group: Group, listed: Sequence[str]) -> bool:
+    """Return whether all members are known, because they are declared or appear in ``listed``."""
+    has_list = bool(listed) and not any(map(is_placeholder, listed))
+    is_declared = all(inventory.instances.keys() & inventory.aliases(host) for host in group.hosts)
+    return group.known_hosts == group.hosts and (has_list or is_declared)
+
+
+def _servers_with_files(inventory: Inventory) -> Iterator[Server]:
+    """Yield a server for each server-specific option file."""
+    for config, server, aliases in servers_with_aliases(inventory.deployment):
+        if config.instance or is_server_specific(server):
+            host = server.last("report-host")
+            is_replica = read_only_lines(server) or server.last("master-host")
+            first = False if is_replica else None
+            yield Server(aliases, [host] if host else [], server.text("port"), first, server)
+
+
+def read_only_lines(server: Directive) -> list[Directive]:
+    """Return the lines that make a server start read-only."""
+    return [*filter(is_on, filter(None, map(server.last, READ_ONLY)))]
+
+
+def net_timeout_line(server: Directive) -> Directive | None:
+    """Return ``replica_net_timeout``, under its new or its old name."""
+    return server.last("replica-net-timeout") or server.last("slave-net-timeout")
+
+
+def _iter_edits(
+    deployment: Deployment, path: Sequence[str], name: str, value: str
+) -> Iterator[Edit]:
+    for server in mysql_servers(deployment):
+        if server.inside:
+            yield timeout_edit(net_timeout_line(server), server.inside[0], name, value)
+
+
+REPLICATION_FILES: Final = ConfiguredProgram(
+    "MySQL's replication",
+    block="mysql",
+    locate=_locate,
+    add=_add,
+    tuned=("slave-net-timeout",),
+    edit_option=_iter_edits,
+)

@@ -1,0 +1,166 @@
+"""Lint rules for MySQL replication: durability, semi-synchronous replication and server IDs."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from typing import TYPE_CHECKING
+
+from sengu.models.base.files.directives import Directive
+from sengu.models.base.files.findings import Breach, rule
+from sengu.models.base.files.placeholders import is_filled_in
+from sengu.models.base.files.values import read_int
+from sengu.models.mysql.config.instructions import SEMI_SYNC_WARNING
+from sengu.models.mysql.config.reader import (
+    SYNONYM,
+    is_galera,
+    is_mariadb,
+    is_on,
+    lacks_plugin,
+    mysql_servers,
+    servers_with_aliases,
+)
+
+if TYPE_CHECKING:
+    from sengu.models.assembly.configs.deployment import Deployment
+
+
+def _binlog_servers(deployment: Deployment) -> Iterator[Directive]:
+    """Yield the servers that replicate through the binary log, which excludes Galera."""
+    yield from (server for server in mysql_servers(deployment) if not is_galera(server))
+
+
+@rule(
+    "warning",
+    "After a power loss, the master lacks writes that its replicas have",
+    happens="The latest writes in the binary log or the InnoDB log are not on disk yet. The master "
+    "restarts without these writes, and diverges from its replicas.",
+    source="https://mariadb.com/docs/server/server-management/server-monitoring-logs/binary-log/"
+    "group-commit-for-the-binary-log",
+)
+def log_not_synced(deployment: Deployment) -> Iterator[Breach]:
+    """Find a ``sync_binlog`` or ``innodb_flush_log_at_trx_commit`` other than 1.
+
+    ``sync_binlog`` defaults to 1 since MySQL 5.7.7, and to 0 before that and in MariaDB ("Binary
+    Logging Options and Variables"; "Replication and Binary Log System Variables").
+    """
+    is_old = deployment.older("mysql", "5.7.7")
+    for server in _binlog_servers(deployment):
+        for name in ("sync-binlog", "innodb-flush-log-at-trx-commit"):
+            line, option = server.last(name), name.replace("-", "_")
+            if line and read_int(line, 1) != 1:
+                yield Breach(line.mark, f"{option} = {line.value}", f"{option} = 1")
+        log_bin = server.last("log-bin")
+        if (
+            log_bin
+            and not server.last("sync-binlog")
+            and (is_old or is_mariadb(deployment, server))
+        ):
+            yield Breach(log_bin.mark, "sync_binlog = 0 (default)", "sync_binlog = 1")
+
+
+@rule(
+    "warning",
+    "No replica acknowledges semi-synchronous replication",
+    happens="The first commit waits for rpl_semi_sync_master_timeout. The master then replicates "
+    "asynchronously, and a failover loses the writes that no replica has received.",
+    source="https://dev.mysql.com/doc/mysql-replication-excerpt/8.0/en/"
+    "replication-semisync-installation.html",
+)
+def nobody_acknowledges(deployment: Deployment) -> Iterator[Breach]:
+    """Find semi-synchronous replication that is enabled on a master but on no replica.
+
+    In MySQL each side is a plugin with its own options, renamed in 8.0.26. MariaDB has both built
+    in since 10.3.3 ("Semisynchronous Replication").
+    """
+    servers = [*_binlog_servers(deployment)]
+    if any(_enabled_side(server, side) for server in servers for side in ("slave", "replica")):
+        return
+    for server in servers:
+        for side, other in (("master", "slave"), ("source", "replica")):
+            line = _enabled_side(server, side)
+            if line and is_filled_in(line):
+                option = f"rpl_semi_sync_{other}_enabled"
+                instead = f"{option} = ON"
+                if not is_mariadb(deployment, server):
+                    instead += f", plugin_load_add = semisync_{other}.so"
+                values = f"rpl_semi_sync_{side}_enabled = ON, {option} is not set anywhere"
+                yield Breach(line.mark, values, f"{instead}; on all servers")
+
+
+def _enabled_side(server: Directive, side: str) -> Directive | None:
+    """Return the line that enables one side of semi-sync, or that has a placeholder for it."""
+    line = server.last(f"rpl-semi-sync-{side}-enabled")
+    return line if line and (is_on(line) or not is_filled_in(line)) else None
+
+
+@rule(
+    "notice",
+    "A replica skips errors and diverges from its master",
+    happens="The replica silently drops transactions that it cannot apply. After a failover to "
+    "this replica, they are lost permanently.",
+    source="https://dev.mysql.com/doc/refman/8.0/en/replication-options-replica.html"
+    "#sysvar_replica_skip_errors",
+)
+def errors_skipped(deployment: Deployment) -> Iterator[Breach]:
+    """Find a ``slave_skip_errors`` or ``replica_skip_errors`` that is not off."""
+    for server in mysql_servers(deployment):
+        line = server.last("replica-skip-errors") or server.last("slave-skip-errors")
+        if line and is_filled_in(line) and line.value.lower() not in ("", "off"):
+            option = line.words[0].replace("-", "_")
+            yield Breach(line.mark, f"{option} = {line.value}", f"no {option}")
+
+
+@rule(
+    "error",
+    "Two servers have the same server_id",
+    happens="A replica with its master's ID stops at once with an error. Two replicas with the "
+    "same ID keep disconnecting each other from the master.",
+    source="https://dev.mysql.com/doc/refman/8.0/en/replication-options.html#sysvar_server_id",
+    effect="blocks failover",
+)
+def same_server_id(deployment: Deployment) -> Iterator[Breach]:
+    """Find the same ``server_id`` in two files or containers."""
+    owners: dict[str, str] = {}
+    for config, server, _ in servers_with_aliases(deployment):
+        line = server.last("server-id")
+        if line is None or not line.value.isdecimal() or is_galera(server):
+            continue
+        owner = config.hosts[0] if config.hosts else line.mark.source
+        if owners.setdefault(line.value, owner) != owner:
+            values = f"server_id = {line.value}, as in {owners[line.value]}"
+            yield Breach(
+                line.mark,
+                values,
+                "a unique server_id for each server; on a cloned server, also delete auto.cnf, "
+                "which has the same server_uuid",
+            )
+
+
+@rule(
+    "error",
+    "The loaded semi-sync plugin does not support these options",
+    happens="MySQL does not start: unknown variable. With the `loose_` prefix it starts, and "
+    "silently replicates asynchronously.",
+    source="https://dev.mysql.com/doc/refman/8.0/en/replication-semisync-installation.html",
+    prevents_start=True,
+    effect="blocks failover",
+)
+def plugin_has_other_words(deployment: Deployment) -> Iterator[Breach]:
+    """Find semi-sync options that the loaded plugin lacks. The fix uses the newer names."""
+    for server in _binlog_servers(deployment):
+        for side, other in SYNONYM.items():
+            line = server.last(f"rpl-semi-sync-{side}-enabled")
+            if line and is_filled_in(line) and lacks_plugin(server, side):
+                values = f"rpl_semi_sync_{side}_enabled with semisync_{other}.so"
+                instead = f"rpl_semi_sync_{other}_enabled, and '{other}' in its other options"
+                if side in ("source", "replica"):
+                    instead = f"semisync_{side}.so"
+                warnings = (SEMI_SYNC_WARNING,) if side in ("master", "source") else ()
+                yield Breach(
+                    line.mark,
+                    values,
+                    instead,
+                    may_start=line.is_loose,
+                    warnings=warnings,
+                    effect="allows failover" if line.is_loose else None,
+                )

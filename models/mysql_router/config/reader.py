@@ -1,0 +1,133 @@
+"""Read MySQL Router from ``mysqlrouter.conf``."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator
+from typing import TYPE_CHECKING, Final
+
+from sengu.models.base.files.addresses import Address
+from sengu.models.base.files.containers import Container
+from sengu.models.base.files.directives import Directive
+from sengu.models.base.files.formats.sections import read_ini
+from sengu.models.base.files.hosts import host_aliases, is_local
+from sengu.models.base.files.known_options import KnownOptions
+from sengu.models.base.files.options import Options
+from sengu.models.base.files.programs import ConfiguredProgram
+from sengu.models.base.files.servers import Server
+from sengu.models.base.files.sourced import Sourced
+from sengu.models.mysql.config.reader import STORE, routed_groups
+
+if TYPE_CHECKING:
+    from sengu.models.assembly.configs.deployment import Deployment
+    from sengu.models.assembly.configs.draft import Draft
+    from sengu.models.assembly.configs.inventory import Inventory
+
+ROUTER: Final = Options("mysql_router.MySqlRouterSpec")
+
+_FOR_WRITERS: Final = ("first-available", "next-available", "read-write")
+
+
+def fixed_routes(deployment: Deployment) -> Iterator[Directive]:
+    """Yield the static destination lists for writes, unless a route selects the primary.
+
+    ``round-robin``, and ``mode = read-only`` in old files, are for readers.
+    """
+    for config in deployment.of(ROUTER_FILES):
+        routes = [
+            (section, line)
+            for section in config.root.inside
+            if (line := section.last("destinations"))
+        ]
+        if any("role=primary" in line.value.lower() for _, line in routes):
+            continue
+        for route, line in routes:
+            strategy = route.last("routing-strategy") or route.last("mode")
+            if strategy and strategy.value in _FOR_WRITERS and "://" not in line.value:
+                yield line
+
+
+def _server_lists(deployment: Deployment, store: str) -> Iterator[list[Server]]:
+    if store == "mysql":
+        for line in fixed_routes(deployment):
+            yield [
+                Server(host_aliases([word]), [line]) for word in re.findall(r"[^\s,]+", line.value)
+            ]
+
+
+def _locate(inventory: Inventory) -> None:
+    """Add the Routers of a group. A Router without settings is assumed to be bootstrapped."""
+    deployment = inventory.deployment
+    roots = [config.root.inside for config in deployment.of(ROUTER_FILES)]
+    is_routed = routed_groups(deployment) or not any(roots)
+    if roots and is_routed and inventory.groups_of("group-replication"):
+        routes = [section for root in roots for section in root if section.last("bind-port")]
+        is_loopback = bool(routes) and all(is_local(route.text("bind-address")) for route in routes)
+        inventory.locate_copies(ROUTER_FILES, STORE, binds_loopback=is_loopback)
+
+
+def _option_lines(root: Directive) -> Iterator[Directive]:
+    """Yield the options of the metadata cache, which a route's ``connect_timeout`` is not."""
+    for prefix in ("default", "metadata"):
+        for section in root.inside:
+            if section.words[0].lower().startswith(prefix):
+                yield from section.inside
+
+
+def _add(draft: Draft) -> None:
+    """Add the Routers in front of the group, and route applications through them."""
+    files = draft.deployment.of(ROUTER_FILES)
+    if not files:
+        return
+    if (line := next(fixed_routes(draft.deployment), None)) and STORE in draft.stores:
+        reason = (
+            "MySQL Router is left out; clients use the first server that responds, as Router would"
+        )
+        draft.doubts.append(f"{draft.place(line)}: {reason}")
+        draft.stores[STORE] = {"resolver": Sourced("first-host", draft.origin(line))}
+        return
+    if not (group := draft.groups.get(("mysql-router", STORE))):
+        names = ", ".join(draft.label(config.name) for config in files)
+        draft.doubts.append(f"{names}: routes to no group, so applications connect directly")
+        return
+    routers = [draft.server_settings(config, _option_lines(config.root)) for config in files]
+    options = draft.merge_options(ROUTER, routers)
+    for config in files:
+        # Parameters of a route's URI, such as ``disconnect_on_metadata_unavailable``
+        uris = " ".join(section.text("destinations") for section in config.root.inside)
+        parameters = re.findall(r"[?&](?!role=)(\w+)=", uris)
+        draft.left_out.setdefault(config.name, []).extend(parameters)
+    router = {"hosts": group.listed, **options, **draft.restart_option("mysqlrouter")}
+    draft.blocks["mysql-router"] = {STORE: router}
+    draft.stores[STORE] = {"resolver": "router"}
+
+
+def _read_container(container: Container) -> Iterator[Directive]:
+    """Yield a metadata cache, as Oracle's image bootstraps against ``MYSQL_HOST``."""
+    hosts = (line for name, line in container.variables.items() if name.endswith("MYSQL_HOST"))
+    if host := next(hosts, None) or next(container.flags("mysqlrouter"), None):
+        yield Directive((), container.mark, (Directive(("metadata_cache:group",), host.mark),))
+
+
+def _listen_addresses(deployment: Deployment) -> Iterator[Address]:
+    for config in deployment.of(ROUTER_FILES):
+        for section in config.root.inside:
+            if port := section.last("bind-port"):
+                yield Address("", port.value)
+
+
+ROUTER_FILES: Final = ConfiguredProgram(
+    "MySQL Router",
+    read_ini,
+    re.compile(r"^[ \t]*(\[(?:metadata_cache|routing)\b[^\]]*\]|destinations\s*=)", re.MULTILINE),
+    images=r"(?:mysql.?|\b)router",
+    in_container=_read_container,
+    manages=STORE,
+    started_as=("mysqlrouter",),
+    block="mysql-router",
+    locate=_locate,
+    add=_add,
+    listens=_listen_addresses,
+    before=_server_lists,
+    known_options=KnownOptions("mysql_router/config"),
+)

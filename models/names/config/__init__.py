@@ -1,0 +1,1 @@
+"""The configuration of name resolution: its reader and the text of fixes."""

@@ -1,0 +1,328 @@
+"""Draft the part of a design in which clients find a master or a service through Consul.
+
+The path spans several files. ``client-reconfig-script`` in sentinel.conf or ``--exec-after`` of
+mysqlfailover points to a script, which registers a node or writes a key in Consul. A template turns
+that into a line of the hosts file, which dnsmasq serves. The design models a key as an external
+node, because both are written by a call to the agent, and both need a Consul leader.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator, Mapping, Sequence
+from pathlib import PurePath
+from typing import TYPE_CHECKING, Any, Final, NamedTuple
+
+from sengu.models.base.files.directives import Directive
+from sengu.models.base.files.options import Options
+from sengu.models.base.files.programs import ConfiguredProgram
+from sengu.models.base.files.sourced import ASSUMED, PLACED, Sourced, as_name
+from sengu.models.base.files.values import read_int
+from sengu.models.consul.config.reader import CONSUL_SCRIPTS
+from sengu.models.consul_template.config.reader import (
+    CONSUL_TEMPLATE_FILES,
+    HOSTS_TEMPLATES,
+    list_inline_loops,
+)
+from sengu.models.dnsmasq.config.reader import DNSMASQ_FILES
+from sengu.models.mysqlfailover.config.reader import MYSQLFAILOVER_FILES
+from sengu.models.names.config.forwarding import find_mismatches
+from sengu.models.names.config.name_servers import SoleServer
+from sengu.models.sentinel.config.reader import SENTINEL_FILES
+
+if TYPE_CHECKING:
+    from sengu.models.assembly.configs.deployment import Deployment
+    from sengu.models.assembly.configs.draft import Draft
+
+_WAIT: Final = Options("consul_template.WaitSpec")
+
+
+class Hook(NamedTuple):
+    """A directive that names the script to run when a store has a new master."""
+
+    store: str
+    block: str
+    line: Directive
+
+
+class PublishedName(NamedTuple):
+    """A name under which Consul publishes the master of a store.
+
+    Attributes:
+        store, block: the name of the store, and its block in the design.
+        pattern: the host names that resolve to the master.
+        default: the host name to use if no client file gives one.
+    """
+
+    store: str
+    block: str
+    pattern: str
+    default: str
+
+
+def _add(draft: Draft) -> None:
+    """Add the names of masters and services, and the programs that distribute them."""
+    _report_unsimulated_paths(draft)
+    if "consul" not in draft.blocks:
+        return
+    if mismatch := next(find_mismatches(draft), None):
+        place = draft.place(mismatch.forwarder.line)
+        guess = f"that Consul's names resolve, despite {place}"
+        draft.ledger.assume_fixed("forwarder-misses-consul", or_guess=guess)
+    lines = [line for config in draft.deployment.of(HOSTS_TEMPLATES) for line in config.root.inside]
+    if not (draft.deployment.of(CONSUL_TEMPLATE_FILES) or draft.deployment.of(DNSMASQ_FILES)):
+        lines = []
+    services = draft.blocks["consul"].get("services", {})
+    listed = {
+        name: line
+        for line in lines
+        for name in services
+        if line.words[0] == "service" and line.value in (name, "*")
+    }
+    for name in listed.keys() & draft.services.keys():
+        draft.service_resolvers[name] = {"resolver": Sourced("system", draft.origin(listed[name]))}
+    keys = {line.words[1]: line for line in lines if line.words[0] == "key"}
+    nodes = [*_add_external_nodes(draft, keys)]
+    node_lines = [line for line in lines if line.words[0] in ("key", "node")]
+    has_hosts_file = bool(listed or (nodes and node_lines))
+    for published in (*_master_services(draft), *nodes):
+        _route_clients(draft, published, has_hosts_file=has_hosts_file)
+    if has_hosts_file:
+        draft.origin(*listed.values(), *(line for line in node_lines if line.words[0] == "node"))
+        draft.blocks["names"] = _build_names_block(draft)
+    else:
+        _report_extended_ttls(draft)
+
+
+def list_unhealthy_loops(deployment: Deployment) -> list[Directive]:
+    """Return the loops of hosts templates that give a service's name to critical instances too."""
+    loops = [line for config in deployment.of(HOSTS_TEMPLATES) for line in config.root.inside]
+    for config in deployment.of(CONSUL_TEMPLATE_FILES):
+        loops += list_inline_loops(config.root)
+
+    critical = {"any", "critical"}
+    return [loop for loop in loops if critical.intersection(loop.text("filter").split(","))]
+
+
+def _report_unsimulated_paths(draft: Draft) -> None:
+    """Report where the files differ from a simulated client: a local agent, and healthy servers."""
+    first_by_target: dict[str, SoleServer] = {}
+    for server in draft.deployment.name_servers.sole_servers:
+        first_by_target.setdefault(server.host or server.address, server)
+
+    clusters = (group.hosts for group in draft.groups_of("consul") if len(group.hosts) > 1)
+    consul_servers = {host for hosts in clusters for host in hosts}
+    for target, server in first_by_target.items():
+        place = draft.place(server.line)
+        if server.host:
+            draft.decisive.append(f"that clients reach Consul without {target}, despite {place}")
+        elif as_name(draft.machines.name(target)) in consul_servers:
+            draft.decisive.append(f"that only the host {target} itself uses {place}")
+        else:
+            draft.guesses.append(f"that {target} ({place}) is local or never fails")
+
+    shared_lists = draft.deployment.name_servers.shared_lists
+    asked_first = {shared.other.address: shared for shared in shared_lists if shared.order != "any"}
+    for address, shared in asked_first.items():
+        place = draft.place(shared.other.line)
+        draft.decisive.append(f"that {address} ({place}) resolves Consul's names")
+
+    for loop in list_unhealthy_loops(draft.deployment)[:1]:
+        place = draft.place(loop)
+        draft.decisive.append(f"that the hosts file lists only healthy servers, despite {place}")
+
+
+def _report_extended_ttls(draft: Draft) -> None:
+    """Report ``min-cache-ttl``, with which dnsmasq keeps an old address despite Consul's TTL."""
+    if not (draft.services or any("lookup" in use for use in draft.stores.values())):
+        return
+    for config in draft.deployment.of(DNSMASQ_FILES):
+        line = config.root.last("min-cache-ttl")
+        if line and read_int(line, 0):
+            draft.uncertain.append(
+                f"that dnsmasq keeps no old address, despite {draft.place(line)}"
+            )
+            return
+
+
+def _master_services(draft: Draft) -> Iterator[PublishedName]:
+    """Yield the services that publish a Redis master."""
+    for name, service in draft.blocks["consul"].get("services", {}).items():
+        if "check" in service:
+            tags = service["tags"].value if "tags" in service else []
+            prefix = "|".join(re.escape(f"{tag}.") for tag in tags)
+            pattern = rf"(?:{prefix})?{re.escape(name)}\.service{_domain(draft)}"
+            default = ".".join((*tags[:1], name, "service", "consul"))
+            yield PublishedName(service["of"].value, "redis", pattern, default)
+
+
+def _domain(draft: Draft) -> str:
+    """Return the pattern of Consul's domain, with or without the datacenter."""
+    datacenter = draft.blocks["consul"].get("datacenter", Sourced("dc1", ASSUMED)).value
+    return rf"(?:\.{re.escape(datacenter)})?\.consul"
+
+
+def _route_clients(draft: Draft, published: PublishedName, *, has_hosts_file: bool) -> None:
+    """Make the application resolve a published name, unless its files give another address."""
+    connections = [*draft.connections(published.block)]
+    matches = [
+        (connection.directive, host)
+        for connection in connections
+        for host in connection.names
+        if re.fullmatch(published.pattern, host, re.IGNORECASE)
+    ]
+    if matches:
+        name, origin = matches[0][1], draft.origin(matches[0][0])
+        _place_clients(draft, [directive for directive, _ in matches])
+        lookups = draft.deployment.lookups
+        if all(lookups.find_certain_pin(directive.mark, host) for directive, host in matches):
+            return  # the application's reader routes the clients to the pinned address
+    elif connections:
+        return
+    else:
+        name, origin = published.default, ASSUMED
+        draft.guesses.append(f"that clients look up {name}")
+    if not has_hosts_file and not name.endswith(".consul"):
+        name += ".node.consul"  # as a search domain would complete it
+    resolver = "system" if has_hosts_file else "consul"
+    draft.stores[published.store] = {"resolver": resolver, "lookup": Sourced(name, origin)}
+
+
+def _place_clients(draft: Draft, connections: Sequence[Directive]) -> None:
+    """Place the application on the hosts whose files define these connections.
+
+    Nothing is changed unless all of these hosts are known.
+    """
+    sources = {connection.mark.source for connection in connections}
+    files = (config for config in draft.deployment.configs if config.name in sources)
+    hosts = {draft.find_host_for_file(config): draft.label(config.name) for config in files}
+    if not draft.client_hosts and all(hosts):
+        draft.client_hosts = [draft.host(host, origin) for host, origin in hosts.items()]
+
+
+def _iter_hooks(draft: Draft) -> Iterator[Hook]:
+    for config in draft.deployment.of(SENTINEL_FILES):
+        for line in config.root.each("sentinel", "client-reconfig-script"):
+            if len(line.words) > 3 and as_name(line.words[2]) in draft.blocks.get("redis", {}):
+                yield Hook(as_name(line.words[2]), "redis", line)
+    for config in draft.deployment.of(MYSQLFAILOVER_FILES):
+        exec_after = config.root.last("exec-after")
+        if exec_after is not None and "mysql" in draft.blocks:
+            yield Hook(next(iter(draft.blocks["mysql"])), "mysql", exec_after)
+
+
+def _find_calls(draft: Draft, line: Directive | None, kind: str) -> list[Directive]:
+    """Return the calls of one kind that the script named by ``line`` makes to Consul."""
+    scripts = {PurePath(file.name).name: file.root for file in draft.deployment.of(CONSUL_SCRIPTS)}
+    script = scripts.get(PurePath(line.value).name) if line else None
+    return [*script.each(kind)] if script else []
+
+
+def _hook_names(draft: Draft, keys: Mapping[str, Directive]) -> Iterator[tuple[Hook, str, str]]:
+    """Yield each hook once, with the host name that its script publishes and that name's origin.
+
+    If a single script is missing and a single key of the templates is unaccounted for, that script
+    is assumed to write the key.
+    """
+    unresolved, unused_keys = [], dict(keys)
+    for hook in {(hook.block, hook.store): hook for hook in _iter_hooks(draft)}.values():
+        writes = [call for call in _find_calls(draft, hook.line, "kv") if call.value in keys]
+        if writes:
+            draft.origin(*writes)
+            key = keys[writes[0].value]
+            unused_keys.pop(writes[0].value, None)
+            yield hook, key.words[2], draft.origin(hook.line, key)
+        elif nodes := _find_calls(draft, hook.line, "register"):
+            draft.origin(*_find_calls(draft, hook.line, "kv"))  # no template reads these keys
+            yield hook, nodes[0].value, draft.origin(hook.line, nodes[0])
+        else:
+            unresolved.append(hook)
+    if len(unresolved) == len(unused_keys) == 1:
+        (hook,), (key,) = unresolved, unused_keys.values()
+        origin = f"{draft.origin(hook.line, key)}; {ASSUMED}, as its script was not provided"
+        script = f"the script at {draft.place(hook.line)}"
+        draft.decisive.append(f"that {script} publishes {key.words[2]} (it was not provided)")
+        yield hook, key.words[2], origin
+
+
+def _add_external_nodes(draft: Draft, keys: Mapping[str, Directive]) -> Iterator[PublishedName]:
+    """Add an external node for each name that a hook points at a new master, and yield it."""
+    for hook, word, origin in _hook_names(draft, keys):
+        name, group = as_name(word), draft.blocks[hook.block][hook.store]
+        nodes = draft.blocks["consul"].setdefault("external-nodes", {})
+        nodes[name] = group["master"]
+        if hook.block == "redis":
+            group["published"] = Sourced(name, origin)
+        else:
+            names = {"master-name": name, **({"typo": "yes"} if word.endswith("}") else {})}
+            for call in _find_calls(draft, hook.line, "deregister"):
+                if as_name(call.value) != name:
+                    names["slave-name"] = replica = as_name(call.value)
+                    nodes[replica] = Sourced(group["slaves"].value[0], draft.origin(call))
+            group["published"] = Sourced(names, origin)
+            if "mysqlfailover" in draft.blocks:
+                _add_monitor_hooks(draft, name, origin)
+        yield PublishedName(
+            hook.store, hook.block, rf"{re.escape(name)}(?:\.node{_domain(draft)})?", name
+        )
+
+
+def _add_monitor_hooks(draft: Draft, name: str, origin: str) -> None:
+    """Give mysqlfailover the simulated equivalents of its hook scripts."""
+    monitor = draft.blocks["mysqlfailover"]["monitor"]
+    monitor["exec-after"] = Sourced("register-master-db.sh", origin)
+    line = draft.deployment.of(MYSQLFAILOVER_FILES)[0].root.last("exec-before")
+    calls = [call for call in _find_calls(draft, line, "deregister") if call.value == name]
+    if line and calls:
+        draft.origin(*_find_calls(draft, line, "kv"))
+        monitor["exec-before"] = Sourced("deregister-master-db.sh", draft.origin(line, *calls))
+
+
+def _build_names_block(draft: Draft) -> dict[str, Any]:
+    """Return the ``names`` block: consul-template, and how it reloads dnsmasq."""
+    template_block: dict[str, Any] = {}
+    if (is_old := draft.deployment.older("consul-template", "0.25")) is not None:
+        nearest = "the simulated version that is nearest to --version"
+        template_block["version"] = Sourced("0.10" if is_old else "0.39", nearest)
+    command = None
+    for config in draft.deployment.of(CONSUL_TEMPLATE_FILES):
+        for template in config.root.each("template"):
+            draft.origin(template, *template.each("command"), *template.each("wait"))
+            command = template.last("command") or command
+            if wait := draft.options(_WAIT, template.inside_of("wait")):
+                template_block["wait"] = wait
+    if draft.deployment.unit_of("consul-template"):
+        template_block |= draft.restart_option("consul-template") or {"restart": None}
+    for config in draft.deployment.of(DNSMASQ_FILES):
+        lines = (config.root.each(name) for name in ("addn-hosts", "hostsdir"))
+        if hosts_files := [line for group in lines for line in group]:
+            draft.origin(*hosts_files, *config.root.each("no-hosts"))
+    # A reload rereads the files and closes no port (dnsmasq(8), "NOTES"), so the shortest restart
+    # is the closest match.
+    text = command.value if command else ""
+    is_reload = "reload" in text or "HUP" in text
+    origin = draft.origin(command) if command and (is_reload or "systemctl" in text) else ASSUMED
+    return {
+        **_template_hosts(draft),
+        **({"consul-template": template_block} if template_block else {}),
+        "dnsmasq": {"init": Sourced("bare" if is_reload else "systemd", origin)},
+    }
+
+
+def _template_hosts(draft: Draft) -> dict[str, Sourced]:
+    """Return the ``hosts`` option of the ``names`` block, which defaults to all hosts.
+
+    The hosts come from ``--place``, or from consul-template's files if these cover all clients.
+    """
+    if placed := draft.placed_hosts("consul-template"):
+        return {"hosts": Sourced(placed, PLACED)}
+    files = draft.deployment.of(CONSUL_TEMPLATE_FILES)
+    hosts = {
+        as_name(draft.find_host_for_file(config)): draft.label(config.name) for config in files
+    }
+    if draft.client_hosts and {*draft.client_hosts} <= hosts.keys() <= draft.hosts.keys():
+        return {"hosts": Sourced([*hosts], "; ".join(hosts.values()))}
+    return {}
+
+
+NAME_FILES: Final = ConfiguredProgram("names from Consul", block="consul-template", add=_add)

@@ -1,0 +1,1 @@
+"""The configuration of Patroni: its reader, lint rules and the text of fixes."""

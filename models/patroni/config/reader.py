@@ -1,0 +1,340 @@
+"""Read PostgreSQL and Patroni from ``patroni.yml`` or ``patronictl show-config``.
+
+``hosts.py`` finds the hosts, ``dynamic.py`` the cluster-wide settings, and
+``variables.py`` reads environment variables.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator, Sequence
+from typing import TYPE_CHECKING, Any, Final
+
+from sengu.models.base.files.addresses import Address, address_of
+from sengu.models.base.files.chains import describe_chain
+from sengu.models.base.files.differences import ServerSettings
+from sengu.models.base.files.directives import Directive
+from sengu.models.base.files.edits import (
+    Edit,
+    insert_entry_before,
+    insert_inline_entry,
+    replace_value,
+)
+from sengu.models.base.files.formats.mappings import read_yaml
+from sengu.models.base.files.known_options import KnownOptions
+from sengu.models.base.files.options import Options
+from sengu.models.base.files.programs import ConfiguredProgram, key_pattern
+from sengu.models.base.files.sourced import ASSUMED, Sourced
+from sengu.models.base.files.values import TimeSetting, is_enabled, read_int, time_setting
+from sengu.models.etcd.config.reader import merge_etcd_options
+from sengu.models.kubernetes.config.reader import add_control_plane, add_service
+from sengu.models.patroni.config.dynamic import (
+    is_member_file,
+    is_show_config,
+    list_dynamic_sections,
+    report_ignored_lines,
+)
+from sengu.models.patroni.config.hosts import (
+    SIMULATED_AS_ETCD,
+    first_cluster,
+    lease_store,
+    locate,
+    member_lines,
+)
+from sengu.models.patroni.config.variables import read_container, spilo_settings
+from sengu.models.patroni.timers import DEFAULTS_S
+from sengu.models.postgresql.config.reader import SERVER
+
+if TYPE_CHECKING:
+    from sengu.models.assembly.configs.config import Config
+    from sengu.models.assembly.configs.deployment import Deployment
+    from sengu.models.assembly.configs.draft import Draft
+    from sengu.models.assembly.configs.from_design import DesignFileBuilder
+    from sengu.models.assembly.configs.inventory import Inventory
+
+__all__ = [
+    "DYNAMIC",
+    "PATRONI_FILES",
+    "REWIND",
+    "SERVER",
+    "TAGS",
+    "TUNED",
+    "WATCHDOG",
+    "dynamic_setting",
+    "format_setting_advice",
+    "has_nofailover",
+    "member_lines",
+    "rest_api_ports",
+    "timer",
+]
+
+DYNAMIC: Final = Options("patroni.PatroniSpec", separator="_", synonyms={"primary": "master"})
+REWIND: Final = Options("patroni.RewindSpec", separator="_")
+WATCHDOG: Final = Options("patroni.WatchdogSpec", separator="_")
+TAGS: Final = Options("patroni.TagsSpec", separator="_")
+
+TUNED: Final = ("ttl", "loop-wait", "retry-timeout")
+"""The timers that ``patronictl edit-config`` can set, by their keys in a design."""
+
+
+def dynamic_setting(deployment: Deployment, config: Config, name: str) -> Directive | None:
+    """Return a setting of a file's cluster, from ``show-config`` or else ``bootstrap.dcs``."""
+    scopes = ("", config.root.text("scope"))
+    cluster = [file for file in deployment.of(PATRONI_FILES) if file.root.text("scope") in scopes]
+    lines = (section.last(name) for section in reversed(list_dynamic_sections(cluster, config)))
+    return next(filter(None, lines), None)
+
+
+def timer(deployment: Deployment, config: Config, name: str) -> TimeSetting:
+    """Return a timer of the cluster, or its default."""
+    return time_setting(name, dynamic_setting(deployment, config, name), DEFAULTS_S[name])
+
+
+def has_nofailover(config: Config) -> bool:
+    """Return whether a server cannot be promoted; ``nofailover`` overrides the priority.
+
+    Source: ``patroni/tags.py``, ``nofailover``.
+    """
+    tag, priority = (config.root.at("tags", key) for key in ("nofailover", "failover_priority"))
+    return is_enabled(tag) if tag is not None else read_int(priority, 1) <= 0
+
+
+def format_setting_advice(deployment: Deployment, config: Config, text: str) -> str:
+    """Format the advice to change a setting; ``bootstrap.dcs`` applies only to a new cluster."""
+    if deployment.is_design or not is_member_file(config):
+        return text
+    place = "" if config.root.at("bootstrap", "dcs") else " under bootstrap.dcs"
+    return f"{text}{place} (in a running cluster: patronictl edit-config)"
+
+
+def _locate(inventory: Inventory) -> None:
+    locate(inventory, inventory.deployment.of(PATRONI_FILES))
+
+
+def _add(draft: Draft) -> None:
+    """Add the cluster, a Patroni on each host, and the DCS."""
+    group = next((group for group in draft.groups.values() if group.title == "Patroni"), None)
+    if group is None:
+        return
+    configs = first_cluster(draft, draft.deployment.of(PATRONI_FILES))
+    files = [config.root for config in configs]
+    _refuse_unsupported(draft.deployment, configs)
+    report_ignored_lines(draft, configs)
+    _report_chain(draft, files)
+    server = draft.role_options(group.hosts, "primary", "replicas")
+    parameters = _list_settings(draft, configs, group.hosts[0], "postgresql", "parameters")
+    server |= draft.merge_options(SERVER, parameters)
+    draft.blocks["postgresql"] = {group.name: server}
+    tags = {host: _read_tags(draft, section) for host, _, section in group.members if section}
+    draft.blocks["patroni"] = {
+        group.name: _build_patroni_block(draft, configs, group.hosts[0], tags)
+    }
+    draft.stores[group.name] = {"resolver": "hosts"}
+    store = lease_store(configs)
+    if store in ("etcd", *SIMULATED_AS_ETCD):
+        members, timers = draft.groups[store, ""].listed, merge_etcd_options(draft)
+        draft.blocks["etcd"] = {"members": members, **timers, **draft.restart_option("etcd")}
+    elif store == "kubernetes":
+        section = next(filter(None, (root.at(store) for root in files)))
+        add_control_plane(draft, draft.origin(*section.everywhere()))
+        add_service(draft, group.name, server["primary"].origin)
+        draft.pods = dict.fromkeys(group.hosts, "") | draft.pods
+
+
+def _refuse_unsupported(deployment: Deployment, configs: Iterable[Config]) -> None:
+    for config in configs:
+        if section := config.root.at("citus"):
+            raise section.mark.error("Patroni with Citus is not simulated")
+        if section := dynamic_setting(deployment, config, "standby_cluster"):
+            raise section.mark.error("Patroni with a standby cluster is not simulated")
+
+
+def _report_chain(draft: Draft, files: Iterable[Directive]) -> None:
+    """Report a ``replicatefrom`` tag, which makes a chain whenever its member is a replica."""
+    tags = (root.section("tags", "replicatefrom") for root in files)
+    if tag := next((tag for tag in tags if tag.value not in ("", "false", "null")), None):
+        draft.uncertain.append(describe_chain(draft, tag))
+
+
+def _list_settings(
+    draft: Draft, configs: Sequence[Config], primary: str, *path: str
+) -> list[ServerSettings]:
+    """Return each member's lines in a section: the cluster-wide ones, then its own."""
+    members = [config for config in configs if is_member_file(config)]
+    fragments = [
+        file.root for file in configs if not (is_member_file(file) or is_show_config(file))
+    ]
+    servers = []
+    for config in members or configs:
+        roots = []
+        if path != ("watchdog",):  # only local
+            roots += list_dynamic_sections(configs, config)
+        if path:  # the top level is only cluster-wide
+            roots += (*fragments, config.root)
+        lines = (line for root in roots for line in root.section(*path).inside)
+        is_main = bool(config.hosts) or not any(member.hosts for member in members)
+        server = draft.server_settings(config, lines, is_main=is_main)
+        servers.append(server._replace(is_master=server.host == primary))
+    return servers
+
+
+def _read_tags(draft: Draft, section: Directive) -> dict[str, Sourced]:
+    """Return the tags of a member that differ from their defaults."""
+    tags = draft.options(TAGS, section.inside)
+    return {name: tag for name, tag in tags.items() if tag.value not in ("no", 1)}
+
+
+def _build_patroni_block(
+    draft: Draft, configs: Sequence[Config], primary: str, tags: dict[str, dict[str, Sourced]]
+) -> dict[str, Any]:
+    """Return Patroni's timers and modes; ``patronictl show-config`` overrides the files."""
+    block: dict[str, Any] = {**draft.version_option("patroni", default="4.1")}
+    block |= draft.merge_options(DYNAMIC, _list_settings(draft, configs, primary))
+    if rewind := draft.merge_options(REWIND, _list_settings(draft, configs, primary, "postgresql")):
+        block["postgresql"] = rewind
+    watchdogs = _list_settings(draft, configs, primary, "watchdog")
+    watchdog = draft.merge_options(WATCHDOG, watchdogs, exempt=["device"])
+    if watchdog:
+        if "mode" in watchdog and watchdog["mode"].value == "required":
+            watchdog.setdefault("device", Sourced("/dev/watchdog", ASSUMED))
+        block["watchdog"] = watchdog
+    if tags := {host: host_tags for host, host_tags in tags.items() if host_tags}:
+        block["tags"] = tags
+    return {**block, **draft.restart_option("patroni", primary)}
+
+
+def rest_api_ports(deployment: Deployment, *, filled_in: bool = True) -> set[str]:
+    """Return the ports of Patroni's REST API, including placeholders unless ``filled_in``."""
+    addresses = _addresses(deployment, "restapi", ("listen", "connect_address"))
+    ports = {address.port for address in addresses}
+    return {port for port in ports if port.isdecimal() or (port and not filled_in)}
+
+
+def _addresses(deployment: Deployment, section: str, keys: tuple[str, ...]) -> Iterator[Address]:
+    for config in deployment.of(PATRONI_FILES):
+        for key in keys:
+            if line := config.root.at(section, key):
+                # Several addresses may share one port: `listen: 127.0.0.1,10.0.0.1:5432`.
+                port = line.value.rpartition(":")[2]
+                yield from (address_of(word, port) for word in line.value.split(","))
+
+
+def _listen_addresses(deployment: Deployment) -> Iterator[Address]:
+    """Yield the addresses of PostgreSQL and its pooler, and PgBouncer's default port."""
+    named = _addresses(deployment, "postgresql", ("connect_address", "proxy_address"))
+    addresses = [address for address in named if address.port.isdecimal()]
+    addresses = addresses or [*_addresses(deployment, "postgresql", ("listen",))]
+    if deployment.of(PATRONI_FILES) and not any(address.port.isdecimal() for address in addresses):
+        addresses.append(Address("", "5432"))
+    yield from addresses
+    if deployment.of(PATRONI_FILES):
+        yield Address("", "6432")
+
+
+def _iter_groups(deployment: Deployment) -> Iterator[dict[str, Address]]:
+    """Yield the promotable servers of each cluster."""
+    groups: dict[str, dict[str, Address]] = {}
+    for config in deployment.of(PATRONI_FILES):
+        address = config.root.at("postgresql", "connect_address")
+        scope, name = config.root.at("scope"), config.root.at("name")
+        if address is not None and not has_nofailover(config):
+            group = groups.setdefault(scope.value if scope else "", {})
+            label = f"{name.value} ({address.value})" if name else address.value
+            group[label] = address_of(address.value)
+    yield from groups.values()
+
+
+def _iter_edits(
+    deployment: Deployment, path: Sequence[str], name: str, value: str
+) -> Iterator[Edit]:
+    """Yield edits of ``bootstrap.dcs``, or of the output of ``patronictl show-config``."""
+    for config in deployment.of(PATRONI_FILES):
+        section = config.root if is_show_config(config) else config.root.at("bootstrap", "dcs")
+        if section is None:
+            continue
+        line = section.last(name)
+        wanted = f"{name}: {value}"
+        if line is not None:
+            yield Edit(line.mark, replace_value(line.words, value), wanted)
+        elif section.inside and section.inside[0].mark.line > section.mark.line:
+            is_only_entry = len(section.inside) == 1
+            yield Edit(
+                section.inside[0].mark,
+                insert_entry_before(name, value, alone=is_only_entry),
+                wanted,
+            )
+        else:
+            parent = section.words[0] if section.words else ""
+            yield Edit(section.mark, insert_inline_entry(parent, name, value), wanted)
+
+
+def _to_configs(writer: DesignFileBuilder, store: str) -> Iterator[Config]:
+    """Yield a file for each server, with its address and tags."""
+    if store not in writer.design.patroni:
+        return
+    servers = writer.design.postgresql[store]
+    spec, path = writer.design.patroni[store], ("patroni", store)
+    dcs = writer.line(path, "dcs", inside=writer.options(spec, path, DYNAMIC))
+    common = [writer.line(path, "scope", store), writer.line(path, "bootstrap", inside=[dcs])]
+    rest = writer.line(path, "listen", "0.0.0.0:8008")
+    common.append(writer.line(path, "restapi", inside=[rest]))
+    if "watchdog" in spec.model_fields_set:
+        section_path = [*path, "watchdog"]
+        mode = writer.line([*section_path, "mode"], "mode", spec.watchdog.mode)
+        common.append(writer.line(section_path, "watchdog", inside=[mode]))
+    if writer.design.etcd is not None:
+        members = [
+            writer.line(["etcd", "members"], "hosts", f"{host}:2379")
+            for host in writer.design.etcd.members
+        ]
+        common.append(writer.line(["etcd"], "etcd3", inside=members))
+    elif writer.design.kubernetes is not None:
+        common.append(writer.line(["kubernetes"], "kubernetes"))
+    elif writer.design.consul is not None:
+        common.append(writer.line(["consul"], "consul"))
+    for host in (servers.primary, *servers.replicas):
+        address = f"{host}:5432"
+        connect_address = writer.line(["postgresql", store], "connect_address", address)
+        host_lines = [
+            writer.line(path, "name", host),
+            writer.line(["postgresql", store], "postgresql", inside=[connect_address]),
+        ]
+        if host in spec.tags:
+            section_path = [*path, "tags", host]
+            tags = writer.options(spec.tags[host], section_path, TAGS)
+            host_lines.append(writer.line(section_path, "tags", inside=tags))
+        yield writer.config(PATRONI_FILES, path, [*common, *host_lines])
+    yield writer.unit("patroni", spec, path)
+
+
+PATRONI_FILES: Final = ConfiguredProgram(
+    "Patroni",
+    read_yaml,
+    key_pattern(
+        "scope|namespace|restapi|bootstrap|postgresql|etcd3?|watchdog|ttl|loop_wait|retry_timeout"
+        "|maximum_lag_on_failover|synchronous_mode"
+    ),
+    in_yaml=True,
+    images="patroni|spilo",
+    started_as=("patroni",),
+    log=r"(?i:patroni(?:\[|\.)|INFO: (?:no action\. |Lock owner: ))",
+    known_options=KnownOptions("patroni/config"),
+    addresses=(
+        ("postgresql", "connect_address"),
+        ("restapi", "connect_address"),
+        ("postgresql", "listen"),
+        ("restapi", "listen"),
+    ),
+    names=(("name",),),
+    versions=("patroni",),
+    block="patroni",
+    locate=_locate,
+    add=_add,
+    store="postgresql",
+    listens=_listen_addresses,
+    groups=_iter_groups,
+    tuned=TUNED,
+    edit_option=_iter_edits,
+    written=_to_configs,
+    from_command=read_container,
+    in_container=spilo_settings,
+)

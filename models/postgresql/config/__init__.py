@@ -1,0 +1,1 @@
+"""The configuration of PostgreSQL: its reader and the text of fixes."""

@@ -1,0 +1,61 @@
+"""Lint rules for how ProxySQL finds the writer."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from typing import TYPE_CHECKING
+
+from sengu.models.base.files.findings import Breach, rule
+from sengu.models.mysql.config.drafting import read_only_lines
+from sengu.models.mysql.config.instructions import READ_ONLY_WARNING
+from sengu.models.mysql.config.reader import is_server_specific, mysql_servers
+from sengu.models.mysql.config.topology import topology_lines
+from sengu.models.proxysql.config.reader import HOSTGROUPS, find_configs
+
+if TYPE_CHECKING:
+    from sengu.models.assembly.configs.deployment import Deployment
+
+
+@rule(
+    "error",
+    "ProxySQL sends writes to a replica",
+    happens="ProxySQL treats every server that is not read-only as a writer, and two of these "
+    "servers start writable. Writes to the replica never reach the source.",
+    source="https://github.com/sysown/proxysql/blob/v2.7/lib/MySQL_HostGroups_Manager.cpp",
+    effect="blocks failover",
+)
+def replica_is_a_writer(deployment: Deployment) -> Iterator[Breach]:
+    """Find several servers without ``read_only`` behind replication hostgroups."""
+    is_scripted = any(line.last("read-only") for line in topology_lines(deployment, "set"))
+    if is_scripted or not deployment.inventory.groups_of("mysql"):
+        return
+    roots = (config.root for config in find_configs(deployment))
+    if any(line.inside for root in roots for line in root.each(HOSTGROUPS["mysql"])):
+        servers = filter(is_server_specific, mysql_servers(deployment))
+        writable = [server.mark for server in servers if not read_only_lines(server)]
+        for mark in writable[1:]:
+            values = f"no read_only, as in {writable[0].source}"
+            instead = "read_only = ON in whichever of the two is a replica"
+            yield Breach(mark, values, instead, warnings=(READ_ONLY_WARNING,))
+
+
+@rule(
+    "error",
+    "ProxySQL does not follow a new writer",
+    happens="ProxySQL's monitor checks no server, so writes go to the old writer after a "
+    "failover. The simulation assumes that the monitor runs.",
+    source="https://github.com/sysown/proxysql/blob/v2.7/lib/MySQL_Monitor.cpp",
+    effect="blocks failover",
+)
+def monitor_disabled(deployment: Deployment) -> Iterator[Breach]:
+    """Find hostgroups that depend on the monitor while ``monitor_enabled`` or ``active`` is off."""
+    for config in find_configs(deployment):
+        root = config.root
+        groups = [row for table in HOSTGROUPS.values() for row in root.each(table) if row.inside]
+        switches = [row.last("active") for row in groups]
+        switches += [root.at("mysql_variables", "monitor_enabled")] if groups else []
+        for line in switches:
+            if line is not None and line.value.lower() in ("0", "false"):
+                name = line.words[0]
+                instead = "active=1" if name == "active" else f"{name}=true"
+                yield Breach(line.mark, f"{name}={line.value}", instead)

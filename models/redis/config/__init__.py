@@ -1,0 +1,1 @@
+"""The configuration of Redis: its reader and the text of fixes."""

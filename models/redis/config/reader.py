@@ -1,0 +1,374 @@
+"""Read Redis servers from ``redis.conf``, and from the server lists of Sentinel and HAProxy."""
+
+from __future__ import annotations
+
+import os
+import re
+from collections.abc import Collection, Iterable, Iterator, Sequence
+from dataclasses import replace
+from functools import partial
+from typing import TYPE_CHECKING, Any, Final, Literal
+
+from sengu.models.base.files.addresses import Address, address_of
+from sengu.models.base.files.chains import describe_chain
+from sengu.models.base.files.containers import Container
+from sengu.models.base.files.differences import Consequence, ServerSettings
+from sengu.models.base.files.directives import Directive
+from sengu.models.base.files.formats.lines import read_lines
+from sengu.models.base.files.groups import Group
+from sengu.models.base.files.hosts import host_aliases, own_aliases
+from sengu.models.base.files.known_options import KnownOptions
+from sengu.models.base.files.options import Options
+from sengu.models.base.files.programs import ConfiguredProgram, VersionMarkers, line_pattern
+from sengu.models.base.files.servers import Roster, Server, server_configs
+from sengu.models.base.files.shell.files import Span
+from sengu.models.base.files.sourced import Sourced
+from sengu.models.base.files.values import is_enabled, read_int
+from sengu.models.redis.config.role_reset import RoleReset
+from sengu.models.redis.config.start_command import (
+    command_line_options,
+    find_bitnami_variable,
+    flag_directives,
+    master_line,
+)
+
+if TYPE_CHECKING:
+    from sengu.models.assembly.configs.config import Config
+    from sengu.models.assembly.configs.deployment import Deployment
+    from sengu.models.assembly.configs.draft import Draft
+    from sengu.models.assembly.configs.from_design import DesignFileBuilder
+    from sengu.models.assembly.configs.inventory import Inventory
+
+SERVER: Final = Options("redis.RedisSpec", synonyms={"replica": "slave"})
+
+_PORT: Final = ("replica-announce-port", "slave-announce-port", "port")
+
+ADDRESSES: Final = (("replica-announce-ip",), ("slave-announce-ip",), ("bind",))
+"""The options that give a server's address."""
+
+_MULTI_MASTER: Final = ("cluster-enabled", "active-replica", "multi-master")
+
+_PRIORITY: Final = "replica-priority"
+
+_MIXED_AOF: Final = Consequence(
+    instead="appendonly yes on all servers; first run config set appendonly yes on each live "
+    "server, which needs no restart",
+    source="https://github.com/redis/redis-doc/blob/master/docs/management/replication.md",
+)
+_MASTER_WITHOUT_AOF: Final = _MIXED_AOF._replace(
+    harm="A master that restarts before a failover loses the writes since its last snapshot, and "
+    "its replicas then discard them too",
+    level="warning",
+)
+
+
+def single_master_configs(
+    inventory: Inventory, configs: Sequence[Config], *, has_sentinels: bool
+) -> list[Config]:
+    """Return the files of the servers that use single-master replication."""
+    multi_master = {id(config): line for config in configs for line in _multi_master_lines(config)}
+    for config in configs:
+        if (line := multi_master.get(id(config))) and line.words[0] != "cluster-enabled":
+            if len(multi_master) == len(configs) and not has_sentinels:
+                raise line.mark.error("KeyDB with several masters is not simulated")
+            report_left_out(
+                inventory, config, line, "KeyDB with several masters, which is not simulated"
+            )
+    plain = [config for config in configs if id(config) not in multi_master]
+    is_sharded = any(c.program.block == "redis-cluster" for c in inventory.deployment.configs)
+    replicates = has_sentinels or any(master_line(config.root) for config in plain)
+    # In a deployment with a cluster, containers without a master are the cluster's nodes or tools.
+    if (is_sharded or multi_master) and not replicates:
+        return [config for config in plain if not config.instance]
+    return plain
+
+
+def report_left_out(inventory: Inventory, config: Config, line: Directive, kind: str) -> None:
+    """Report a file that is not simulated because of this line."""
+    inventory.origin(*config.root.everywhere())
+    inventory.doubts.append(f"{inventory.place(line)} belongs to {kind}: the file is left out")
+
+
+def _multi_master_lines(config: Config) -> Iterator[Directive]:
+    lines = (config.root.last(name) for name in _MULTI_MASTER)
+    yield from [line for line in lines if line is not None and is_enabled(line)][:1]
+
+
+def collect_servers(
+    inventory: Inventory,
+    configs: Sequence[Config],
+    sentinel_lists: Sequence[Iterable[Server]],
+    *,
+    is_only_master: bool,
+) -> Roster:
+    """Collect the servers that have their own file, then those mentioned in other files."""
+    servers_with_files, masters = [], []
+    placed = [*server_configs(inventory, configs)]
+    for config in configs:
+        replicaof = master_line(config.root)
+        is_replica = replicaof is not None and len(replicaof.words) > 2
+        address_lines = [line for key in ADDRESSES if (line := config.root.last(*key))]
+        server = Server(
+            next(own_aliases(config)),
+            address_lines[:1] or ([config.root] if config.hosts else []),
+            port=announced_port(config.root),
+            first=False if is_replica else None,
+            settings=config.root,
+        )
+        if config in placed:
+            servers_with_files.append(server)
+        if replicaof is not None and is_replica:
+            master = host_aliases(replicaof.words[1:2])
+            # After a failover, the Sentinels are the authority on the master.
+            masters.append(
+                Server(master, [replicaof], replicaof.words[2], None if sentinel_lists else True)
+            )
+    servers_with_files.sort(key=lambda server: server.first is False)
+    result = Roster(inventory, servers_with_files)
+    for listed in (*sentinel_lists, *([server] for server in masters)):
+        result.add(listed)
+    for listed in inventory.before("redis"):
+        servers = [*listed]
+        ports = {server.port for server in result.servers}
+        at_port = (
+            server for server in servers if server.port in ports or not server.port.isdecimal()
+        )
+        if is_only_master or result.contains_any(at_port):
+            result.add(servers)
+    _report_chain(result, {line for config in configs if (line := master_line(config.root))})
+    return result
+
+
+def _report_chain(roster: Roster, replicaof_lines: Collection[Directive]) -> None:
+    """Report the replicas of a replica, which Sentinel never discovers.
+
+    Source: https://github.com/redis/redis/issues/5792
+    """
+    masters = [server for server in roster.servers if server.first]
+    for server in roster.servers:
+        followers = [line for line in server.lines if line in replicaof_lines]
+        if server.settings:
+            upstream = master_line(server.settings)
+            is_replica = upstream is not None and upstream not in followers
+        else:
+            is_replica = bool(masters) and server is not masters[0]
+        if followers and is_replica:
+            roster.inventory.decisive.append(describe_chain(roster.inventory, followers[0]))
+            if server in masters and len(masters) > 1:
+                masters.remove(server)
+                server.first = False
+
+
+def locate_servers(inventory: Inventory, name: str, servers: Roster) -> Group:
+    """Add a master and its replicas. More replicas are assumed if the files mention too few."""
+    members = [*servers.members("redis")] or inventory.members(["redis1"])
+    roots = [config.root for config in inventory.deployment.of(REDIS_FILES)]
+    if members[0].settings:
+        roots.insert(0, members[0].settings)
+    line = next(filter(None, map(min_replicas_line, roots)), None)
+    is_declared = servers.is_closed or members[0].host in inventory.pods
+    replicas = 0 if is_declared else max(1, read_int(line, 1))
+    return inventory.add(Group("redis", inventory.pad(members, "redis", 1 + replicas), name))
+
+
+def min_replicas_line(root: Directive, option: str = "to-write") -> Directive | None:
+    """Return ``min-replicas-to-write`` or ``-max-lag``, under its new or its old name."""
+    lines = (root.last(f"min-{word}-{option}") for word in ("replicas", "slaves"))
+    return next(_strip_comments(filter(None, lines)), None)
+
+
+def announced_port(root: Directive) -> str:
+    """Return the port by which Sentinel knows a server."""
+    line = next(filter(None, map(root.last, _PORT)), None)
+    return line.value if line else "6379"
+
+
+def build_block(draft: Draft, group: Group) -> dict[str, Any]:
+    """Return the block of a master and its replicas."""
+    servers = [*_list_settings(draft, group)]
+    options = server_options(draft, servers)
+    block = (
+        draft.version_option("redis")
+        | draft.role_options(group.hosts, "master", "replicas")
+        | options
+    )
+    priorities = {
+        host: priority
+        for host, _, settings in group.members
+        if settings
+        for name in ("slave-priority", "replica-priority")
+        for priority in draft.options(SERVER, _strip_comments(settings.each(name))).values()
+    }
+    values = {priority.value for priority in priorities.values()}
+    if values and any(server.is_complete and server.host not in priorities for server in servers):
+        values.add(SERVER.default_spec(None).replica_priority)
+    if len(values) > 1:
+        block.pop(_PRIORITY, None)
+        block["replica-priorities"] = priorities
+    return block | draft.restart_option("redis-server", group.hosts[0])
+
+
+def _list_settings(draft: Draft, group: Group) -> Iterator[ServerSettings]:
+    """Yield the settings of a group's servers, and of the files that belong to no group."""
+    owned = [member.settings for other in draft.groups_of("redis") for member in other.members]
+    members = [*group.members]
+    for config in drop_included(draft.deployment.of(REDIS_FILES)):
+        if member := next((member for member in members if member.settings == config.root), None):
+            members.remove(member)
+            settings = draft.server_settings(config, option_lines(config), host=member.host)
+            # A design must accept writes, so it cannot require more replicas than it has.
+            if read_int(min_replicas_line(config.root), 0) < len(group.hosts):
+                settings = settings._replace(decides=["min-replicas-to-write"])
+            yield settings._replace(is_master=member.host == group.hosts[0])
+        elif config.root not in owned and not any(_multi_master_lines(config)):
+            yield draft.server_settings(config, option_lines(config), is_main=False)
+
+
+def drop_included(configs: Sequence[Config]) -> list[Config]:
+    """Drop the files that another one includes, since they are only a part of its settings."""
+    sources = {(config.name, line.mark.source) for config in configs for line in config.root.inside}
+    included = {os.path.abspath(source) for name, source in sources if source != name}
+    return [file for file in configs if file.hosts or os.path.abspath(file.name) not in included]
+
+
+def server_options(
+    draft: Draft, servers: Sequence[ServerSettings], table: Options = SERVER
+) -> dict[str, Sourced]:
+    """Return the options of a group of servers, and report those that differ."""
+
+    def list_defaults() -> dict[str, object]:
+        spec = SERVER.default_spec(draft.version_option("redis").get("version"))
+        save = " ".join(str(number) for rule in spec.save_rules for number in rule)
+        return {"save": save, "repl-diskless-sync": spec.diskless}
+
+    masters = (Directive((), each.mark, (*each.lines,)) for each in servers if each.is_master)
+    lacks_aof = any(not is_enabled(master.last("appendonly")) for master in masters)
+    consequences = {"appendonly": _MASTER_WITHOUT_AOF if lacks_aof else _MIXED_AOF}
+    return draft.merge_options(
+        table,
+        servers,
+        exempt=[_PRIORITY],
+        defaults=list_defaults,
+        consequences=consequences,
+        normalisers={"save": _parse_save_rules},
+    )
+
+
+def _parse_save_rules(text: str) -> frozenset[tuple[str, str]]:
+    """Return the pairs of seconds and changes. Any rule starts a snapshot, so they are a set."""
+    words = text.split()
+    return frozenset(zip(words[::2], words[1::2], strict=False))
+
+
+def _strip_comments(lines: Iterable[Directive]) -> Iterator[Directive]:
+    """Drop trailing comments. Redis rejects them, but the intended value is clear."""
+    for line in lines:
+        end = next((index for index, word in enumerate(line.words) if word[:1] == "#"), None)
+        yield line if end is None else replace(line, words=line.words[:end])
+
+
+def option_lines(config: Config) -> list[Directive]:
+    """Return a file's lines, with one for all ``save`` rules; an empty rule clears earlier ones."""
+    lines = [*_strip_comments(config.root.inside)]
+    saves = [line for line in lines if line.words[0] == "save"]
+    rules: list[str] = []
+    for line in saves:
+        rules = [*rules, *line.words[1:]] if line.value else []
+    others = [line for line in lines if line.words[0] != "save"]
+    if not saves:
+        return others
+    return [*others, Directive(("save", " ".join(rules)), saves[-1].mark, (*saves,))]
+
+
+def is_multi_master(deployment: Deployment) -> bool:
+    """Return whether every server accepts writes, as in KeyDB or a cluster."""
+    return any(
+        line for config in deployment.of(REDIS_FILES) for line in _multi_master_lines(config)
+    )
+
+
+def _listen_addresses(deployment: Deployment) -> Iterator[Address]:
+    for config in deployment.of(REDIS_FILES):
+        port = config.root.last("port")
+        yield Address("", port.value if port else "6379")
+        if line := master_line(config.root):
+            yield from address_from_words(line.words[1:3])
+
+
+def address_from_words(words: tuple[str, ...]) -> Iterator[Address]:
+    """Yield the address for a host and a port; nothing if either is missing."""
+    if len(words) == 2:
+        yield address_of(":".join(words))
+
+
+def _to_configs(writer: DesignFileBuilder, store: str) -> Iterator[Config]:
+    """Yield the file of each server."""
+    if store not in writer.design.redis:
+        return
+    spec, path = writer.design.redis[store], ("redis", store)
+    reset = RoleReset("design", writer.find([*path, "forgets-role"]), spec.forgets_role)
+
+    def build(lines: Sequence[Directive], role: Literal["master", "replica"]) -> Config:
+        config = writer.config(REDIS_FILES, path, lines)
+        if not spec.forgets(is_master=role == "master"):
+            return config
+        return replace(config, role_reset=reset._replace(role=role))
+
+    yield build(writer.options(spec, path, SERVER), "master")
+    for host in spec.replicas:
+        replicaof = writer.line([*path, "master"], "replicaof", spec.master, "6379")
+        options = writer.options(spec.server_on(host), path, SERVER)
+        yield build([*options, replicaof], "replica")
+    yield writer.unit("redis-server", spec, path)
+
+
+def _read_container(container: Container) -> Iterator[Directive]:
+    """Yield the settings of Bitnami's ``redis``, ``valkey`` and ``redis-cluster`` images.
+
+    Source: their READMEs and ``redis-env.sh``. ``REDIS_RDB_POLICY`` and ``REDIS_DISABLE_COMMANDS``
+    are not read.
+    """
+    variable = partial(find_bitnami_variable, container)
+    mode = container.variables.get(variable("REDIS_REPLICATION_MODE"))
+    nodes = container.variables.get("REDIS_NODES")
+    lines = container.setting(variable("REDIS_AOF_ENABLED"), "appendonly", default="yes")
+    if nodes and "redis-cluster" in container.image:
+        lines.append(Directive(("cluster-enabled", "yes"), nodes.mark))
+    elif not mode:
+        return
+    if mode and mode.value not in ("master", "primary"):
+        for master in container.setting(variable("REDIS_MASTER_HOST")):
+            port = container.setting(variable("REDIS_MASTER_PORT_NUMBER"), default="6379")[0].words
+            lines.append(Directive(("replicaof", *master.words, *port), master.mark))
+    for flags in container.setting(variable("REDIS_EXTRA_FLAGS")):
+        lines += flag_directives(Span(word, flags.mark) for word in flags.words[0].split())
+    yield Directive((), container.mark, tuple(lines))
+
+
+REDIS_FILES: Final = ConfiguredProgram(
+    "Redis",
+    read_lines,
+    line_pattern(
+        r"save(?![ \t]+(?:mysql|admin|proxysql|scheduler|config)\b)"
+        "|appendonly|appendfsync|replicaof|slaveof|maxmemory|maxmemory-policy|requirepass"
+        "|masterauth|tcp-backlog|databases|dbfilename|rdbcompression|protected-mode|daemonize"
+        "|repl-[a-z-]+|min-(?:replicas|slaves)-[a-z-]+|always-show-logo|lazyfree-[a-z-]+|aclfile"
+        "|appendfilename|auto-aof-[a-z-]+|rename-command|notify-keyspace-events|activerehashing"
+        # Listed in full, because MySQL has options with the same prefixes.
+        "|(?:replica|slave)-(?:serve-stale-data|read-only|priority|announce-[a-z]+|lazy-flush)"
+    ),
+    ("include",),
+    images="redis|valkey|keydb",
+    in_container=_read_container,
+    started_as=("redis-server", "valkey-server", "keydb-server"),
+    log=r"\d+:[MSC] \d|redis(?:-server)?\[",
+    known_options=KnownOptions("redis/config"),
+    # redis.conf of 4.0 and 5.0
+    new_words=VersionMarkers("redis", "5.0.0", re.compile(r"replicaof|(min-)?replicas?-.+")),
+    versions=("redis", "valkey"),
+    addresses=ADDRESSES,
+    store="redis",
+    listens=_listen_addresses,
+    written=_to_configs,
+    from_command=command_line_options,
+)

@@ -1,0 +1,1 @@
+"""The configuration of the system resolver: the text of fixes."""

@@ -1,0 +1,189 @@
+"""Lint rules for addresses and access between a master, its replicas and its Sentinels."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from typing import TYPE_CHECKING, Final
+
+from sengu.models.base.files.addresses import address_of
+from sengu.models.base.files.directives import Directive
+from sengu.models.base.files.findings import Breach, rule
+from sengu.models.base.files.hosts import is_local
+from sengu.models.base.files.placeholders import is_placeholder
+from sengu.models.redis.config.reader import REDIS_FILES
+from sengu.models.redis.config.start_command import master_line
+from sengu.models.sentinel.config.blockers import (
+    is_protected,
+    local_binds,
+    protected_mode_blockers,
+    refused_hostnames,
+    renamed_commands,
+    shared_ids,
+)
+from sengu.models.sentinel.config.monitored_address import is_vanishing
+from sengu.models.sentinel.config.reader import SENTINEL_FILES
+
+if TYPE_CHECKING:
+    from sengu.models.assembly.configs.deployment import Deployment
+
+_DOCS: Final = "https://github.com/redis/redis-doc/blob/master/docs/management"
+_VANISHING_NAME_WARNING: Final = (
+    "a stopped container loses its name, and failing lookups can prevent the failover; fixed IP "
+    "addresses avoid that"
+)
+
+
+@rule(
+    "error",
+    "Redis or Sentinel listens only on loopback",
+    happens="Replicas and Sentinels on other hosts cannot reach the process, so it takes no part "
+    "in replication or failover.",
+    source="https://github.com/redis/redis/blob/7.0/redis.conf",
+    effect="blocks failover",
+)
+def listens_at_localhost(deployment: Deployment) -> Iterator[Breach]:
+    """Find a ``bind`` with only loopback addresses while the master is on another host."""
+    watched = [
+        line.words[3]
+        for config in deployment.of(SENTINEL_FILES)
+        for line in config.root.each("sentinel", "monitor")
+        if len(line.words) > 3
+    ]
+    for config in (*deployment.of(REDIS_FILES), *deployment.of(SENTINEL_FILES)):
+        replicaof = master_line(config.root)
+        for blocker in local_binds(
+            [config], [*watched, *(replicaof.words[1:2] if replicaof else ())]
+        ):
+            instead = "an address that other hosts can reach, first in the list, before 127.0.0.1"
+            if is_protected(deployment, config):
+                instead += f"; and {_PROTECTED_MODE_ADVICE}"
+            yield Breach(blocker.line.mark, blocker.values, instead)
+
+
+@rule(
+    "error",
+    "Sentinel connects to other hosts from a loopback address",
+    happens="Before Redis 7, Sentinel connects from the first address of bind. From loopback it "
+    "reaches no server or Sentinel on another host, so it takes no part in a failover.",
+    source="https://github.com/redis/redis/blob/6.2.6/src/sentinel.c",
+    effect="blocks failover",
+)
+def loopback_bound_first(deployment: Deployment) -> Iterator[Breach]:
+    """Find such a ``bind``; ``sentinelReconnectInstance`` uses ``NET_FIRST_BIND_ADDR``."""
+    for config in deployment.of(SENTINEL_FILES):
+        bind = config.root.section("bind")
+        loopback = [word for word in bind.words[1:] if is_local(word.lstrip("-"))]
+        others = [word for word in bind.words[1:] if word not in loopback]
+        if not others or bind.words[1] in others or is_placeholder(bind.words[1]):
+            continue
+
+        monitors = config.root.each("sentinel", "monitor")
+        is_remote = any(not is_local(host) for line in monitors for host in line.words[3:4])
+        if is_remote and deployment.older("redis", "7", config):
+            yield Breach(bind.mark, " ".join(bind.words), " ".join(("bind", *others, *loopback)))
+
+
+_PROTECTED_MODE_ADVICE: Final = (
+    "protected-mode no on a trusted network, or a password (requirepass and masterauth on each "
+    "server, and sentinel auth-pass)"
+)
+
+
+@rule(
+    "error",
+    "Protected mode refuses connections from other hosts",
+    happens="Without a password, the process answers only its own host. Sentinels cannot agree "
+    "that the master is down, replicas cannot connect, and there is no failover.",
+    source="https://github.com/redis/redis/issues/4405",
+    effect="blocks failover",
+)
+def protected_mode_refuses_peers(deployment: Deployment) -> Iterator[Breach]:
+    """Find Sentinels and replicated servers that run in protected mode."""
+    sentinels, servers = deployment.of(SENTINEL_FILES), deployment.of(REDIS_FILES)
+    is_replicated = sentinels or any(master_line(config.root) for config in servers)
+    for blocker in protected_mode_blockers(
+        deployment, [*sentinels, *servers] if is_replicated else []
+    ):
+        is_sentinel = blocker.config.program is SENTINEL_FILES
+        instead = (
+            "protected-mode no on a trusted network" if is_sentinel else _PROTECTED_MODE_ADVICE
+        )
+        yield Breach(blocker.line.mark, blocker.values, instead)
+
+
+@rule(
+    "error",
+    "Several Sentinels have the same ID",
+    happens="Each Sentinel mistakes the others' hello messages for its own, so they never "
+    "discover each other and cannot reach their quorum. This happens when a file is copied after "
+    "a first start.",
+    source="https://github.com/redis/redis/issues/5742",
+    effect="blocks failover",
+)
+def same_sentinel_id(deployment: Deployment) -> Iterator[Breach]:
+    """Find a ``sentinel myid`` that Sentinels on different hosts share."""
+    for blocker in shared_ids(deployment, deployment.of(SENTINEL_FILES)):
+        instead = "no sentinel myid line; a running Sentinel writes it back"
+        yield Breach(blocker.line.mark, blocker.values, instead)
+
+
+@rule(
+    "error",
+    "Sentinel does not start if the master is given as a host name",
+    happens="From Redis 6.2 on, Sentinel accepts only IP addresses unless resolve-hostnames is on.",
+    source="https://github.com/redis/redis/blob/6.2.0/src/sentinel.c",
+    prevents_start=True,
+    effect="blocks failover",
+)
+def hostname_not_resolved(deployment: Deployment) -> Iterator[Breach]:
+    """Find a host name in ``sentinel monitor`` without ``resolve-hostnames yes``."""
+    for blocker in refused_hostnames(deployment, deployment.of(SENTINEL_FILES)):
+        # The entrypoint of a container often replaces the host name before Sentinel starts.
+        may_start = blocker.config.instance is not None
+        instead = "sentinel resolve-hostnames yes"
+        breach = Breach(blocker.line.mark, blocker.values, instead, may_start=may_start)
+        if is_vanishing(deployment.inventory, blocker.config, blocker.line.words[3]):
+            breach = breach._replace(warnings=(_VANISHING_NAME_WARNING,))
+        yield breach
+
+
+@rule(
+    "error",
+    "Redis renames a command that Sentinel needs",
+    happens="Sentinel monitors and promotes servers with this command. Redis rejects it, so every "
+    "failover is aborted.",
+    source="https://github.com/redis/redis/blob/7.0/sentinel.conf",
+    effect="blocks failover",
+)
+def command_renamed(deployment: Deployment) -> Iterator[Breach]:
+    """Find a server's ``rename-command`` that is missing from every Sentinel's configuration."""
+    for blocker in renamed_commands(deployment.of(REDIS_FILES), deployment.of(SENTINEL_FILES)):
+        instead = f"no {blocker.values}"
+        if blocker.line.value and not deployment.older("redis", "5"):
+            instead += ", or the same line as sentinel rename-command for each master"
+        yield Breach(blocker.line.mark, blocker.values, instead)
+
+
+@rule(
+    "error",
+    "Sentinels monitor different servers under one name",
+    happens="Sentinels discover each other through the master, so these never find each other. "
+    "None of them has a majority, and no replica is promoted.",
+    source=f"{_DOCS}/sentinel.md#sentinels-and-replicas-auto-discovery",
+    effect="blocks failover",
+)
+def sentinels_disagree(deployment: Deployment) -> Iterator[Breach]:
+    """Find Sentinels that have not discovered each other and monitor different masters."""
+    monitors: dict[str, Directive] = {}
+    machines = deployment.machines
+    for config in deployment.of(SENTINEL_FILES):
+        if any(line.words[1:2] == ("known-sentinel",) for line in config.root.each("sentinel")):
+            continue
+        for monitor in config.root.each("sentinel", "monitor"):
+            first = monitors.setdefault(" ".join(monitor.words[2:3]), monitor)
+            address, first_address = (":".join(line.words[3:5]) for line in (monitor, first))
+            if address_of(address).is_same_endpoint(address_of(first_address), machines) is False:
+                values = (
+                    f"{monitor.words[2]}: {address} here, {first_address} in {first.mark.source}"
+                )
+                yield Breach(monitor.mark, values, "the same master address in all Sentinel files")

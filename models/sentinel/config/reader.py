@@ -1,0 +1,470 @@
+"""Read each monitored master and its Sentinels from one or more ``sentinel.conf`` files.
+
+A Sentinel records its peers but not its own address. That address appears in the peers' files, next
+to the Sentinel's ID.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass, field, replace
+from typing import TYPE_CHECKING, Final
+
+from sengu.models.base.files.addresses import Address, address_of
+from sengu.models.base.files.differences import ServerSettings, Setting
+from sengu.models.base.files.directives import Directive
+from sengu.models.base.files.formats.lines import read_lines
+from sengu.models.base.files.groups import Group, Member
+from sengu.models.base.files.hosts import host_aliases, own_aliases
+from sengu.models.base.files.known_options import KnownOptions
+from sengu.models.base.files.options import Options
+from sengu.models.base.files.placeholders import is_placeholder
+from sengu.models.base.files.programs import ConfiguredProgram, VersionMarkers
+from sengu.models.base.files.servers import Server
+from sengu.models.base.files.sourced import ASSUMED, MAX_HOSTS, Sourced, as_name
+from sengu.models.redis.config.forgetful_servers import draft_forgets_role
+from sengu.models.redis.config.reader import (
+    ADDRESSES,
+    REDIS_FILES,
+    address_from_words,
+    build_block,
+    collect_servers,
+    drop_included,
+    locate_servers,
+    single_master_configs,
+)
+from sengu.models.redis.config.start_command import command_line_options
+from sengu.models.sentinel.config.blockers import (
+    find_blockers,
+    harmless_access_lines,
+    shared_ids,
+    unresolved_masters,
+)
+from sengu.models.sentinel.config.container_settings import (
+    read_cli_settings,
+    read_container_settings,
+)
+from sengu.models.sentinel.config.instructions import TUNED, iter_edits
+from sengu.models.sentinel.config.monitored_address import (
+    find_monitored_replica,
+    find_vanishing_name,
+)
+from sengu.models.sentinel.config.peers import SentinelRoster
+
+if TYPE_CHECKING:
+    from sengu.models.assembly.configs.config import Config
+    from sengu.models.assembly.configs.deployment import Deployment
+    from sengu.models.assembly.configs.draft import Draft
+    from sengu.models.assembly.configs.from_design import DesignFileBuilder
+    from sengu.models.assembly.configs.inventory import Inventory
+
+MASTER: Final = Options("sentinel.SentinelSpec", exclude=("quorum", "started_apart", "started_ago"))
+
+
+@dataclass
+class MonitoredMaster:
+    """A monitored master, with its settings from all Sentinel files.
+
+    Attributes:
+        name: its name in the design.
+        monitor: the ``sentinel monitor`` line, with its address and the quorum.
+        lines: all directives about it, the newest last.
+        files: the files of its Sentinels.
+    """
+
+    name: str
+    monitor: Directive
+    lines: list[Directive] = field(default_factory=list)
+    files: list[Config] = field(default_factory=list)
+
+    def find_all(self, *words: str) -> list[Directive]:
+        """Return the directives with one of these names."""
+        return [line for line in self.lines if line.words[1] in words]
+
+    @property
+    def replicas(self) -> list[Directive]:
+        """The lines of the replicas that a Sentinel has discovered."""
+        return self.find_all("known-replica", "known-slave")
+
+    @property
+    def servers(self) -> Iterator[list[Server]]:
+        """The master, then its replicas."""
+        words = self.monitor.words
+        yield [Server(host_aliases(words[3:4]), [self.monitor], words[4], first=True)]
+        yield [
+            Server(host_aliases(line.words[3:4]), [line], "".join(line.words[4:5]), first=False)
+            for line in self.replicas
+        ]
+
+    @property
+    def quorum(self) -> int | None:
+        """The quorum, or None if it is not a plausible number."""
+        return _read_quorum(self.monitor.words[5])
+
+
+def _read_quorum(word: str) -> int | None:
+    return int(word) if word.isdecimal() and len(word) < 4 else None
+
+
+def monitored_masters(inventory: Inventory) -> list[MonitoredMaster]:
+    """Return the monitored masters. The file with the latest epoch wins."""
+    masters: dict[str, MonitoredMaster] = {}
+    for config in sorted(inventory.deployment.of(SENTINEL_FILES), key=_recency):
+        lines_by_master: dict[str, list[Directive]] = {}
+        for line in config.root.each("sentinel"):
+            lines_by_master.setdefault("".join(line.words[2:3]), []).append(line)
+        for monitor in map(_insert_default_port, config.root.each("sentinel", "monitor")):
+            if len(monitor.words) < 6:
+                message = "sentinel monitor needs a name, an address, a port and a quorum"
+                inventory.errors.append(monitor.mark.error(message))
+                continue
+            word = monitor.words[2]
+            name = "redis" if is_placeholder(word) else as_name(word)
+            monitored = masters.setdefault(name, MonitoredMaster(name, monitor))
+            monitored.monitor = monitor
+            monitored.lines += lines_by_master[word]
+            monitored.files.append(config)
+            if len(masters) > MAX_HOSTS:
+                raise monitor.mark.error(f"more than {MAX_HOSTS} masters are too many for a design")
+    return [*masters.values()] or [*_assumed_master(inventory)]
+
+
+def _insert_default_port(monitor: Directive) -> Directive:
+    """Insert the default port if one placeholder covers both the address and the port."""
+    words = monitor.words
+    if len(words) == 5 and is_placeholder(words[3]):
+        return replace(monitor, words=(*words[:4], "6379", words[4]))
+    return monitor
+
+
+def _assumed_master(inventory: Inventory) -> Iterator[MonitoredMaster]:
+    """Yield an assumed master for Sentinels that are configured by a script or a command."""
+    files = inventory.deployment.of(SENTINEL_FILES)
+    if files:
+        root = files[0].root
+        words = ("sentinel", "monitor", "", "", "6379", "")
+        yield MonitoredMaster("redis", Directive(words, root.mark), files=files)
+
+
+def _recency(config: Config) -> tuple[int, int]:
+    """Return the latest configuration epoch of a Sentinel, and its number of known peers."""
+    epochs = (line.value for line in config.root.each("sentinel", "config-epoch"))
+    peers = sum(1 for _ in config.root.each("sentinel", "known-sentinel"))
+    return max((int(epoch) for epoch in epochs if epoch.isdecimal()), default=0), peers
+
+
+def _locate(inventory: Inventory) -> None:
+    """Add a group for each monitored master, or a single group if there are no Sentinels."""
+    masters = monitored_masters(inventory)
+    configs = [
+        *single_master_configs(
+            inventory, inventory.deployment.of(REDIS_FILES), has_sentinels=bool(masters)
+        )
+    ]
+    if not masters and (configs or inventory.assumes("redis")):
+        locate_servers(
+            inventory, "redis", collect_servers(inventory, configs, (), is_only_master=True)
+        )
+    for monitored in masters:
+        is_only_master = len(masters) == 1
+        server_files = (
+            configs if is_only_master else [*_server_files(inventory, monitored, configs)]
+        )
+        servers = collect_servers(
+            inventory, server_files, [*monitored.servers], is_only_master=is_only_master
+        )
+        _locate_sentinels(
+            inventory, monitored, locate_servers(inventory, monitored.name, servers).hosts
+        )
+
+
+def _locate_sentinels(inventory: Inventory, monitored: MonitoredMaster, servers: list[str]) -> None:
+    """Add the Sentinels of a master.
+
+    The number of Sentinels is certain with Compose, Ansible, a chart or ``--place``, or if there
+    are several and each has its own address. Otherwise, if the files show fewer Sentinels than the
+    quorum, more are assumed until the quorum is a bare majority. The lint rules check only the
+    known Sentinels.
+    """
+    placed, files = inventory.placed_hosts("sentinel"), inventory.deployment.of(SENTINEL_FILES)
+    machines, quorum = placed or _sentinel_machines(inventory, monitored), monitored.quorum or 2
+    is_declared = bool(placed) or any(file.instance or file.pod_set for file in files)
+    is_template = is_placeholder(monitored.monitor.words[3])
+    has_peers = len(machines) > 1 and not is_template
+    has_run = has_peers or bool(monitored.replicas) or any(map(_has_run, monitored.files))
+    is_counted = is_declared or (has_peers and all(machines))
+    missing = 2 * quorum - 1 - len(machines) if len(machines) < quorum and not is_counted else 0
+    if missing and has_run:
+        inventory.decisive.append(
+            f"{missing} more Sentinels than the {len(machines)} in the files (without them, the "
+            f"quorum of {quorum} cannot be reached)"
+        )
+    peers = monitored.find_all("known-sentinel")
+    evidence = inventory.origin(*peers[:1]) or inventory.label(monitored.files[0].name)
+    named = [inventory.host(host, evidence) for host in machines if host]
+    # Assume that a Sentinel without an address runs on a Redis host, unless no known one does.
+    shared_hosts = [] if named and not {*named} & {*servers} else servers
+    free = iter([host for host in shared_hosts if host not in named])
+    slots = [host or next(free, "") for host in (*machines, *[""] * missing)]
+    first = 1 + len(named) * bool(shared_hosts)
+    assumed_hosts = iter(inventory.further("sentinel", named, slots.count(""), first))
+    hosts = [inventory.host(host or next(assumed_hosts)) for host in slots]
+    if "" in machines:
+        inventory.guesses.append("which hosts the Sentinels run on")
+    present = sum(map(_has_run, monitored.files))
+    if 1 < present < len(machines) // 2 + 1:
+        inventory.decisive.append(
+            f"that all {len(machines)} known Sentinels still run ({len(machines) - present} have "
+            "no file here; if they are gone, there is no failover until SENTINEL RESET)"
+        )
+    members = [*map(Member, hosts, [evidence] * len(machines) + [ASSUMED] * missing)]
+    line = monitored.monitor if is_declared or has_run else None
+    origin = evidence if is_declared and all(machines) else ASSUMED
+    origin = inventory.origin(*peers) if peers and not missing else origin
+    title = f"Sentinels of {monitored.monitor.words[2]}"
+    voters = hosts[: len(machines)]
+    inventory.add(Group("sentinel", members, monitored.name, line, voters, title, origin))
+
+
+def _add(draft: Draft) -> None:
+    """Add each master with its Sentinels, or with an operator if they cannot fail it over."""
+    masters = {monitored.name: monitored for monitored in monitored_masters(draft)}
+    used: set[str] = set()
+    for config in (*draft.deployment.of(SENTINEL_FILES), *draft.deployment.of(REDIS_FILES)):
+        draft.origin(*harmless_access_lines(draft.deployment, config))
+    for group in draft.groups_of("redis"):
+        monitored = masters.get(group.name)
+        if monitored and used & {*group.hosts}:  # the model has one Redis per host
+            draft.origin(*monitored.lines)
+            note = f"master {monitored.name}, a second Redis on the same hosts"
+            draft.left_out.setdefault(monitored.monitor.mark.source, []).append(note)
+            continue
+        used |= {*group.hosts}
+        draft.blocks.setdefault("redis", {})[group.name] = build_block(draft, group)
+        if monitored and _add_sentinels(draft, monitored):
+            draft.blocks["redis"][group.name] |= draft_forgets_role(draft, group)
+            draft.stores[group.name] = {"resolver": "sentinel"}
+        else:
+            draft.stores[group.name] = {"resolver": "hosts"}
+            draft.add_operator(group.name, "enough working Sentinels" if monitored else "sentinel")
+
+
+def _add_sentinels(draft: Draft, monitored: MonitoredMaster) -> bool:
+    """Add the Sentinels of a master, and return whether they are in the design."""
+    key = "sentinel", monitored.name
+    draft.start_failures.leave_out_members(draft.groups[key], monitored.files)
+    group = draft.groups[key]
+    sentinels = [*_list_settings(draft, monitored)]
+    draft.origin(monitored.monitor)
+    if (quorum := _choose_quorum(draft, sentinels)) is None:
+        reason = (
+            f", placeholder in {draft.place(monitored.monitor)}" if monitored.monitor.value else ""
+        )
+        quorum = Sourced(min(2, len(group.hosts)), f"{ASSUMED}{reason}")
+        if monitored.monitor.value:
+            draft.report_placeholder(monitored.monitor, "quorum")
+    options = draft.merge_options(MASTER, sentinels)
+    if quorum.value > len(group.hosts):
+        reason = f"quorum {quorum.value} is above the number of Sentinels, {quorum.origin}"
+        if len(group.hosts) < 2:  # a single Compose service is often started with --scale
+            draft.uncertain.append(f"that an operator promotes a replica ({reason})")
+            return False
+        draft.guesses.append(f"that there are no other Sentinels ({reason})")
+    if _is_blocked(draft, monitored):
+        return False
+    _report_monitored_address(draft, monitored)
+    blocks = draft.blocks.setdefault("sentinel", {})
+    # The model has a separate process, with a unique name, for each master of a Sentinel.
+    existing = sum(len(block["processes"].value) for block in blocks.values())
+    processes = {f"s{number}": host for number, host in enumerate(group.hosts, existing + 1)}
+    blocks[monitored.name] = {
+        **draft.version_option("redis"),
+        "quorum": quorum,
+        **options,
+        "processes": Sourced(processes, group.origin),
+        **draft.restart_option("redis-sentinel"),
+    }
+    return True
+
+
+def _report_monitored_address(draft: Draft, monitored: MonitoredMaster) -> None:
+    """Report what the model assumes of the monitored address: it resolves, and is a master's."""
+    if line := find_monitored_replica(draft.deployment, monitored.monitor):
+        host = monitored.monitor.words[3]
+        guess = f"that {host} is the master, despite {draft.place(line)}"
+        draft.ledger.assume_fixed("sentinel-monitors-replica", or_guess=guess)
+    names = [name for file in monitored.files if (name := find_vanishing_name(draft, file))]
+    if names and not any(name.failing_release for name in names):  # that is an error
+        draft.omitted.append(f"{draft.place(names[0].line)}: Sentinel's lookups of host names")
+
+
+def _list_settings(draft: Draft, monitored: MonitoredMaster) -> Iterator[ServerSettings]:
+    """Yield each Sentinel's lines about a master, without the word ``sentinel``."""
+    about_master = {*monitored.lines}
+    declared = [config for config in monitored.files if config.hosts]
+    for config in declared or drop_included(monitored.files):
+        lines = (line for line in config.root.inside if line in about_master)
+        yield draft.server_settings(config, (replace(line, words=line.words[1:]) for line in lines))
+
+
+def _choose_quorum(draft: Draft, sentinels: Sequence[ServerSettings]) -> Sourced | None:
+    """Return the commonest quorum; None if no file has a number."""
+    settings = [
+        Setting(sentinel, quorum, str(quorum), line, Sourced(quorum, draft.origin(line)))
+        for sentinel in sentinels
+        for line in sentinel.lines
+        if line.words[0] == "monitor" and (quorum := _read_quorum(line.words[:5][-1]))
+    ]
+    return draft.choose("quorum", settings, package="sentinel").drafted if settings else None
+
+
+def _is_blocked(draft: Draft, monitored: MonitoredMaster) -> bool:
+    """Return whether a setting prevents all failovers. The ledger reports the other cases."""
+    deployment, servers = draft.deployment, draft.deployment.of(REDIS_FILES)
+    failures = draft.start_failures
+    running = [config for config in monitored.files if not failures.in_file(config)]
+    if not running:
+        findings = [finding for config in monitored.files for finding in failures.in_file(config)]
+        failures.leave_out_manager("Sentinel", findings)
+        return True
+    blockers = find_blockers(deployment, servers, running)
+    if not blockers:
+        if deployment.older("redis", "6.2") is None:
+            for blocker in [*unresolved_masters(monitored.files)][:1]:
+                draft.doubts.append(
+                    f"{draft.place(blocker.line)} gives the master as a host name. From Redis 6.2 "
+                    "on, Sentinel needs 'sentinel resolve-hostnames yes' to start"
+                )
+        return False
+    draft.origin(*(blocker.line for blocker in blockers))
+    reason = f"{blockers[0].values}, {draft.place(blockers[0].line)}"
+    affected = [blocker.config for blocker in blockers]
+    if all(b.config.instance and b.line.words[1:2] == ("monitor",) for b in blockers):
+        return False  # the entrypoint of a container may replace the host name
+    if any(files and all(file in affected for file in files) for files in (running, servers)):
+        draft.guesses.append(f"that an operator promotes a replica ({reason})")
+        marks = {blocker.line.mark for blocker in blockers}
+        errors = draft.ledger.findings
+        draft.ledger.mark_simulated(error for error in errors if error.breach.mark in marks)
+        return True
+    return False
+
+
+def _has_run(config: Config) -> bool:
+    """Return whether a Sentinel has saved its state, which it does at its first start."""
+    return config.root.last("sentinel", "myid") is not None or _recency(config) > (0, 0)
+
+
+def _sentinel_machines(inventory: Inventory, monitored: MonitoredMaster) -> list[str]:
+    """Return the machine of each Sentinel in the files; empty where it is unknown."""
+    roster = SentinelRoster(inventory)
+    # Containers are counted by their declaration, as they may all read one file.
+    containers = [
+        config
+        for config in inventory.deployment.of(SENTINEL_FILES)
+        if config.hosts and (config.instance or not config.root.inside)
+    ]
+    copies = [blocker.config for blocker in shared_ids(inventory.deployment, monitored.files)]
+    for config in containers or monitored.files:
+        myid = None if config in copies else config.root.last("sentinel", "myid")
+        roster.add_file(config, myid.value if myid else "")
+    peers = {*monitored.find_all("known-sentinel")}
+    for config in monitored.files:
+        roster.add_peers(config, (line for line in config.root.inside if line in peers))
+    return roster.machines
+
+
+def _server_files(
+    inventory: Inventory, monitored: MonitoredMaster, configs: Sequence[Config]
+) -> Iterator[Config]:
+    """Yield the files of the servers that this master's Sentinels have discovered."""
+    machines = {
+        inventory.machines.find(host_aliases(line.words[3:4]))
+        for line in (monitored.monitor, *monitored.replicas)
+    }
+    yield from (
+        config
+        for config in configs
+        if inventory.machines.find(next(own_aliases(config))) in machines
+    )
+
+
+_SERVERS: Final = (("monitor",), ("known-replica",), ("known-slave",))
+"""The ``sentinel`` statements that name a Redis server."""
+
+
+def _listen_addresses(deployment: Deployment) -> Iterator[Address]:
+    for config in deployment.of(SENTINEL_FILES):
+        for line in config.root.each("sentinel"):
+            if line.words[1:2] in _SERVERS:
+                yield from address_from_words(line.words[3:5])
+
+
+def _iter_groups(deployment: Deployment) -> Iterator[dict[str, Address]]:
+    """Yield the servers of each master in each file."""
+    for config in deployment.of(SENTINEL_FILES):
+        groups: dict[str, dict[str, Address]] = {}
+        for line in config.root.each("sentinel"):
+            if line.words[1:2] in _SERVERS and len(line.words) > 4:
+                address = ":".join(line.words[3:5])
+                groups.setdefault(line.words[2], {})[address] = address_of(address)
+        yield from groups.values()
+
+
+def _to_configs(writer: DesignFileBuilder, store: str) -> Iterator[Config]:
+    """Yield the file of one Sentinel, which lists its peers."""
+    if store not in writer.design.sentinel:
+        return
+    spec, sentinel_spec = writer.design.redis[store], writer.design.sentinel[store]
+    path, sentinel_path = ("redis", store), ("sentinel", store)
+    first_host, *others = sentinel_spec.processes.values()
+    master = (spec.master, "6379")
+    key, down_after_ms = "down-after-milliseconds", sentinel_spec.down_after_milliseconds // 10**6
+    lines = [
+        writer.line(
+            [*sentinel_path, "quorum"], "sentinel", "monitor", store, *master, sentinel_spec.quorum
+        ),
+        writer.line([*sentinel_path, key], "sentinel", key, store, down_after_ms),
+        writer.line(sentinel_path, "sentinel", "myid", "1"),
+        writer.line(sentinel_path, "sentinel", "announce-ip", first_host),
+        # A design assumes that its processes can reach each other.
+        writer.line(sentinel_path, "sentinel", "resolve-hostnames", "yes"),
+        writer.line(sentinel_path, "protected-mode", "no"),
+    ]
+    for myid, host in enumerate(others, 2):  # the id distinguishes two on one host
+        lines.append(
+            writer.line(sentinel_path, "sentinel", "known-sentinel", store, host, "26379", myid)
+        )
+    for host in spec.replicas:
+        words = ("known-replica", store, host, "6379")
+        lines.append(writer.line([*path, "replicas"], "sentinel", *words))
+    yield writer.config(SENTINEL_FILES, sentinel_path, lines)
+    yield writer.unit("redis-sentinel", sentinel_spec, sentinel_path)
+
+
+SENTINEL_FILES: Final = ConfiguredProgram(
+    "Redis Sentinel",
+    read_lines,
+    re.compile(r"^[ \t]*(sentinel[ \t]+[\w-]+)", re.MULTILINE | re.IGNORECASE),
+    ("include",),
+    images="sentinel|redis|valkey",
+    in_container=read_container_settings,
+    in_script=read_cli_settings,
+    started_as=("redis-sentinel", "valkey-sentinel"),
+    log=r"\d+:X \d|sentinel\[| [+-](?:sdown|odown|switch-master) ",
+    known_options=KnownOptions("sentinel/config"),
+    new_words=VersionMarkers("redis", "5.0.0", re.compile(r"known-replica|replica-.+")),
+    versions=("redis", "valkey"),
+    addresses=(*ADDRESSES, ("sentinel announce-ip",)),
+    block="sentinel",
+    locate=_locate,
+    add=_add,
+    store="redis",
+    listens=_listen_addresses,
+    groups=_iter_groups,
+    tuned=TUNED,
+    edit_option=iter_edits,
+    written=_to_configs,
+    from_command=lambda container: command_line_options(container, sentinel=True),
+)

@@ -1,0 +1,1 @@
+"""The configuration of vip-manager: its reader, lint rules and the text of fixes."""

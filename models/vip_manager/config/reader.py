@@ -1,0 +1,125 @@
+"""Read ``vip-manager.yml``, from one host of a Patroni cluster or from each."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from typing import TYPE_CHECKING, Final
+
+from sengu.models.base.files.containers import Container
+from sengu.models.base.files.directives import Directive
+from sengu.models.base.files.formats.mappings import read_yaml
+from sengu.models.base.files.groups import Group, Member
+from sengu.models.base.files.hosts import host_aliases
+from sengu.models.base.files.known_options import KnownOptions
+from sengu.models.base.files.options import Options
+from sengu.models.base.files.placeholders import is_placeholder
+from sengu.models.base.files.programs import ConfiguredProgram, key_pattern
+from sengu.models.base.files.sourced import ASSUMED, Sourced, as_name
+
+if TYPE_CHECKING:
+    from sengu.models.assembly.configs.config import Config
+    from sengu.models.assembly.configs.draft import Draft
+    from sengu.models.assembly.configs.from_design import DesignFileBuilder
+
+
+def _dcs_type(line: Directive) -> str | None:
+    """Return the DCS type; ``etcd3`` is an alias of ``etcd``."""
+    kind = line.value.removesuffix("3")
+    return kind if kind in ("etcd", "consul", "patroni") else None
+
+
+OPTIONS: Final = Options(
+    "vip_manager.VipManagerSpec", exclude=("trigger_key", "trigger_value"), dcs_type=_dcs_type
+)
+PATRONI_API_OPTIONS: Final = Options("vip_manager.VipManagerSpec", dcs_type=_dcs_type)
+"""The options for ``dcs-type: patroni``, where the key and value are a URL path and a status code.
+"""
+
+
+def _add(draft: Draft) -> None:
+    """Add the virtual IP that follows the Patroni leader, and route clients to it."""
+    configs = draft.deployment.of(VIP_MANAGER_FILES)
+    roots = [config.root for config in configs]
+    if not roots or "patroni" not in draft.blocks:
+        return
+    (store,) = draft.blocks["patroni"]
+    copies = [draft.server_settings(config, config.root.inside) for config in configs]
+    options = draft.merge_options(OPTIONS, copies)
+    if options.get("dcs-type", Sourced("etcd", "")).value == "patroni":
+        options |= draft.merge_options(PATRONI_API_OPTIONS, copies)
+    else:
+        options["trigger-key"] = _leader_key(draft, roots, store)
+        options |= _endpoints(draft, roots)
+    named = [line for root in roots if (line := root.last("trigger-value"))]
+    members = [Member(host, draft.origin(*named) or ASSUMED) for host in draft.servers_of(store)]
+    block = {
+        "hosts": draft.add(Group("vip-manager", members, "address")).listed,
+        **draft.version_option("vip-manager"),
+        **options,
+        **draft.restart_option("vip-manager"),
+    }
+    draft.blocks["vip-manager"] = {"address": block}
+    if "haproxy" not in draft.stores[store]:
+        draft.stores[store]["resolver"] = "vip-manager"
+
+
+def _endpoints(draft: Draft, roots: list[Directive]) -> dict[str, Sourced]:
+    """Return the ``dcs-endpoints`` option; empty if vip-manager queries only the local member."""
+    members = draft.blocks["etcd"]["members"].value if "etcd" in draft.blocks else []
+    endpoints: dict[str, None] = {}
+    for root in roots:
+        local_host = draft.machine(host_aliases((), root.values("trigger-value")))
+        reached = map(draft.machines.name, host_aliases(root.values("dcs-endpoints")).addresses)
+        hosts = dict.fromkeys(map(as_name, reached))
+        endpoints |= {} if [*hosts] == [as_name(local_host)] else hosts
+    lines = [line for root in roots for line in root.each("dcs-endpoints")]
+    valid = [host for host in endpoints if host in members]
+    return {"dcs-endpoints": Sourced(valid, draft.origin(*lines))} if valid else {}
+
+
+def _leader_key(draft: Draft, roots: list[Directive], store: str) -> Sourced:
+    """Return the leader key, and report files that watch a different key."""
+    wanted = f"/service/{store}/leader"
+    lines = [line for root in roots if (line := root.last("trigger-key"))]
+    for line in lines:
+        scope = as_name(line.value.rpartition("/")[0].rpartition("/")[2])
+        if not is_placeholder(line.value) and scope != store:
+            draft.doubts.append(
+                f"{draft.place(line)} watches {line.value}, but Patroni's scope is {store}, "
+                "so no host ever gets the address. The simulation uses the correct key"
+            )
+            draft.decisive.append(f"that vip-manager watches {wanted} (see {draft.place(line)})")
+    return Sourced(wanted, draft.origin(*lines) if lines else ASSUMED)
+
+
+def _read_container(container: Container) -> Iterator[Directive]:
+    """Yield the options from variables such as ``VIP_TRIGGER_KEY``."""
+    names = [name for name in container.variables if name.startswith("VIP_")]
+    lines = (container.setting(name, name[4:].lower().replace("_", "-")) for name in names)
+    yield Directive((), container.mark, tuple(line for setting in lines for line in setting))
+
+
+def _to_configs(writer: DesignFileBuilder, store: str) -> Iterator[Config]:
+    """Yield a file with the endpoints of each vip-manager block."""
+    if store in writer.design.patroni:
+        for name, spec in writer.design.vip_manager.items():
+            path = ("vip-manager", name, "dcs-endpoints")
+            lines = [writer.line(path, "dcs-endpoints", host) for host in spec.dcs_endpoints]
+            yield writer.config(VIP_MANAGER_FILES, path, lines)
+
+
+VIP_MANAGER_FILES: Final = ConfiguredProgram(
+    "vip-manager",
+    read_yaml,
+    key_pattern("trigger-key|trigger-value|dcs-type|dcs-endpoints|manager-type|hosting-type"),
+    in_yaml=True,
+    images="vip.?manager",
+    in_container=_read_container,
+    started_as=("vip-manager",),
+    log=r"vip-manager\[",
+    versions=("vip-manager",),
+    block="vip-manager",
+    add=_add,
+    written=_to_configs,
+    known_options=KnownOptions("vip_manager/config"),
+)

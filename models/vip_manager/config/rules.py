@@ -1,0 +1,36 @@
+"""Lint rules for how vip-manager reaches the DCS."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from typing import TYPE_CHECKING
+
+from sengu.models.base.files.findings import Breach, rule
+from sengu.models.base.files.hosts import host_aliases
+from sengu.models.base.files.placeholders import is_placeholder
+from sengu.models.vip_manager.config.reader import VIP_MANAGER_FILES
+
+if TYPE_CHECKING:
+    from sengu.models.assembly.configs.deployment import Deployment
+
+
+@rule(
+    "warning",
+    "vip-manager depends on one etcd member",
+    happens="While that member is down, the address does not follow a failover.",
+    source="https://github.com/cybertec-postgresql/vip-manager/blob/master/vipconfig/vip-manager.yml",
+)
+def single_etcd_endpoint(deployment: Deployment) -> Iterator[Breach]:
+    """Find one endpoint of a larger etcd cluster, unless it may be the host's own member."""
+    configs, inventory = deployment.of(VIP_MANAGER_FILES), deployment.inventory
+    lines = [line for config in configs for line in config.root.each("dcs-endpoints")]
+    urls = {url for line in lines for url in line.value.replace(",", " ").split()}
+    if len(urls) != 1 or is_placeholder(url := urls.pop()):
+        return
+    servers = (
+        host for group in inventory.groups_of("patroni", "postgresql") for host in group.hosts
+    )
+    own = {word for host in servers for word in (host, *inventory.aliases(host))}
+    is_cluster = any(len(group.voters) > 1 for group, _ in inventory.quorums("etcd"))
+    if is_cluster and {*host_aliases([url]).addresses} - own:
+        yield Breach(lines[0].mark, f"dcs-endpoints: {url}", "all members of etcd in dcs-endpoints")
