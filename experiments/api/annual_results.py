@@ -22,12 +22,12 @@ from sengu.experiments.results.metrics import (
 )
 from sengu.experiments.results.named_values import NamedValues
 from sengu.experiments.results.statistics.interval import PROBABILITY, Interval
-from sengu.experiments.study.analysis.sweep import (
+from sengu.experiments.study.analysis.sweep.grid import (
     parse_durations_s,
     parse_numeric_values,
     swept_values,
 )
-from sengu.experiments.study.analysis.sweep_metrics import (
+from sengu.experiments.study.analysis.sweep.metrics import (
     FAILOVER_OUTAGE,
     LOAD_METRICS,
     SWEPT,

@@ -125,7 +125,7 @@ class Loaded(Exclusive, Generic[M]):
 
         Raises SpecError if a path does not exist or a value is invalid.
         """
-        from sengu.experiments.study.analysis.sweep import label
+        from sengu.experiments.study.analysis.sweep.grid import label
 
         if isinstance(path, Mapping) != (value is ...):
             raise TypeError("set() takes a path and a value, or one mapping from paths to values")
@@ -383,7 +383,7 @@ def _is_untitled(design: Design) -> bool:
 
 def _append_changes(title: str, overrides: Sequence[str]) -> str:
     """Return a title with the overrides that came after it: ``Shop, with quorum=1``."""
-    from sengu.experiments.study.analysis.sweep import label
+    from sengu.experiments.study.analysis.sweep.grid import label
 
     changes: dict[str, str] = {}
     for override in overrides:

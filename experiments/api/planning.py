@@ -40,7 +40,7 @@ from sengu.experiments.simulation.world.faults import (
 from sengu.experiments.simulation.world.unmodelled import describe_unmodelled_faults
 from sengu.experiments.spec.catalogue import restore_profile_prefix, split_overrides
 from sengu.experiments.spec.phrases import join_words
-from sengu.experiments.study.analysis.sweep import Variation, read_variation
+from sengu.experiments.study.analysis.sweep.grid import Variation, read_variation
 from sengu.experiments.study.decision import DECIDABLE, DEFAULT_MARGIN, MIN_YEARS, Decision, Goal
 from sengu.experiments.study.frequent_faults import describe_frequent_faults
 from sengu.experiments.study.plan import Study, StudyPoint

@@ -24,8 +24,8 @@ from sengu.experiments.figures.ticks import format_tick
 from sengu.experiments.results.estimate_text import is_unseen
 from sengu.experiments.results.statistics.interval import NONE_SEEN
 from sengu.experiments.spec.phrases import pluralise
-from sengu.experiments.study.analysis.sweep_conclusion import describe_fatal_hosts
-from sengu.experiments.study.analysis.sweep_metrics import STILL_DOWN, to_display
+from sengu.experiments.study.analysis.sweep.conclusion import describe_fatal_hosts
+from sengu.experiments.study.analysis.sweep.metrics import STILL_DOWN, to_display
 
 if TYPE_CHECKING:
     from matplotlib.axes import Axes
@@ -34,7 +34,7 @@ if TYPE_CHECKING:
     from sengu.experiments.results.amounts import AmountFormat
     from sengu.experiments.results.metrics import Metric
     from sengu.experiments.results.statistics.interval import Interval
-    from sengu.experiments.study.analysis.sweep_record import SweepLine, SweepPoint, SweepRecord
+    from sengu.experiments.study.analysis.sweep.record import SweepLine, SweepPoint, SweepRecord
 
 MARKERS: Final = "osD^vPX*"
 """The marker of each line. More lines than this would be indistinguishable."""

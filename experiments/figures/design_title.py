@@ -14,7 +14,7 @@ from sengu.experiments.results.formatting import format_percent
 from sengu.experiments.results.metrics import DOWNTIME, SPLIT_BRAIN_RISK, Metric
 from sengu.experiments.spec.phrases import capitalise_first, join_words
 from sengu.experiments.study.analysis.recommendation import HEADLINE
-from sengu.experiments.study.analysis.sweep_metrics import name_briefly
+from sengu.experiments.study.analysis.sweep.metrics import name_briefly
 
 if TYPE_CHECKING:
     from sengu.experiments.results.summary import DesignSummary

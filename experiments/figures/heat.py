@@ -13,14 +13,14 @@ from sengu.experiments.figures.panel_unit import PanelUnit
 from sengu.experiments.figures.picture import NotDrawable
 from sengu.experiments.figures.size import em
 from sengu.experiments.figures.style import figure_style, harm_colour
-from sengu.experiments.study.analysis.sweep_conclusion import describe_fatal_hosts
+from sengu.experiments.study.analysis.sweep.conclusion import describe_fatal_hosts
 
 if TYPE_CHECKING:
     from matplotlib.axes import Axes
 
     from sengu.experiments.results.amounts import AmountFormat
     from sengu.experiments.results.metrics import Metric
-    from sengu.experiments.study.analysis.sweep_record import SweepPoint, SweepRecord
+    from sengu.experiments.study.analysis.sweep.record import SweepPoint, SweepRecord
 
 _MAX_WITH_BOUNDS: Final = 6
 """The maximum number of rows or columns at which a cell has room for its interval."""

@@ -12,7 +12,7 @@ from sengu.experiments.results.estimate_text import is_unseen
 from sengu.experiments.results.formatting import short_number
 from sengu.experiments.results.metrics import SPLIT_BRAIN_RISK, Metric
 from sengu.experiments.spec.phrases import capitalise_first
-from sengu.experiments.study.analysis.sweep_metrics import name_briefly
+from sengu.experiments.study.analysis.sweep.metrics import name_briefly
 
 if TYPE_CHECKING:
     from matplotlib.axis import Axis

@@ -8,7 +8,7 @@ from typing import Any, Final
 
 from sengu.experiments.results.wording import cause_label
 from sengu.experiments.spec.phrases import capitalise_first
-from sengu.experiments.study.analysis.sweep import find_swept_paths, parse_numeric_values
+from sengu.experiments.study.analysis.sweep.grid import find_swept_paths, parse_numeric_values
 from sengu.models.assembly.systems import SYSTEMS
 
 _FAULT_SETTING: Final = re.compile(r"([^.]+)\.(every|mtbf|lasts|mttr)(?:\.(\w+))?")

@@ -6,12 +6,12 @@ from collections.abc import Sequence
 from typing import TYPE_CHECKING, NamedTuple
 
 from sengu.experiments.figures.labels import summary_names
-from sengu.experiments.study.analysis.sweep_judging import judge_sweep
-from sengu.experiments.study.analysis.sweep_metrics import STILL_DOWN
+from sengu.experiments.study.analysis.sweep.judging import judge_sweep
+from sengu.experiments.study.analysis.sweep.metrics import STILL_DOWN
 
 if TYPE_CHECKING:
     from sengu.experiments.results.summary import DesignSummary
-    from sengu.experiments.study.analysis.sweep_changes import SweptPoints
+    from sengu.experiments.study.analysis.sweep.changes import SweptPoints
 
 
 class NamedPoint(NamedTuple):

@@ -23,15 +23,15 @@ from sengu.experiments.results.formatting import short_number
 from sengu.experiments.results.metrics import DOWNTIME, SPLIT_BRAIN_RISK, Metric
 from sengu.experiments.results.wrapping import count_columns
 from sengu.experiments.spec.phrases import capitalise_first, join_words
-from sengu.experiments.study.analysis.sweep_conclusion import format_bound
-from sengu.experiments.study.analysis.sweep_metrics import (
+from sengu.experiments.study.analysis.sweep.conclusion import format_bound
+from sengu.experiments.study.analysis.sweep.metrics import (
     name_briefly,
 )
-from sengu.experiments.study.analysis.sweep_record import bound_share
+from sengu.experiments.study.analysis.sweep.record import bound_share
 
 if TYPE_CHECKING:
     from sengu.experiments.results.statistics.interval import Interval
-    from sengu.experiments.study.analysis.sweep_record import (
+    from sengu.experiments.study.analysis.sweep.record import (
         PointPair,
         Shift,
         SweepLine,

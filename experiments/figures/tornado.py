@@ -25,7 +25,7 @@ from sengu.experiments.figures.style import figure_style, harm_colour
 from sengu.experiments.figures.text_size import space_px, wrap_name
 from sengu.experiments.results.metrics import ESTIMATED
 from sengu.experiments.spec.phrases import capitalise_first
-from sengu.experiments.study.analysis.sweep_metrics import name_briefly
+from sengu.experiments.study.analysis.sweep.metrics import name_briefly
 
 if TYPE_CHECKING:
     import pandas as pd

@@ -14,7 +14,7 @@ from tests.support.nearest import nearest
         ("models/sentinel/failover.py", "tests/models/sentinel"),
         ("models/sentinel/failover.py", "tests/fidelity/test_redis_sentinel.py"),
         ("models/base/hosts/thread.py", "tests/models/base"),
-        ("experiments/study/analysis/sweep.py", "tests/experiments/study"),
+        ("experiments/study/analysis/sweep/grid.py", "tests/experiments/study"),
         ("experiments/commands/plan/question.py", "tests/experiments/commands/plan"),
         ("experiments/commands/tune/question.py", "tests/experiments/cli/test_tune.py"),
     ],

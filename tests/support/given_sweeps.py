@@ -6,8 +6,8 @@ import numpy as np
 
 from sengu.experiments.results.statistics.interval import Interval
 from sengu.experiments.results.summary import DesignSummary
-from sengu.experiments.study.analysis.sweep_changes import SweptPoints
-from sengu.experiments.study.analysis.sweep_metrics import FAILOVER_OUTAGE
+from sengu.experiments.study.analysis.sweep.changes import SweptPoints
+from sengu.experiments.study.analysis.sweep.metrics import FAILOVER_OUTAGE
 from sengu.experiments.study.failover_outages import FailoverOutages
 
 

@@ -76,7 +76,7 @@ from sengu.experiments.fmea.weaknesses import list_weaknesses
 from sengu.experiments.fmea.wording import headline
 from sengu.experiments.spec.phrases import join_first, join_words
 from sengu.experiments.study.analysis.assumed_rates import describe_profile_guess
-from sengu.experiments.study.analysis.sweep import label
+from sengu.experiments.study.analysis.sweep.grid import label
 from sengu.experiments.study.size_limit import refuse_large_design
 from sengu.models.base.aliases import aliases, unlisted
 from sengu.sim.clock import NS_PER_S

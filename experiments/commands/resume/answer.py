@@ -25,7 +25,7 @@ from sengu.experiments.commands.run.promises import (
     derive_slo_exit_code,
 )
 from sengu.experiments.commands.sweep.answer import Sweep
-from sengu.experiments.study.analysis.sweep import find_swept_paths, list_swept_keys
+from sengu.experiments.study.analysis.sweep.grid import find_swept_paths, list_swept_keys
 from sengu.experiments.study.context import read_context, save_context
 from sengu.experiments.study.execution import Execution, end_study
 from sengu.experiments.study.result import StudyResult

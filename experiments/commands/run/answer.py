@@ -68,10 +68,10 @@ from sengu.experiments.study.analysis.periods import (
 )
 from sengu.experiments.study.analysis.promise import AT_MOST, PERIODS_A_YEAR, Promise
 from sengu.experiments.study.analysis.stages import describe_stuck_clients
-from sengu.experiments.study.analysis.sweep import list_swept_keys
-from sengu.experiments.study.analysis.sweep_changes import SweptPoints
-from sengu.experiments.study.analysis.sweep_conclusion import conclude
-from sengu.experiments.study.analysis.sweep_judging import judge_sweep
+from sengu.experiments.study.analysis.sweep.changes import SweptPoints
+from sengu.experiments.study.analysis.sweep.conclusion import conclude
+from sengu.experiments.study.analysis.sweep.grid import list_swept_keys
+from sengu.experiments.study.analysis.sweep.judging import judge_sweep
 from sengu.experiments.study.annual_tables import estimate_study
 from sengu.experiments.study.context import read_context
 from sengu.experiments.study.decision import Decision
@@ -89,7 +89,7 @@ if TYPE_CHECKING:
 
     from sengu.experiments.commands.incidents.replaying import Replay
     from sengu.experiments.commands.incidents.shrinking import Shrunk
-    from sengu.experiments.study.analysis.sweep_record import SweepRecord
+    from sengu.experiments.study.analysis.sweep.record import SweepRecord
 
 
 IncidentLike = Union[str, int, Mapping[str, Any], "pd.Series[Any]", "pd.DataFrame"]

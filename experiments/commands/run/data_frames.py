@@ -10,7 +10,7 @@ from sengu.experiments.annual.harm import DOWN, LOST, SPLIT
 from sengu.experiments.results.metrics import DOWNTIME
 from sengu.experiments.results.tables import Tables
 from sengu.experiments.study.analysis.periods import PERIODS
-from sengu.experiments.study.analysis.sweep import (
+from sengu.experiments.study.analysis.sweep.grid import (
     parse_durations_s,
     parse_numeric_values,
     swept_values,

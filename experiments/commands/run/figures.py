@@ -40,17 +40,17 @@ from sengu.experiments.results.metrics import (
 from sengu.experiments.results.schema import ResultsError
 from sengu.experiments.results.statistics.interval import NONE_SEEN
 from sengu.experiments.spec.phrases import join_words
-from sengu.experiments.study.analysis.sweep import list_swept_keys, swept_values
-from sengu.experiments.study.analysis.sweep_changes import SweptPoints
-from sengu.experiments.study.analysis.sweep_conclusion import describe_fatal_hosts
-from sengu.experiments.study.analysis.sweep_judging import judge_sweep
-from sengu.experiments.study.analysis.sweep_metrics import (
+from sengu.experiments.study.analysis.sweep.changes import SweptPoints
+from sengu.experiments.study.analysis.sweep.conclusion import describe_fatal_hosts
+from sengu.experiments.study.analysis.sweep.grid import list_swept_keys, swept_values
+from sengu.experiments.study.analysis.sweep.judging import judge_sweep
+from sengu.experiments.study.analysis.sweep.metrics import (
     FAILOVER_OUTAGE,
     LOAD_METRICS,
     SWEPT,
     define_metrics,
 )
-from sengu.experiments.study.analysis.sweep_record import choose_default_metrics
+from sengu.experiments.study.analysis.sweep.record import choose_default_metrics
 from sengu.experiments.study.decision import Decision
 from sengu.experiments.study.failover_outages import measure_failover_outages
 from sengu.experiments.study.precision import PRECISION_ESTIMATORS, Precision

@@ -14,7 +14,7 @@ from sengu.experiments.results.metrics import (
 )
 from sengu.experiments.results.wording import METRICS
 from sengu.experiments.spec.phrases import join_words
-from sengu.experiments.study.analysis.sweep_metrics import SWEPT
+from sengu.experiments.study.analysis.sweep.metrics import SWEPT
 from sengu.models.base.spec.quantities import printable
 
 

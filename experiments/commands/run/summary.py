@@ -24,7 +24,7 @@ from sengu.experiments.results.statistics.interval import INCIDENT
 from sengu.experiments.results.summary import DesignSummary
 from sengu.experiments.results.summary_table import render_summary
 from sengu.experiments.study.analysis.metric_table import render_metrics
-from sengu.experiments.study.analysis.sweep_metrics import add_sweep_metrics, read_sweep_points
+from sengu.experiments.study.analysis.sweep.metrics import add_sweep_metrics, read_sweep_points
 from sengu.experiments.study.result import StudyResult
 
 if TYPE_CHECKING:

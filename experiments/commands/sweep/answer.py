@@ -42,15 +42,15 @@ from sengu.experiments.study.analysis.loads import (
     read_balances,
     render_balances,
 )
-from sengu.experiments.study.analysis.no_effect import describe_ineffective
 from sengu.experiments.study.analysis.stages import describe_stuck_clients
-from sengu.experiments.study.analysis.sweep import Variation, combinations, label, swept_values
-from sengu.experiments.study.analysis.sweep_conclusion import describe_effect, describe_fatal_hosts
-from sengu.experiments.study.analysis.sweep_metrics import (
+from sengu.experiments.study.analysis.sweep.conclusion import describe_effect, describe_fatal_hosts
+from sengu.experiments.study.analysis.sweep.grid import Variation, combinations, label, swept_values
+from sengu.experiments.study.analysis.sweep.metrics import (
     FAILOVER_OUTAGE,
     LOAD_METRICS,
     add_sweep_metrics,
 )
+from sengu.experiments.study.analysis.sweep.no_effect import describe_ineffective
 from sengu.experiments.study.context import StudyContext
 from sengu.experiments.study.execution import Execution
 from sengu.experiments.study.plan import Study

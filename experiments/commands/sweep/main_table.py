@@ -12,22 +12,22 @@ from sengu.experiments.results.formatting import format_seconds
 from sengu.experiments.results.metrics import DOWNTIME, SPLIT_BRAIN_RISK, Metric
 from sengu.experiments.results.number_table import MAX_ROWS_WITH_INTERVALS
 from sengu.experiments.spec.phrases import capitalise_first, join_words
-from sengu.experiments.study.analysis.sweep_conclusion import format_values
-from sengu.experiments.study.analysis.sweep_metrics import (
+from sengu.experiments.study.analysis.sweep.conclusion import format_values
+from sengu.experiments.study.analysis.sweep.metrics import (
     FAILOVER_OUTAGE,
     OVERLOAD,
     define_metrics,
     describe_slow_trials,
     name_briefly,
 )
-from sengu.experiments.study.analysis.sweep_record import FOUR_HARMS
+from sengu.experiments.study.analysis.sweep.record import FOUR_HARMS
 
 if TYPE_CHECKING:
     from rich.table import Table
 
     from sengu.experiments.results.amounts import AmountFormat
-    from sengu.experiments.study.analysis.sweep_changes import SweptPoints
-    from sengu.experiments.study.analysis.sweep_record import SweepPoint, SweepRecord
+    from sengu.experiments.study.analysis.sweep.changes import SweptPoints
+    from sengu.experiments.study.analysis.sweep.record import SweepPoint, SweepRecord
 
 _MAX_HEADING: Final = 12
 """Heuristic: a parameter with a longer name stands above the table, and not in its heading."""

@@ -12,8 +12,8 @@ from sengu.experiments.results.estimate_text import is_unseen, write_probability
 from sengu.experiments.results.metrics import HARM, SPLIT_BRAIN_RISK, Metric
 from sengu.experiments.results.number_table import fit_number_table, stacked_cell
 from sengu.experiments.results.scale import Scale
-from sengu.experiments.study.analysis.sweep import swept_values
-from sengu.experiments.study.analysis.sweep_metrics import (
+from sengu.experiments.study.analysis.sweep.grid import swept_values
+from sengu.experiments.study.analysis.sweep.metrics import (
     FAILOVER_LIMIT,
     FAILOVER_OUTAGE,
     LOAD_METRICS,
@@ -28,7 +28,7 @@ if TYPE_CHECKING:
     from rich.table import Table
 
     from sengu.experiments.results.summary import DesignSummary
-    from sengu.experiments.study.analysis.sweep_changes import SweptPoints
+    from sengu.experiments.study.analysis.sweep.changes import SweptPoints
 
 MAIN_METRICS: Final = (*HARM, SPLIT_BRAIN_RISK)
 """The metrics that have a column whether or not they change."""

@@ -68,7 +68,7 @@ from sengu.experiments.results.metrics import (
     WRITES_LOST,
 )
 from sengu.experiments.study.analysis.assumed_rates import describe_mistakes, describe_rates
-from sengu.experiments.study.analysis.sweep import read_variation
+from sengu.experiments.study.analysis.sweep.grid import read_variation
 from sengu.experiments.study.size_limit import refuse_large_design
 from sengu.experiments.study.worker_map import worker_map
 from sengu.models.assembly.instructions import list_steps

@@ -14,7 +14,7 @@ from sengu.experiments.figures.panel_unit import PanelUnit
 from sengu.experiments.figures.size import em
 from sengu.experiments.figures.style import figure_style
 from sengu.experiments.study.analysis.materiality import judge_harm
-from sengu.experiments.study.analysis.sweep_metrics import FAILOVER_OUTAGE, STILL_DOWN
+from sengu.experiments.study.analysis.sweep.metrics import FAILOVER_OUTAGE, STILL_DOWN
 
 if TYPE_CHECKING:
     from matplotlib.axes import Axes

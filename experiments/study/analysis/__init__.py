@@ -8,14 +8,7 @@ comparison_table.py    rankings for the terminal and as JSON
 metric_table.py        the compact table of `compare`
 breakdown.py           each harm by cause, and downtime by stage
 pareto.py              the designs that no other design dominates
-sweep.py               one design, simulated with every combination of the varied values
-sweep_metrics.py       the metrics of a sweep, with detection time and load
-sweep_changes.py       the measured change of each metric between two points
-sweep_record.py        the record that a sweep's table, conclusion and title render
-sweep_judging.py       the decisions that fill that record
-best_value.py          a sweep's ranking by weighted harm; sweep_caveats.py: reasons to doubt it
-sweep_conclusion.py    the record in words
-no_effect.py           varied values that change nothing, and the reason
+sweep/                 one design with several values of its settings
 stages.py              detection time, and clients stuck on the old master
 loads.py               each instance's share of the requests, and its load after another fails
 ranges.py              ranges of numbers or durations

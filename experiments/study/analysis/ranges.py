@@ -7,7 +7,7 @@ import re
 from dataclasses import dataclass
 from typing import Final
 
-from sengu.experiments.study.analysis.sweep import Variation
+from sengu.experiments.study.analysis.sweep.grid import Variation
 from sengu.sim.clock import parse_duration
 
 DECADE: Final = 10.0

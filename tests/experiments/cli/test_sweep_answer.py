@@ -20,8 +20,8 @@ from sengu.experiments.cli import main
 from sengu.experiments.results.metrics import DOWNTIME
 from sengu.experiments.results.statistics.interval import Interval
 from sengu.experiments.spec.provenance import find_provenance, load_shipped_profile
-from sengu.experiments.study.analysis.sweep_conclusion import conclude
-from sengu.experiments.study.analysis.sweep_judging import judge_sweep
+from sengu.experiments.study.analysis.sweep.conclusion import conclude
+from sengu.experiments.study.analysis.sweep.judging import judge_sweep
 from sengu.experiments.study.plan import StudyPoint
 from tests.support.given_sweeps import given_sweep
 

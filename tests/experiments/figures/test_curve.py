@@ -7,8 +7,8 @@ from sengu.experiments.figures.picture import new_figure
 from sengu.experiments.figures.size import SIZES
 from sengu.experiments.figures.sweep_title import render_title
 from sengu.experiments.results.metrics import DOWNTIME, SPLIT_BRAIN_RISK
-from sengu.experiments.study.analysis.sweep_judging import judge_sweep
-from sengu.experiments.study.analysis.sweep_record import choose_default_metrics
+from sengu.experiments.study.analysis.sweep.judging import judge_sweep
+from sengu.experiments.study.analysis.sweep.record import choose_default_metrics
 from tests.support.figure_texts import read_headings, read_texts, read_title, require_readable
 from tests.support.given_sweeps import given_sweep
 

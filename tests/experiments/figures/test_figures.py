@@ -40,9 +40,9 @@ from sengu.experiments.results.schema import INCIDENTS, RUNS
 from sengu.experiments.results.statistics.interval import KNOWN_LONGEST, Interval
 from sengu.experiments.results.summary import DesignSummary
 from sengu.experiments.results.tables import table_from_rows
-from sengu.experiments.study.analysis.sweep import swept_values
-from sengu.experiments.study.analysis.sweep_judging import judge_sweep
-from sengu.experiments.study.analysis.sweep_record import SweepRecord
+from sengu.experiments.study.analysis.sweep.grid import swept_values
+from sengu.experiments.study.analysis.sweep.judging import judge_sweep
+from sengu.experiments.study.analysis.sweep.record import SweepRecord
 from sengu.experiments.study.analysis.verdict import SignTestCounts, Verdict
 from tests.support.figure_texts import read_headings, require_readable
 from tests.support.given_sweeps import given_sweep

@@ -11,7 +11,7 @@ from sengu.experiments.cli import main
 from sengu.experiments.commands.sensitivity.answer import MAX_SAMPLES
 from sengu.experiments.spec import yaml_document
 from sengu.experiments.spec.load import parse_spec
-from sengu.experiments.study.analysis.sweep import MAX_POINTS
+from sengu.experiments.study.analysis.sweep.grid import MAX_POINTS
 from sengu.models.assembly.configs import includes, reading
 from sengu.models.assembly.configs import text as config_text
 from sengu.models.assembly.design.design import DesignSpec

@@ -17,7 +17,7 @@ from sengu.experiments.study.analysis.global_sensitivity import (
     sample,
 )
 from sengu.experiments.study.analysis.ranges import Range, range_of
-from sengu.experiments.study.analysis.sweep import read_variation
+from sengu.experiments.study.analysis.sweep.grid import read_variation
 from tests.support.notes import DECK_REDIS_NOTE
 
 SHORT = ["--profile", "cloud-2015", "--horizon", "60d", "--workers", "1"]

@@ -9,7 +9,12 @@ import pytest
 
 import sengu
 from sengu.experiments.cli import main
-from sengu.experiments.study.analysis.sweep import Variation, combinations, label, read_variation
+from sengu.experiments.study.analysis.sweep.grid import (
+    Variation,
+    combinations,
+    label,
+    read_variation,
+)
 
 SHORT = ["--years", "2", "--horizon", "20d", "--workers", "1"]
 

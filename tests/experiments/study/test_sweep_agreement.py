@@ -18,11 +18,11 @@ from sengu.experiments.results.metrics import (
     SPLIT_BRAIN_RISK,
     WRITES_LOST,
 )
-from sengu.experiments.study.analysis.sweep import swept_values
-from sengu.experiments.study.analysis.sweep_conclusion import conclude
-from sengu.experiments.study.analysis.sweep_judging import judge_sweep
-from sengu.experiments.study.analysis.sweep_metrics import FAILOVER_OUTAGE, name_briefly
-from sengu.experiments.study.analysis.sweep_record import choose_default_metrics
+from sengu.experiments.study.analysis.sweep.conclusion import conclude
+from sengu.experiments.study.analysis.sweep.grid import swept_values
+from sengu.experiments.study.analysis.sweep.judging import judge_sweep
+from sengu.experiments.study.analysis.sweep.metrics import FAILOVER_OUTAGE, name_briefly
+from sengu.experiments.study.analysis.sweep.record import choose_default_metrics
 from tests.support.given_sweeps import given_sweep
 
 LEVELS = {

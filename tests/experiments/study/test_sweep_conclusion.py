@@ -22,9 +22,9 @@ from sengu.experiments.results.statistics.interval import Interval
 from sengu.experiments.results.statistics.means import mean
 from sengu.experiments.results.summary import DesignSummary
 from sengu.experiments.study.analysis.paired_comparison import PAIRED_BY
-from sengu.experiments.study.analysis.sweep_changes import SweptPoints
-from sengu.experiments.study.analysis.sweep_conclusion import conclude
-from sengu.experiments.study.analysis.sweep_judging import judge_sweep
+from sengu.experiments.study.analysis.sweep.changes import SweptPoints
+from sengu.experiments.study.analysis.sweep.conclusion import conclude
+from sengu.experiments.study.analysis.sweep.judging import judge_sweep
 from sengu.sim.clock import YEAR_S
 from tests.support.figure_texts import read_headings
 from tests.support.given_sweeps import given_sweep

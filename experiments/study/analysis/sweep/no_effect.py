@@ -16,8 +16,8 @@ from sengu.experiments.simulation.world.faults import resolve_targets
 from sengu.experiments.spec.catalogue import PROFILE_PREFIX
 from sengu.experiments.spec.json_schema import describe_key
 from sengu.experiments.spec.profile import ProfileSpec
-from sengu.experiments.study.analysis.sweep import group_into_lines, swept_values
-from sengu.experiments.study.analysis.sweep_metrics import BUSIEST_SHARE
+from sengu.experiments.study.analysis.sweep.grid import group_into_lines, swept_values
+from sengu.experiments.study.analysis.sweep.metrics import BUSIEST_SHARE
 from sengu.models.application.config.loose_ends import find_unread_part
 from sengu.models.assembly.design.design import DesignSpec
 

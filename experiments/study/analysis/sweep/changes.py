@@ -9,8 +9,8 @@ from typing import TYPE_CHECKING, NamedTuple
 from sengu.experiments.results.scale import Scale
 from sengu.experiments.results.statistics.differences import difference_of_means, subtract_paired
 from sengu.experiments.study.analysis.materiality import NOTABLE_S, is_material, judge_trials
-from sengu.experiments.study.analysis.sweep import group_into_lines, swept_values
-from sengu.experiments.study.analysis.sweep_metrics import (
+from sengu.experiments.study.analysis.sweep.grid import group_into_lines, swept_values
+from sengu.experiments.study.analysis.sweep.metrics import (
     FAILOVER_OUTAGE,
     add_store_metrics,
     read_sweep_points,

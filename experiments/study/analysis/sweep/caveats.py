@@ -10,15 +10,15 @@ from sengu.experiments.results.metrics import DETECTION_TIME, HARM
 from sengu.experiments.simulation.recording.failovers import TRANSIENT_KINDS
 from sengu.experiments.simulation.world.faults import resolve_targets
 from sengu.experiments.spec.provenance import find_provenance
-from sengu.experiments.study.analysis.best_value import weigh_point
 from sengu.experiments.study.analysis.materiality import is_material, weigh
-from sengu.experiments.study.analysis.sweep import parse_numeric_values
-from sengu.experiments.study.analysis.sweep_record import Caveat, SweepPoint
+from sengu.experiments.study.analysis.sweep.best_value import weigh_point
+from sengu.experiments.study.analysis.sweep.grid import parse_numeric_values
+from sengu.experiments.study.analysis.sweep.record import Caveat, SweepPoint
 from sengu.models.base.spec.blocks import iter_blocks
 
 if TYPE_CHECKING:
     from sengu.experiments.results.summary import DesignSummary
-    from sengu.experiments.study.analysis.sweep_changes import SweptPoints
+    from sengu.experiments.study.analysis.sweep.changes import SweptPoints
     from sengu.experiments.study.plan import StudyPoint
     from sengu.models.assembly.design.design import DesignSpec
 

@@ -3,7 +3,7 @@
 The table and the conclusion compare each point with the sweep's *reference*, which has the current
 values or else the first ones. A figure varies a parameter along a *line*, on which the others are
 constant, and each line has a reference of its own.
-`sweep_judging.py` makes these decisions once. The renderings only word them, so they agree.
+`judging.py` makes these decisions once. The renderings only word them, so they agree.
 """
 
 from __future__ import annotations
@@ -22,7 +22,7 @@ from sengu.experiments.results.metrics import (
     Metric,
 )
 from sengu.experiments.study.analysis.materiality import weigh
-from sengu.experiments.study.analysis.sweep_metrics import SWEPT
+from sengu.experiments.study.analysis.sweep.metrics import SWEPT
 
 if TYPE_CHECKING:
     from sengu.experiments.results.statistics.interval import Interval

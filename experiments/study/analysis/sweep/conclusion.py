@@ -13,11 +13,11 @@ from typing import TYPE_CHECKING, Final
 from sengu.experiments.results.metrics import DOWNTIME, Metric
 from sengu.experiments.spec.phrases import join_first, join_words
 from sengu.experiments.study.analysis.materiality import MANY_WRITES
-from sengu.experiments.study.analysis.sweep_metrics import FAILOVER_LIMIT, STILL_DOWN, name_briefly
-from sengu.experiments.study.analysis.sweep_record import bound_share
+from sengu.experiments.study.analysis.sweep.metrics import FAILOVER_LIMIT, STILL_DOWN, name_briefly
+from sengu.experiments.study.analysis.sweep.record import bound_share
 
 if TYPE_CHECKING:
-    from sengu.experiments.study.analysis.sweep_record import (
+    from sengu.experiments.study.analysis.sweep.record import (
         Caveat,
         PointPair,
         Ranking,

@@ -14,7 +14,7 @@ from sengu.experiments.study.analysis.recommendation import HEADLINE, recommend
 
 if TYPE_CHECKING:
     from sengu.experiments.results.summary import DesignSummary
-    from sengu.experiments.study.analysis.sweep_changes import SweptPoints
+    from sengu.experiments.study.analysis.sweep.changes import SweptPoints
 
 
 def can_rank(sweep: SweptPoints, points: Sequence[DesignSummary]) -> bool:

@@ -28,7 +28,7 @@ from sengu.experiments.study.analysis.stages import detection_times
 if TYPE_CHECKING:
     from sengu.experiments.results.statistics.interval import Interval
     from sengu.experiments.results.summary import DesignSummary
-    from sengu.experiments.study.analysis.sweep_changes import SweptPoints
+    from sengu.experiments.study.analysis.sweep.changes import SweptPoints
     from sengu.experiments.study.result import StudyResult
 
 FAILOVER_OUTAGE: Final = Metric(

@@ -8,11 +8,16 @@ from itertools import takewhile
 from typing import TYPE_CHECKING
 
 from sengu.experiments.results.metrics import WORST_YEAR, Metric
-from sengu.experiments.study.analysis.best_value import can_rank, has_gain, is_tied, weigh_point
-from sengu.experiments.study.analysis.sweep import swept_values
-from sengu.experiments.study.analysis.sweep_caveats import find_caveat
-from sengu.experiments.study.analysis.sweep_metrics import FAILOVER_OUTAGE, SIDE_METRICS
-from sengu.experiments.study.analysis.sweep_record import (
+from sengu.experiments.study.analysis.sweep.best_value import (
+    can_rank,
+    has_gain,
+    is_tied,
+    weigh_point,
+)
+from sengu.experiments.study.analysis.sweep.caveats import find_caveat
+from sengu.experiments.study.analysis.sweep.grid import swept_values
+from sengu.experiments.study.analysis.sweep.metrics import FAILOVER_OUTAGE, SIDE_METRICS
+from sengu.experiments.study.analysis.sweep.record import (
     FOUR_HARMS,
     Direction,
     PointPair,
@@ -25,7 +30,7 @@ from sengu.experiments.study.analysis.sweep_record import (
 
 if TYPE_CHECKING:
     from sengu.experiments.results.summary import DesignSummary
-    from sengu.experiments.study.analysis.sweep_changes import MetricChange, SweptPoints
+    from sengu.experiments.study.analysis.sweep.changes import MetricChange, SweptPoints
 
 _Points = Mapping[str, SweepPoint]
 """The points of a sweep, by name."""
