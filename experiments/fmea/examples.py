@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 
 from sengu.experiments.fmea.consequences import LONG_S
 from sengu.experiments.fmea.evaluator import FixEvaluator, Scenario
+from sengu.experiments.fmea.extents import find_lost_application
 from sengu.experiments.fmea.failure_modes import (
     REPAIRED_NS,
     build_boot_failure,
@@ -229,6 +230,13 @@ def _list_attempts(
     for row, annual_harm in group.list_typical_rows():
         starts += list_start_states(row, annual_harm, year, evaluator.design.spec)
     starts.sort(key=lambda start: -start.weight)
+
+    # A typical incident may also hit a data store, but that cause is not common to all of them.
+    lost_hosts = find_lost_application(group, evaluator.design.spec)
+    if lost_hosts and starts:
+        likeliest = starts[0]
+        spared = tuple(host for host in group.source.exposed_hosts if host not in lost_hosts)
+        starts.insert(0, likeliest._replace(row=likeliest.row._replace(spared=spared)))
 
     for start in starts:
         for faults in list_faults(start.row, start.stand_ins, evaluator):

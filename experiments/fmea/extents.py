@@ -17,11 +17,7 @@ if TYPE_CHECKING:
 
 def split_by_extent(groups: Sequence[HarmGroup], design: DesignSpec) -> list[HarmGroup]:
     """Return the groups after the split; within each harm, the costliest comes first."""
-    instance_hosts = tuple(
-        frozenset(application.instances.values())
-        for application in design.applications.values()
-        if application.traffic == "public"
-    )
+    instance_hosts = _list_instance_hosts(design)
     extents = [Extent(instance_hosts, spares_instances) for spares_instances in (True, False)]
 
     parts = []
@@ -30,6 +26,27 @@ def split_by_extent(groups: Sequence[HarmGroup], design: DesignSpec) -> list[Har
 
     harms = list(ANNUAL_HARMS)
     return sorted(parts, key=lambda part: (harms.index(part.harm), -part.amount))
+
+
+def find_lost_application(group: HarmGroup, design: DesignSpec) -> frozenset[str]:
+    """Return the hosts of an application that every outage of a partial fault affects, if any."""
+    is_partial = group.has_known_hosts and any(row.spared for row in group.rows)
+    if group.harm != "outage" or not is_partial:
+        return frozenset()
+
+    for hosts in _list_instance_hosts(design):
+        whole_application = Extent((hosts,), spares_instances=False)
+        if all(whole_application.includes(row) for row in group.rows):
+            return hosts
+    return frozenset()
+
+
+def _list_instance_hosts(design: DesignSpec) -> tuple[frozenset[str], ...]:
+    return tuple(
+        frozenset(application.instances.values())
+        for application in design.applications.values()
+        if application.traffic == "public"
+    )
 
 
 def _split_group(group: HarmGroup, extents: Sequence[Extent]) -> list[HarmGroup]:

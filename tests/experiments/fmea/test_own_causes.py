@@ -53,6 +53,15 @@ def test_a_partial_site_fault_is_split_by_the_instances_that_it_spares():
     assert _measure_remainder(store.groups, year) == pytest.approx(store.amounts["outage"])
 
 
+def test_the_loss_of_every_instance_is_not_blamed_on_the_store():
+    """An outage that a second instance prevents would get the cause of the whole site's loss."""
+    design = Design.of(LONE, ["applications.web.instances=[web1]"])
+    fault = {"fault": "down", "on": "sites", "mtbf": "1y", "mttr": "10min", "share": 0.8}
+    evaluator = FixEvaluator(design, map, profile=sengu.profile({"faults": {"zone": fault}}).spec)
+    main, *_ = analyse(evaluator, [], [], estimate_baseline(evaluator)).findings
+    assert main.cause == "no instance of web is running."
+
+
 def test_a_stale_arp_entry_is_a_flaw():
     """An outage that one line of keepalived.conf removes would be called a usual limit."""
     finding = judge_outage(*survey(VIRTUAL_IP, "hang app1"), VIRTUAL_IP)
