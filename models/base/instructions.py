@@ -51,7 +51,7 @@ class Step(NamedTuple):
         file: the name of the file; empty for commands.
         is_risk: whether the text states a harm that the change can do to a healthy system. It is
             printed wherever the change is recommended, even without the other steps.
-        summary: that harm in about one line.
+        summary: that harm, or an intended refusal of writes, in about one line.
         is_warning: the harm comes from applying the change, not from a limit of the models.
     """
 
@@ -387,8 +387,8 @@ def caution(harm: str) -> Step:
 
 
 def summarise_risks(steps: Iterable[Step]) -> list[str]:
-    """Return the summaries of the warnings among some steps, or else those of the other risks."""
-    risks = [step for step in steps if step.is_risk]
+    """Return the summaries of the warnings among some steps, or else all their summaries."""
+    risks = [step for step in steps if step.summary]
     warnings = [step for step in risks if step.is_warning]
     return [step.summary for step in warnings or risks]
 

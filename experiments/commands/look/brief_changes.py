@@ -69,7 +69,7 @@ def _format_proposal(
 
     notes = []
     if full_warnings:
-        care += [step.text for step in remedy.steps if step.is_risk]
+        care += [step.text for step in remedy.steps if step.summary]
         notes = [action.note for action in remedy.change.actions if action.note]
     else:
         care += summarise_risks(remedy.steps)

@@ -87,9 +87,10 @@ class RedisRenderer(Renderer):
     def write(self, change: BlockChange) -> Iterator[Step]:
         yield from super().write(change)
         if count := change.values.get(("min-replicas-to-write",)):
-            yield Step(
+            refusal = (
                 f"the master refuses writes while its connected replicas are fewer than {count}"
             )
+            yield Step(refusal, summary="the master refuses writes while too few replicas are up")
             if change.added:
                 yield warn("the new replica must be in sync first, or the master can refuse writes")
         covered = set()

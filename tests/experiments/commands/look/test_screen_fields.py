@@ -23,6 +23,7 @@ from sengu.experiments.fmea.verdict import DesignVerdict
 from sengu.experiments.spec.blocking_errors import BlockingError
 from sengu.experiments.spec.fault_names import is_named_by_user
 from sengu.experiments.spec.shipped import shipped
+from sengu.models.assembly.instructions import list_steps
 from sengu.models.base.instructions import caution, warn
 from sengu.models.base.system import ProposedChange
 from tests.support.single_faults import make_outcome, make_trial, year_with
@@ -111,3 +112,11 @@ def test_each_shipped_fault_has_a_plain_name(name):
     """The screen would print a key that the user has never seen."""
     profile = sengu.profile(name).spec
     assert not [key for key in (*profile.faults, *profile.planned) if is_named_by_user(key)]
+
+
+def test_a_step_that_can_stop_writes_needs_care():
+    """min-replicas-to-write would be advised without a word on its refusals."""
+    before = DESIGN.set("redis.db.replicas", ["w"])
+    after = before.set("redis.db.min-replicas-to-write", 1)
+    screen = print_advice(risks=tuple(list_steps(before.spec, after.spec)))
+    assert "the master refuses writes while too few replicas are up" in str(screen)
