@@ -50,7 +50,7 @@ _PROGRAM_NAMES: Final = {system.log.name: system.singular for system in SYSTEMS 
 }
 
 
-class Cause(NamedTuple):
+class SuspectedCause(NamedTuple):
     """A fault that may have caused an outage.
 
     Attributes:
@@ -80,7 +80,7 @@ def format_program(program: str) -> str:
     return _PROGRAM_NAMES.get(program, program)
 
 
-def describe_cause(cause: Cause) -> str:
+def describe_cause(cause: SuspectedCause) -> str:
     """Return a cause as a clause, such as ``db1 went down without a shutdown``."""
     hosts = join_words([*map(format_host, cause.where)]) if cause.where else "a server"
     if cause.program == "dcs":

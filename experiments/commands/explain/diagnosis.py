@@ -30,7 +30,7 @@ from sengu.experiments.commands.explain.faults import (
     SIMULTANEOUS_S,
     CandidateCause,
     Clue,
-    Fault,
+    InferredFault,
     find_refusal,
     make_fault,
     make_report_clues,
@@ -52,7 +52,7 @@ _MISSED_LOOPS: Final = 3
 """Heuristic: Patroni logs in every loop, so a silence of this many loops indicates a fault."""
 
 
-def diagnose(logs: Logs, reports: Sequence[Report]) -> list[Fault]:
+def diagnose(logs: Logs, reports: Sequence[Report]) -> list[InferredFault]:
     """Return the faults that the logs show, in order."""
     faults = merge_hosts(find_explicit_faults(logs))
     reports = [
@@ -86,7 +86,7 @@ def diagnose(logs: Logs, reports: Sequence[Report]) -> list[Fault]:
     return sorted((_allow_for_skew(logs, fault) for fault in faults), key=lambda fault: fault.at_s)
 
 
-def _allow_for_skew(logs: Logs, fault: Fault) -> Fault:
+def _allow_for_skew(logs: Logs, fault: InferredFault) -> InferredFault:
     """Lower the score of a fault whose evidence involves a host with an uncertain clock."""
     witnesses = {clue.event.host for clue in fault.hypotheses[0].support if clue.event}
     hosts = logs.clocks.uncertain & {*fault.cause.where, *witnesses}
@@ -115,7 +115,7 @@ def _is_joining(logs: Logs, report: Report) -> bool:
     return is_first_start and report.at_s < first_s + SIMULTANEOUS_S
 
 
-def _indicates_link_failure(report: Report, explicit_faults: Sequence[Fault]) -> bool:
+def _indicates_link_failure(report: Report, explicit_faults: Sequence[InferredFault]) -> bool:
     """Return whether a report is evidence of a broken link.
 
     Two kinds of report do not count: a program that is stopping reports its peers as unreachable,
@@ -140,7 +140,7 @@ def _is_reporter_resuming(logs: Logs, report: Report) -> bool:
     )
 
 
-def _find_partitions(logs: Logs, reports: Sequence[Report]) -> Iterator[Fault]:
+def _find_partitions(logs: Logs, reports: Sequence[Report]) -> Iterator[InferredFault]:
     """Yield a partition wherever two hosts report each other as unreachable simultaneously."""
     groups: list[list[tuple[Report, Report]]] = []
     for report in reports:
@@ -193,7 +193,7 @@ def _find_patroni_pauses(logs: Logs) -> Iterator[Report]:
                 yield Report(event, host, "patroni", next_s)
 
 
-def _diagnose_report(logs: Logs, report: Report, reports: Sequence[Report]) -> Fault:
+def _diagnose_report(logs: Logs, report: Report, reports: Sequence[Report]) -> InferredFault:
     """Diagnose a report of an unreachable host that no known fault explains."""
     host, at_s = report.subject, report.at_s
     last_s = min(report.until_s, at_s + 2 * LAG_S)
@@ -272,7 +272,7 @@ def _diagnose_temporary_loss(
     return clue, [hung._replace(score=POSSIBLE), partition._replace(score=POSSIBLE)]
 
 
-def _diagnose_without_log(report: Report) -> Fault:
+def _diagnose_without_log(report: Report) -> InferredFault:
     """Diagnose a host that has no log; its peers cannot distinguish crash, hang and partition."""
     clues = [*make_report_clues([report]), Clue(f"no log could be matched to {report.subject}")]
     candidates = [
@@ -285,7 +285,7 @@ def _diagnose_without_log(report: Report) -> Fault:
     return make_fault([report.subject], report.at_s, until_s, clues, *candidates)
 
 
-def _find_dcs_outages(logs: Logs, known_faults: Sequence[Fault]) -> Iterator[Fault]:
+def _find_dcs_outages(logs: Logs, known_faults: Sequence[InferredFault]) -> Iterator[InferredFault]:
     """Yield the otherwise unexplained periods in which Patroni could not reach its DCS."""
     series: list[list[Event]] = []
     for event in logs.events:

@@ -8,8 +8,8 @@ from typing import Final, NamedTuple
 
 from sengu.experiments.commands.explain.causes import (
     POSSIBLE,
-    Cause,
     Kind,
+    SuspectedCause,
     format_host,
 )
 from sengu.experiments.commands.explain.log_events import Event
@@ -43,12 +43,12 @@ class Clue(NamedTuple):
 class Hypothesis(NamedTuple):
     """A possible cause, with the evidence for and against it."""
 
-    cause: Cause
+    cause: SuspectedCause
     support: Sequence[Clue]
     against: Sequence[Clue] = ()
 
 
-class Fault(NamedTuple):
+class InferredFault(NamedTuple):
     """A fault with its hypotheses, best first; ``until_s`` is infinite if its end is not logged."""
 
     at_s: float
@@ -56,11 +56,11 @@ class Fault(NamedTuple):
     hypotheses: Sequence[Hypothesis]
 
     @property
-    def cause(self) -> Cause:
+    def cause(self) -> SuspectedCause:
         """The cause in the best hypothesis."""
         return self.hypotheses[0].cause
 
-    def with_hosts(self, hosts: Iterable[str]) -> Fault:
+    def with_hosts(self, hosts: Iterable[str]) -> InferredFault:
         """Return the same fault on other hosts."""
         sorted_hosts = tuple(sorted(hosts))
         moved = [
@@ -69,7 +69,7 @@ class Fault(NamedTuple):
         ]
         return self._replace(hypotheses=moved)
 
-    def with_counterevidence(self, reason: str) -> Fault:
+    def with_counterevidence(self, reason: str) -> InferredFault:
         """Return a copy with ``reason`` against every hypothesis, and no score above `POSSIBLE`."""
         hypotheses = [
             Hypothesis(
@@ -102,23 +102,23 @@ def make_fault(
     until_s: float,
     clues: Sequence[Clue],
     *candidates: CandidateCause,
-) -> Fault:
+) -> InferredFault:
     """Build a fault from candidate causes, best first, that share the same supporting evidence."""
     hosts, lasted_s = tuple(sorted(affected_hosts)), until_s - at_s if until_s < inf else None
     hypotheses = [
         Hypothesis(
-            Cause(kind, hosts, at_s, program, lasted_s, score),
+            SuspectedCause(kind, hosts, at_s, program, lasted_s, score),
             clues,
             [Clue(against)] * bool(against),
         )
         for kind, program, score, against in candidates
     ]
-    return Fault(at_s, until_s, hypotheses)
+    return InferredFault(at_s, until_s, hypotheses)
 
 
-def merge_hosts(faults: Iterable[Fault]) -> list[Fault]:
+def merge_hosts(faults: Iterable[InferredFault]) -> list[InferredFault]:
     """Merge faults of one kind that begin on several hosts at once, e.g. due to shared storage."""
-    merged: list[Fault] = []
+    merged: list[InferredFault] = []
     for fault in sorted(faults, key=lambda fault: fault.at_s):
         last, cause = merged[-1] if merged else None, fault.cause
         within_s = SAME_FAULT_S if cause.kind == "slow storage" else SIMULTANEOUS_S

@@ -6,7 +6,7 @@ from collections.abc import Sequence
 from types import MappingProxyType
 from typing import Final, NamedTuple
 
-from sengu.experiments.commands.explain.causes import Cause, Kind
+from sengu.experiments.commands.explain.causes import Kind, SuspectedCause
 from sengu.experiments.commands.explain.inferred_design import InferredDesign
 from sengu.experiments.simulation.logs.entries import Stories
 
@@ -62,7 +62,7 @@ class FaultHypothesis(NamedTuple):
 
 
 def build_fault_hypotheses(
-    cause: Cause, design: InferredDesign, at_s: float = FAULT_START_S
+    cause: SuspectedCause, design: InferredDesign, at_s: float = FAULT_START_S
 ) -> list[FaultHypothesis]:
     """Return the ways to simulate a cause at ``at_s``; empty if the design lacks its hosts."""
     hosts = tuple(host for host, name in design.called.items() if name in cause.where)
@@ -77,7 +77,7 @@ def build_fault_hypotheses(
 
 
 def _list_fault_variants(
-    cause: Cause, design: InferredDesign, hosts: Sequence[str]
+    cause: SuspectedCause, design: InferredDesign, hosts: Sequence[str]
 ) -> list[list[str]]:
     programs = [program for program in design.spec.programs() if program.system.log]
     if cause.program == "store":

@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING, Any, Final
 
 from sengu.experiments.api.display import Verbatim
 from sengu.experiments.commands.explain.advice import Advice, find_advice
-from sengu.experiments.commands.explain.causes import LIKELY, Cause
+from sengu.experiments.commands.explain.causes import LIKELY, SuspectedCause
 from sengu.experiments.commands.explain.incidents import MIN_OUTAGE_S, Incident, IncidentFinder
 from sengu.experiments.commands.explain.inferred import (
     describe_advice,
@@ -169,11 +169,11 @@ def format_rows(rows: Sequence[TimelineRow]) -> Iterator[str]:
     yield from map(Verbatim, lines)
 
 
-def _serialise_cause(cause: Cause) -> dict[str, Any]:
+def _serialise_cause(cause: SuspectedCause) -> dict[str, Any]:
     return {"kind": cause.kind, "where": list(cause.where), "sure": cause.sure}
 
 
-def _serialise_fault(cause: Cause) -> dict[str, Any]:
+def _serialise_fault(cause: SuspectedCause) -> dict[str, Any]:
     return _serialise_cause(cause) | {"at": cause.at_s and _format_iso(cause.at_s)}
 
 

@@ -9,14 +9,14 @@ from itertools import pairwise, permutations
 from math import inf
 from typing import TYPE_CHECKING, Final
 
-from sengu.experiments.commands.explain.causes import LIKELY, Cause, Kind
+from sengu.experiments.commands.explain.causes import LIKELY, Kind, SuspectedCause
 from sengu.experiments.commands.explain.client_errors import (
     CONTINUOUS_S,
     ErrorPeriod,
     find_error_periods,
 )
 from sengu.experiments.commands.explain.diagnosis import diagnose
-from sengu.experiments.commands.explain.faults import Clue, Fault, Hypothesis
+from sengu.experiments.commands.explain.faults import Clue, Hypothesis, InferredFault
 from sengu.experiments.commands.explain.interruptions import (
     Interruption,
     find_interruptions,
@@ -103,8 +103,8 @@ class Incident:
     overlaps: Sequence[tuple[PrimaryTenure, PrimaryTenure]]
     events: Sequence[Event] = field(repr=False)
     moments: dict[str, float]
-    faults: Sequence[Fault] = field(repr=False)
-    main: Fault | None = field(repr=False, default=None)
+    faults: Sequence[InferredFault] = field(repr=False)
+    main: InferredFault | None = field(repr=False, default=None)
     affects_writes: bool = True
     stood: InferredDesign | None = field(repr=False, default=None)
     fit: Fit | None = field(repr=False, default=None)
@@ -200,23 +200,23 @@ class Incident:
         return {*self.drivers}
 
     @property
-    def cause(self) -> Cause:
+    def cause(self) -> SuspectedCause:
         """The best hypothesis for the main fault."""
-        return self.main.cause if self.main else Cause("unknown", sure=0.0)
+        return self.main.cause if self.main else SuspectedCause("unknown", sure=0.0)
 
     @property
-    def others(self) -> list[tuple[Cause, float]]:
+    def others(self) -> list[tuple[SuspectedCause, float]]:
         """The alternative causes of the main fault, with their scores."""
         rest = self.main.hypotheses[1:] if self.main else ()
         return [(hypothesis.cause, hypothesis.cause.sure) for hypothesis in rest]
 
     @property
-    def before(self) -> list[Cause]:
+    def before(self) -> list[SuspectedCause]:
         """The causes of the faults that preceded the main fault."""
         return [fault.cause for fault in self.faults[: self._main_index]]
 
     @property
-    def then(self) -> list[Cause]:
+    def then(self) -> list[SuspectedCause]:
         """The causes of the faults that followed the main fault."""
         return [fault.cause for fault in self.faults[self._main_index + 1 :]]
 
@@ -298,7 +298,7 @@ class IncidentFinder:
         self.start_up_errors = [*filter(self._is_start_up, errors)]
         self._errors = [period for period in errors if not self._is_start_up(period)]
 
-    def _locate_switchover(self, fault: Fault) -> Fault:
+    def _locate_switchover(self, fault: InferredFault) -> InferredFault:
         """Attribute a switchover to the primary, regardless of which host logged the request."""
         if fault.cause.program != "store":
             return fault
@@ -423,7 +423,7 @@ class IncidentFinder:
             incident, faults=faults, main=main, affects_writes=affects_writes, unseen=unseen
         )
 
-    def _is_critical(self, fault: Fault, impact_s: float) -> bool:
+    def _is_critical(self, fault: InferredFault, impact_s: float) -> bool:
         """Return whether a fault may have affected a server that writes depend on."""
         cause, at_s = fault.cause, min(fault.at_s, impact_s) - 1.0
         if not cause.where or cause.program in ("store", "haproxy", "keepalived"):
@@ -447,12 +447,12 @@ class IncidentFinder:
         return is_server and not {primary, replica, *proxies}.isdisjoint(cause.where)
 
 
-def _infer_faults_from_errors(errors: Sequence[ErrorPeriod]) -> Iterator[Fault]:
+def _infer_faults_from_errors(errors: Sequence[ErrorPeriod]) -> Iterator[InferredFault]:
     """Yield the fault that a client error names; for example, Redis never logs ``maxmemory``."""
     for period in errors:
         for run in period.runs:
             if kind := _KIND_BY_CLIENT_ERROR.get(CAUSE_MESSAGES.get(run.kind.words, "")):
                 clue = Clue(f'clients got the error "{run.kind.words.strip()}" ({run.first})')
-                cause = Cause(kind, at_s=run.start_s, lasted_s=period.end_s - run.start_s)
-                yield Fault(run.start_s, period.end_s, [Hypothesis(cause, [clue])])
+                cause = SuspectedCause(kind, at_s=run.start_s, lasted_s=period.end_s - run.start_s)
+                yield InferredFault(run.start_s, period.end_s, [Hypothesis(cause, [clue])])
                 return

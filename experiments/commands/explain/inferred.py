@@ -6,7 +6,7 @@ from collections.abc import Iterator, Sequence
 
 from sengu.experiments.commands.explain.advice import Advice
 from sengu.experiments.commands.explain.causes import LIKELY, LOGGED, POSSIBLE, describe_cause
-from sengu.experiments.commands.explain.faults import Clue, Fault
+from sengu.experiments.commands.explain.faults import Clue, InferredFault
 from sengu.experiments.commands.explain.incidents import MIN_OUTAGE_S, Incident
 from sengu.experiments.commands.explain.local_time import LocalTime
 from sengu.experiments.results.formatting import format_elapsed
@@ -25,7 +25,7 @@ def summarise_cause(incident: Incident) -> str:
     return f"Inferred {subject}: {_describe_fault(incident.main)}{suffix}."
 
 
-def _describe_fault(fault: Fault) -> str:
+def _describe_fault(fault: InferredFault) -> str:
     best = fault.cause
     if best.sure >= LIKELY:
         return f"{'' if best.sure == LOGGED else 'probably '}{describe_cause(best)}"

@@ -18,7 +18,7 @@ from sengu.experiments.commands.explain.faults import (
     SIMULTANEOUS_S,
     CandidateCause,
     Clue,
-    Fault,
+    InferredFault,
     find_refusal,
     make_fault,
     make_report_clues,
@@ -78,8 +78,8 @@ def _find_last_line_before(logs: Logs, start: Event) -> float:
 
 
 def find_unclean_restarts(
-    logs: Logs, reports: Sequence[Report], explicit_faults: Sequence[Fault]
-) -> Iterator[Fault]:
+    logs: Logs, reports: Sequence[Report], explicit_faults: Sequence[InferredFault]
+) -> Iterator[InferredFault]:
     """Yield a fault for each restart that none of the ``explicit_faults`` explains."""
     for host in sorted(logs.by_host):
         stops = [
@@ -103,7 +103,9 @@ def find_unclean_restarts(
                 yield diagnose_restart(logs, concurrent, peer_reports)
 
 
-def diagnose_restart(logs: Logs, starts: Sequence[Event], peer_reports: Sequence[Report]) -> Fault:
+def diagnose_restart(
+    logs: Logs, starts: Sequence[Event], peer_reports: Sequence[Report]
+) -> InferredFault:
     """Decide whether a program or its whole host went down."""
     start = next((event for event in starts if event.program == "host"), starts[0])
     host, at_s = start.host, min([start.at_s, *(report.at_s for report in peer_reports)])

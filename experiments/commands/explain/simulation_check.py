@@ -10,8 +10,8 @@ from dataclasses import replace
 from math import inf
 from typing import Final, NamedTuple
 
-from sengu.experiments.commands.explain.causes import LOGGED, Cause
-from sengu.experiments.commands.explain.faults import Clue, Fault, Hypothesis
+from sengu.experiments.commands.explain.causes import LOGGED, SuspectedCause
+from sengu.experiments.commands.explain.faults import Clue, Hypothesis, InferredFault
 from sengu.experiments.commands.explain.hypotheses import (
     FAULT_START_S,
     FaultHypothesis,
@@ -87,14 +87,14 @@ class Fit(NamedTuple):
         delay_s, at_s = next(self.matched(case))
         return self._replace(began_s=min(self.began_s, at_s - delay_s))
 
-    def cause(self, stood: InferredDesign, sure: float) -> Cause:
+    def cause(self, stood: InferredDesign, sure: float) -> SuspectedCause:
         """Return the simulated cause, with ``sure`` as its score.
 
         ``stood`` is the design, which maps the hosts to their names in the logs.
         """
         hypothesis = self.played.suspect
         hosts = tuple(sorted(map(stood.name, hypothesis.where)))
-        return Cause(
+        return SuspectedCause(
             hypothesis.kind, hosts, self.began_s, hypothesis.program, self.played.lasts_s, sure
         )
 
@@ -131,14 +131,16 @@ def check_by_simulation(incident: Incident, design: InferredDesign, seed: int) -
     )
 
 
-def _estimate_duration_s(incident: Incident, fault: Fault) -> float:
+def _estimate_duration_s(incident: Incident, fault: InferredFault) -> float:
     """Return how long to simulate a fault; without a logged end, it outlasts the incident."""
     until_s = fault.until_s if fault.until_s < inf else incident.window[1] + FAULT_START_S
     unnoticed_s = 0.0 if fault.cause.sure == LOGGED or until_s == fault.at_s else _DETECTION_S
     return min(max(until_s - fault.at_s + unnoticed_s, 0.1), _LONGEST_S)
 
 
-def _find_best_fit(incident: Incident, cause: Cause, runners: list[HypothesisRunner]) -> Fit | None:
+def _find_best_fit(
+    incident: Incident, cause: SuspectedCause, runners: list[HypothesisRunner]
+) -> Fit | None:
     """Return the first trial that matches the logs, or else the closest; None if none could run."""
     assert incident.main is not None
     main, design = incident.main, runners[0].design

@@ -18,7 +18,7 @@ from sengu.experiments.commands.explain.faults import (
     SAME_FAULT_S,
     CandidateCause,
     Clue,
-    Fault,
+    InferredFault,
     make_fault,
 )
 from sengu.experiments.commands.explain.log_events import Event, identify_program
@@ -47,7 +47,7 @@ def _find_next_start_s(logs: Logs, event: Event, program: str) -> float:
     return next(starts, inf)
 
 
-def find_explicit_faults(logs: Logs) -> Iterator[Fault]:
+def find_explicit_faults(logs: Logs) -> Iterator[InferredFault]:
     """Yield the faults that are logged explicitly, one for each series of such lines on a host."""
     for events in logs.by_host.values():
         series: dict[tuple[Kind, bool], list[list[Event]]] = defaultdict(list)
@@ -68,7 +68,7 @@ def find_explicit_faults(logs: Logs) -> Iterator[Fault]:
 
 def _build_explicit_fault(
     logs: Logs, kind: Kind, lines: Sequence[Event], *, is_switchover: bool
-) -> Fault:
+) -> InferredFault:
     first, program, until_s = lines[0], identify_program(lines[0]), lines[-1].at_s
     if is_switchover:
         program = "store"

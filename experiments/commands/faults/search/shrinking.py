@@ -31,14 +31,14 @@ MAX_HALVINGS: Final = 3
 """The maximum number of times that the duration of one fault is halved."""
 
 
-class Cause(NamedTuple):
+class AbstractFault(NamedTuple):
     """An abstract fault: its family, and the role of its target at that moment."""
 
     family: Family
     role: str
 
 
-Mechanism = tuple[Cause, ...]
+Mechanism = tuple[AbstractFault, ...]
 """The causes of a chain, sorted."""
 
 
@@ -74,7 +74,7 @@ def state_before(run: Run, step: ChainStep) -> State:
     return earlier_phases[-1].state
 
 
-def _classify_fault(fault: Candidate, state: State) -> Cause:
+def _classify_fault(fault: Candidate, state: State) -> AbstractFault:
     """Return a fault's family, and its target's role: master, replica, a program, or other."""
     family = FAMILY_OF[fault.kind]
     affected = [server for server in state.servers if server.host in fault.hosts]
@@ -82,16 +82,16 @@ def _classify_fault(fault: Candidate, state: State) -> Cause:
 
     targets_server = any(server.address == fault.target for server in affected)
     if fault.program and not targets_server:
-        return Cause(family, role=fault.program)
+        return AbstractFault(family, role=fault.program)
     if not affected:
-        return Cause(family, role="other")
+        return AbstractFault(family, role="other")
     if any(server.is_master for server in affected):
-        return Cause(family, role="master")
+        return AbstractFault(family, role="master")
 
     # Partitioning all replicas from the other hosts is equivalent to partitioning the master.
     if fault.kind == "partition" and all(server.is_master for server in unaffected):
-        return Cause(family, role="master")
-    return Cause(family, role="replica")
+        return AbstractFault(family, role="master")
+    return AbstractFault(family, role="replica")
 
 
 def drop_faults(experiment: Experiment, run: Run) -> Run:
