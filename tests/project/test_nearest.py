@@ -5,6 +5,7 @@ from __future__ import annotations
 import pytest
 
 from tests.support.nearest import nearest
+from tests.support.paths import ROOT
 
 
 @pytest.mark.parametrize(
@@ -17,6 +18,9 @@ from tests.support.nearest import nearest
         ("experiments/study/analysis/sweep/grid.py", "tests/experiments/study"),
         ("experiments/commands/plan/question.py", "tests/experiments/commands/plan"),
         ("experiments/commands/tune/question.py", "tests/experiments/cli/test_tune.py"),
+        ("experiments/commands/look/answer.py", "tests/experiments/cli/test_look.py"),
+        ("experiments/commands/sweep/answer.py", "tests/experiments/study/test_sweep_agreement.py"),
+        ("models/sentinel/config/reader.py", "tests/models/assembly"),
     ],
 )
 def test_a_changed_module_selects_its_tests(changed: str, wanted: str) -> None:
@@ -30,3 +34,10 @@ def test_other_changes_select_nothing_more() -> None:
     assert nearest(["README.md", "tests/sim/test_deleted.py"]) == []
     assert nearest([test]) == [test]
     assert nearest([test, "sim/clock.py"]) == ["tests/sim"]
+
+
+def test_every_package_selects_some_tests() -> None:
+    """`make check` would pass without running the changed code."""
+    packages = [*ROOT.glob("models/*/**/__init__.py"), *ROOT.glob("experiments/*/**/__init__.py")]
+    assert len(packages) > 50
+    assert [init for init in packages if not nearest([init.relative_to(ROOT).as_posix()])] == []

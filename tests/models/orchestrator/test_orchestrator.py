@@ -1,4 +1,4 @@
-"""Orchestrator: when it promotes and which replica; and ProxySQL in front of replication."""
+"""Orchestrator: when it promotes and which replica."""
 
 from __future__ import annotations
 
@@ -10,41 +10,19 @@ import pytest
 import sengu
 from sengu.experiments.api.configs import check_design
 from sengu.experiments.commands.tune.timeouts import list_timeouts
-from sengu.experiments.simulation.trials.trial import Trial, TrialConfig, parse_script, run_trial
 from sengu.experiments.spec.configs.drafts.build import draft_yaml
-from sengu.experiments.spec.profile import PeopleSpec
 from sengu.models.assembly.configs.deployment import Deployment
 from sengu.models.assembly.configs.reading import parse_configs
 from sengu.sim.clock import from_seconds
+from tests.support.orchestrator_trials import (
+    DEAD,
+    ORCHESTRATOR,
+    SHORT,
+    down_s,
+    run_faults,
+    writers,
+)
 from tests.support.prompt_operator import AT_ONCE
-
-SHORT = {
-    "hosts": {"a": "east", "b": "east", "c": "west", "x": "north", "y": "north"},
-    "mysql": {"db": {"source": "a", "replicas": ["b", "c"], "replica-net-timeout": "4s"}},
-    "orchestrator": {"db": ["y"]},
-    "proxysql": {"db": ["x"]},
-    "applications": {"app": ["x"]},
-}
-ORCHESTRATOR = "orchestrator.db"
-STEADY = ("mysql.db.io-thread-lag=1ms", "mysql.db.sql-thread-lag=1ms")
-DEAD = "down a at 10s for 1h"
-
-
-def run_faults(
-    fault: str, *settings: str, lasts_s: float = 120, people: PeopleSpec | None = None
-) -> Trial:
-    design = sengu.Design.of(SHORT, [*STEADY, *settings]).spec
-    script = parse_script(design, tuple(fault.split("; ")))
-    return run_trial(TrialConfig(design, script, from_seconds(lasts_s), people=people))
-
-
-def writers(trial: Trial) -> str:
-    """Return the hosts of all servers that accept writes at the end."""
-    return "".join(server.process.host.name for server in trial.world.stores["db"].writable_masters)
-
-
-def down_s(trial: Trial) -> float:
-    return dict(trial.class_seconds()).get("down", 0.0)
 
 
 def test_silent_source_is_replaced_after_the_replica_timeout() -> None:
@@ -223,14 +201,6 @@ def test_a_replica_of_8_4_gives_up_after_ten_attempts(version: str, replicas: in
     assert len([*store.in_sync_replicas(store.first_master)]) == replicas
 
 
-def test_proxysql_follows_the_primary_of_a_group() -> None:
-    """If this fails, a group behind ProxySQL would stay down after its primary dies."""
-    group = {"mysql": {}, "orchestrator": {}, "group-replication": {"db": ["a", "b", "c"]}}
-    design = sengu.design(SHORT | group).spec
-    trial = run_trial(TrialConfig(design, parse_script(design, (DEAD,)), from_seconds(120)))
-    assert 20 < down_s(trial) < 35
-
-
 def test_tune_includes_the_replica_timeout() -> None:
     """If this fails, only the poll interval would be tuned, which has little effect."""
     current = {timeout.key: timeout.today for timeout in list_timeouts(sengu.design(SHORT).spec)}
@@ -286,12 +256,6 @@ def test_manual_promotion_uses_the_syntax_of_the_version(runs: str, version: str
     assert design.operator.promote_by_hand == ("mysql",)
 
 
-def test_proxysql_spreads_writes_over_two_sources() -> None:
-    """If this fails, a client would stay on one source, so a split brain might lose no writes."""
-    trials = sengu.inject("mysql-orchestrator", "isolate a at 60s for 3min", trials=4)
-    assert trials.milestones["db_lost"].min() > 1000
-
-
 @pytest.mark.parametrize(("where", "writing"), [("yes", ""), ("source", "b")])
 def test_semi_sync_without_a_timeout_must_be_off_on_replicas(where: str, writing: str) -> None:
     """If this fails, Orchestrator would promote a replica that cannot stop its SQL thread."""
@@ -324,15 +288,6 @@ def test_check_warns_if_acknowledged_writes_would_be_discarded(guard: str) -> No
     rules = {finding.rule.name for finding in check_design(sengu.Design.of(SHORT, settings))}
     lost = run_faults("down a at 100s for 1h", *settings, lasts_s=300).writes_lost
     assert ("relay-log-discarded" in rules) == (lost > 100) == (not guard)
-
-
-def test_a_lone_server_behind_proxysql_serves_or_is_refused() -> None:
-    """If this fails, a proxy that starts without a writer is an internal error."""
-    lone = {key: block for key, block in SHORT.items() if key != "orchestrator"}
-    lone["mysql"] = {"db": ["a"]}
-    sengu.Design.of(lone).require_service()
-    with pytest.raises(sengu.SpecError, match="db"):
-        sengu.Design.of(lone, ["mysql.db.read-only=yes"]).require_service()
 
 
 def test_a_takeover_is_acknowledged_visibly() -> None:
