@@ -339,11 +339,12 @@ class Cluster(ManagerOf[PostgresqlStore]):
         if not self.is_api_reachable(""):
             members = [member.process for member in self.api.members.values()]
             lost = describe_lost_majority(members, "Kubernetes API servers")
-            return Cause("{}, so the operator cannot act", (lost,))
+            return Cause("{}, so the operator cannot act", (lost,), key="cnpg-api-unavailable")
         if not self.operator_up:
-            return Cause("the operator's pod is not running")
+            return Cause("the operator's pod is not running", key="cnpg-operator-down")
         return Cause(
-            "the operator does not fail over while a disk is full or the primary is fenced"
+            "the operator does not fail over while a disk is full or the primary is fenced",
+            key="cnpg-failover-suspended",
         )
 
     @property

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Final
 
+from sengu.models.base.network.server import Refusal
 from sengu.models.base.stores.branches import Branches
 from sengu.models.base.stores.consensus_data import ConsensusData
 from sengu.models.base.stores.replicated_data import ReplicatedData
@@ -100,12 +101,16 @@ class GaleraNode(ConsensusData):
         return ""
 
     @property
-    def refusal(self) -> tuple[str, str]:
+    def refusal(self) -> Refusal:
         """The reason why a running node acknowledges no writes, and the option responsible."""
         if not self.synced:
-            return "has no majority (error 1047)", ""
+            return Refusal("has no majority (error 1047)", key="no-majority")
         if not self.member.is_operational:
-            return "waits for an unresponsive node", "evs_suspect_timeout"
+            return Refusal(
+                "waits for an unresponsive node",
+                key="unresponsive-node",
+                option="evs_suspect_timeout",
+            )
         return super().refusal
 
     @property

@@ -47,7 +47,7 @@ class GaleraManager(ManagerOf[GaleraStore]):
         """The reason why no primary component is left."""
         processes = [member.process for member in self.store.cluster.members.values()]
         if all(process.running for process in processes):
-            return Cause("no Galera node is in a primary component")
+            return Cause("no Galera node is in a primary component", key="galera-no-primary")
         left = [process for process in processes if process.running]
         return self._describe_weights(left) or describe_lost_majority(processes, "Galera nodes")
 
@@ -70,7 +70,11 @@ class GaleraManager(ManagerOf[GaleraStore]):
         )
         if total == len(processes) or 2 * left > total:
             return NO_CAUSE
-        return Cause("pc.weight leaves the other Galera nodes {} of {} votes", (left, total))
+        return Cause(
+            "pc.weight leaves the other Galera nodes {} of {} votes",
+            (left, total),
+            key="galera-weights",
+        )
 
     @property
     def fencing_gap(self) -> Cause:
@@ -78,8 +82,12 @@ class GaleraManager(ManagerOf[GaleraStore]):
         spec = self.store.spec
         if spec.pc_ignore_quorum or spec.pc_ignore_sb:
             option = "pc.ignore_quorum" if spec.pc_ignore_quorum else "pc.ignore_sb"
-            return Cause(f"{option} lets both sides accept writes")
-        return Cause("a bootstrapped node forms a second primary component")
+            return Cause(
+                f"{option} lets both sides accept writes", key=f"galera-ignored-quorum/{option}"
+            )
+        return Cause(
+            "a bootstrapped node forms a second primary component", key="galera-second-primary"
+        )
 
     @property
     def detection_ns(self) -> int:

@@ -75,16 +75,20 @@ class GroupManager(ManagerOf[GroupStore]):
         route, hosts = self.group.network.route, [process.host.name for process in members]
         is_connected = all(route(hosts[0], host).open for host in hosts)
         if members and is_connected and all(process.running for process in members):
-            return Cause("the group has lost its majority, and does not regain it by itself")
+            return Cause(
+                "the group has lost its majority, and does not regain it by itself",
+                key="group-majority-not-regained",
+            )
         return describe_lost_majority(members, "group members")
 
     @property
     def fencing_gap(self) -> Cause:
         """The reason why a second server, outside the group, can accept writes."""
         if self.store.spec.super_read_only:
-            return Cause("an operator has started a second group")
+            return Cause("an operator has started a second group", key="second-group")
         return Cause(
-            "a member that finds no group becomes writable, because my.cnf lacks super_read_only"
+            "a member that finds no group becomes writable, because my.cnf lacks super_read_only",
+            key="writable-outside-group",
         )
 
     @property

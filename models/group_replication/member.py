@@ -8,6 +8,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, Final, Literal, NamedTuple
 
 from sengu.models.base.hosts.process import Process
+from sengu.models.base.network.server import Refusal
 from sengu.models.base.stores.branches import Branches
 from sengu.models.base.stores.consensus_data import ConsensusData
 from sengu.models.group_replication.spec import GroupReplicationSpec
@@ -147,14 +148,14 @@ class GroupMember(ConsensusData):
         return next((peer.process.host.name for peer in online if peer.has_stalled_disk), "")
 
     @property
-    def refusal(self) -> tuple[str, str]:
+    def refusal(self) -> Refusal:
         """The reason why a running primary acknowledges no writes, and the option responsible."""
         if self.super_read_only:
-            return "is read-only", "super_read_only"
+            return Refusal("is read-only", key="read-only", option="super_read_only")
         if not self.has_consensus:
             waits_for_all = self.spec.waits_for_all_members and self.sees_majority
             option = "group_replication_consistency" if waits_for_all else ""
-            return "waits for the other members", option
+            return Refusal("waits for the other members", key="no-consensus", option=option)
         return super().refusal
 
     @property

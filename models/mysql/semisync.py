@@ -35,15 +35,21 @@ def describe_blocked_replica(servers: Iterable[MySqlServer]) -> Cause:
     """Describe why a failover is stuck on a replica's SQL thread, for a manager's ``obstacle``."""
     for server in servers:
         if server.is_sql_thread_blocked and server.has_stalled_disk:
-            return Cause("the failover waits for the stalled disk of {}", (server.blocking_disk,))
+            return Cause(
+                "the failover waits for the stalled disk of {}",
+                (server.blocking_disk,),
+                key="replica-disk-stalled",
+            )
         if server.semisync.stalls_after_start:
             return Cause(
                 "the replica cannot be promoted: with rpl_semi_sync_master_enabled, it applies "
-                "nothing for rpl_semi_sync_master_timeout after a restart"
+                "nothing for rpl_semi_sync_master_timeout after a restart",
+                key="semisync-delays-replica",
             )
     return Cause(
         "the replica cannot be promoted: with rpl_semi_sync_master_enabled and no timeout, it "
-        "waits forever for a replica of its own"
+        "waits forever for a replica of its own",
+        key="semisync-blocks-replica",
     )
 
 

@@ -9,6 +9,7 @@ from collections.abc import Callable, Hashable
 from typing import ClassVar, Final, Literal, NamedTuple
 
 from sengu.models.base.hosts.process import Process
+from sengu.models.base.network.server import Refusal
 from sengu.models.base.stores.cause import Cause
 from sengu.models.base.stores.replication_faults import ReplicationFaults
 from sengu.models.mysql.acked_writes import AckedWrites
@@ -178,12 +179,20 @@ class MySqlServer(Transactions):
         return self.process.alive and (waits_for_disk or self.semisync.blocks_sql_thread)
 
     @property
-    def refusal(self) -> tuple[str, str]:
+    def refusal(self) -> Refusal:
         """The reason why a running master acknowledges no writes, and the responsible option."""
         if self.read_only:
-            return "is read-only", "super_read_only" if self.spec.super_read_only else "read_only"
+            return Refusal(
+                "is read-only",
+                key="read-only",
+                option="super_read_only" if self.spec.super_read_only else "read_only",
+            )
         if self.semisync.blocks_commits:
-            return "waits for a replica to acknowledge", "rpl_semi_sync_master_timeout"
+            return Refusal(
+                "waits for a replica to acknowledge",
+                key="semisync",
+                option="rpl_semi_sync_master_timeout",
+            )
         return super().refusal
 
     def answer(self, question: str) -> bool | None:
@@ -289,7 +298,9 @@ class MySqlServer(Transactions):
                 "{} is promoted without applying its relay log: with rpl_semi_sync_master_enabled, "
                 "it applies nothing for rpl_semi_sync_master_timeout after a restart"
             )
-            self.replication_faults.loss_cause = Cause(text, (self.process.host.name,))
+            self.replication_faults.loss_cause = Cause(
+                text, (self.process.host.name,), key="relay-log-not-applied"
+            )
         self.replication_faults.on_promotion()
         self.purge_relay_log()
         self.master = None

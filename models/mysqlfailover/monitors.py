@@ -94,10 +94,17 @@ class FailoverMonitors(ManagerOf[MySqlStore]):
         if not modes:
             hosts = tuple(tool.process.host.name for tool in self.programs)
             if all(tool.process.host.down for tool in self.programs):
-                return Cause("mysqlfailover on {} died with its host", (hosts,))
-            return Cause("mysqlfailover on {} is not running", (hosts,))
+                return Cause(
+                    "mysqlfailover on {} died with its host",
+                    (hosts,),
+                    key="mysqlfailover-host-down",
+                )
+            return Cause("mysqlfailover on {} is not running", (hosts,), key="mysqlfailover-down")
         if modes == {"fail"}:
-            return Cause("mysqlfailover is in mode fail, so it promotes no replica")
+            return Cause(
+                "mysqlfailover is in mode fail, so it promotes no replica",
+                key="mysqlfailover-mode-fail",
+            )
         return NO_CAUSE
 
     @property
@@ -109,6 +116,7 @@ class FailoverMonitors(ManagerOf[MySqlStore]):
             return NO_CAUSE
         return Cause(
             "its query to an unresponsive host blocks until TCP times out",
+            key="tcp-timeout",
             brief="waiting for a TCP timeout",
         )
 

@@ -41,12 +41,19 @@ _DATABASE_ELECTION_TIME: Final[Distribution] = Uniform(5.0, 7.0)
 """``AttemptElection`` in ``election_dao.go``: ``ActiveNodeExpireSeconds``, in whole seconds."""
 
 _BLOCKERS: Final = {
-    "no-filter-matches": Cause("no pattern of RecoverMasterClusterFilters matches the cluster"),
-    "recoveries-disabled": Cause("Orchestrator's recoveries are disabled"),
-    "downtimed": Cause("Orchestrator's recovery promoted no replica, and is not retried"),
-    "recovery-blocked": Cause("an earlier recovery blocks this one").suspecting(
-        "recovery-period-block-seconds", "RecoveryPeriodBlockSeconds"
+    "no-filter-matches": Cause(
+        "no pattern of RecoverMasterClusterFilters matches the cluster", key="no-filter-matches"
     ),
+    "recoveries-disabled": Cause(
+        "Orchestrator's recoveries are disabled", key="recoveries-disabled"
+    ),
+    "downtimed": Cause(
+        "Orchestrator's recovery promoted no replica, and is not retried",
+        key="recovery-not-retried",
+    ),
+    "recovery-blocked": Cause(
+        "an earlier recovery blocks this one", key="recovery-blocked"
+    ).suspecting("recovery-period-block-seconds", "RecoveryPeriodBlockSeconds"),
 }
 
 
@@ -248,11 +255,13 @@ class Orchestrators(ManagerOf[MySqlStore]):
         """The reason why no failover happens: no leader, a blocked recovery, or no replica."""
         if not self._is_leader_working:
             if not self.spec.raft_enabled:
-                return Cause("Orchestrator is not running")
+                return Cause("Orchestrator is not running", key="orchestrator-down")
             processes = [node.process for node in self.programs]
             return describe_lost_majority(processes, "Orchestrator nodes")
         if self.leader.analysis == "DeadMasterAndReplicas":
-            return Cause("Orchestrator reaches neither the source nor a replica")
+            return Cause(
+                "Orchestrator reaches neither the source nor a replica", key="orchestrator-isolated"
+            )
         if self.has_blocked_replica and self.leader.analysis in DEAD:
             return describe_blocked_replica(self.store.servers.values())
         if self.fencing is not None and self.fencing.obstacle and self.blocker:

@@ -96,15 +96,18 @@ class PatroniCluster(ManagerOf[PostgresqlStore]):
     def obstacle(self) -> Cause:
         """The reason why no failover happens: no Patroni, too much lag, or no DCS quorum."""
         if not any(patroni.process.running for patroni in self.patronis.values()):
-            return Cause("no Patroni is running")
+            return Cause("no Patroni is running", key="patroni-down")
         if self._all_candidates_lag:
-            return Cause("all remaining replicas lag by more than maximum_lag_on_failover")
+            return Cause(
+                "all remaining replicas lag by more than maximum_lag_on_failover",
+                key="replicas-lag",
+            )
         if self.dcs_cluster.keys.can_commit():
             return NO_CAUSE
         lost = describe_lost_majority(
             self.dcs_cluster.servers.values(), self.dcs_cluster.servers_label
         )
-        return Cause("{}, so no Patroni can hold the leader key", (lost,))
+        return Cause("{}, so no Patroni can hold the leader key", (lost,), key="no-leader-key")
 
     @property
     def partition_note(self) -> Cause:
@@ -118,7 +121,11 @@ class PatroniCluster(ManagerOf[PostgresqlStore]):
         if not patroni.process.running or 2 * reachable > len(servers):
             return NO_CAUSE
         majority = f"a majority of the {self.dcs_cluster.servers_label}"
-        return Cause(f"Patroni on {{}} cannot reach {majority}, and demotes the primary", (host,))
+        return Cause(
+            f"Patroni on {{}} cannot reach {majority}, and demotes the primary",
+            (host,),
+            key=f"patroni-isolated/{self.dcs_cluster.servers_label}",
+        )
 
     @property
     def stall_option(self) -> str:
@@ -129,8 +136,11 @@ class PatroniCluster(ManagerOf[PostgresqlStore]):
     def fencing_gap(self) -> Cause:
         """A description of what can stop the old primary: its own Patroni, or the watchdog."""
         if self.spec.watchdog.device:
-            return Cause("the old primary runs until its own Patroni or the watchdog stops it")
-        gap = Cause("only the old primary's own Patroni can stop it")
+            return Cause(
+                "the old primary runs until its own Patroni or the watchdog stops it",
+                key="waits-for-watchdog",
+            )
+        gap = Cause("only the old primary's own Patroni can stop it", key="no-watchdog")
         return gap.suspecting("watchdog", "there is no watchdog")
 
     @property

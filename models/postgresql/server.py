@@ -10,6 +10,7 @@ from collections.abc import Callable
 from typing import Final, Literal
 
 from sengu.models.base.hosts.process import Process
+from sengu.models.base.network.server import Refusal
 from sengu.models.base.stores.branches import Branches, Head
 from sengu.models.base.stores.receive_buffer import ReceiveBuffer
 from sengu.models.base.stores.replicated_data import ReplicatedData
@@ -167,10 +168,14 @@ class PostgresqlServer(ReplicatedData):
         return next((each.process.host.name for each in standbys if each.has_stalled_disk), "")
 
     @property
-    def refusal(self) -> tuple[str, str]:
+    def refusal(self) -> Refusal:
         """The reason why a running primary acknowledges no writes, and the option responsible."""
         if not self._has_enough_sync_standbys:
-            return "waits for a synchronous standby", "synchronous_mode_strict"
+            return Refusal(
+                "waits for a synchronous standby",
+                key="no-sync-standby",
+                option="synchronous_mode_strict",
+            )
         return super().refusal
 
     @property

@@ -10,6 +10,7 @@ from __future__ import annotations
 from typing import ClassVar, Final, Literal
 
 from sengu.models.base.hosts.process import Process
+from sengu.models.base.network.server import Refusal
 from sengu.models.base.stores.branches import EMPTY, Head
 from sengu.models.base.stores.receive_buffer import ReceiveBuffer
 from sengu.models.base.stores.replicated_data import ReplicatedData
@@ -116,10 +117,12 @@ class RedisServer(ReplicatedData):
         return self.append_only_file is not None and self.append_only_file.blocked > 0
 
     @property
-    def refusal(self) -> tuple[str, str]:
+    def refusal(self) -> Refusal:
         """The reason why a running master acknowledges no writes, and the responsible option."""
         if self.good_replicas < self.spec.min_replicas_to_write:
-            return "has too few replicas in sync", "min_replicas_to_write"
+            return Refusal(
+                "has too few replicas in sync", key="min-replicas", option="min_replicas_to_write"
+            )
         return super().refusal
 
     @property

@@ -7,6 +7,7 @@ from types import MappingProxyType
 from typing import ClassVar, Final
 
 from sengu.models.base.hosts.infrastructure import Infrastructure
+from sengu.models.base.network.server import Refusal
 from sengu.models.base.stores.branches import EMPTY
 from sengu.models.redis.history import History
 from sengu.models.redis.replication import Replication
@@ -41,11 +42,14 @@ class ClusterServer(RedisServer):
         return (self.is_cluster_ok or self.reads_when_down) and super().answers_reads
 
     @property
-    def refusal(self) -> tuple[str, str]:
+    def refusal(self) -> Refusal:
         """The reason why a running master acknowledges no writes, and the option responsible."""
         if self.is_cluster_ok:
             return super().refusal
-        return "replies with CLUSTERDOWN while it lacks a shard or a majority of the masters", ""
+        return Refusal(
+            "replies with CLUSTERDOWN while it lacks a shard or a majority of the masters",
+            key="cluster-down",
+        )
 
     @property
     def refuses_for_other_shards(self) -> bool:

@@ -95,12 +95,16 @@ class ShardManager(ManagerOf[Shard]):
         hosts = [node.server.process.host.name for node in self.bus.nodes if node.server.is_master]
         spares = [server.process.host.name for server in self.store.spares]
         if {*spares} == {own} and 2 * sum(route(own, host).open for host in hosts) <= total:
-            return Cause("the shard has no replica on another host")
+            return Cause("the shard has no replica on another host", key="shard-on-one-host")
         if not spares or any(route(spare, own).open for spare in spares):
             return NO_CAUSE
         reached = max(sum(route(spare, host).open for host in hosts) for spare in spares)
         text = "no replica reaches more than {} of the {} masters, too few for an election"
-        return Cause(text, (reached, total)) if 2 * reached <= total else NO_CAUSE
+        return (
+            Cause(text, (reached, total), key="too-few-masters")
+            if 2 * reached <= total
+            else NO_CAUSE
+        )
 
     @property
     def detection_ns(self) -> int:

@@ -119,10 +119,10 @@ class Sentinels(ManagerOf[RedisStore]):
         """The reason why the Sentinels lack the votes or the replica to fail over, if they do."""
         alive = [sentinel for sentinel in self.group.members if sentinel.process.alive]
         if not alive:
-            return Cause("no Sentinel is running")
+            return Cause("no Sentinel is running", key="sentinels-down")
         if hosts := self._rejected_replicas:
             text = "Sentinel does not promote {}, whose replication has been down for too long"
-            return Cause(text, (hosts,))
+            return Cause(text, (hosts,), key="sentinel-rejects-replica")
         if any(map(_could_win, alive)):
             return NO_CAUSE
         best = max(alive, key=_reachable_votes)
@@ -143,14 +143,17 @@ class Sentinels(ManagerOf[RedisStore]):
             len(store.in_sync_replicas(master)) >= needed for master in store.writable_masters
         ):
             return Cause(
-                "each master keeps enough replicas for min-replicas-to-write {}", (needed,)
+                "each master keeps enough replicas for min-replicas-to-write {}",
+                (needed,),
+                key="min-replicas-met",
             )
         if needed:
             return Cause(
                 "the old master accepts writes until its replicas exceed min-replicas-max-lag",
+                key="min-replicas-lag",
                 kind="partitioned-master",
             )
-        gap = Cause("nothing stops the old master")
+        gap = Cause("nothing stops the old master", key="no-min-replicas")
         return gap.suspecting("min-replicas-to-write", "min-replicas-to-write is 0")
 
     @property
@@ -158,7 +161,10 @@ class Sentinels(ManagerOf[RedisStore]):
         """The demotion of a master whose promotion all Sentinels have missed."""
         if self.unseen_master is None or self.unseen_master.is_master:
             return NO_CAUSE
-        return Cause("a stale Sentinel returns, and demotes the master that an operator promoted")
+        return Cause(
+            "a stale Sentinel returns, and demotes the master that an operator promoted",
+            key="stale-sentinel",
+        )
 
     @property
     def detection_ns(self) -> int:

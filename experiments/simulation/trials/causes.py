@@ -197,7 +197,7 @@ class CauseRecorder:
             # A failover manager that elects through Consul has said so already.
             if not any(naming in cause.walk() for _, cause in factors):
                 text = "{}, so no new master could be published"
-                factors.append(Factor("", Cause(text, (naming,))))
+                factors.append(Factor("", Cause(text, (naming,), key="unpublishable")))
         return main._replace(factors=tuple(factors)) if len(factors) > 1 else main
 
     def _list_blocked(self) -> list[str]:
@@ -226,7 +226,7 @@ class CauseRecorder:
         final = self._resolve(active, trial)
         del durations_ns[final]
         earlier = [cause for cause, ns in durations_ns.most_common(1) if ns >= _LONG_NS]
-        return Cause("{}; then {}", (*earlier, final)) if earlier else final
+        return Cause("{}; then {}", (*earlier, final), key="then") if earlier else final
 
     def _resolve(self, cause: _OutageCause, trial: Trial) -> Cause:
         failover_s = self.failover_s(trial, cause.store)
@@ -247,12 +247,19 @@ class CauseRecorder:
             return cause.with_failover
         host = _host(first)
         if cause.is_hang:
-            return Cause(f"{manager.title} does not detect that the master on {{}} hangs", (host,))
+            return Cause(
+                f"{manager.title} does not detect that the master on {{}} hangs",
+                (host,),
+                key=f"undetected-hang/{manager.title}",
+            )
         targets = {fault.target.rpartition("@")[2] for fault in trial.config.faults}
         if targets & {host, trial.config.design.hosts[host].site, cause.store}:
-            return Cause("no failover takes place, so the outage lasts until the master returns")
+            return Cause(
+                "no failover takes place, so the outage lasts until the master returns",
+                key="no-failover",
+            )
         text = f"{manager.title} stops writes on {{}}, although that server has not failed"
-        return Cause(text, (host,))
+        return Cause(text, (host,), key=f"needless-stop/{manager.title}")
 
     def _diagnose_outage(self) -> _Outage | None:
         """Return the current causes of the outage, or None if there is no outage."""
@@ -300,7 +307,7 @@ class CauseRecorder:
         manager = self._world.managers[blocker.needs.store]
         lasting, passing = self._diagnose_store(blocker, manager)
         if lasting and (note := manager.minority_note):
-            lasting = Cause("{}, and {}", (lasting, note))
+            lasting = Cause("{}, and {}", (lasting, note), key="and")
         master = self._first_master(manager).process
         return _OutageCause(
             lasting, passing, manager.store.name, master.alive and not master.running
@@ -319,7 +326,7 @@ class CauseRecorder:
             if manager.store.writable_masters != (first,):
                 return cause, cause
             if obstacle := _describe_obstacle(manager, manager.current_stage, NO_CAUSE):
-                return (Cause("{}, and {}", (cause, obstacle)),) * 2
+                return (Cause("{}, and {}", (cause, obstacle), key="and"),) * 2
             return cause, _describe_delay("detect", manager)
         if cause := self._describe_blind_check(blocker, manager):
             return cause, cause
@@ -340,14 +347,16 @@ class CauseRecorder:
             cause = stalled
         else:
             cause = _describe_obstacle(manager, stage, stalled) or stalled
-        cause = cause or Cause(f"{manager.title} does not replace the master")
+        cause = cause or Cause(
+            f"{manager.title} does not replace the master", key=f"not-replaced/{manager.title}"
+        )
         return cause, cause
 
     def _is_refused(self, blocker: Blocker, manager: Manager) -> bool:
         """Return whether a client reaches a healthy master whose own settings refuse writes."""
         route = partial(self._world.network.route, blocker.instance.process.host.name)
         return any(
-            server.is_healthy_master and server.refusal[1] and route(_host(server)).open
+            server.is_healthy_master and server.refusal.option and route(_host(server)).open
             for server in manager.store.servers.values()
         )
 
@@ -361,7 +370,7 @@ class CauseRecorder:
             is_passing = isinstance(relay, CheckedServer) and relay.check.current_result == "passes"
             if is_passing and server.process.running and not server.is_master:
                 text = "HAProxy's check also passes on servers that reject writes"
-                return Cause(f"{text}, so it routes clients to them")
+                return Cause(f"{text}, so it routes clients to them", key="blind-check")
         return NO_CAUSE
 
     def _describe_rejection(self, blocker: Blocker, manager: Manager) -> Cause:
@@ -372,9 +381,14 @@ class CauseRecorder:
             if len(manager.store.co_writers(masters[0])) > 1:
                 return self._describe_misrouting(blocker)
             text = f"the master on {{}} refuses logins, and {manager.title} does not replace it"
-            return Cause(text, (_host(masters[0]),), "undetected")
+            return Cause(
+                text, (_host(masters[0]),), key=f"refused-logins/{manager.title}", kind="undetected"
+            )
         if blocker.stage == "stuck" and pool.reached_server is not self._first_master(manager):
-            return Cause("clients connect to a read-only replica, and keep those connections")
+            return Cause(
+                "clients connect to a read-only replica, and keep those connections",
+                key="connected-to-replica",
+            )
         successors = (master for master in masters if not manager.is_superseded(master))
         if blocker.stage == "false-alarm" and {*successors} & {*pool.resolution.servers}:
             return _describe_delay("reconnect", manager)
@@ -390,22 +404,33 @@ class CauseRecorder:
         if stale_arp := describe_stale_arp(self._world, [pool]):
             return stale_arp
         if pool.spec.keeps_slots:
-            return Cause("clients never refresh the slot map, and do not follow the failover")
+            return Cause(
+                "clients never refresh the slot map, and do not follow the failover",
+                key="stale-slot-map",
+            )
         if proxy is None:
             is_fixed = pool.spec.resolver == "fixed" and not pool.spec.haproxy
             if is_fixed and not resolves_to_master(self._world, pool):
-                return Cause("clients use a fixed address, and do not follow the failover")
+                return Cause(
+                    "clients use a fixed address, and do not follow the failover",
+                    key="fixed-address",
+                )
             return describe_stale_master_name(self._world, pool)
-        client = Cause(f"{blocker.instance.name} on {{}}", (pool.process.host.name,))
+        client = Cause(
+            f"{blocker.instance.name} on {{}}",
+            (pool.process.host.name,),
+            key=f"process/{blocker.instance.name}",
+        )
         if not route(pool.process.host.name, proxy.host.name).open:
-            return Cause("{} cannot reach {}", (client, self._name(proxy)))
+            return Cause("{} cannot reach {}", (client, self._name(proxy)), key="unreachable")
         if not any(route(proxy.host.name, _host(master)).open for master in masters):
             return self._describe_partition(client, pool)
         for server in pool.resolution.servers:
             if server.process.alive and (not server.process.running or server.refuses_logins):
                 state = "refuses logins" if server.process.running else "hangs"
+                key = "routes-to-refusing" if server.process.running else "routes-to-hung"
                 names = self._name(proxy), self._name(server.process)
-                return Cause(f"{{}} still routes to {{}}, which {state}", names)
+                return Cause(f"{{}} still routes to {{}}, which {state}", names, key=key)
         return NO_CAUSE
 
     def _describe_stalled_master(self, manager: Manager) -> Cause:
@@ -428,29 +453,44 @@ class CauseRecorder:
         ]
         if first.process.disk_full and all(master is first for master in masters):
             text = "the master on {} has a full disk, and is not replaced"
-            return Cause(text, (_host(first),), "undetected")
+            return Cause(text, (_host(first),), key="full-disk", kind="undetected")
         if not masters:
             return NO_CAUSE
         master = min(
             masters,
             key=lambda server: (manager.is_superseded(server), len(unreachable_from(server))),
         )
-        host, (reason, option) = _host(master), master.refusal
+        host = _host(master)
+        refusal = master.refusal
         if master.refuses_for_other_shards:
-            return Cause(f"the master on {{}} {reason}", (host,))
+            return Cause(
+                f"the master on {{}} {refusal.reason}", (host,), key=f"refusal/{refusal.key}"
+            )
         if hosts := tuple(unreachable_from(master)):
             text = "the master on {} acknowledges no writes while it waits for {}"
-            if not (option or manager.stall_option):
-                text = f"the master on {{}} {reason} while it cannot reach {{}}"
-            return Cause(text, (host, hosts)).suspecting(manager.stall_option)
-        if option:
-            return Cause(f"the master on {{}} {reason}", (host,)).suspecting(option)
-        return Cause("the master on {} runs but serves no writes, and is not replaced", (host,))
+            key = "waits-for-peers"
+            if not (refusal.option or manager.stall_option):
+                text = f"the master on {{}} {refusal.reason} while it cannot reach {{}}"
+                key = f"isolated-refusal/{refusal.key}"
+            return Cause(text, (host, hosts), key=key).suspecting(manager.stall_option)
+        if refusal.option:
+            return Cause(
+                f"the master on {{}} {refusal.reason}", (host,), key=f"refusal/{refusal.key}"
+            ).suspecting(refusal.option)
+        return Cause(
+            "the master on {} runs but serves no writes, and is not replaced",
+            (host,),
+            key="stalled-master",
+        )
 
     def _describe_unreachable(self, blocker: Blocker) -> Cause:
         """Return why an application instance, or a process that it needs, does not answer."""
         stage, instance, needs = blocker
-        name = Cause(f"{instance.name} on {{}}", (instance.process.host.name,))
+        name = Cause(
+            f"{instance.name} on {{}}",
+            (instance.process.host.name,),
+            key=f"process/{instance.name}",
+        )
         if isinstance(needs, Pool):
             if stage == "path":
                 return self._describe_partition(name, needs)
@@ -458,24 +498,40 @@ class CauseRecorder:
         if isinstance(needs, Process):
             if stage == "backend":
                 return self._describe_halted(needs)
-            return Cause("{} cannot reach {}", (name, self._name(needs)))
+            return Cause("{} cannot reach {}", (name, self._name(needs)), key="unreachable")
         if stage == "publish" and (agent := describe_halted_agent(self._world, instance.process)):
-            return Cause("{} cannot resolve names, because {}", (name, agent))
+            return Cause("{} cannot resolve names, because {}", (name, agent), key="cannot-resolve")
         if stage == "publish":
-            unrouted = Cause(f"the name or proxy that {instance.name} calls routes to no backend")
+            unrouted = Cause(
+                f"the name or proxy that {instance.name} calls routes to no backend",
+                key=f"no-backend/{instance.name}",
+            )
             return describe_stale_arp(self._world, instance.calls) or unrouted
         sole = partial(Cause, kind="sole-instance", subject=instance.name)
         if stage == "path":
-            return sole(f"users cannot reach any instance of {instance.name}")
+            return sole(
+                f"users cannot reach any instance of {instance.name}",
+                key=f"instances-unreachable/{instance.name}",
+            )
         if stage == "reconnect":
-            return Cause(f"the load balancer waits for {instance.name} to pass its readiness check")
+            return Cause(
+                f"the load balancer waits for {instance.name} to pass its readiness check",
+                key=f"not-ready/{instance.name}",
+            )
         if instance.process.running:
-            return Cause(f"the remaining instances of {instance.name} are overloaded")
+            return Cause(
+                f"the remaining instances of {instance.name} are overloaded",
+                key=f"overloaded/{instance.name}",
+            )
         if any(other.process.running for other in self._world.service.applications[instance.name]):
             return self._describe_halted(instance.process)
         if instance.process.alive:
-            return sole("{} hangs, and no other instance is running", (name,))
-        return sole(f"no instance of {instance.name} is running")
+            return sole(
+                "{} hangs, and no other instance is running", (name,), key="sole-instance-hung"
+            )
+        return sole(
+            f"no instance of {instance.name} is running", key=f"instances-down/{instance.name}"
+        )
 
     def _describe_partition(self, client: Cause, pool: Pool) -> Cause:
         """Describe the broken link to the master, from the pool's proxy or else from its client."""
@@ -484,7 +540,12 @@ class CauseRecorder:
             route = partial(self._world.network.route, proxy.host.name)
             if not any(route(host).open for host in masters):
                 client = self._name(proxy)
-        return Cause("{} cannot reach the master on {}", (client, masters), "client-partition")
+        return Cause(
+            "{} cannot reach the master on {}",
+            (client, masters),
+            key="client-partition",
+            kind="client-partition",
+        )
 
     def _describe_halted(self, process: Process) -> Cause:
         """Describe a dead or hung proxy or backend that clients still depend on."""
@@ -496,7 +557,9 @@ class CauseRecorder:
         is_alone = sum(group == groups.get(process.path) for group in groups.values()) == 1
         text = f"{{}} {'hangs' if process.alive else 'is down'}, and "
         text += "has no redundant instance" if is_alone else "still gets requests"
-        cause = Cause(text, (self._name(process),))
+        state = "hung" if process.alive else "down"
+        role = "sole" if is_alone else "still-used"
+        cause = Cause(text, (self._name(process),), key=f"{state}/{role}")
         for vrrp in design.keepalived.values():
             checks = {script.asks for script in vrrp.track_script.values()}
             if process.host.name in vrrp.hosts and not checks:
@@ -510,8 +573,8 @@ class CauseRecorder:
         """Name a process. The instances of an application differ only in their details."""
         name, _, host = process.path.partition("@")
         if any(instance.process is process for instance in self._world.instances):
-            return Cause("{} on {}", (name, host))
-        return Cause(f"{name} on {{}}", (host,))
+            return Cause("{} on {}", (name, host), key="instance")
+        return Cause(f"{name} on {{}}", (host,), key=f"process/{name}")
 
     # Split brain and lost writes ---------------------------------------------------------------
 
@@ -527,7 +590,7 @@ class CauseRecorder:
         first, *others = (factor.cause for factor in factors)
         # A second mechanism says more than the same one in another store.
         second = min(others, key=lambda cause: cause.mechanism == first.mechanism)
-        return Cause("{}; {}", (first, second), factors=factors)
+        return Cause("{}; {}", (first, second), key="both", factors=factors)
 
     def _loss_cause(self, trial: Trial) -> Cause:
         """Return the cause of the worst loss, with a factor for each store if several lose writes.
@@ -558,7 +621,9 @@ def _describe_read_only_successor(manager: Manager, first_master: Server) -> Cau
         is_promoted = server.is_master and server is not first_master
         if is_promoted and server.process.running and server.read_only:
             text = f"{manager.title} promotes {{}}, but leaves it read-only"
-            return Cause(text, (_host(server),)).suspecting(server.refusal[1])
+            return Cause(
+                text, (_host(server),), key=f"read-only-successor/{manager.title}"
+            ).suspecting(server.refusal.option)
     return NO_CAUSE
 
 
@@ -572,12 +637,21 @@ def _describe_stalled_disk(manager: Manager) -> tuple[Cause, Cause] | None:
         if not is_current or not (host := master.blocking_disk):
             continue
         if not master.process.running:
-            cause = Cause("the master hangs while the disk of {} stalls", (host,))
-            return cause, Cause("{}, and {}", (cause, _describe_delay("detect", manager)))
-        cause = Cause("commits wait for the stalled disk of {}", (host,))
+            cause = Cause(
+                "the master hangs while the disk of {} stalls", (host,), key="disk-hangs-master"
+            )
+            return cause, Cause(
+                "{}, and {}", (cause, _describe_delay("detect", manager)), key="and"
+            )
+        cause = Cause("commits wait for the stalled disk of {}", (host,), key="disk-blocks-commits")
         if not (manager.programs or manager.needs_bootstrap):
             return cause, cause
-        return Cause(f"{{}}, and {manager.title} does not detect it", (cause,), "undetected"), cause
+        return Cause(
+            f"{{}}, and {manager.title} does not detect it",
+            (cause,),
+            key=f"undetected/{manager.title}",
+            kind="undetected",
+        ), cause
     return None
 
 
@@ -589,7 +663,11 @@ def _describe_hung_manager(manager: Manager) -> Cause:
     )
     if not hosts:
         return NO_CAUSE
-    return Cause(f"no failover takes place while {manager.title} hangs on {{}}", (tuple(hosts),))
+    return Cause(
+        f"no failover takes place while {manager.title} hangs on {{}}",
+        (tuple(hosts),),
+        key=f"hung-manager/{manager.title}",
+    )
 
 
 def _choose_blocker(ranked: Sequence[Blocker]) -> Blocker:
@@ -605,9 +683,13 @@ def _reaches_master(blocker: Blocker) -> bool:
 
 def _describe_delay(stage: Stage, manager: Manager) -> Cause:
     text = _DELAYS[stage].format(manager=manager.title)
-    if _DELAYS[stage] == _DETECTION and manager.detection_gap:
-        return Cause(f"{text}: {{}}", (manager.detection_gap,), "failover")
-    return Cause(text, kind="failover" if stage in _FAILOVER_STAGES else "")
+    is_detecting = stage in ("detect", "agree")
+    key = "delay/detect" if is_detecting else f"delay/{stage}"
+    if is_detecting or stage == "false-alarm":
+        key += f"/{manager.title}"
+    if is_detecting and manager.detection_gap:
+        return Cause(f"{text}: {{}}", (manager.detection_gap,), key=f"slow-{key}", kind="failover")
+    return Cause(text, key=key, kind="failover" if stage in _FAILOVER_STAGES else "")
 
 
 def _describe_obstacle(manager: Manager, stage: Stage, stalled: Cause) -> Cause:
@@ -617,25 +699,29 @@ def _describe_obstacle(manager: Manager, stage: Stage, stalled: Cause) -> Cause:
         return manager.obstacle if stage == "repair" else NO_CAUSE
     if any(not server.is_master for server in store.spares):
         return Cause(
-            f"the settings of {manager.title} exclude all remaining replicas from promotion"
+            f"the settings of {manager.title} exclude all remaining replicas from promotion",
+            key=f"replicas-excluded/{manager.title}",
         )
     if len(store.servers) == 1:
-        return Cause(f"{store.name} has no replica")
+        return Cause(f"{store.name} has no replica", key=f"no-replica/{store.name}")
     hosts = (server.process.host for server in store.servers.values())
     if manager.needs_bootstrap and all(host.running for host in hosts):
         return Cause(
-            f"{manager.title} does not recover by itself: an operator must bootstrap the cluster"
+            f"{manager.title} does not recover by itself: an operator must bootstrap the cluster",
+            key=f"needs-bootstrap/{manager.title}",
         )
     if stalled:
         return NO_CAUSE
     if not any(server.process.host.running for server in store.servers.values()):
-        return Cause(f"all hosts of {store.name} are down")
+        return Cause(f"all hosts of {store.name} are down", key=f"all-hosts-down/{store.name}")
     has_replica = any(
         each.process.running and not each.is_master for each in store.servers.values()
     )
     if has_replica and manager.has_manual_failover and not manager.programs:
         return manager.obstacle
-    return manager.partition_note or Cause(f"no replica of {store.name} can be promoted")
+    return manager.partition_note or Cause(
+        f"no replica of {store.name} can be promoted", key=f"no-candidate/{store.name}"
+    )
 
 
 def _host(server: Server) -> str:

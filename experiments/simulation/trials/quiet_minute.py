@@ -62,7 +62,7 @@ def _failure(
     for pool in instance.pools:
         if pool.write_target is None:
             server = pool.server or pool.blocking_server
-            option = server.refusal[1] if server is not None and server.is_master else ""
+            option = server.refusal.option if server is not None and server.is_master else ""
             path = _find_option_path(design, pool.store, option)
             return Failure(
                 f"{name} cannot write to {pool.store}: {reason}",

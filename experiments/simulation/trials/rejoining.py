@@ -24,7 +24,9 @@ def describe_absent_servers(world: World) -> Iterator[Cause]:
         check.process.host.name for check in list_reaped_checks(world) if not check.status
     }:
         text = "Consul has deregistered the service on {}, and only a reload registers it again"
-        yield Cause(text, (tuple(sorted(hosts)),)).suspecting("deregister_critical_service_after")
+        yield Cause(text, (tuple(sorted(hosts)),), key="deregistered").suspecting(
+            "deregister_critical_service_after"
+        )
     for name, manager in world.managers.items():
         store = manager.store
         if len(store.writable_masters) == 1 and not manager.is_protected:
@@ -36,4 +38,8 @@ def describe_absent_servers(world: World) -> Iterator[Cause]:
                 if server.process.running and server not in members
             )
             if absent:
-                yield Cause(f"the server of {name} on {{}} runs, but does not rejoin", (absent,))
+                yield Cause(
+                    f"the server of {name} on {{}} runs, but does not rejoin",
+                    (absent,),
+                    key=f"not-rejoined/{name}",
+                )

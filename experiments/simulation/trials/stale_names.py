@@ -31,12 +31,13 @@ def describe_stale_name(world: World, backend: Process) -> Cause:
         if _uses_static_hosts_file(world, call):
             return Cause(
                 f"the first line for {call.callee} in the hosts file points to an unavailable "
-                "instance, and callers try no other"
+                "instance, and callers try no other",
+                key=f"hosts-file-first-line/{call.callee}",
             )
         if _is_lost(world, backend) and (gap := _describe_consul_gap(world, call.process)):
             name = f"the name of {call.callee}"
             text = f"{name} still points to an unavailable instance, because its callers {{}}"
-            return Cause(text, (gap,))
+            return Cause(text, (gap,), key=f"stale-instance-name/{call.callee}")
     return NO_CAUSE
 
 
@@ -60,19 +61,31 @@ def describe_stale_master_name(world: World, pool: Pool) -> Cause:
         return NO_CAUSE
     name = f"the name of {pool.store}"
     if pool.spec.runtime == "nginx":
-        return Cause(f"clients resolve {name} only at start-up, and keep the old master's address")
+        return Cause(
+            f"clients resolve {name} only at start-up, and keep the old master's address",
+            key=f"master-resolved-once/{pool.store}",
+        )
     if _uses_static_hosts_file(world, pool):
-        return Cause(f"the hosts file still lists the old master of {pool.store}")
+        return Cause(
+            f"the hosts file still lists the old master of {pool.store}",
+            key=f"hosts-file-old-master/{pool.store}",
+        )
     state = "still points to the old master" if pool.resolution.servers else "does not resolve"
     text = f"a master accepts writes, but {name} {state}"
+    key = f"stale-name/{pool.store}" if pool.resolution.servers else f"empty-name/{pool.store}"
     if agent := describe_halted_agent(world, pool.process):
-        return Cause(f"{text}, because {{}}", (agent,))
+        return Cause(f"{text}, because {{}}", (agent,), key=f"{key}/agent")
     gap = _describe_consul_gap(world, pool.process)
     group = world.service.design.mysql.get(pool.store)
     # Without any leader, the one attempt to register the new master fails too.
     has_hook = group and group.published and world.consul and world.consul.leader is None
     who = "its clients and the scripts that register it" if has_hook else "its clients"
-    return Cause(f"{text}, because {who} {{}}", (gap,)) if gap else Cause(text)
+    blocked = "hooks" if has_hook else "clients"
+    return (
+        Cause(f"{text}, because {who} {{}}", (gap,), key=f"{key}/{blocked}")
+        if gap
+        else Cause(text, key=key)
+    )
 
 
 def describe_stale_arp(world: World, clients: Iterable[Pool | Call]) -> Cause:
@@ -92,7 +105,9 @@ def describe_stale_arp(world: World, clients: Iterable[Pool | Call]) -> Cause:
         if not is_available or address.entries[host].host is not None:
             continue
 
-        cause = Cause("clients keep a stale ARP entry for the virtual IP", kind="stale-arp")
+        cause = Cause(
+            "clients keep a stale ARP entry for the virtual IP", key="stale-arp", kind="stale-arp"
+        )
         if client.spec.resolver == "keepalived":
             return cause.suspecting("higher_prio_send_advert")
         return cause
@@ -118,7 +133,9 @@ def describe_halted_agent(world: World, client: Process) -> Cause:
     agent = world.consul.agents.get(client.host.name) if world.consul else None
     if agent is None or agent.process.running:
         return NO_CAUSE
-    return Cause(f"the local Consul agent {'hangs' if agent.process.alive else 'is down'}")
+    if agent.process.alive:
+        return Cause("the local Consul agent hangs", key="consul-agent-hung")
+    return Cause("the local Consul agent is down", key="consul-agent-down")
 
 
 def _is_lost(world: World, backend: Process) -> bool:
@@ -153,9 +170,9 @@ def _describe_consul_gap(world: World, client: Process) -> Cause:
         return NO_CAUSE
     total, majority = len(consul.servers), len(consul.servers) // 2 + 1
     if len(reachable) >= majority:
-        return Cause("cannot reach a Consul leader")
+        return Cause("cannot reach a Consul leader", key="no-consul-leader")
     text = "cannot reach a Consul leader: they reach {} of {} servers, and a quorum is {}"
-    return Cause(text, (len(reachable), total, majority))
+    return Cause(text, (len(reachable), total, majority), key="no-consul-quorum")
 
 
 def _describe_failed_fallback(world: World, call: Call, backend: Process) -> Cause:
@@ -168,11 +185,16 @@ def _describe_failed_fallback(world: World, call: Call, backend: Process) -> Cau
                 "next address"
             )
             if spec.library.fail_timeout_ns:
-                return Cause(f"{text} in time").suspecting("read-timeout")
-            return Cause(text)
+                return Cause(f"{text} in time", key=f"late-fallback/{name}").suspecting(
+                    "read-timeout"
+                )
+            return Cause(text, key=f"no-fallback/{name}")
         if call.dial.blocker is not None:
             text = f"requests time out before they try the next address of {name}"
-            return Cause(text).suspecting("connect-timeout")
+            return Cause(text, key=f"timeout-before-fallback/{name}").suspecting("connect-timeout")
     if spec.runtime == "nginx" and not _uses_static_hosts_file(world, call):
-        return Cause(f"callers resolve the name of {name} only at start-up")
+        return Cause(
+            f"callers resolve the name of {name} only at start-up",
+            key=f"instance-resolved-once/{name}",
+        )
     return NO_CAUSE

@@ -66,7 +66,7 @@ def _describe_unknown_name(world: World, target: str, lookup: str | None) -> str
 
 def _describe_pool_failure(world: World, pool: Pool) -> str:
     if blocking := pool.blocking_server:
-        return f"{blocking.address} {blocking.refusal[0]}"
+        return f"{blocking.address} {blocking.refusal.reason}"
     server = pool.server
     if server is None:
         if unknown := _describe_unknown_name(world, pool.store, pool.spec.lookup):
@@ -83,5 +83,5 @@ def _describe_pool_failure(world: World, pool: Pool) -> str:
     if pool.reached_server is None:
         return f"no answer from {server.address}"
     if server.is_master:
-        return f"{server.address} {server.refusal[0]}"
+        return f"{server.address} {server.refusal.reason}"
     return f"keeps its connection to {server.address}, which is no longer the master"

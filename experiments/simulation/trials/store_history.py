@@ -123,12 +123,13 @@ class StoreHistory:
             return self._manager.failback_cause
         if has_failed_over and self._store.writable_masters == (self.first_master,):
             return Cause(
-                "the old master becomes master again, but lacks the writes of its successor"
+                "the old master becomes master again, but lacks the writes of its successor",
+                key="failback",
             )
         split = self.find_longest_split().cause
         is_written = split and trial.recorder.written.totals_ns.get(True, 0) > self._written_ns
         if stale := self._describe_stale_promotion(trial):
-            return Cause("{}; {}", (stale, split)) if is_written else stale
+            return Cause("{}; {}", (stale, split), key="both") if is_written else stale
         alone_ns = sum(end - start for state, start, end in self._replication if state.is_alone)
         was_alone = alone_ns > NS_PER_S
         if split and (was_alone or is_written):
@@ -137,25 +138,34 @@ class StoreHistory:
             return self._describe_rollback()
         if was_alone:
             text = "the master keeps acknowledging writes that reach no replica"
-            return Cause(f"{text}, and is then replaced", kind="partitioned-master")
+            return Cause(
+                f"{text}, and is then replaced",
+                key="unreplicated-writes",
+                kind="partitioned-master",
+            )
         text = "the promoted replica had not received the last writes"
-        return Cause(text, kind="replication-lag")
+        return Cause(text, key="replication-lag", kind="replication-lag")
 
     def _describe_total_loss(self) -> Cause:
         text = "the master restarts without data"
         if len(self._store.servers) > 1:
             text += ", and its replicas copy the empty data set"
-        return Cause(text)
+            return Cause(text, key="empty-restart-replicated")
+        return Cause(text, key="empty-restart")
 
     def _describe_rollback(self) -> Cause:
         """Return why writes are lost although no replica was promoted."""
         if self._manager.needs_bootstrap:
             text = "members diverge, and one side's writes are dropped: {}"
-            return Cause(text, (self._manager.fencing_gap,))
+            return Cause(text, (self._manager.fencing_gap,), key="diverged-members")
         if len(self._store.servers) == 1:
-            return Cause("the server restarts without the writes that it had not saved to disk")
+            return Cause(
+                "the server restarts without the writes that it had not saved to disk",
+                key="unsaved-writes",
+            )
         return Cause(
-            "the master restarts with stale or no data, and its replicas resynchronise from it"
+            "the master restarts with stale or no data, and its replicas resynchronise from it",
+            key="stale-restart",
         )
 
     def _describe_stale_promotion(self, trial: Trial) -> Cause:
@@ -172,7 +182,7 @@ class StoreHistory:
             stale = [host for host in state.masters if missed_ns.get(host, 0) >= _STALE_NS]
             if stale and start_ns >= last_fault_ns:
                 text = "{} is promoted although it lacks the writes since the earlier fault"
-                return Cause(text, (stale[0],))
+                return Cause(text, (stale[0],), key="stale-replica-promoted")
             if state.masters:
                 lasted_ns = max(0, min(end_ns, last_fault_ns) - max(start_ns, trial.fault_ns))
                 missed_ns = {host: missed_ns.get(host, 0) + lasted_ns for host in state.behind}
@@ -226,7 +236,7 @@ def _describe_split(manager: Manager, states: Sequence[_StoreState], settled: _S
     assert onset is not None and settled.split is not None
     old, new, gap = settled.split.old, settled.split.new, settled.split.fencing_gap
     if manager.needs_bootstrap:  # Such a cluster promotes no one without a majority.
-        return Cause("{} and {} both accept writes: {}", (old, new, gap))
+        return Cause("{} and {} both accept writes: {}", (old, new, gap), key="two-primaries")
     promotion = states[-1]
     for state in reversed(states):
         if new not in state.accepting:
@@ -235,13 +245,18 @@ def _describe_split(manager: Manager, states: Sequence[_StoreState], settled: _S
     promotes = f"{manager.title} promotes {{}}"
     if old in promotion.hung:
         text = promotes + " while {} hangs, {} resumes as a master, and {}"
-        return Cause(text, (new, old, old, gap))
+        return Cause(text, (new, old, old, gap), key=f"resumed-master/{manager.title}")
     # A server may restart before the failover is complete, or after it.
     if old in onset.restarted and not (onset.is_partitioned and old in promotion.accepting):
         text = promotes + ", {} restarts as a master, and {}"
-        return Cause(text, (new, old, gap), "restarted-master")
-    condition = "is unreachable" if onset.is_partitioned else "is still a master"
-    return Cause(f"{promotes} while {{}} {condition}, and {{}}", (new, old, gap))
+        return Cause(
+            text, (new, old, gap), key=f"restarted-master/{manager.title}", kind="restarted-master"
+        )
+    if onset.is_partitioned:
+        text = promotes + " while {} is unreachable, and {}"
+        return Cause(text, (new, old, gap), key=f"unreachable-master/{manager.title}")
+    text = promotes + " while {} is still a master, and {}"
+    return Cause(text, (new, old, gap), key=f"running-master/{manager.title}")
 
 
 def _host(server: Server) -> str:

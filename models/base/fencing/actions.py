@@ -18,7 +18,7 @@ from sengu.models.base.hosts.thread import Wait, Work
 from sengu.models.base.network.connection import End
 from sengu.models.base.network.server import Server
 from sengu.models.base.people.on_call import REJOIN
-from sengu.models.base.stores.cause import Cause
+from sengu.models.base.stores.cause import NO_CAUSE, Cause
 from sengu.models.base.stores.store import Store
 from sengu.sim.state import Entity, state
 
@@ -85,7 +85,7 @@ class Fencing(Entity):
     Attributes:
         addresses: the store's virtual IPs on each of their hosts.
         powered_off: the servers whose hosts stay off until an operator powers them on.
-        outcome: a clause that explains why the latest fencing may have left two masters.
+        outcome: why the latest fencing may have left two masters.
         has_aborted: whether the latest failover was aborted because fencing failed.
     """
 
@@ -93,7 +93,7 @@ class Fencing(Entity):
     hosts: Final[tuple[Host, ...]]
     addresses: tuple[MovableAddress, ...] = state(())
     powered_off: tuple[Fenceable, ...] = state(())
-    outcome: str = state("")
+    outcome: Cause = state(NO_CAUSE)
     has_aborted: bool = state(False)
 
     def __init__(self, infra: Infrastructure, store: Store) -> None:
@@ -104,7 +104,10 @@ class Fencing(Entity):
     @property
     def obstacle(self) -> Cause:
         """The reason why the latest failover was aborted, if it was."""
-        return Cause(f"the failover is aborted because {self.outcome}" if self.has_aborted else "")
+        if not self.has_aborted:
+            return NO_CAUSE
+        text = f"the failover is aborted because {self.outcome.text}"
+        return Cause(text, key=f"aborted/{self.outcome.key}")
 
     def run(self, action: str, call: HookCall, *, aborts: bool = False) -> Work[bool]:
         """Run an action, and return whether the failover continues.
@@ -122,14 +125,13 @@ class Fencing(Entity):
         else:
             error = yield from self._move_address(call, call.new)
         server = call.old if action in FENCING_ACTIONS or call.new is None else call.new
-        fields = {"error": error} if error else {}
-        call.end.process.record(action, host=server.process.host.name, **fields)
+        host = server.process.host.name
+        fields = {"error": _ERRORS[error].format(host=host)} if error else {}
+        call.end.process.record(action, host=host, **fields)
         if action not in FENCING_ACTIONS:
             return True
-        # Without the host's name, the cause is the same wherever the master was.
-        host = server.process.host.name
-        reason = " ".join("the old master" if word == host else word for word in error.split())
-        self.outcome = f"{action} fails ({reason})" if error else f"{action} {_LIMITS[action]}"
+
+        self.outcome = _describe_outcome(action, error)
         self.has_aborted = bool(error) and aborts
         yield Wait(self.kernel.now)  # The action may have powered off the caller's own host.
         return not self.has_aborted
@@ -159,9 +161,9 @@ class Fencing(Entity):
     def _power_off(self, call: HookCall) -> Work[str]:
         old = call.old
         if not (yield from self._await(call, lambda: self._reaches_power_controller(call))):
-            return f"the power controller of {old.process.host.name} is unreachable"
+            return "power-unreachable"
         if self._fails_by_chance(call):
-            return "the power controller rejects the request"
+            return "power-rejected"
         stream = self.kernel.stream(self.path, "power-off")
         yield Wait(self.kernel.now + call.spec.power_off_time.sample_ns(stream))
         if old not in self.powered_off:
@@ -187,16 +189,16 @@ class Fencing(Entity):
         if outcome == "refused":
             return ""
         if outcome != "answered":
-            return _describe_failure(old, outcome)
+            return _login_error(outcome)
         if self._fails_by_chance(call):
-            return _describe_failure(old, "denied")
+            return "denied"
         old.fence(persist=False)
         return ""
 
     def _make_writable(self, call: HookCall, new: Fenceable) -> Work[str]:
         outcome = yield from self._connect(call, new)
         if outcome != "answered":
-            return _describe_failure(new, outcome)
+            return _login_error(outcome)
         new.set_read_only(False)
         return ""
 
@@ -211,7 +213,7 @@ class Fencing(Entity):
                 if address.host == old_host.name:
                     address.set(False)
         if not (yield from self._await(call, lambda: call.end.reaches(new_host))):
-            return _describe_failure(new, "silent")
+            return "silent"
         for address in self.addresses:
             if address.host == new_host.name:
                 address.take()
@@ -267,7 +269,25 @@ _LIMITS: Final = {
 }
 """Why an action that succeeded can still leave two masters."""
 
+_ERRORS: Final = {
+    "power-unreachable": "the power controller of {host} is unreachable",
+    "power-rejected": "the power controller rejects the request",
+    "denied": "{host} rejects the login",
+    "refused": "{host} refuses the connection",
+    "silent": "{host} does not answer",
+}
+"""The errors that an action can return, and their messages."""
 
-def _describe_failure(server: Fenceable, outcome: str) -> str:
-    problems = {"denied": "rejects the login", "refused": "refuses the connection"}
-    return f"{server.process.host.name} {problems.get(outcome, 'does not answer')}"
+
+def _login_error(outcome: str) -> str:
+    return outcome if outcome in ("denied", "refused") else "silent"
+
+
+def _describe_outcome(action: str, error: str) -> Cause:
+    """Return why a fencing action may leave two masters."""
+    if not error:
+        return Cause(f"{action} {_LIMITS[action]}", key=f"fencing-limit/{action}")
+
+    # Without the host's name, the cause is the same wherever the master was.
+    reason = _ERRORS[error].format(host="the old master")
+    return Cause(f"{action} fails ({reason})", key=f"fencing-error/{action}/{error}")

@@ -3,13 +3,27 @@
 from __future__ import annotations
 
 from collections.abc import Callable
-from typing import ClassVar, Final
+from typing import ClassVar, Final, NamedTuple
 
 from sengu.models.base.hosts.process import Process
 from sengu.sim.clock import FOREVER_NS
 from sengu.sim.distributions import Distribution
 from sengu.sim.network import Network
 from sengu.sim.state import Entity, hidden, state
+
+
+class Refusal(NamedTuple):
+    """Why a running master acknowledges no writes.
+
+    Attributes:
+        reason: a predicate, such as "is read-only".
+        key: identifies the reason, whatever its wording.
+        option: the responsible option, if any.
+    """
+
+    reason: str
+    key: str
+    option: str = ""
 
 
 class Server(Entity):
@@ -93,11 +107,11 @@ class Server(Entity):
         return is_responsive and not (process.disk_full or process.latent_noticed)
 
     @property
-    def refusal(self) -> tuple[str, str]:
+    def refusal(self) -> Refusal:
         """The reason why a running master acknowledges no writes, and the responsible option."""
         if host := self.blocking_disk:
-            return f"waits for the stalled disk of {host}", ""
-        return "refuses writes", ""
+            return Refusal(f"waits for the stalled disk of {host}", key=f"stalled-disk/{host}")
+        return Refusal("refuses writes", key="unknown")
 
     @property
     def refuses_for_other_shards(self) -> bool:

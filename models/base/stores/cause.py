@@ -1,6 +1,6 @@
 """The cause of a harm, as data: a mechanism, the hosts that take part, and a suspected option.
 
-Code compares, groups and renames causes by their fields. `Cause.text` words them last.
+Code compares, groups and renames causes by their keys and fields. `Cause.text` words them last.
 """
 
 from __future__ import annotations
@@ -44,6 +44,8 @@ class Cause(NamedTuple):
         factors: if the harm has several independent causes, all of them. The other attributes
             then describe the main one.
         brief: the mechanism in a few words, if the template is long or needs its context.
+        key: identifies the mechanism, whatever its wording. Each known cause has one. Anything else
+            that distinguishes two mechanisms, such as the data store, follows a slash.
     """
 
     template: str = ""
@@ -54,6 +56,7 @@ class Cause(NamedTuple):
     hint: str = ""
     factors: tuple[Factor, ...] = ()
     brief: str = ""
+    key: str = ""
 
     def __bool__(self) -> bool:
         return bool(self.template)
@@ -114,8 +117,8 @@ class Cause(NamedTuple):
 
     @property
     def mechanism(self) -> tuple[str, ...]:
-        """A key that is equal for causes that differ only in their hosts and counts."""
-        return tuple(part.template for part in self.walk())
+        """The keys of the cause and of all nested ones; hosts and counts do not affect them."""
+        return tuple(part.key for part in self.walk())
 
     @property
     def mechanisms(self) -> set[tuple[str, ...]]:

@@ -109,7 +109,10 @@ class ManagerOf(Entity, Generic[D_co]):
 
         `NO_CAUSE` if the manager works, but sees no reason to replace the master.
         """
-        return Cause("there is no automatic failover: an operator must promote a replica")
+        return Cause(
+            "there is no automatic failover: an operator must promote a replica",
+            key="manual-failover",
+        )
 
     @property
     def detection_gap(self) -> Cause:
@@ -134,8 +137,9 @@ class ManagerOf(Entity, Generic[D_co]):
     @property
     def fencing_gap(self) -> Cause:
         """The reason why a replaced master still accepts writes."""
-        outcome = self.fencing.outcome if self.fencing is not None else ""
-        return Cause(outcome or "nothing fences the old master")
+        if self.fencing is not None and self.fencing.outcome:
+            return self.fencing.outcome
+        return Cause("nothing fences the old master", key="no-fencing")
 
     @property
     def failback_cause(self) -> Cause:
@@ -280,18 +284,27 @@ class ManagerOf(Entity, Generic[D_co]):
 def describe_shortfall(available: int, total: int, voters: str, needed: int = 0) -> Cause:
     """Describe a lost quorum. ``needed`` defaults to a majority."""
     if total == 1 and not available:
-        return Cause(f"the only {voters.removesuffix('s')} is down")
+        return Cause(
+            f"the only {voters.removesuffix('s')} is down", key=f"sole-voter-down/{voters}"
+        )
     verb = "is" if available <= 1 else "are"
     purpose = "a failover needs" if needed else "a majority is"
+    shortfall = "lost-quorum" if needed else "lost-majority"
     counts = available or "none", total, verb, needed or total // 2 + 1
-    return Cause(f"{{}} of {{}} {voters} {{}} left; {purpose} {{}}", counts)
+    return Cause(
+        f"{{}} of {{}} {voters} {{}} left; {purpose} {{}}", counts, key=f"{shortfall}/{voters}"
+    )
 
 
 def describe_lost_majority(members: Collection[Process], voters: str) -> Cause:
     """Describe why a consensus cluster has no majority: members are down, or partitioned."""
     running = sum(process.running for process in members)
     if 2 * running > len(members):
-        return Cause(f"no majority of the {{}} {voters} can reach each other", (len(members),))
+        return Cause(
+            f"no majority of the {{}} {voters} can reach each other",
+            (len(members),),
+            key=f"partitioned-voters/{voters}",
+        )
     return describe_shortfall(running, len(members), voters)
 
 

@@ -64,7 +64,9 @@ class ReplicationFaults(Entity):
         """End all faults, and record them as the cause of the writes that the server lacks."""
         if self.is_active:
             text = "{} is promoted although its replication had stopped"
-            self.loss_cause = Cause(text, (self.server.process.host.name,))
+            self.loss_cause = Cause(
+                text, (self.server.process.host.name,), key="broken-replica-promoted"
+            )
         self.receiver = self.applier = 0
         self.promotions += 1
 

@@ -186,8 +186,10 @@ applications: {web: {instances: [app], stores: [one, two]}}
 
 def test_a_cause_is_compared_and_renamed_as_data():
     """A host called like a word of the sentence would change the cause, or its group."""
-    gap = Cause("nothing stops the old master").suspecting("min_replicas")
-    cause = Cause("Sentinel promotes {} while {} hang, and {}", ("old", ("a", "b"), gap))
+    gap = Cause("nothing stops the old master", key="no-fencing").suspecting("min_replicas")
+    cause = Cause(
+        "Sentinel promotes {} while {} hang, and {}", ("old", ("a", "b"), gap), key="hung-master"
+    )
     renamed = cause.rename({"old": "new", "b": "c"})
     assert renamed.mechanism == cause.mechanism
     assert renamed.describe({"quorum: 1": ()}) == (

@@ -134,7 +134,9 @@ def test_lost_writes_have_the_cause_of_the_store_that_loses_them():
 
 def test_many_stores_with_one_mechanism_share_a_line():
     """A finding would have a line for each of a dozen stores."""
-    factors = tuple(Factor(name, Cause("{} is down", (f"{name}1",))) for name in "abcde")
+    factors = tuple(
+        Factor(name, Cause("{} is down", (f"{name}1",), key="down")) for name in "abcde"
+    )
     cause = factors[0].cause._replace(factors=factors).rename({"a": "z", "a1": "z1"})
     assert cause.text == "for z, z1 is down; likewise for b, c, d and e"
 

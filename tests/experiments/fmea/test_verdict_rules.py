@@ -28,7 +28,7 @@ ONE_SITE = Design.of(THREE_SITES, ["hosts.b=east", "hosts.c=east"])
 
 (DEATH,) = modes_of(THREE_SITES, "down a")
 REPAIR = "after repair"
-CAUSE = Cause("no replica is promoted")
+CAUSE = Cause("no replica is promoted", key="no-promotion")
 HOST = lose_host("a")
 SITE = lose_site("east")
 CUT = Fault("cut", "pair", ("east", "west"))
