@@ -92,43 +92,56 @@ def _default_site_latency(context: BlockContext) -> str | None:
 
 
 def _default_quorum(context: BlockContext) -> int:
-    return (len(get_block(context.block, "processes")) or 3) // 2 + 1
+    sentinels = len(get_block(context.block, "processes")) or 3
+    return sentinels // 2 + 1
 
 
 def _etcd_members(context: BlockContext) -> Any:
     """Choose three etcd members (one if there are too few hosts), preferring Patroni's hosts."""
-    if not context.block_at("patroni") or {"consul", "kubernetes"} & context.design.keys():
+    has_other_dcs = "consul" in context.design or "kubernetes" in context.design
+    if not context.block_at("patroni") or has_other_dcs:
         return None
-    patroni_hosts = [
-        host for store in context.block_at("patroni") for host in context.store_hosts(store)
-    ]
-    hosts = [*dict.fromkeys([*patroni_hosts, *context.block_at("hosts")])]
-    return {"members": hosts[: 3 if len(hosts) > 2 else 1]}
+
+    candidates: list[str] = []
+    for store in context.block_at("patroni"):
+        candidates += context.store_hosts(store)
+    candidates += context.block_at("hosts")
+
+    hosts = list(dict.fromkeys(candidates))
+    size = 3 if len(hosts) > 2 else 1
+    return {"members": hosts[:size]}
 
 
 _PROMOTING: Final = (
-    *("sentinel", "redis-cluster", "group-replication", "galera", "patroni"),
-    *("cloudnative-pg", "orchestrator"),
+    "sentinel",
+    "redis-cluster",
+    "group-replication",
+    "galera",
+    "patroni",
+    "cloudnative-pg",
+    "orchestrator",
 )
 """The keys of the blocks that promote replicas automatically; each is keyed by store name."""
 
 
 def _manual_operator(context: BlockContext) -> Any:
     """Assign manual failover to each replicated store that has no automatic failover."""
-    managed = {
-        name
-        for name, endpoint in context.iter_blocks("endpoint")
-        if endpoint.get("provider") != "kubernetes"
-    }
-    automatic = {name for key in _PROMOTING for name in context.block_at(key)} | managed
-    manual = [
-        store
-        for store in context.stores
-        if len(context.store_hosts(store)) > 1
-        and not context.find_monitors(store)
-        and store not in automatic
-    ]
-    return {"promote-by-hand": manual, "restore-redundancy": {"after": "1h"}} if manual else None
+    automatic = set()
+    for name, endpoint in context.iter_blocks("endpoint"):
+        if endpoint.get("provider") != "kubernetes":
+            automatic.add(name)
+    for key in _PROMOTING:
+        automatic.update(context.block_at(key))
+
+    manual = []
+    for store in context.stores:
+        is_replicated = len(context.store_hosts(store)) > 1
+        if is_replicated and not context.find_monitors(store) and store not in automatic:
+            manual.append(store)
+
+    if not manual:
+        return None
+    return {"promote-by-hand": manual, "restore-redundancy": {"after": "1h"}}
 
 
 # PostgreSQL -----------------------------------------------------------------------------------
@@ -157,11 +170,16 @@ def _cnpg_services(context: BlockContext) -> Any:
 # MySQL ----------------------------------------------------------------------------------------
 
 
+def _monitored_group(context: BlockContext) -> Mapping[str, Any]:
+    """Return the MySQL block that a mysqlfailover monitors."""
+    return context.block_at("mysql", str(context.block.get("of")))
+
+
 def _monitored_replicas(context: BlockContext) -> Any:
-    discovers = context.block.get("discover-slaves-login") in ("yes", True)
-    return (
-        None if discovers else context.block_at("mysql", str(context.block.get("of"))).get("slaves")
-    )
+    discovers_replicas = context.block.get("discover-slaves-login") in ("yes", True)
+    if discovers_replicas:
+        return None
+    return _monitored_group(context).get("slaves")
 
 
 def _relies_on_read_only(context: BlockContext) -> bool:
@@ -176,11 +194,9 @@ def _default_read_only(context: BlockContext) -> str | None:
 
 
 def _default_gtid_mode(context: BlockContext) -> str | None:
-    return (
-        "yes"
-        if context.find_monitors(context.name) or context.name in context.block_at("orchestrator")
-        else None
-    )
+    if context.find_monitors(context.name) or context.name in context.block_at("orchestrator"):
+        return "yes"
+    return None
 
 
 def _mysql_version(context: BlockContext) -> str | None:
@@ -189,18 +205,17 @@ def _mysql_version(context: BlockContext) -> str | None:
     This is 8.4 with Orchestrator or ProxySQL, and otherwise 5.7. Old versions of mysqlfailover
     cannot monitor 5.7 (BUG#22617526, fixed in 1.6.3), so nothing is assumed with them.
     """
-    if _relies_on_read_only(context) and not context.find_monitors(context.name):
+    monitors = context.find_monitors(context.name)
+    if _relies_on_read_only(context) and not monitors:
         return "8.4"
-    has_old_monitor = any(
-        monitor.get("version") in ("1.5.3", "1.6.2")
-        for monitor in context.find_monitors(context.name)
-    )
+
+    has_old_monitor = any(monitor.get("version") in ("1.5.3", "1.6.2") for monitor in monitors)
     return None if has_old_monitor else "5.7"
 
 
 def _monitor_version(context: BlockContext) -> str | None:
-    watched = context.block_at("mysql", str(context.block.get("of")))
-    return "1.6.5" if str(watched.get("version")) == "5.7" else None
+    mysql_version = str(_monitored_group(context).get("version"))
+    return "1.6.5" if mysql_version == "5.7" else None
 
 
 # Consul, HAProxy and keepalived ---------------------------------------------------------------
@@ -213,44 +228,57 @@ def default_services(context: BlockContext) -> Any:
         for key, table in (("calls", "applications"), ("stores", "redis")):
             for name in get_block(application, key):
                 use = get_block(application, key, name)
-                resolver = use.get("resolver", "consul" if key == "calls" else "")
-                proxied = use.get("haproxy") or (
-                    "resolver" not in use and not _is_found_by_name(context, name)
-                )
-                uses_consul = resolver in ("consul", "system") and not proxied
-                is_static = name in context.block_at("hosts-file", "entries")
-                if uses_consul and not is_static and name in context.block_at(table):
+                if _needs_service(context, key, name, use) and name in context.block_at(table):
                     add_service(services, name, str(use.get("lookup") or name))
     return services or None
+
+
+def _needs_service(context: BlockContext, key: str, name: str, use: Mapping[str, Any]) -> bool:
+    """Return whether an entry of ``calls`` or ``stores`` gets its address from Consul."""
+    if use.get("haproxy"):
+        return False
+    if "resolver" not in use and not _is_found_by_name(context, name):
+        return False
+
+    default_resolver = "consul" if key == "calls" else ""
+    resolver = use.get("resolver", default_resolver)
+    is_static = name in context.block_at("hosts-file", "entries")
+    return resolver in ("consul", "system") and not is_static
 
 
 def add_service(services: dict[str, Any], name: str, lookup: str) -> None:
     """Add the service ``name``, and any tag, if ``lookup`` is one of its names."""
     match = re.fullmatch(rf"(?:(.+)\.)?{re.escape(name)}\.service(\.[^.]+)?\.consul\.?", lookup)
-    if match or lookup == name:
-        service = services.setdefault(name, {})
-        if match and match[1] and match[1] not in service.setdefault("tags", []):
-            service["tags"].append(match[1])
+    if not match and lookup != name:
+        return
+
+    service = services.setdefault(name, {})
+    tag = match[1] if match else None
+    if tag:
+        tags = service.setdefault("tags", [])
+        if tag not in tags:
+            tags.append(tag)
 
 
 def _default_check(context: BlockContext, key: str) -> Any:
     """Give a service without a check an HTTP check for an application, and else a script."""
     is_application = str(context.block.get("of")) in context.block_at("applications")
-    is_wanted = key == ("http-check" if is_application else "check")
-    return {} if is_wanted and not context.block.keys() & {"check", "http-check"} else None
+    wanted_key = "http-check" if is_application else "check"
+    has_check = "check" in context.block or "http-check" in context.block
+    return {} if key == wanted_key and not has_check else None
 
 
 def _default_listen_sections(context: BlockContext) -> Any:
     """Add one listen section per data store or, if there are none, per called application."""
-    used = {
-        port
-        for proxy in context.block_at("haproxy")
-        for port in context.block_at("haproxy", proxy, "listen")
-    }
-    names = _default_backends(context)
-    return {
-        (f"{context.name}-{name}" if name in used else name): {"of": name} for name in names
-    } or None
+    taken: set[str] = set()
+    for proxy in context.block_at("haproxy"):
+        taken.update(context.block_at("haproxy", proxy, "listen"))
+
+    sections = {}
+    for backend in _default_backends(context):
+        name = f"{context.name}-{backend}" if backend in taken else backend
+        sections[name] = {"of": backend}
+    return sections or None
 
 
 def _default_backends(context: BlockContext) -> list[str]:
@@ -262,7 +290,9 @@ def _default_backends(context: BlockContext) -> list[str]:
 def _master_check(context: BlockContext) -> str | None:
     """Return the kind of health check that only the master passes."""
     kind = context.stores.get(str(context.block.get("of")))
-    return None if kind is None else "tcp-check" if kind == "redis" else "httpchk"
+    if kind is None:
+        return None
+    return "tcp-check" if kind == "redis" else "httpchk"
 
 
 def _default_check_uri(context: BlockContext) -> str | None:
@@ -277,36 +307,35 @@ def _default_check_uri(context: BlockContext) -> str | None:
 
 def _track_script(context: BlockContext) -> Any:
     """Track the HAProxy that runs on all hosts that can hold the VIP."""
-    hosts = {*get_block(context.block, "priority")}
-    proxies = (
-        name
-        for name, proxy in context.iter_blocks("haproxy")
-        if hosts <= {*extract_names(proxy.get("hosts"))}
-    )
-    name = next(proxies, None)
-    return None if name is None else {"haproxy": {"of": name}}
+    hosts = set(get_block(context.block, "priority"))
+    for name, proxy in context.iter_blocks("haproxy"):
+        if hosts.issubset(extract_names(proxy.get("hosts"))):
+            return {"haproxy": {"of": name}}
+    return None
 
 
 def _dcs_type(context: BlockContext) -> str | None:
     """Return the type of Patroni's DCS, unless it is the default."""
-    return (
-        "consul"
-        if context.design.get("consul") is not None and not context.block_at("etcd")
-        else None
-    )
+    has_consul = context.design.get("consul") is not None
+    return "consul" if has_consul and not context.block_at("etcd") else None
 
 
 def _leader_key(context: BlockContext) -> str | None:
+    if context.block.get("dcs-type") == "patroni":
+        return None
+
     cluster = next(iter(context.block_at("patroni")), None)
-    return None if context.block.get("dcs-type") == "patroni" else f"/service/{cluster}/leader"
+    return f"/service/{cluster}/leader"
 
 
 def _etcd_endpoints(context: BlockContext) -> Any:
     """List all etcd members as endpoints, unless each vip-manager has a local member."""
     if context.block.get("dcs-type", "etcd") != "etcd":
         return None
+
     members = extract_names(context.block_at("etcd").get("members"))
-    return None if {*extract_names(context.block.get("hosts"))} <= {*members} else [*members]
+    hosts = extract_names(context.block.get("hosts"))
+    return None if set(hosts) <= set(members) else list(members)
 
 
 # Applications ---------------------------------------------------------------------------------
@@ -342,21 +371,30 @@ def _timeout_rule(key: str) -> Rule:
 
 def _hosts_entries(context: BlockContext) -> dict[str, list[str]] | None:
     """List the hosts of each service that is found by name, in the order of the design."""
-    is_open = any("listen" not in proxy for _, proxy in context.iter_blocks("haproxy"))
     entries = {}
     for _, application in context.iter_blocks("applications"):
         for key in ("calls", "stores"):
             for name in get_block(application, key):
                 use = get_block(application, key, name)
-                proxied = not _is_found_by_name(context, name) or (
-                    is_open and name in _default_backends(context)
-                )
-                default = "system" if key == "calls" and not proxied else ""
-                if use.get("resolver", default) != "system" or use.keys() & {"haproxy", "lookup"}:
-                    continue
-                instances = context.block_at("applications", name, "instances").values()
-                entries[name] = extract_names([*instances]) or context.store_hosts(name)[:1]
+                if _needs_hosts_entry(context, key, name, use):
+                    instances = context.block_at("applications", name, "instances").values()
+                    entries[name] = extract_names(list(instances)) or context.store_hosts(name)[:1]
+
     return {name: hosts for name, hosts in entries.items() if hosts} or None
+
+
+def _needs_hosts_entry(context: BlockContext, key: str, name: str, use: Mapping[str, Any]) -> bool:
+    """Return whether an entry of ``calls`` or ``stores`` gets its address from the hosts file."""
+    is_direct = _is_found_by_name(context, name) and not _gets_listen_section(context, name)
+    default_resolver = "system" if key == "calls" and is_direct else ""
+    has_own_path = "haproxy" in use or "lookup" in use
+    return not has_own_path and use.get("resolver", default_resolver) == "system"
+
+
+def _gets_listen_section(context: BlockContext, name: str) -> bool:
+    """Return whether an HAProxy without listen sections will be given one for this service."""
+    lacks_sections = any("listen" not in proxy for _, proxy in context.iter_blocks("haproxy"))
+    return lacks_sections and name in _default_backends(context)
 
 
 def _default_hosts_file(context: BlockContext) -> Any:
@@ -389,9 +427,7 @@ REQUIRED: Final[Rules] = {
     MySqlSpec: {"gtid-mode": Rule(_default_gtid_mode, "its failover needs it")},
     MonitorSpec: {
         "of": Rule(lambda context: context.find_monitored_group(context.name)),
-        "master": Rule(
-            lambda context: context.block_at("mysql", str(context.block.get("of"))).get("master")
-        ),
+        "master": Rule(lambda context: _monitored_group(context).get("master")),
         "slaves": Rule(_monitored_replicas),
     },
     ConsulSpec: {"services": Rule(default_services)},
@@ -528,12 +564,14 @@ def placement_defaults(model: type[StrictModel]) -> Mapping[str, Rule]:
     """
     if model not in (ConsulSpec, EtcdSpec):
         return {}
-    restart, placement = typical_defaults(model)["restart"], {*(model.short_form or ())}
-    return {
-        "restart": restart._replace(
-            value=lambda context: restart.value if context.block.keys() <= placement else None
-        )
-    }
+
+    restart = typical_defaults(model)["restart"]
+    placement_keys = set(model.short_form or ())
+
+    def restart_if_only_placed(context: BlockContext) -> Any:
+        return restart.value if context.block.keys() <= placement_keys else None
+
+    return {"restart": restart._replace(value=restart_if_only_placed)}
 
 
 def typical_defaults(model: type[StrictModel]) -> Mapping[str, Rule]:

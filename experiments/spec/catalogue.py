@@ -90,22 +90,30 @@ class Document:
         node = parse_document(self.text, self.label)
         if not self.has_lines:
             node = cast(MappingNode, to_node(to_plain(node), Mark(self.label, 0, 0)))
+
         extends = node.entries.get(EXTENDS) if self.kind == "profile" else None
-        if extends is None or (reference := to_plain(extends.node)) is None:
+        if extends is None:
             return node
+        reference = to_plain(extends.node)
+        if reference is None:
+            return node
+
         if self.reference in extended_by:
             raise extends.node.mark.error("this profile extends itself")
         if not isinstance(reference, str):
             raise extends.node.mark.error(
                 f"expected the name of a profile, got {format_value(reference)}"
             )
+
         if is_path(reference) and self.folder is not None:
             reference = str(self.folder / reference)
         try:
             base = find("profile", reference)
         except SpecError as error:
             raise extends.node.mark.error(error.message) from None
-        return _merge(base.root((*extended_by, self.reference)), node)
+
+        inherited = base.root((*extended_by, self.reference))
+        return _merge(inherited, node)
 
 
 def _merge(base: MappingNode, derived: MappingNode) -> MappingNode:
@@ -115,10 +123,11 @@ def _merge(base: MappingNode, derived: MappingNode) -> MappingNode:
     on the working directory.
     """
     entries = merge_profiles(base, derived)
-    if is_path(str(to_plain(derived.entries[EXTENDS].node))):
-        entries[EXTENDS] = base.entries.get(
-            EXTENDS, Entry(derived.mark, ScalarNode(None, derived.mark))
-        )
+
+    reference = str(to_plain(derived.entries[EXTENDS].node))
+    if is_path(reference):
+        no_base = Entry(derived.mark, ScalarNode(None, derived.mark))
+        entries[EXTENDS] = base.entries.get(EXTENDS, no_base)
     return MappingNode(entries, derived.mark)
 
 
@@ -134,20 +143,32 @@ def is_path(reference: str) -> bool:
 def find(kind: Kind, reference: str) -> Document:
     """Return the design or profile that ``reference`` names; raise SpecError if there is none."""
     if is_path(reference):
-        if draft := find_moved_draft(reference):
-            warnings.warn(f"{reference} does not exist; using its draft {draft}", stacklevel=1)
-            reference = str(draft)
-        path = Path(reference)
-        return Document(path.stem, reference, read_text(path), path.parent, kind=kind)
+        return _read_file(kind, reference)
+    return _read_shipped(kind, reference)
+
+
+def _read_file(kind: Kind, reference: str) -> Document:
+    if draft := find_moved_draft(reference):
+        warnings.warn(f"{reference} does not exist; using its draft {draft}", stacklevel=1)
+        reference = str(draft)
+
+    path = Path(reference)
+    text = read_text(path)
+    return Document(name=path.stem, label=reference, text=text, folder=path.parent, kind=kind)
+
+
+def _read_shipped(kind: Kind, reference: str) -> Document:
     names = shipped(kind)
     if reference not in names:
-        raise SpecError(
-            f"{kind} {format_value(reference)}", 0, 0, _describe_unknown(kind, reference, names)
-        )
+        message = _describe_unknown(kind, reference, names)
+        raise SpecError(f"{kind} {format_value(reference)}", 0, 0, message)
+
     resource = shipped_directory(kind) / f"{reference}.yaml"
     label = f"{kind}s/{reference}.yaml"
     text = decode(resource.read_bytes(), label)
-    return Document(reference, label, text, resource.parent, kind=kind, is_shipped=True)
+    return Document(
+        name=reference, label=label, text=text, folder=resource.parent, kind=kind, is_shipped=True
+    )
 
 
 def load_design(reference: str, overrides: Sequence[str] = ()) -> tuple[str, DesignSpec]:
@@ -170,9 +191,8 @@ def split_overrides(overrides: Sequence[str]) -> tuple[list[str], list[str]]:
 def read_path(override: str) -> str:
     """Return the canonical path of an override of a design, or of a profile with its prefix."""
     if override.startswith(PROFILE_PREFIX):
-        return (
-            PROFILE_PREFIX + read_override(override.removeprefix(PROFILE_PREFIX), ProfileSpec).path
-        )
+        unprefixed = override.removeprefix(PROFILE_PREFIX)
+        return PROFILE_PREFIX + read_override(unprefixed, ProfileSpec).path
     return read_override(override, DesignSpec).path
 
 
@@ -189,6 +209,7 @@ def restore_profile_prefix(error: SpecError) -> SpecError:
     """Restore the ``profile.`` prefix in an error about a profile override."""
     if not error.file.startswith("--set "):
         return error
+
     file = f"--set {PROFILE_PREFIX}{error.file.removeprefix('--set ')}"
     message = error.message.replace("--set ", f"--set {PROFILE_PREFIX}")
     return SpecError(file, error.line, error.column, message)
@@ -197,18 +218,8 @@ def restore_profile_prefix(error: SpecError) -> SpecError:
 def _describe_unknown(kind: Kind, reference: str, names: Sequence[str]) -> str:
     if _path_satisfies(reference, Path.is_dir):
         return f"this is a directory, not a {kind}; pass one of its YAML files"
-    files = {
-        f"./{reference}": reference,
-        **{f"{reference}{suffix}": f"{reference}{suffix}" for suffix in _SUFFIXES},
-    }
-    local_file = next(
-        (
-            spelling
-            for spelling, file in files.items()
-            if reference and _path_satisfies(file, Path.is_file)
-        ),
-        "",
-    )
+
+    local_file = _find_local_file(reference)
     if local_file.endswith(".csv"):
         return (
             "this is a CSV file; to build a profile from a list of outages, run:"
@@ -216,15 +227,29 @@ def _describe_unknown(kind: Kind, reference: str, names: Sequence[str]) -> str:
         )
     if local_file:
         return f"there is no such {kind}; did you mean the file {format_value(local_file)}?"
+
     local_specs = sorted(path.name for suffix in _SUFFIXES for path in Path().glob(f"*{suffix}"))
-    hint = did_you_mean(reference, names) or did_you_mean(
-        reference, local_specs[:_MAX_SUGGESTED_FILES]
-    )
-    looked_for = (
-        reference if Path(reference[:_MAX_FILE_NAME_LENGTH]).suffix else f"{reference}.yaml"
-    )
-    not_found = f", and no file {format_value(looked_for)}; choose from {', '.join(names)}"
-    return f"there is no such {kind}{hint or not_found}"
+    candidates = local_specs[:_MAX_SUGGESTED_FILES]
+    hint = did_you_mean(reference, names) or did_you_mean(reference, candidates)
+    if hint:
+        return f"there is no such {kind}{hint}"
+
+    has_suffix = bool(Path(reference[:_MAX_FILE_NAME_LENGTH]).suffix)
+    file = format_value(reference if has_suffix else f"{reference}.yaml")
+    return f"there is no such {kind}, and no file {file}; choose from {', '.join(names)}"
+
+
+def _find_local_file(name: str) -> str:
+    """Return the argument that would select a file of this name; empty if there is no such file."""
+    if not name:
+        return ""
+    if _path_satisfies(name, Path.is_file):
+        return f"./{name}"
+
+    for suffix in _SUFFIXES:
+        if _path_satisfies(name + suffix, Path.is_file):
+            return name + suffix
+    return ""
 
 
 def _path_satisfies(name: str, predicate: Callable[[Path], bool]) -> bool:

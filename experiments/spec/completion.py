@@ -62,12 +62,21 @@ def complete_document(
     expanded = expand_short_forms(document, model)
     design = to_plain(expanded)
     has_short_forms = design != to_plain(document)
+
     derived = [Assumption(path, value, REASON) for path, value in derive_publishing(design)]
-    assumptions = [*_fill_defaults(design, model, required_defaults)]
+    required = list(_fill_defaults(design, model, required_defaults))
     if short is None:
-        short = has_short_forms or any(each.path != _TITLE_PATH for each in assumptions)
-    assumptions += _fill_defaults(design, model, typical_defaults if short else placement_defaults)
-    return Completed(_add_values(expanded, design, expanded.mark), (*derived, *assumptions), short)
+        lacks_required_key = any(assumption.path != _TITLE_PATH for assumption in required)
+        short = has_short_forms or lacks_required_key
+
+    optional_rules = typical_defaults if short else placement_defaults
+    optional = list(_fill_defaults(design, model, optional_rules))
+
+    return Completed(
+        document=_add_values(expanded, design, expanded.mark),
+        assumptions=(*derived, *required, *optional),
+        short=short,
+    )
 
 
 def _fill_defaults(
@@ -80,11 +89,13 @@ def _fill_defaults(
 
     def fill(block: dict[str, Any], model: type[StrictModel], path: Path) -> Iterator[Assumption]:
         for key, rule in rules(model).items():
-            if key not in block:
-                value = rule.evaluate(BlockContext(design, path, block, called))
-                if value is not None:
-                    block[key] = deepcopy(value)
-                    yield Assumption((*path, key), value, rule.reason)
+            if key in block:
+                continue
+            value = rule.evaluate(BlockContext(design, path, block, called))
+            if value is not None:
+                block[key] = deepcopy(value)
+                yield Assumption((*path, key), value, rule.reason)
+
         for key in known_keys((model,)):
             if isinstance(block.get(key), dict):
                 yield from descend(block[key], child_shape((model,), key), (*path, key))
@@ -92,6 +103,7 @@ def _fill_defaults(
     def descend(value: Any, shape: Shape, path: Path) -> Iterator[Assumption]:
         if not isinstance(value, dict):
             return
+
         if is_table(shape):
             for name, child in value.items():
                 yield from descend(child, child_shape(shape, name), (*path, name))
@@ -105,6 +117,7 @@ def _add_values(node: Node, value: Any, mark: Mark) -> Any:
     """Copy new values to the node. A missing key gets the source position of its block."""
     if not isinstance(node, MappingNode):
         return node if to_plain(node) == value else to_node(value, node.mark)
+
     entries = dict(node.entries)
     for key, inner in value.items():
         if key in entries:
@@ -117,12 +130,15 @@ def _add_values(node: Node, value: Any, mark: Mark) -> Any:
 
 def assumption_comments(assumptions: Iterable[Assumption]) -> dict[Path, str]:
     """Return the comment for each assumed value, by its path."""
-    return {
-        path: f"assumed{f', {assumption.reason}' if assumption.reason else ''}"
-        for assumption in assumptions
-        if assumption.path != _TITLE_PATH
-        for path, _ in leaves(assumption.path, assumption.value)
-    }
+    comments = {}
+    for assumption in assumptions:
+        if assumption.path == _TITLE_PATH:
+            continue
+
+        comment = f"assumed, {assumption.reason}" if assumption.reason else "assumed"
+        for path, _ in leaves(assumption.path, assumption.value):
+            comments[path] = comment
+    return comments
 
 
 def format_assumptions(assumptions: Iterable[Assumption]) -> str:
@@ -132,9 +148,10 @@ def format_assumptions(assumptions: Iterable[Assumption]) -> str:
 
 def list_assumed_values(assumptions: Iterable[Assumption]) -> list[str]:
     """Return a phrase for each distinct assumed time or rate."""
-    values = [
-        pair for assumption in assumptions for pair in leaves(assumption.path, assumption.value)
-    ]
+    values: list[tuple[Path, Any]] = []
+    for assumption in assumptions:
+        values += leaves(assumption.path, assumption.value)
+
     phrases = [f"{path[-1]} {value}" for path, value in values if _QUANTITY.fullmatch(str(value))]
     if (("network", "unreachable-hosts"), "reported-in-site") in values:
         phrases.append("connecting to a dead host fails quickly only within its site")

@@ -29,24 +29,30 @@ def shorten_path(path: str | Path, start: str | Path = os.curdir) -> str:
 
 def append_source_note(text: str, source: Path, destination: Path) -> str:
     """Append a comment with the path of the source directory, relative to the draft."""
-    return f"{text}\n{_NOTE}{shorten_path(source.resolve(), destination.resolve())!r}\n"
+    relative = shorten_path(source.resolve(), destination.resolve())
+    return f"{text}\n{_NOTE}{relative!r}\n"
 
 
 def find_moved_draft(argument: str) -> Path | None:
     """Given the path of a missing ``my-design.yaml``, find the draft of that directory's files."""
     path = Path(argument)
-    if not (name := _NAME.fullmatch(path.name)) or os.path.lexists(path):
+    match = _NAME.fullmatch(path.name)
+    if not match or os.path.lexists(path):
         return None
+    number = match[1]
+
     from tempfile import gettempdir
 
     local = sorted(Path().glob(f"{DRAFT_NAME}*.yaml"), key=lambda file: (len(file.name), file.name))
     drafts = [file for file in local if _is_made_from(file, path.parent)]
-    if not drafts and not name[1]:
+    if not drafts and not number:
         temporary = Path(gettempdir()).glob(f"{TEMPORARY_PREFIX}*/{path.name}")
         matching = (file for file in temporary if _is_made_from(file, path.parent))
         return max(matching, key=os.path.getmtime, default=None)
+
     # Further drafts of one directory were numbered from 2.
-    return next(iter(drafts[int(name[1] or 1) - 1 :]), None)
+    index = int(number or 1) - 1
+    return next(iter(drafts[index:]), None)
 
 
 def _is_made_from(draft: Path, source: Path) -> bool:

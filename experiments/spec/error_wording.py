@@ -60,10 +60,11 @@ def describe_unknown_key(place: Place, key: str) -> str:
     known = known_keys(place.shape)
     hint = _suggest_synonym(place, key) or did_you_mean(key, known)
     general = next((model.unknown_key_hint for model in spec_classes(place.shape)), "")
+
     if not hint and general:
         hint = f"; {general}"
-    elif not hint and known:
-        hint = f"; valid keys are {', '.join(known)}" if len(known) <= 12 else ""
+    elif not hint and 0 < len(known) <= 12:
+        hint = f"; valid keys are {', '.join(known)}"
     return f"unknown key {format_value(key)}{_describe_owner(place)}{hint}"
 
 
@@ -79,20 +80,25 @@ def _suggest_synonym(place: Place, key: str) -> str:
 def describe_missing_keys(missing: Sequence[tuple[Place, str]]) -> str:
     """Return the message for missing required keys, with examples."""
     named = [f"{format_value(key)}{_describe_owner(place)}" for place, key in missing]
+    subject = "missing key" if len(named) == 1 else "missing keys"
+    clauses = [f"{subject} {join_words(named)}"]
+
     candidates = (_example(place, key) for place, key in missing)
-    examples = ", ".join(dict.fromkeys(example for example in candidates if example))
-    keys = "missing key" if len(named) == 1 else "missing keys"
+    examples = dict.fromkeys(example for example in candidates if example)
+    if examples:
+        clauses.append(f"for example {', '.join(examples)}")
+
     hints = {model.missing_key_hint for place, _ in missing for model in spec_classes(place.shape)}
-    parts = (f"{keys} {join_words(named)}", examples and f"for example {examples}", *sorted(hints))
-    return "; ".join(filter(None, parts))
+    clauses += sorted(hint for hint in hints if hint)
+    return "; ".join(clauses)
 
 
 def _example(place: Place, key: str) -> str:
     """Return the schema's example for a key, if it has one."""
     for model in spec_classes(place.shape):
-        fields = (field for name, field in model.model_fields.items() if key in (field.alias, name))
-        for examples in (field.examples for field in fields if field.examples):
-            return f"{key}: {json.dumps(examples[0])}".replace('"', "")
+        for name, field in model.model_fields.items():
+            if key in (field.alias, name) and field.examples:
+                return f"{key}: {json.dumps(field.examples[0])}".replace('"', "")
     return ""
 
 
@@ -101,8 +107,11 @@ def add_subject(place: Place, sentence: str) -> str:
     block = find_enclosing_block(place)
     path = path_text(place, above=block)
     phrase = describe_place(block)
+
+    if path and phrase:
+        return f"'{path}' in {phrase}: {sentence}"
     if path:
-        return f"'{path}'{f' in {phrase}' if phrase else ''}: {sentence}"
+        return f"'{path}': {sentence}"
     return f"{phrase}: {sentence}" if phrase else sentence
 
 
@@ -110,6 +119,7 @@ def respell_keys(place: Place, message: str, unquoted: Sequence[str] = ()) -> st
     """Spell the quoted keys of a block, and those in ``unquoted``, as the user wrote them."""
     if not isinstance(place.node, MappingNode):
         return message
+
     for key, entry in place.node.entries.items():
         written = recall_spelling(entry.mark, key)
         message = message.replace(f"'{key}'", f"'{written}'")
@@ -120,13 +130,14 @@ def respell_keys(place: Place, message: str, unquoted: Sequence[str] = ()) -> st
 
 def describe_error(error: Any, place: Place) -> str:
     """Return the message for a pydantic error about the value at `place`."""
-    kind, context = str(error["type"]), error.get("ctx", {})
+    kind = str(error["type"])
+    context = error.get("ctx", {})
+
     if kind in ("value_error", "assertion_error"):
         return str(context["error"])
     if kind in ("literal_error", "enum"):
-        return _describe_invalid_choice(
-            choices(place.shape) or [str(context["expected"])], place.node
-        )
+        known = choices(place.shape) or [str(context["expected"])]
+        return _describe_invalid_choice(known, place.node)
     if kind in _EXPECTED:
         return f"expected {_EXPECTED[kind]}, got {_describe_value(place.node, kind)}"
     if kind in _BOUNDS:
@@ -147,18 +158,22 @@ def _describe_invalid_choice(known: Sequence[str], node: Node) -> str:
     hint = did_you_mean(value, known) if isinstance(value, str) else ""
     if isinstance(value, int | float) and str(value) in known:
         hint = f'; write it in quotes, as "{value}"'
-    listed = ", ".join(known[:25]) + (", ..." if len(known) > 25 else "")
+
+    listed = ", ".join(known[:25])
+    if len(known) > 25:
+        listed += ", ..."
     return f"expected one of {listed}; got {_describe_value(node, '')}{hint}"
 
 
 def _describe_owner(place: Place) -> str:
     block = find_enclosing_block(place)
     path = path_text(place, above=block)
-    return (
-        f" in '{path}'{_describe_location(place) if describe_place(block) else ''}"
-        if path
-        else _describe_location(place)
-    )
+
+    if not path:
+        return _describe_location(place)
+    if describe_place(block):
+        return f" in '{path}'{_describe_location(place)}"
+    return f" in '{path}'"
 
 
 def _describe_value(node: Node, kind: str) -> str:
@@ -170,8 +185,9 @@ def _describe_value(node: Node, kind: str) -> str:
         case ScalarNode(value=value):
             if kind == "int_type" and isinstance(value, str) and value.isdecimal():
                 return f"{format_value(value)}; write it without quotes"
-            quotes = kind == "string_type" and value is not None
-            return format_value(value) + ("; write it in quotes" if quotes else "")
+            if kind == "string_type" and value is not None:
+                return f"{format_value(value)}; write it in quotes"
+            return format_value(value)
 
 
 def _size(node: Node) -> int:

@@ -42,23 +42,34 @@ class Fleet:
     def __init__(self, design: DesignSpec, classes: Sequence[tuple[str, ...]]) -> None:
         self._classes = classes
         self.hosts = frozenset().union(*classes)
-        self.design = _drop_hosts(design, {h for hosts in classes for h in hosts[1 + STAND_INS :]})
+
+        dropped: set[str] = set()
+        for hosts in classes:
+            dropped.update(hosts[1 + STAND_INS :])
+        self.design = _drop_hosts(design, dropped)
+
         self.representatives = frozenset(hosts[0] for hosts in classes)
         self.blocks = self.divide([self.representatives]) or ()
 
     def divide(self, hits: Sequence[Set[str]]) -> tuple[Block, ...] | None:
         """Return the blocks of faults that hit these hosts; None if there are too many."""
         blocks: list[Block] = []
-        for first, *others in self._classes:
-            groups = defaultdict[tuple[bool, ...], list[str]](list)
+        for representative, *others in self._classes:
+            groups: defaultdict[tuple[bool, ...], list[str]] = defaultdict(list)
             for host in others:
-                groups[tuple(host in hit for hit in hits)].append(host)
+                is_hit = tuple(host in hit for hit in hits)
+                groups[is_hit].append(host)
             if len(groups) > STAND_INS:
                 return None
-            own = _assign_stand_ins(groups, others[:STAND_INS])
-            key = tuple(first in hit for hit in hits)
-            hosts, weights = own.get(key, Block((), {}))
-            blocks += (own | {key: Block((first, *hosts), {first: 1} | weights)}).values()
+            class_blocks = _assign_stand_ins(groups, others[:STAND_INS])
+
+            # The representative joins the block of its faults, and stands only for itself.
+            is_hit = tuple(representative in hit for hit in hits)
+            block = class_blocks.get(is_hit, Block(hosts=(), weights={}))
+            class_blocks[is_hit] = Block(
+                hosts=(representative, *block.hosts), weights={representative: 1} | block.weights
+            )
+            blocks += class_blocks.values()
         return tuple(blocks)
 
     def expand(self, hosts: Iterable[str]) -> tuple[str, ...]:
@@ -70,13 +81,14 @@ class Fleet:
     def find_hosts(self, target: str) -> frozenset[str]:
         """Return the hosts of the classes that a host, process, link or list of them names."""
         names = {part.strip().rpartition("@")[2] for part in target.split(",")}
-        ends = {
-            end
-            for name in names - self.hosts
-            for place, character in enumerate(name)
-            if character == "-"
-            for end in (name[:place], name[place + 1 :])
-        }
+
+        # A host's name may contain hyphens, so any hyphen may separate the ends of a link.
+        ends: set[str] = set()
+        for name in names - self.hosts:
+            for index, character in enumerate(name):
+                if character == "-":
+                    ends.add(name[:index])
+                    ends.add(name[index + 1 :])
         return self.hosts & (names | ends)
 
 
@@ -89,18 +101,19 @@ def find_fleet(design: DesignSpec) -> Fleet | None:
     """
     if len(design.hosts) < MIN_CLASS:
         return None
+
     references = count_references(design)
-    excluded = {
-        host
-        for name, spec in design.applications.items()
-        if spec.calls or spec.readiness_check or spec.traffic != "public" or references[name]
-        for host in spec.instances.values()
-    }
-    classes = [
-        hosts
-        for hosts in HostSymmetry(design).list_classes()
-        if len(hosts) >= MIN_CLASS and hosts[0] not in excluded and not design.hosts[hosts[0]].pod
-    ]
+    excluded: set[str] = set()
+    for name, spec in design.applications.items():
+        if spec.calls or spec.readiness_check or spec.traffic != "public" or references[name]:
+            excluded.update(spec.instances.values())
+
+    classes = []
+    for hosts in HostSymmetry(design).list_classes():
+        representative = hosts[0]
+        may_be_weighted = representative not in excluded and not design.hosts[representative].pod
+        if len(hosts) >= MIN_CLASS and may_be_weighted:
+            classes.append(hosts)
     return Fleet(design, classes) if classes else None
 
 
@@ -108,19 +121,23 @@ def _assign_stand_ins(
     groups: dict[tuple[bool, ...], list[str]], stand_ins: Sequence[str]
 ) -> dict[tuple[bool, ...], Block]:
     """Give each group a stand-in, and the rest to the groups with most hosts for each."""
-    counts, unused = Counter(groups.keys()), iter(stand_ins)
+    counts = Counter(groups.keys())
     while counts.total() < len(stand_ins):
-        counts[max(groups, key=lambda key: len(groups[key]) / counts[key])] += 1
-    return {
-        key: Block(
-            tuple(hosts), {next(unused): len(hosts[n :: counts[key]]) for n in range(counts[key])}
-        )
-        for key, hosts in groups.items()
-    }
+        most_crowded = max(groups, key=lambda key: len(groups[key]) / counts[key])
+        counts[most_crowded] += 1
+
+    unused = iter(stand_ins)
+    blocks = {}
+    for key, hosts in groups.items():
+        count = counts[key]
+        weights = {next(unused): len(hosts[offset::count]) for offset in range(count)}
+        blocks[key] = Block(hosts=tuple(hosts), weights=weights)
+    return blocks
 
 
 def _drop_hosts(design: DesignSpec, dropped: Set[str]) -> DesignSpec:
     hosts = {name: host for name, host in design.hosts.items() if name not in dropped}
+
     applications = {}
     for name, spec in design.applications.items():
         instances = {program: host for program, host in spec.instances.items() if host in hosts}

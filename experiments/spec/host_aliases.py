@@ -13,28 +13,37 @@ def resolve_aliases(document: MappingNode, path: list[str], value: Node) -> tupl
     aliases = _collect_aliases(document)
     if not aliases:
         return path, value
+
     # Values under `hosts` are sites, times or aliases, and top-level values are free text.
     may_name_hosts = path[0] != "hosts" and len(path) > 1
-    resolved = [path[0], *_resolve_path(path[1:], aliases)]
-    return resolved, _resolve_value(value, aliases) if may_name_hosts else value
+    if may_name_hosts:
+        value = _resolve_value(value, aliases)
+    return [path[0], *_resolve_path(path[1:], aliases)], value
 
 
 def resolve_path(document: MappingNode, path: Sequence[str]) -> str:
     """Return the path of an override with an alias replaced by its host."""
-    return ".".join((path[0], *_resolve_path([*path[1:]], _collect_aliases(document))))
+    block, *keys = path
+    resolved = _resolve_path(keys, _collect_aliases(document))
+    return ".".join([block, *resolved])
 
 
 def _collect_aliases(document: MappingNode) -> dict[str, str]:
     """Map aliases to hosts, except for aliases that also occur as keys in the document."""
     hosts = to_plain(document.entries["hosts"].node) if "hosts" in document.entries else None
+    if not isinstance(hosts, dict):
+        return {}
+
     aliases: dict[str, str] = {}
-    for name, host in hosts.items() if isinstance(hosts, dict) else ():
+    for name, host in hosts.items():
         also = host.get("also") if isinstance(host, dict) else None
         if also:
-            aliases |= {str(alias): name for alias in (also if isinstance(also, list) else [also])}
+            other_names = also if isinstance(also, list) else [also]
+            aliases |= {str(alias): name for alias in other_names}
     if not aliases:
         return {}
-    taken = {*_list_keys(document)}
+
+    taken = set(_list_keys(document))
     return {alias: name for alias, name in aliases.items() if alias not in taken}
 
 

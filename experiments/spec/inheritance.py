@@ -27,10 +27,12 @@ def merge_profiles(base: MappingNode, derived: MappingNode) -> dict[str, Entry]:
     for key, merge in mergers.items():
         if key not in base.entries or key not in derived.entries:
             continue
+
         inherited = base.entries[key].node
         own = derived.entries[key].node
         if isinstance(inherited, MappingNode) and isinstance(own, MappingNode):
-            entries[key] = Entry(entries[key].mark, MappingNode(merge(inherited, own), own.mark))
+            merged = MappingNode(merge(inherited, own), own.mark)
+            entries[key] = Entry(entries[key].mark, merged)
     return entries
 
 
@@ -51,6 +53,7 @@ def _merge_faults(base: MappingNode, own: MappingNode) -> dict[str, Entry]:
     for name, entry in own.entries.items():
         if not isinstance(entry.node, MappingNode) or {"fault", "on"} <= entry.node.entries.keys():
             continue
+
         if name in base.entries:
             faults[name] = Entry(entry.mark, _change_fault(base.entries[name].node, entry.node))
         elif "fault" not in entry.node.entries and (hint := did_you_mean(name, [*base.entries])):
@@ -62,15 +65,18 @@ def _change_fault(inherited: Node, changes: MappingNode) -> Node:
     """Apply each key as ``--set`` would. The old source does not support a new rate."""
     if not isinstance(inherited, MappingNode):
         return inherited
+
     stated = expand_short_forms(changes, FaultSpec).entries
     fault = expand_short_forms(inherited, FaultSpec)
     for key, entry in changes.entries.items():
         if known_key(key, (FaultSpec,)) in known_keys((FaultSpec,)):
             fault = set_value(fault, FaultSpec, [key], entry.node)
+
     entries = dict(fault.entries)
     for key, entry in stated.items():
         # Validation must see the keys that are unknown, or conflict with each other.
         entries[key] = Entry(entry.mark, entries.get(key, entry).node)
+
     if stated.keys() & RATE_KEYS and "source" not in stated:
         entries.pop("source", None)
     return MappingNode(entries, changes.mark)
@@ -82,6 +88,7 @@ def drop_outdated_sources(base: ProfileSpec, overridden: ProfileSpec) -> Profile
     for name in faults.keys() & base.faults.keys():
         old = base.faults[name]
         new = faults[name]
-        if new.source == old.source and (new.every, new.at_boot) != (old.every, old.at_boot):
+        has_new_rate = (new.every, new.at_boot) != (old.every, old.at_boot)
+        if has_new_rate and new.source == old.source:
             faults[name] = new.model_copy(update={"source": ASSUMED})
     return overridden.model_copy(update={"faults": faults})

@@ -45,6 +45,7 @@ class _FileSchemaGenerator(GenerateJsonSchema):
             return NoDefault
         if hasattr(default, "sample_ns"):
             return distribution_to_mapping(default)
+
         try:
             return SchemaSerializer(schema["schema"]).to_python(default, mode="json")
         except SchemaError:
@@ -63,13 +64,16 @@ class _FileSchemaGenerator(GenerateJsonSchema):
         block = super().model_schema(schema)
         model = schema["cls"]
         block["title"] = getattr(model, "kind", "") or model.__name__
+
         docstrings = _read_field_docstrings(model)
         for name, field in model.model_fields.items():
             if text := field.description or docstrings.get(name):
                 block["properties"][field.alias or name]["description"] = text
-        _describe_assumed(block, REQUIRED.get(model, {}))
+
+        required = REQUIRED.get(model, {})
+        _describe_assumed(block, required)
         for key, rule in typical_defaults(model).items():
-            if key not in REQUIRED.get(model, {}):
+            if key not in required:
                 _describe_typical(block["properties"][key], rule)
         return block
 
@@ -85,9 +89,12 @@ def _describe_assumed(block: JsonSchemaValue, rules: Mapping[str, Rule]) -> None
     """Document the assumed default of each required key that a file may omit."""
     required = block.pop("required", [])
     for key in required:
-        if key in rules and " Default: " not in block["properties"][key]["description"]:
-            block["properties"][key]["description"] += f" Default: {rules[key].description}"
-    if still_required := [key for key in required if key not in rules]:
+        field = block["properties"][key]
+        if key in rules and " Default: " not in field["description"]:
+            field["description"] += f" Default: {rules[key].description}"
+
+    still_required = [key for key in required if key not in rules]
+    if still_required:
         block["required"] = still_required
     elif required:
         # Drop the rule that a store needs either its timeouts or a client.
@@ -101,16 +108,18 @@ def _read_field_docstrings(model: type[BaseModel]) -> dict[str, str]:
     """
     docstrings = {}
     for base in reversed(model.__mro__):
-        if issubclass(base, StrictModel) and base is not StrictModel:
-            (definition,) = ast.parse(inspect.getsource(base)).body
-            assert isinstance(definition, ast.ClassDef)
-            for field, following in pairwise(definition.body):
-                match field, following:
-                    case (
-                        ast.AnnAssign(target=ast.Name(id=name)),
-                        ast.Expr(value=ast.Constant(value=str(text))),
-                    ):
-                        docstrings[name] = " ".join(text.split())
+        if not issubclass(base, StrictModel) or base is StrictModel:
+            continue
+
+        (definition,) = ast.parse(inspect.getsource(base)).body
+        assert isinstance(definition, ast.ClassDef)
+        for field, following in pairwise(definition.body):
+            match field, following:
+                case (
+                    ast.AnnAssign(target=ast.Name(id=name)),
+                    ast.Expr(value=ast.Constant(value=str(text))),
+                ):
+                    docstrings[name] = " ".join(text.split())
     return docstrings
 
 
@@ -138,15 +147,18 @@ def editor_schema(model: type[StrictModel]) -> Schema:
     """Return the JSON schema (draft 2020-12) for `model`, extended to accept short forms."""
     schema = json_schema(model)
     blocks = _collect_blocks(model)
+
     for definition in (schema, *schema.get("$defs", {}).values()):
         for key, value in definition.get("properties", {}).items():
             annotations = {
                 keyword: value.pop(keyword) for keyword in _ANNOTATIONS if keyword in value
             }
             definition["properties"][key] = annotations | _allow_short_form(value, blocks, key)
+
     for name, block in blocks.items():
         keys = schema.get("$defs", {}).get(name, schema)["properties"]
         keys |= {other: keys[key] for other, key in block.other_names.items() if key in keys}
+
     ranged: Schema = _allow_ranges(schema)
     return ranged
 
@@ -165,12 +177,11 @@ def _collect_blocks(model: type[StrictModel]) -> dict[str, type[StrictModel]]:
     blocks = {model.__name__: model}
     for key in known_keys((model,)):
         shape = child_shape((model,), key)
-        for inner in (
-            *spec_classes(shape),
-            *spec_classes(child_shape(shape, "any")),
-            *spec_classes(child_shape(shape, 0)),
-        ):
-            blocks |= _collect_blocks(inner)
+        table_entry = child_shape(shape, "any")
+        list_item = child_shape(shape, 0)
+        for nested in (shape, table_entry, list_item):
+            for inner in spec_classes(nested):
+                blocks |= _collect_blocks(inner)
     return blocks
 
 
@@ -178,16 +189,25 @@ def _allow_short_form(value: Schema, blocks: dict[str, type[StrictModel]], key: 
     """Extend a schema to accept its short form."""
     if "anyOf" in value:
         return {**value, "anyOf": [_allow_short_form(arm, blocks, key) for arm in value["anyOf"]]}
+
     if "$ref" in value:
-        short_form = blocks[value["$ref"].rpartition("/")[2]].short_form
+        short_form = blocks[_referenced_name(value)].short_form
         return {"anyOf": [value, _NAMES]} if short_form else value
+
     if "patternProperties" in value:
         ((pattern, inner),) = value["patternProperties"].items()
-        if "$ref" in inner and blocks[inner["$ref"].rpartition("/")[2]].short_form is not None:
+        if "$ref" in inner and blocks[_referenced_name(inner)].short_form is not None:
             entry = {"anyOf": [_allow_short_form(inner, blocks, ""), {"type": "null"}]}
             table = {**value, "patternProperties": {pattern: entry}}
             return {"anyOf": [table, inner, _ENTRIES]}
         return {"anyOf": [value, _NAMES]} if key in HOST_LIST_TABLES else value
+
     if value.get("type") == "array" and value.get("items", {}).get("type") == "string":
         return {"anyOf": [value, value["items"]]}
     return value
+
+
+def _referenced_name(schema: Schema) -> str:
+    """Return the name of the definition that a ``$ref`` points to."""
+    reference: str = schema["$ref"]
+    return reference.rpartition("/")[2]

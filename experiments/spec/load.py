@@ -11,7 +11,7 @@ from collections.abc import Sequence
 from contextlib import suppress
 from functools import lru_cache
 from pathlib import Path
-from typing import Any, TypeVar, cast
+from typing import Any, NamedTuple, TypeVar, cast
 
 from pydantic import ValidationError
 
@@ -73,7 +73,9 @@ def parse_spec(
     Raises `SpecError` if the text is not a single YAML mapping within the limits of
     `yaml_document`, or does not match the model. Of several errors, the first by line is reported.
     """
-    return read_spec(parse_document(text, name), model, overrides, folder=folder)[0]
+    document = parse_document(text, name)
+    spec, _ = read_spec(document, model, overrides, folder=folder)
+    return spec
 
 
 def read_spec(
@@ -89,6 +91,7 @@ def read_spec(
     for override in overrides:
         versions.append(_override_once(_Identity(versions[-1]), model, override, short))
     _reject_conflicts(overrides, versions, model)
+
     result = complete_document(versions[-1], model, short=short)
     try:
         spec = _validate(result.document, model, folder)
@@ -97,6 +100,7 @@ def read_spec(
             complete_document(version, model, short=short).document for version in versions
         ]
         raise _attribute_error(error, documents, model, overrides, folder) from None
+
     if overrides and isinstance(spec, ProfileSpec):
         with suppress(SpecError):  # The document may be valid only with its overrides.
             base, _ = read_spec(document, ProfileSpec, folder=folder)
@@ -136,8 +140,10 @@ def _reject_conflicts(
     """Raise SpecError if an override removes the value of an earlier one with another path."""
     if len(overrides) < 2:
         return
+
     sources = [collect_sources(version) for version in versions]
     paths = [resolve_path(versions[-1], read_override(text, model).keys) for text in overrides]
+
     for number, override in enumerate(overrides):
         mark = override_mark(override)
         for later in range(number + 1, len(overrides)):
@@ -160,9 +166,11 @@ def override_value(
     is_resolver = parse_override(override).path.endswith(".resolver")
     if not is_resolver and _has_parents(expanded, override):
         return apply_override(expanded, model, override)  # No assumed block is affected.
+
     for path, value, reason in complete_document(document, model, short=short).assumptions:
         is_parent = isinstance(value, dict) and override.startswith(f"{'.'.join(path)}.")
-        if is_parent or (is_resolver and reason == REASON and path[0] != "applications"):
+        publishes_name = reason == REASON and path[0] != "applications"
+        if is_parent or (is_resolver and publishes_name):
             expanded = set_value(expanded, model, path, to_node(value, override_mark(override)))
     return apply_override(expanded, model, override)
 
@@ -201,10 +209,11 @@ def _coerce(node: Node, shape: Shape) -> Any:
                 _coerce(item, child_shape(shape, index)) for index, item in enumerate(node.items)
             ]
         case MappingNode():
-            return {
-                key: append_unit(key, _coerce(entry.node, child_shape(shape, key)), shape)
-                for key, entry in node.entries.items()
-            }
+            mapping = {}
+            for key, entry in node.entries.items():
+                value = _coerce(entry.node, child_shape(shape, key))
+                mapping[key] = append_unit(key, value, shape)
+            return mapping
 
 
 def _attribute_error(
@@ -232,38 +241,63 @@ def _attribute_error(
     return error
 
 
+class _Problem(NamedTuple):
+    """One of pydantic's error details, with its position and message for the user."""
+
+    mark: Mark
+    message: str
+    path: tuple[str | int, ...]
+    is_missing_key: bool
+
+
 def _first_error(error: ValidationError, root: Place) -> SpecError:
+    """Return the problem that comes first in the file, with a count of the others."""
+    problems = _list_problems(error, root)
+    first = problems[0]
+
+    message = first.message
+    if first.is_missing_key:
+        paths = [problem.path for problem in problems if problem.is_missing_key]
+        missing = [(locate(root, path[:-1]), str(path[-1])) for path in paths]
+        message = describe_missing_keys(missing)
+        problems = [problem for problem in problems if not problem.is_missing_key]
+
+    # Several errors at one position (the members of a union) count as one.
+    other_positions = {problem.mark for problem in problems} - {first.mark}
+    if other_positions:
+        message += f" (and {len(other_positions)} more)"
+    return first.mark.error(message)
+
+
+def _list_problems(error: ValidationError, root: Place) -> list[_Problem]:
+    """Return the problems in file order, without those that only follow from another."""
     details = error.errors(include_url=False, include_input=False)
     mistyped = _find_mistyped(details, root)
-    paths = {detail["loc"][:length] for detail in details for length in range(len(detail["loc"]))}
-    details = [
-        detail
-        for detail in details
+    paths = [detail["loc"] for detail in details]
+    parents = {path[:length] for path in paths for length in range(len(path))}
+
+    problems = []
+    for detail in details:
+        kind = detail["type"]
+        path = detail["loc"]
         # A typo is one error: report the key as unknown, not also as missing.
-        if not (detail["type"] == "missing" and detail["loc"] in mistyped)
+        if kind == "missing" and path in mistyped:
+            continue
         # Pydantic counts only valid items, so "too short" may be wrong if an item is invalid.
-        and not (detail["type"] == "too_short" and detail["loc"] in paths)
-    ]
-    problems = sorted(
-        ((*_describe_detail(detail, root), detail) for detail in details),
-        key=lambda problem: (problem[0].line, problem[0].column),
-    )
-    mark, message, first = problems[0]
-    missing = [detail["loc"] for *_, detail in problems if detail["type"] == "missing"]
-    if first["type"] == "missing":
-        message = describe_missing_keys(
-            [(locate(root, path[:-1]), str(path[-1])) for path in missing]
-        )
-        problems = [problem for problem in problems if problem[2]["type"] != "missing"]
-    # Several errors at one position (the members of a union) count as one.
-    more = len({position for position, *_ in problems} - {mark})
-    return mark.error(f"{message} (and {more} more)" if more else message)
+        if kind == "too_short" and path in parents:
+            continue
+
+        mark, message = _describe_detail(detail, root)
+        problems.append(_Problem(mark, message, path, is_missing_key=kind == "missing"))
+    return sorted(problems, key=lambda problem: (problem.mark.line, problem.mark.column))
 
 
 def _describe_detail(detail: Any, root: Place) -> tuple[Mark, str]:
     """Return the position and message for one of pydantic's error details."""
-    kind, path = detail["type"], detail["loc"]
+    kind = detail["type"]
+    path = detail["loc"]
     cause = detail.get("ctx", {}).get("error")
+
     if kind == "extra_forbidden":
         place = locate(root, path[:-1])
         return key_mark(place, path[-1]), describe_unknown_key(place, path[-1])
@@ -271,11 +305,14 @@ def _describe_detail(detail: Any, root: Place) -> tuple[Mark, str]:
         place = locate(root, path[:-1])
         return place.mark, describe_missing_keys([(place, path[-1])])
     if path and path[-1] == "[key]":
-        place, key = locate(root, path[:-2]), str(path[-2])
+        place = locate(root, path[:-2])
+        key = str(path[-2])
         return key_mark(place, key), add_subject(place, _describe_invalid_key(detail, place))
+
     place = locate(root, path)
     if isinstance(cause, FieldError):
         return locate(place, cause.path).mark, respell_keys(place, str(cause))
+
     message = describe_error(detail, place)
     if isinstance(cause, ConflictingKeysError):
         message = respell_keys(place, message, cause.keys) + _format_lines(place, cause.keys)
@@ -285,16 +322,18 @@ def _describe_detail(detail: Any, root: Place) -> tuple[Mark, str]:
 def _format_lines(place: Place, keys: Sequence[str]) -> str:
     """Format the line numbers of keys that are on several lines: `` (lines 5 and 8)``."""
     lines = sorted({key_mark(place, key).line for key in keys} - {0})
-    return f" (lines {join_words([str(line) for line in lines])})" if len(lines) > 1 else ""
+    if len(lines) < 2:
+        return ""
+    return f" (lines {join_words([str(line) for line in lines])})"
 
 
 def _describe_invalid_key(detail: Any, place: Place) -> str:
     description = describe_error(detail, place)
-    return (
-        description
-        if detail["type"] == "value_error"
-        else f"key {format_value(detail['loc'][-2])}: {description}"
-    )
+    if detail["type"] == "value_error":
+        return description
+
+    key = detail["loc"][-2]
+    return f"key {format_value(key)}: {description}"
 
 
 def _find_mistyped(details: Sequence[Any], root: Place) -> set[tuple[Any, ...]]:
@@ -303,5 +342,6 @@ def _find_mistyped(details: Sequence[Any], root: Place) -> set[tuple[Any, ...]]:
     for detail in details:
         if detail["type"] == "extra_forbidden":
             *parent, key = detail["loc"]
-            paths.add((*parent, nearest(key, known_keys(locate(root, parent).shape))))
+            valid_keys = known_keys(locate(root, parent).shape)
+            paths.add((*parent, nearest(key, valid_keys)))
     return paths

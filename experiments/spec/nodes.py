@@ -78,7 +78,8 @@ def to_node(value: Any, mark: Mark) -> Node:
     """Convert dicts, lists and scalars to a node, all at the position `mark`."""
     match value:
         case dict():
-            return MappingNode({k: Entry(mark, to_node(v, mark)) for k, v in value.items()}, mark)
+            entries = {key: Entry(mark, to_node(item, mark)) for key, item in value.items()}
+            return MappingNode(entries, mark)
         case list():
             return ListNode(tuple(to_node(item, mark) for item in value), mark)
         case _:
@@ -87,14 +88,16 @@ def to_node(value: Any, mark: Mark) -> Node:
 
 def collect_sources(node: Node) -> set[str]:
     """Return the sources of the values in a node: its file and any overrides."""
+    sources = {node.mark.source}
     match node:
-        case ScalarNode():
-            return {node.mark.source}
         case ListNode():
-            return {node.mark.source}.union(*map(collect_sources, node.items))
+            for item in node.items:
+                sources |= collect_sources(item)
         case MappingNode():
-            own = {node.mark.source, *(entry.mark.source for entry in node.entries.values())}
-            return own.union(*(collect_sources(entry.node) for entry in node.entries.values()))
+            for entry in node.entries.values():
+                sources.add(entry.mark.source)
+                sources |= collect_sources(entry.node)
+    return sources
 
 
 @dataclass(frozen=True, slots=True)
@@ -110,14 +113,16 @@ def measure_extent(node: Node) -> Extent:
     """Count the values and characters in `node`, and measure its height (1 for a scalar)."""
     match node:
         case ScalarNode():
-            return Extent(1, len(str(node.value)), 1)
+            return Extent(values=1, characters=len(str(node.value)), height=1)
         case ListNode():
-            parts, keys = [measure_extent(item) for item in node.items], 0
+            parts = [measure_extent(item) for item in node.items]
+            key_characters = 0
         case MappingNode():
             parts = [measure_extent(entry.node) for entry in node.entries.values()]
-            keys = sum(len(key) for key in node.entries)
+            key_characters = sum(len(key) for key in node.entries)
+
     return Extent(
         values=1 + sum(part.values for part in parts),
-        characters=keys + sum(part.characters for part in parts),
+        characters=key_characters + sum(part.characters for part in parts),
         height=1 + max((part.height for part in parts), default=0),
     )

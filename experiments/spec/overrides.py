@@ -59,12 +59,15 @@ def apply_override(document: MappingNode, model: type[StrictModel], text: str) -
     parts = override.keys
     if "=" not in text or not all(parts):
         raise mark.error("expected path=value, such as sentinel.foo.quorum=2")
+
     top = root_place(document, model)
     if known_key(parts[0], top.shape) not in {*document.entries, *known_keys(top.shape)}:
         _reject_misplaced_path(top, parts, mark)
+
     node = _parse_override_value(override.value, mark)
     for expanded in _expand_path(override.path, mark):
-        document = set_value(document, model, *resolve_aliases(document, expanded.split("."), node))
+        path, value = resolve_aliases(document, expanded.split("."), node)
+        document = set_value(document, model, path, value)
     return document
 
 
@@ -82,7 +85,8 @@ def read_override(text: str, model: type[StrictModel]) -> Override:
 
 def read_value(text: str) -> object:
     """Return the value of an override as dicts, lists and scalars. Raises `SpecError`."""
-    return to_plain(_parse_override_value(parse_override(text).value, override_mark(text)))
+    node = _parse_override_value(parse_override(text).value, override_mark(text))
+    return to_plain(node)
 
 
 def is_replaced(text: str, later: Iterable[str], model: type[StrictModel]) -> bool:
@@ -118,6 +122,7 @@ def override_mark(text: str) -> Mark:
 def _parse_override_value(text: str, mark: Mark) -> Node:
     if not text.strip():
         raise mark.error("no value after '='; write null for no value, or '' for an empty string")
+
     try:
         node = parse_value(text, mark.source)
     except SpecError as error:
@@ -146,47 +151,66 @@ def _replace_in_mapping(
 ) -> MappingNode:
     written, rest = _match_key(node.entries, parts)
     if rest and written not in node.entries and _is_name(place, ".".join(parts)):
-        written, rest = ".".join(parts), []
+        written = ".".join(parts)
+        rest = []
+
     key = known_key(written, place.shape)
     if Distribution in place.shape:
         node = MappingNode(rename_distribution_key(node.entries), node.mark)
-        place, (key,) = replace(place, node=node), rename_distribution_key({key: value})
+        place = replace(place, node=node)
+        (key,) = rename_distribution_key({key: value})
+
+    # `mtbf=30d` changes the mean of an existing distribution, and is otherwise exponential.
     child = place.child(key)
     if not rest and is_mean(written, key, value):
         has_distribution = child is not None and isinstance(child.node, MappingNode)
-        rest, value = (["mean"], value) if has_distribution else (rest, exponential(value))
+        if has_distribution:
+            rest = ["mean"]
+        else:
+            value = exponential(value)
+
     if child is None:
         # A missing group or table is created; a missing entry of a table is a mistyped name.
         shape = child_shape(place.shape, key)
-        if rest and (is_table(place.shape) or not (spec_classes(shape) or is_table(shape))):
+        may_create = not is_table(place.shape) and (spec_classes(shape) or is_table(shape))
+        if rest and not may_create:
             _reject_misplaced_path(place, parts, mark)
             raise _unknown_key_error(place, key, [*node.entries, *known_keys(place.shape)], mark)
         if not rest and isinstance(value, ScalarNode) and _cannot_take(place, key):
             _reject_misplaced_path(place, parts, mark)
-        empty = MappingNode({}, mark)
-        child = Place(empty, shape, key, mark, place)
+        child = Place(MappingNode({}, mark), shape, key=key, key_mark=mark, parent=place)
+
     # If the whole value is replaced, its key no longer has a position in the file either.
-    key_mark = child.key_mark if rest else None
-    key_mark = record_spelling(replace(key_mark or mark, alias=None), key, written)
-    entry = Entry(key_mark, _replace(replace(child, key_mark=key_mark), rest, value, mark))
-    entries = {**node.entries, key: entry}
-    if key == "client" and key not in node.entries and _is_in_draft(place):
+    key_mark = child.key_mark if rest and child.key_mark else mark
+    key_mark = record_spelling(replace(key_mark, alias=None), key, written)
+    child = replace(child, key_mark=key_mark)
+    new_entry = Entry(key_mark, _replace(child, rest, value, mark))
+
+    entries: Mapping[str, Entry] = {**node.entries, key: new_entry}
+    adds_client = key == "client" and key not in node.entries
+    if adds_client and _is_in_draft(place):
         entries = {name: entry for name, entry in entries.items() if not _is_assumed(name, entry)}
-    return MappingNode(entries if rest else _drop_superseded(place.shape, entries, key), node.mark)
+    if not rest:
+        entries = _drop_superseded(place.shape, entries, key)
+    return MappingNode(entries, node.mark)
 
 
 def _is_name(place: Place, key: str) -> bool:
     """Return whether a table's new key is a name with dots that the document has elsewhere."""
     if not is_table(place.shape):
         return False
+    return any(block.key == key for block in _walk_blocks(_find_root(place)))
+
+
+def _find_root(place: Place) -> Place:
     while place.parent:
         place = place.parent
-    return any(block.key == key for block in _walk_blocks(place))
+    return place
 
 
 def _is_in_draft(place: Place) -> bool:
     """Return whether the document was drafted from configuration files."""
-    return _is_in_draft(place.parent) if place.parent else place.child("provenance") is not None
+    return _find_root(place).child("provenance") is not None
 
 
 def _is_assumed(key: str, entry: Entry) -> bool:
@@ -204,14 +228,14 @@ def _drop_superseded(shape: Shape, entries: Mapping[str, Entry], key: str) -> Ma
             parameter for parameter, entry in entries.items() if entry.mark.source.startswith(_SET)
         }
         remaining = compatible_keys(key, entries, overridden_keys, name)
-        named = {"law": Entry(entries[key].mark, ScalarNode(name, entries[key].mark))}
-        return {
-            **named,
-            **{parameter: entry for parameter, entry in entries.items() if parameter in remaining},
-        }
-    superseded = {
-        other for model in spec_classes(shape) for other in model.conflicting_keys.get(key, ())
-    }
+
+        mark = entries[key].mark
+        kept = {parameter: entry for parameter, entry in entries.items() if parameter in remaining}
+        return {"law": Entry(mark, ScalarNode(name, mark)), **kept}
+
+    superseded: set[str] = set()
+    for model in spec_classes(shape):
+        superseded.update(model.conflicting_keys.get(key, ()))
     return {option: entry for option, entry in entries.items() if option not in superseded}
 
 
@@ -219,16 +243,16 @@ def _replace_in_list(
     place: Place, node: ListNode, parts: list[str], value: Node, mark: Mark
 ) -> ListNode:
     key, *rest = parts
-    index = int(key) if key.isdecimal() and len(key) < 10 else -1
+    if not key.isdecimal():
+        raise _unknown_key_error(place, key, [], mark)
+
+    index = int(key) if len(key) < 10 else -1
     child = place.child(index)
     if child is None:
-        if key.isdecimal():
-            parent, count = path_text(place), len(node.items)
-            number = format_value(key)[1:-1]
-            raise mark.error(
-                f"no item {number} under '{parent}', which has {pluralise(count, 'item')}"
-            )
-        raise _unknown_key_error(place, key, [], mark)
+        number = format_value(key)[1:-1]
+        size = pluralise(len(node.items), "item")
+        raise mark.error(f"no item {number} under '{path_text(place)}', which has {size}")
+
     items = list(node.items)
     items[index] = _replace(child, rest, value, mark)
     return ListNode(tuple(items), node.mark)
@@ -237,7 +261,8 @@ def _replace_in_list(
 def _match_key(known: Mapping[str, object], parts: list[str]) -> tuple[str, list[str]]:
     """Split `parts` into the longest known key and the rest; keys may contain dots."""
     for length in range(len(parts), 0, -1):
-        if (key := ".".join(parts[:length])) in known:
+        key = ".".join(parts[:length])
+        if key in known:
             return key, parts[length:]
     return parts[0], parts[1:]
 
@@ -246,6 +271,7 @@ def _cannot_take(place: Place, key: str) -> bool:
     """Return whether a scalar has no place under this key, and no spec has a hint for it."""
     if is_table(place.shape):
         return bool(spec_classes(child_shape(place.shape, "")))
+
     terms = [name for model in spec_classes(place.shape) for name in model.other_names]
     return key not in (*known_keys(place.shape), *terms)
 
@@ -254,6 +280,7 @@ def _has_path(place: Place, parts: Sequence[str]) -> bool:
     """Return whether a path exists below a place, in the document or as a default."""
     if not parts:
         return True
+
     key = known_key(parts[0], place.shape)
     child = place.child(key)
     if child is None and key in known_keys(place.shape):
@@ -267,31 +294,33 @@ def _reject_misplaced_path(place: Place, parts: Sequence[str], mark: Mark) -> No
     key = parts[0]
     blocks = (block for block in _walk_blocks(place) if _has_path(block, parts))
     candidates = [".".join((path_text(block), *parts)) for block in blocks]
-    if candidates:
-        parent = path_text(place)
-        location = f"under '{parent}'" if parent else "at the top level"
-        more = f" (of {len(candidates)} matches)" if len(candidates) > 2 else ""
-        suggestion = " or ".join(candidates[:2])
-        raise mark.error(
-            f"no {format_value(key)} {location}; did you mean --set {suggestion}{more}?"
-        )
+    if not candidates:
+        return
+
+    suggestion = " or ".join(candidates[:2])
+    if len(candidates) > 2:
+        suggestion += f" (of {len(candidates)} matches)"
+    raise mark.error(f"{_describe_absence(place, key)}; did you mean --set {suggestion}?")
 
 
 def _walk_blocks(place: Place) -> Iterator[Place]:
     """Yield the blocks below a place, breadth first."""
     blocks = [place]
     while blocks:
-        entries = [
-            (block, key)
-            for block in blocks
-            if isinstance(block.node, MappingNode)
-            for key in block.node.entries
-        ]
-        blocks = [child for block, key in entries if (child := block.child(key)) is not None]
+        children = []
+        for block in blocks:
+            if isinstance(block.node, MappingNode):
+                children += [block.child(key) for key in block.node.entries]
+
+        blocks = [child for child in children if child is not None]
         yield from blocks
 
 
 def _unknown_key_error(place: Place, key: str, known: list[str], mark: Mark) -> SpecError:
+    return mark.error(_describe_absence(place, key) + did_you_mean(key, known))
+
+
+def _describe_absence(place: Place, key: str) -> str:
     parent = path_text(place)
     location = f"under '{parent}'" if parent else "at the top level"
-    return mark.error(f"no {format_value(key)} {location}{did_you_mean(key, known)}")
+    return f"no {format_value(key)} {location}"

@@ -58,36 +58,45 @@ class DesignParts:
     """The parts of one design; ``names`` lists them, sorted. A merged part has its first name."""
 
     def __init__(self, design: DesignSpec, couplings: Iterable[Coupling] = ()) -> None:
-        self._design, self.couplings = design, frozenset(couplings)
+        self._design = design
+        self.couplings = frozenset(couplings)
         self._stores = frozenset(design.stores if len(design.stores) > 1 else ())
+
         self._part_of = {name: name for name in (SHARED, *self._stores)}
         for coupling in self.couplings:
             merged = self._rename(coupling.parts)
             self._part_of |= {
                 old: min(merged) for old, new in self._part_of.items() if new in merged
             }
-        self._programs = {p: self._rename(self._stores_of(p)) for p in design.programs()}
-        on_host = defaultdict[str, frozenset[str]](frozenset)
+
+        self._programs = {
+            program: self._rename(self._stores_of(program)) for program in design.programs()
+        }
+        on_host: defaultdict[str, frozenset[str]] = defaultdict(frozenset)
         for program, stores in self._programs.items():
             on_host[program.host] |= stores
-        self._addresses = {
-            name: _owner(frozenset().union(*(on_host[host] for host in spec.hosts)))
-            for block in _FLOATING
-            for name, spec in getattr(design, block).items()
-        }
+
+        # A virtual IP, and the programs that move it, belong to the part on its hosts.
+        self._addresses = _assign_addresses(design, on_host)
         for program in self._programs:
             if program.place[0] in _FLOATING:
                 self._programs[program] = frozenset({self._addresses[program.group]})
                 on_host[program.host] |= self._programs[program]
-        self._touched = {host: on_host[host] or frozenset({SHARED}) for host in design.hosts}
-        self._processes = {f"{p.process}@{p.host}": p for p in self._programs}
+
+        self._processes = {_process_name(program): program for program in self._programs}
+        self._touched = self._map_targets(on_host)
+        parts = self._rename(self._stores).union(*self._touched.values())
+        self.names = tuple(sorted(parts))
+
+    def _map_targets(self, on_host: Mapping[str, frozenset[str]]) -> dict[str, frozenset[str]]:
+        """Return the parts that a fault of each host, process and site touches."""
+        hosts = self._design.hosts
+        touched = {host: on_host[host] or frozenset({SHARED}) for host in hosts}
         for name, program in self._processes.items():
-            self._touched[name] = self._programs[program] or self._touched[program.host]
-        for name, host in design.hosts.items():
-            self._touched[host.site] = (
-                self._touched.get(host.site, frozenset()) | self._touched[name]
-            )
-        self.names = tuple(sorted(self._rename(self._stores).union(*self._touched.values())))
+            touched[name] = self._programs[program] or touched[program.host]
+        for name, host in hosts.items():
+            touched[host.site] = touched.get(host.site, frozenset()) | touched[name]
+        return touched
 
     def _rename(self, parts: frozenset[str]) -> frozenset[str]:
         return frozenset(self._part_of[part] for part in parts)
@@ -108,21 +117,24 @@ class DesignParts:
         ``scope`` are the parts that its fault was assumed to touch.
         """
         for host in effects.hosts:
-            parts = (
-                self._touched[host]
-                if self._touched[host] <= scope
-                else self._touched[host] | {part}
-            )
+            parts = self._touched[host]
+            if not parts.issubset(scope):
+                parts = parts | {part}
             # Even if the fault touches all of them, the others' smaller designs lack the fencing.
             if len(parts) > 1:
                 yield Coupling(parts, "powers off a shared host")
-        if moved := self._rename(effects.stores & self._stores) - scope:
+
+        moved = self._rename(effects.stores & self._stores) - scope
+        if moved:
             yield Coupling(moved | {part}, "moves another master")
+
         for name in effects.processes & self._processes.keys():
             program = self._processes[name]
             if self._touched[program.host] <= scope:
                 continue
-            if others := self._programs[program] - scope:
+
+            others = self._programs[program] - scope
+            if others:
                 yield Coupling(others | {part}, "restarts another store's program")
             elif not self._programs[program] and not self._needs_whole_design(part):
                 yield Coupling(frozenset({part}), "restarts a shared program")
@@ -136,12 +148,17 @@ class DesignParts:
             return self._touched[target]
         if ", " in target:
             return frozenset().union(*map(self.touched_by, target.split(", ")))
-        links = (
-            self._touched[target[:place]] | self._touched[target[place + 1 :]]
-            for place, character in enumerate(target)
-            if character == "-" and {target[:place], target[place + 1 :]} <= self._touched.keys()
-        )
-        return frozenset().union(*links) or frozenset(self.names)
+
+        # Names may contain hyphens, so any hyphen may separate the ends of a link.
+        parts: frozenset[str] = frozenset()
+        for index, character in enumerate(target):
+            if character != "-":
+                continue
+            first = target[:index]
+            second = target[index + 1 :]
+            if first in self._touched and second in self._touched:
+                parts |= self._touched[first] | self._touched[second]
+        return parts or frozenset(self.names)
 
     def reached_by(self, effects: SideEffects) -> frozenset[str]:
         """Return the parts that the side effects of an incident have touched."""
@@ -150,19 +167,25 @@ class DesignParts:
 
     def changed_from(self, before: DesignSpec) -> frozenset[str]:
         """Return the parts that differ from an earlier design; all of them if that is unclear."""
-        design, owners = self._design, defaultdict[object, set[str]](set)
+        design = self._design
+        owners: defaultdict[object, set[str]] = defaultdict(set)
         for program, parts in self._programs.items():
             owners[program.place[:2]] |= parts or {SHARED}
+
         changed = set[str]()
         for key in type(design).model_fields.keys() - DESCRIPTIVE:
-            new, old = getattr(design, key), getattr(before, key)
-            if new == old or (key == "hosts" and old.items() <= new.items()):
+            new = getattr(design, key)
+            old = getattr(before, key)
+            only_adds_hosts = key == "hosts" and old.items() <= new.items()
+            if new == old or only_adds_hosts:
                 continue
             if not isinstance(new, dict):
                 return frozenset(self.names)
+
             for name in new.keys() | old.keys():
                 if new.get(name) != old.get(name):
                     changed |= owners.get((key, name), {SHARED})
+
         return frozenset(self.names if SHARED in changed else changed)
 
     def subjects_of(self, part: str) -> frozenset[str] | None:
@@ -172,6 +195,7 @@ class DesignParts:
         """
         if len(self.names) == 1:
             return None
+
         owners = {name: _owner(parts) for name, parts in self._touched.items()} | self._addresses
         owners |= {store: self._part_of[store] for store in self._stores}
         return frozenset(name for name, owner in owners.items() if owner == part)
@@ -185,23 +209,27 @@ class DesignParts:
         design = self._design
         if self._needs_whole_design(part):
             return design
-        kept = {
-            store
-            for name in design.used_stores
-            if not self.stores_of(part).isdisjoint(design.parts_of(name))
-            for store in (name, *design.parts_of(name))
-        }
+
+        kept: set[str] = set()
+        for name in design.used_stores:
+            members = design.parts_of(name)
+            if not self.stores_of(part).isdisjoint(members):
+                kept.add(name)
+                kept.update(members)
         dropped = {*design.stores, *design.used_stores} - kept
-        unused = {
-            program.place[: 1 + bool(program.group)]
-            for program, parts in self._programs.items()
-            if parts and parts <= dropped and program.place[0] != "consul"
-        }
+
+        unused = set()
+        for program, parts in self._programs.items():
+            serves_only_dropped = parts and parts <= dropped
+            if serves_only_dropped and program.place[0] != "consul":
+                unused.add(program.place[:2] if program.group else program.place[:1])
+
         with suppress(FieldError):
             smaller = _drop_idle_hosts(_drop_stores(design, dropped, unused))
             check_design(smaller)
             own = {name for name in self._processes if self._touched[name] == {part}}
-            if own <= {f"{program.process}@{program.host}" for program in smaller.programs()}:
+            remaining = {_process_name(program) for program in smaller.programs()}
+            if own <= remaining:
                 return smaller
         return design
 
@@ -210,24 +238,47 @@ class DesignParts:
 
     def _stores_of(self, program: PlacedProgram) -> frozenset[str]:
         """Return the data stores that a program belongs to, or whose leader it records."""
-        design, block = self._design, program.place[0]
+        design = self._design
+        block = program.place[0]
+
         if program.place[:2] in _COORDINATION:
             return self._stores & {*design.patroni, *design.cloudnative_pg}
         if block == "mysqlfailover":
             return self._stores & {design.mysqlfailover[program.group].of}
-        return self._stores & ({program.group} if block not in _NOT_NAMED_BY_STORE else set())
+        if block in _NOT_NAMED_BY_STORE:
+            return frozenset()
+        return self._stores & {program.group}
 
     @cached_property
     def _with_neighbours(self) -> set[str]:
         """The parts that host or restart a program on which other stores may depend."""
-        restarting = (each.parts for each in self.couplings if len(each.parts) == 1)
-        return {*self._rename(frozenset().union(*restarting))} | {
-            _owner(self._touched[target])
-            for name, program in self._processes.items()
-            if program.place[:2] == _CONSUL_SERVERS
-            or not (self._programs[program] or program.place[0] in ("consul", "names"))
-            for target in (name, program.host)
-        }
+        parts: set[str] = set()
+        for coupling in self.couplings:
+            restarts_shared_program = len(coupling.parts) == 1
+            if restarts_shared_program:
+                parts |= self._rename(coupling.parts)
+
+        for name, program in self._processes.items():
+            is_consul_server = program.place[:2] == _CONSUL_SERVERS
+            is_shared = not self._programs[program] and program.place[0] not in ("consul", "names")
+            if is_consul_server or is_shared:
+                parts.add(_owner(self._touched[name]))
+                parts.add(_owner(self._touched[program.host]))
+        return parts
+
+
+def _process_name(program: PlacedProgram) -> str:
+    return f"{program.process}@{program.host}"
+
+
+def _assign_addresses(design: DesignSpec, on_host: Mapping[str, frozenset[str]]) -> dict[str, str]:
+    """Return the part that owns each virtual IP, given the parts on each host."""
+    owners = {}
+    for block in _FLOATING:
+        for name, spec in getattr(design, block).items():
+            parts = frozenset(part for host in spec.hosts for part in on_host[host])
+            owners[name] = _owner(parts)
+    return owners
 
 
 def _owner(parts: frozenset[str]) -> str:
@@ -245,15 +296,18 @@ def _drop_stores(
         if isinstance(entries, dict):
             update[key] = {name: entries[name] for name in entries if (key, name) not in blocks}
     design = design.model_copy(update=update)
+
     update["applications"] = {
         name: _keep(application, "stores", lambda store, _: store not in stores)
         for name, application in design.applications.items()
     }
+
     proxies = {
         name: _keep(proxy, "listen", lambda _, section: section.of not in stores)
         for name, proxy in design.haproxy.items()
     }
     update["haproxy"] = {name: proxy for name, proxy in proxies.items() if proxy.listen}
+
     idle = proxies.keys() - update["haproxy"].keys()
     update["keepalived"] = {
         name: instance
@@ -261,12 +315,14 @@ def _drop_stores(
         if all(script.of not in idle for script in instance.track_script.values())
     }
     update["vip_manager"] = design.vip_manager if design.patroni else {}
+
     if design.consul:
         update["consul"] = _keep(design.consul, "services", lambda _, entry: entry.of not in stores)
     if design.hosts_file:
         update["hosts_file"] = _keep(
             design.hosts_file, "entries", lambda name, _: name not in stores
         )
+
     if operator := design.operator:
         by_hand = tuple(store for store in operator.promote_by_hand if store not in stores)
         moves = operator.move_sentinels if design.sentinel else None
@@ -286,7 +342,9 @@ def _drop_idle_hosts(design: DesignSpec) -> DesignSpec:
     """Remove the hosts that nothing uses or names; every site keeps at least one."""
     used = {program.host for program in design.programs()}
     used |= design.hosts.keys() & count_references(design).keys()
+
     for site in {*design.sites} - {design.hosts[name].site for name in used}:
         used.add(min(name for name, host in design.hosts.items() if host.site == site))
+
     smaller: DesignSpec = _keep(design, "hosts", lambda name, _: name in used)
     return smaller

@@ -12,7 +12,8 @@ def join_words(words: Sequence[str], last_word: str = "and") -> str:
 
 def pluralise(number: int, noun: str) -> str:
     """Format a count with its noun: ``1 fault``, ``2 faults``."""
-    return f"{number:,} {noun}{'s' * (number != 1)}"
+    ending = "" if number == 1 else "s"
+    return f"{number:,} {noun}{ending}"
 
 
 def join_first(words: Sequence[str], limit: int = 3) -> str:

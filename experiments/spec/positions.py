@@ -35,12 +35,15 @@ class Place:
     def child(self, key: str | int) -> Place | None:
         """Return the child with this key or index, or None if the document has none."""
         shape = child_shape(self.shape, key)
+
         if isinstance(self.node, MappingNode) and isinstance(key, str):
             entry = self.node.entries.get(key)
-            return Place(entry.node, shape, key, entry.mark, self) if entry else None
-        if isinstance(self.node, ListNode) and isinstance(key, int):
-            is_valid = 0 <= key < len(self.node.items)
-            return Place(self.node.items[key], shape, key, None, self) if is_valid else None
+            if entry is not None:
+                return Place(entry.node, shape, key, key_mark=entry.mark, parent=self)
+        elif isinstance(self.node, ListNode) and isinstance(key, int):
+            items = self.node.items
+            if 0 <= key < len(items):
+                return Place(items[key], shape, key, parent=self)
         return None
 
 
@@ -72,7 +75,8 @@ def key_mark(place: Place, key: str) -> Mark:
 def find_enclosing_block(place: Place) -> Place:
     """Return the nearest mapping at or above `place` whose spec has a `kind`."""
     while place.parent is not None:
-        if isinstance(place.node, MappingNode) and any(m.kind for m in spec_classes(place.shape)):
+        has_kind = any(model.kind for model in spec_classes(place.shape))
+        if has_kind and isinstance(place.node, MappingNode):
             return place
         place = place.parent
     return place
@@ -96,18 +100,25 @@ def describe_place(place: Place) -> str:
     kinds = [model.kind for model in spec_classes(place.shape) if model.kind]
     if not kinds:
         return path_text(place)
+
+    kind = kinds[0]
     if name := _find_name(place):
-        return f"{kinds[0]} {format_value(name)}"
-    if isinstance(place.key, int) and place.parent is not None:
+        return f"{kind} {format_value(name)}"
+    if place.parent is None:
+        return kind
+    if isinstance(place.key, int):
         return path_text(place)
-    outer = describe_place(find_enclosing_block(place.parent)) if place.parent is not None else ""
-    return f"{kinds[0]} of {outer}" if outer and "'" in outer else kinds[0]
+
+    outer = describe_place(find_enclosing_block(place.parent))
+    is_outer_named = "'" in outer
+    return f"{kind} of {outer}" if is_outer_named else kind
 
 
 def _find_name(place: Place) -> str:
     named = place.child("name")
     if named is not None and isinstance(named.node, ScalarNode) and named.node.value is not None:
         return str(named.node.value)
+
     in_table = place.parent is not None and is_table(place.parent.shape)
     return str(place.key) if in_table else ""
 

@@ -25,7 +25,11 @@ from sengu.sim.clock import NS_PER_S, format_duration
 from sengu.sim.distributions import ConflictingKeysError, Lognormal, distribution_to_text
 
 _SELECTORS: Final = (
-    *("hosts", "busy-hosts", "sites", "site-paths", "stores"),
+    "hosts",
+    "busy-hosts",
+    "sites",
+    "site-paths",
+    "stores",
     *(word for system in SYSTEMS for word in (system.selector, system.host_selector) if word),
 )
 
@@ -47,8 +51,17 @@ _KEYS: Final = {
 """The profile's keys for the `FaultOptions` fields that are named differently."""
 
 _OPTIONS: Final = (
-    *("refuse", "direction", "one_way", "factor", "fsync", "p_loss", "delay", "share"),
-    *("noticed", "fenced", "applier"),
+    "refuse",
+    "direction",
+    "one_way",
+    "factor",
+    "fsync",
+    "p_loss",
+    "delay",
+    "share",
+    "noticed",
+    "fenced",
+    "applier",
 )
 """The fields of a fault that modify its effect."""
 
@@ -226,19 +239,23 @@ class FaultSpec(StrictModel):
             check_options(self.fault, self.options)
         except ValueError as error:
             raise FieldError(("fault",), _use_profile_keys(str(error))) from None
+
         duration = FAULT_KINDS[self.fault].duration
-        if duration == "at once" and (self.lasts or self.repaired_by):
+        has_end = self.lasts or self.repaired_by
+        if duration == "at once" and has_end:
             raise FieldError(
                 ("lasts",), f"'{self.fault}' is instantaneous, so it takes no duration or repair"
             )
         if self.fault == "stop-replication" and not self.lasts:
             message = "'stop-replication' pages nobody, so it needs lasts (or mttr), such as 3d"
             raise FieldError(("fault",), message)
-        if not (self.lasts or self.repaired_by or duration in ("at once", "a boot")):
+        if not has_end and duration not in ("at once", "a boot"):
             raise FieldError(("fault",), f"'{self.fault}' needs either lasts or repaired-by: crew")
         if self.lasts and self.repaired_by:
             raise _conflict_error(self.fault, "lasts", "repaired-by")
-        if self.felt_from is not None and (self.fault != "hang" or not (self.lasts and self.every)):
+
+        is_recurring_hang = self.fault == "hang" and self.lasts and self.every
+        if self.felt_from is not None and not is_recurring_hang:
             message = "'felt-from' requires a 'hang' with both 'every' and 'lasts'"
             raise FieldError(("felt-from",), message)
         if self.noticed is not None and self.repaired_by is None:
@@ -253,6 +270,7 @@ class FaultSpec(StrictModel):
             raise FieldError(("fault",), f"'{self.fault}' needs either every or at-boot")
         if self.every is not None and self.at_boot is not None:
             raise _conflict_error(self.fault, "every", "at-boot")
+
         if self.every is not None and self.every.mean_s < _MIN_MEAN_S:
             raise FieldError(("every",), "the mean time between faults must be at least 1s")
         if self.at_boot is not None:
@@ -265,7 +283,9 @@ class FaultSpec(StrictModel):
             raise FieldError(
                 ("at-boot",), f"'{self.fault}' is instantaneous, so it cannot occur at boot"
             )
-        if self.on == "site-paths" or tuple(kind.rows) in (("pair",), ("group",)):
+
+        targets_links = self.on == "site-paths" or tuple(kind.rows) in (("pair",), ("group",))
+        if targets_links:
             message = f"'at-boot' does not apply here, because '{self.fault}' targets links"
             raise FieldError(("at-boot",), message)
         if self.on == "sites":

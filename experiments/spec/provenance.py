@@ -46,6 +46,7 @@ def find_provenance(name: str, entry: ProfileEntry) -> Provenance:
     """Return the provenance of the fault or planned work of this name, or of the operators."""
     if entry.source == ASSUMED:
         return _OWN_VALUE
+
     # Several shipped profiles can have the same source; the closest entry is the original.
     matches = []
     for original, record in _list_originals(name, entry):
@@ -54,9 +55,11 @@ def find_provenance(name: str, entry: ProfileEntry) -> Provenance:
             matches.append((changed, record))
             if not changed:
                 break
+
     if matches:
         changed, record = min(matches, key=lambda match: len(match[0]))
         return _apply_changes(entry.source, changed, record)
+
     is_assumed = entry.source.lower().startswith(ASSUMED)
     return Provenance("assumed" if is_assumed else "as stated", entry.source)
 
@@ -65,6 +68,7 @@ def _apply_changes(source: str, changed: Sequence[str], record: Mapping[str, Any
     """Return a shipped entry's provenance, as far as it applies once these keys have changed."""
     if RATE_KEYS.intersection(changed):
         return _OWN_VALUE
+
     status = record["status"]
     if changed:
         labels = join_words([_KEY_LABELS.get(key, key) for key in changed])

@@ -32,16 +32,21 @@ def derive_publishing(design: dict[str, Any]) -> Derived:
     """Write the long form into ``design``, and yield the path and value of each derived key."""
     if not isinstance(design.get("consul"), dict):
         return
+
     context = BlockContext(design, (), {}, frozenset())
+    for client in _iter_clients(context):
+        for path, value in _derive_for_client(client):
+            is_stored = _store_value(design, path, value)
+            if is_stored and path[-1] != "resolver":
+                yield path, value
+
+
+def _iter_clients(context: BlockContext) -> Iterator[BlockContext]:
+    """Yield each entry of the applications' ``stores`` and ``calls``."""
     for application, _ in context.iter_blocks("applications"):
         for key in ("stores", "calls"):
             for target, use in context.iter_blocks("applications", application, key):
-                client = context._replace(
-                    path=("applications", application, key, target), block=use
-                )
-                for path, value in _derive_for_client(client):
-                    if _store_value(design, path, value) and path[-1] != "resolver":
-                        yield path, value
+                yield context._replace(path=("applications", application, key, target), block=use)
 
 
 def _store_value(design: dict[str, Any], path: Path, value: object) -> bool:
@@ -51,31 +56,38 @@ def _store_value(design: dict[str, Any], path: Path, value: object) -> bool:
         block = block.setdefault(key, {})
         if not isinstance(block, dict):
             return False
+
     block[path[-1]] = deepcopy(value)
     return True
 
 
 def _derive_for_client(client: BlockContext) -> Derived:
     """Yield what one client needs. Each value is stored before the next is derived."""
-    target, use = client.name, client.block
+    target = client.name
+    use = client.block
     is_mysql = target in client.block_at("mysql")
+
     if use.get("resolver") == "consul-template":
         yield (*client.path, "resolver"), "system"
         if "names" not in client.design:
             yield ("names",), {}
     elif not (is_mysql and _lacks_name(client)):
         return
+
     name = None
+    node = client.block_at("redis", target).get("published")
     if is_mysql:
         name = yield from _publish_mysql(client)
-    elif isinstance(node := client.block_at("redis", target).get("published"), str):
+    elif isinstance(node, str):
         yield from _register_nodes(client, [node])
         name = node
     elif target in client.block_at("redis") or target in client.block_at("applications"):
         name = yield from _publish_service(client)
+
     if name and not use.get("lookup"):
-        suffix = f".node.{_datacenter(client)}.consul" * (use["resolver"] == "consul")
-        yield (*client.path, "lookup"), f"{name}{suffix}"
+        if use["resolver"] == "consul":
+            name = f"{name}.node.{_datacenter(client)}.consul"
+        yield (*client.path, "lookup"), name
 
 
 def _lacks_name(client: BlockContext) -> bool:
@@ -83,10 +95,10 @@ def _lacks_name(client: BlockContext) -> bool:
     entries = client.block_at("hosts-file").get("entries", client.name)
     is_manual = "hosts-file" in client.design and client.name in extract_names(entries)
     is_generated = client.design.get("names") is not None and not is_manual
+
     resolver = client.block.get("resolver")
-    return not client.block.get("lookup") and (
-        resolver == "consul" or (resolver == "system" and is_generated)
-    )
+    uses_consul = resolver == "consul" or (resolver == "system" and is_generated)
+    return uses_consul and not client.block.get("lookup")
 
 
 def _datacenter(client: BlockContext) -> object:
@@ -95,13 +107,19 @@ def _datacenter(client: BlockContext) -> object:
 
 def _publish_service(client: BlockContext) -> Generator[tuple[Path, Any], None, str | None]:
     """Yield a missing service, and return its name in the hosts file unless that is the default."""
-    target, services = client.name, dict[str, Any]()
-    if "services" not in client.block_at("consul") and (assumed := default_services(client)):
-        yield ("consul", "services"), assumed  # with those of the clients that have other resolvers
+    target = client.name
+    if "services" not in client.block_at("consul"):
+        # This includes the services of the clients that have other resolvers.
+        assumed = default_services(client)
+        if assumed:
+            yield ("consul", "services"), assumed
+
     if not client.has_service(target):
+        services: dict[str, Any] = {}
         add_service(services, target, str(client.block.get("lookup") or target))
         for name in services.keys() - client.block_at("consul", "services"):
             yield ("consul", "services", name), services[name]
+
     is_shadowed = target in client.block_at("hosts-file", "entries")
     for name, service in client.iter_blocks("consul", "services"):
         if service.get("of", name) == target and (service.get("tags") or is_shadowed):
@@ -114,11 +132,14 @@ def _publish_mysql(client: BlockContext) -> Generator[tuple[Path, Any], None, st
     store = client.name
     if "published" not in client.block_at("mysql", store):
         yield ("mysql", store, "published"), _choose_names(client)
-    published, defaults = client.block_at("mysql", store, "published"), HooksSpec.model_fields
-    names = [
-        str(published.get(f"{role}-name", defaults[f"{role}_name"].default)) for role in _ROLES[0]
-    ]
+
+    published = client.block_at("mysql", store, "published")
+    names = []
+    for role in _ROLES[0]:
+        default = HooksSpec.model_fields[f"{role}_name"].default
+        names.append(str(published.get(f"{role}-name", default)))
     yield from _register_nodes(client, names)
+
     for name, monitor in client.iter_blocks("mysqlfailover"):
         if client.find_monitored_group(name) == store:
             yield from _add_hooks(("mysqlfailover", name), monitor)
@@ -130,9 +151,11 @@ def _choose_names(client: BlockContext) -> dict[str, str]:
     hosts = client.block_at("hosts").keys()
     pairs = [[f"{client.name}-{role}" for role in roles] for roles in _ROLES]
     master, slave = next((pair for pair in pairs if hosts.isdisjoint(pair)), pairs[0])
+
     node = _NODE.fullmatch(str(client.block.get("lookup") or ""))
-    is_free = node and node[1] not in (slave, *hosts)
-    return {"master-name": node[1] if node and is_free else master, "slave-name": slave}
+    if node and node[1] != slave and node[1] not in hosts:
+        master = node[1]
+    return {"master-name": master, "slave-name": slave}
 
 
 def _register_nodes(client: BlockContext, names: list[str]) -> Derived:
@@ -147,6 +170,13 @@ def _add_hooks(path: Path, monitor: Block) -> Derived:
     """Yield the hooks of mysqlfailover. The name is registered after any other actions."""
     if "exec-before" not in monitor:
         yield (*path, "exec-before"), DEREGISTER_SCRIPT
-    after, last = (list_actions(monitor.get(key)) for key in ("exec-after", "exec-post-failover"))
-    if REGISTER_SCRIPT not in (*after, *last) and (after or "exec-after" not in monitor):
-        yield (*path, "exec-after"), [*after, REGISTER_SCRIPT] if after else REGISTER_SCRIPT
+
+    after = list_actions(monitor.get("exec-after"))
+    post_failover = list_actions(monitor.get("exec-post-failover"))
+    if REGISTER_SCRIPT in (*after, *post_failover):
+        return
+
+    if after:
+        yield (*path, "exec-after"), [*after, REGISTER_SCRIPT]
+    elif "exec-after" not in monitor:
+        yield (*path, "exec-after"), REGISTER_SCRIPT

@@ -68,36 +68,35 @@ class _RangeExpander:
             case MappingNode():
                 return self.expand_mapping(node, shape)
             case ListNode():
-                items = [
-                    expanded
-                    for index, item in enumerate(node.items)
-                    for expanded in self.item(item, child_shape(shape, index))
-                ]
+                items: list[Node] = []
+                for index, item in enumerate(node.items):
+                    items += self.item(item, child_shape(shape, index))
                 return ListNode(tuple(items), node.mark)
             case ScalarNode() if is_list(shape) or is_table(shape) or spec_classes(shape):
-                expanded_items = [*self.item(node, ())]
-                return (
-                    node if expanded_items == [node] else ListNode(tuple(expanded_items), node.mark)
-                )
+                items = list(self.item(node, ()))
+                if items != [node]:
+                    return ListNode(tuple(items), node.mark)
         return node
 
     def item(self, item: Node, shape: Shape) -> Iterator[Node]:
         if not isinstance(item, ScalarNode) or not is_range(item.value):
             yield self.node(item, shape)
             return
+
         for name in self.names(str(item.value), item.mark):
             yield ScalarNode(name, item.mark)
 
     def expand_mapping(self, node: MappingNode, shape: Shape) -> MappingNode:
         entries: dict[str, Entry] = {}
         for key, entry in node.entries.items():
-            if not is_range(key):
-                _add(
-                    entries, key, Entry(entry.mark, self.node(entry.node, child_shape(shape, key)))
-                )
-                continue
-            names = self.names(key, entry.mark)
-            for name, value in zip(names, self.values(entry.node, names, shape), strict=True):
+            if is_range(key):
+                names = self.names(key, entry.mark)
+                values = self.values(entry.node, names, shape)
+            else:
+                names = [key]
+                values = [self.node(entry.node, child_shape(shape, key))]
+
+            for name, value in zip(names, values, strict=True):
                 _add(entries, name, Entry(entry.mark, value))
         return MappingNode(entries, node.mark)
 
@@ -111,6 +110,7 @@ class _RangeExpander:
             shared = self.node(value, child_shape(shape, names[0]))
             self.add_count(measure_extent(shared).values * len(names), value.mark)
             return [shared] * len(names)
+
         values = self.names(str(value.value), value.mark)
         if len(values) != len(names):
             raise value.mark.error(
@@ -124,6 +124,7 @@ class _RangeExpander:
             names = expand_range(text)
         except ValueError as error:
             raise mark.error(str(error)) from None
+
         self.add_count(len(names), mark)
         return names
 

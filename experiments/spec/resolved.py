@@ -57,13 +57,15 @@ def resolved_yaml(
     writer = YAML()
     writer.width = 100
     writer.default_flow_style = False
-    text = io.StringIO()
+
     document = resolved_tree(spec, brief=brief)
     by_path = dict(comments or {})
     if ranges and "hosts" in document:
         document, by_path = _fold_hosts(document, by_path)
     for path, comment in by_path.items():
         _add_comment(document, path, comment)
+
+    text = io.StringIO()
     writer.dump(document, text)
     return text.getvalue()
 
@@ -84,15 +86,17 @@ def _fold_hosts(
     for path, comment in by_path.items():
         if path[0] == "hosts" and len(path) > 1:
             by_host[path[1]][path[2:]] = comment
-    others = {path: comment for path, comment in by_path.items() if path[0] != "hosts"}
-    hosts = compress_table(
-        {name: (host, by_host[name]) for name, host in document["hosts"].items()}, MIN_RANGE_HOSTS
-    )
+
+    # Hosts share a range only if their comments are equal too.
+    commented = {name: (host, by_host[name]) for name, host in document["hosts"].items()}
+    hosts = compress_table(commented, MIN_RANGE_HOSTS)
     result = CommentedMap({key: _fold_names(value) for key, value in document.items()})
     result["hosts"] = CommentedMap({name: host for name, (host, _) in hosts.items()})
+
+    new_comments = {path: comment for path, comment in by_path.items() if path[0] != "hosts"}
     for name, (_, comments) in hosts.items():
-        others |= {("hosts", name, *path): comment for path, comment in comments.items()}
-    return result, others
+        new_comments |= {("hosts", name, *path): comment for path, comment in comments.items()}
+    return result, new_comments
 
 
 def _fold_names(value: Any) -> Any:
@@ -101,6 +105,7 @@ def _fold_names(value: Any) -> Any:
         return _to_flow_style(compress_names(value, MIN_RANGE_HOSTS))
     if not isinstance(value, CommentedMap):
         return value
+
     has_only_names = all(isinstance(item, str) for item in value.values())
     entries = compress_table(value, MIN_RANGE_HOSTS) if has_only_names else value
     result = CommentedMap({key: _fold_names(item) for key, item in entries.items()})
@@ -181,18 +186,15 @@ def _format_seconds(seconds: float) -> str:
 def _to_yaml(value: Any, dumped: Any, *, brief: bool) -> Any:
     """Convert ``value`` for the YAML writer; ``dumped`` is pydantic's serialisation of it."""
     if isinstance(value, StrictModel):
-        keys = {
-            name: file_key(name)
-            for name, field in type(value).model_fields.items()
-            if not brief
-            or (getattr(value, name) != field.default and field.json_schema_extra != _DEPRECATED)
-        }
-        return CommentedMap(
-            {
-                key: _to_yaml(getattr(value, name), dumped[key], brief=brief)
-                for name, key in keys.items()
-            }
-        )
+        block = CommentedMap()
+        for name, field in type(value).model_fields.items():
+            item = getattr(value, name)
+            if brief and (item == field.default or field.json_schema_extra == _DEPRECATED):
+                continue
+            key = file_key(name)
+            block[key] = _to_yaml(item, dumped[key], brief=brief)
+        return block
+
     if isinstance(value, Mapping):
         return CommentedMap(
             {key: _to_yaml(item, dumped[key], brief=brief) for key, item in value.items()}
@@ -202,7 +204,9 @@ def _to_yaml(value: Any, dumped: Any, *, brief: bool) -> Any:
         return _to_flow_style([_to_yaml(*pair, brief=brief) for pair in pairs])
     if hasattr(value, "sample_ns"):
         return _to_flow_style(distribution_to_mapping(value))
-    return LiteralScalarString(dumped) if isinstance(dumped, str) and "\n" in dumped else dumped
+    if isinstance(dumped, str) and "\n" in dumped:
+        return LiteralScalarString(dumped)
+    return dumped
 
 
 def _to_flow_style(value: Any) -> Any:
@@ -210,9 +214,11 @@ def _to_flow_style(value: Any) -> Any:
         line = CommentedMap({key: _to_flow_style(item) for key, item in value.items()})
         line.fa.set_flow_style()
         return line
+
     if isinstance(value, list):
         items = CommentedSeq([_to_flow_style(item) for item in value])
         items.fa.set_flow_style()
         return items
+
     # Write 3 events, not 3.0.
     return int(value) if isinstance(value, float) and value.is_integer() else value

@@ -5,7 +5,7 @@ Such an assumption hides a weakness if the user's system has the program's defau
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Iterator
 from typing import TYPE_CHECKING, Final, NamedTuple
 
 from sengu.experiments.spec.completion import Assumption, leaves
@@ -40,16 +40,29 @@ def assumed_safeguards(
 ) -> dict[Safeguard, tuple[str, ...]]:
     """Return the safeguards among the assumptions, each with the overrides that remove it."""
     paths = [path for assumed in assumptions for path, _ in leaves(assumed.path, assumed.value)]
-    overrides = {
-        safeguard: dict.fromkeys(
-            f"{'.'.join(path[: path.index(safeguard.key, 2) + 1])}={safeguard.absent}"
-            for path in paths
-            if path[0] == safeguard.block and safeguard.key in path[2:]
-            if safeguard != _CLUSTERCHECK or _is_galera_check(design, path)
-        )
-        for safeguard in SAFEGUARDS
-    }
-    return {safeguard: (*settings,) for safeguard, settings in overrides.items() if settings}
+
+    found = {}
+    for safeguard in SAFEGUARDS:
+        overrides = tuple(dict.fromkeys(_iter_removals(design, safeguard, paths)))
+        if overrides:
+            found[safeguard] = overrides
+    return found
+
+
+def _iter_removals(
+    design: DesignSpec, safeguard: Safeguard, paths: Iterable[tuple[str, ...]]
+) -> Iterator[str]:
+    """Yield an override that removes the safeguard, for each assumed path that belongs to it."""
+    for path in paths:
+        # A path starts with the block and the user's name for it; the options follow.
+        if path[0] != safeguard.block or safeguard.key not in path[2:]:
+            continue
+        if safeguard == _CLUSTERCHECK and not _is_galera_check(design, path):
+            continue
+
+        end = path.index(safeguard.key, 2) + 1
+        option = ".".join(path[:end])
+        yield f"{option}={safeguard.absent}"
 
 
 def _is_galera_check(design: DesignSpec, path: tuple[str, ...]) -> bool:

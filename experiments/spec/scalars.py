@@ -46,10 +46,13 @@ def parse_plain_scalar(text: str) -> Scalar:
         return _WORDS[text]
     if _NOT_FINITE.fullmatch(text):
         raise ValueError(f"{text} is not a finite number")
+
     if _INTEGER.fullmatch(text):
         return _parse_integer(text)
     if _BASED.fullmatch(text):
-        return _check_size(int(text, 0)) if len(text) <= 24 else _raise_too_large(len(text))
+        if len(text) > 24:
+            raise _too_large_error(len(text))
+        return _check_size(int(text, 0))
     if _FLOAT.fullmatch(text):
         return _parse_float(text)
     return text
@@ -76,16 +79,21 @@ def _parse_integer(text: str) -> int:
         raise ValueError(
             f"number {text[:20]} has a leading zero; write {hint}, or quote it if it is text"
         )
+
     # Checked before int(), which takes quadratic time and refuses above 4,300 digits.
-    return _check_size(int(text)) if len(digits) <= 19 else _raise_too_large(len(digits))
+    if len(digits) > 19:
+        raise _too_large_error(len(digits))
+    return _check_size(int(text))
 
 
 def _check_size(number: int) -> int:
-    return number if abs(number) <= _LARGEST else _raise_too_large(len(str(abs(number))))
+    if abs(number) > _LARGEST:
+        raise _too_large_error(len(str(abs(number))))
+    return number
 
 
-def _raise_too_large(digits: int) -> int:
-    raise ValueError(f"a whole number of {digits:,} digits is too large (limit 2^63 - 1)")
+def _too_large_error(digits: int) -> ValueError:
+    return ValueError(f"a whole number of {digits:,} digits is too large (limit 2^63 - 1)")
 
 
 def _parse_float(text: str) -> float:

@@ -49,6 +49,7 @@ def expand_short_forms(document: MappingNode, model: type[StrictModel]) -> Mappi
         shape = child_shape((model,), "redis")
         redis = expand_node(document.entries["redis"].node, shape, ("redis",), {})
         redis_names = redis.entries if isinstance(redis, MappingNode) else ()
+
     return _expand_entries(document, (model,), (), name_unnamed_blocks(redis_names))
 
 
@@ -81,6 +82,7 @@ def _expand_entries(
         if key in entries:
             first = format_value(recall_spelling(entries[key].mark, key))
             raise entry.mark.error(f"{first} is named twice, here as {format_value(spelling)}")
+
         expanded = expand_node(entry.node, child_shape(shape, key), (*path, key), unnamed)
         if is_mean(spelling, key, expanded):
             expanded = exponential(expanded)
@@ -92,21 +94,32 @@ def expand_node(
     node: Node, shape: Shape, path: tuple[str, ...], unnamed: Mapping[str, str]
 ) -> Node:
     """Expand the short forms of the value at ``path``; see `name_unnamed_blocks`."""
-    if isinstance(node, ScalarNode) and isinstance(node.value, str):
-        blocks = spec_classes(child_shape(shape, "any")) if is_table(shape) else ()
-        if (
-            is_list(shape)
-            or path[-1] in HOST_LIST_TABLES
-            or any(b.short_form is not None for b in blocks)
-        ):
-            node = ListNode((node,), node.mark)
+    is_text = isinstance(node, ScalarNode) and isinstance(node.value, str)
+    if is_text and _accepts_list(shape, path):
+        node = ListNode((node,), node.mark)
+
     if is_table(shape):
         if is_unnamed(node, shape):
-            node = _make_mapping([unnamed.get(path[-1], path[-1])], [node], node)
+            name = unnamed.get(path[-1], path[-1])
+            node = _make_mapping([name], [node], node)
         node = _expand_table(node, shape, path)
     elif models := spec_classes(shape):
         node = _expand_block(node, models[0].short_form)
-    return _expand_entries(node, shape, path, unnamed) if isinstance(node, MappingNode) else node
+
+    if isinstance(node, MappingNode):
+        return _expand_entries(node, shape, path, unnamed)
+    return node
+
+
+def _accepts_list(shape: Shape, path: tuple[str, ...]) -> bool:
+    """Return whether a value may be a list, so that a single name is a list of one."""
+    if is_list(shape) or path[-1] in HOST_LIST_TABLES:
+        return True
+    if not is_table(shape):
+        return False
+
+    blocks = spec_classes(child_shape(shape, "any"))
+    return any(block.short_form is not None for block in blocks)
 
 
 def is_unnamed(node: Node, shape: Shape) -> bool:
@@ -117,6 +130,7 @@ def is_unnamed(node: Node, shape: Shape) -> bool:
     for model in spec_classes(child_shape(shape, "any")):
         if not model.short_form or model.short_form[0] in REQUIRED.get(model, {}):
             return False
+
         match node:
             case ListNode():
                 return not any(isinstance(item, MappingNode) for item in node.items)
@@ -135,15 +149,20 @@ def _expand_table(node: Node, shape: Shape, path: tuple[str, ...]) -> Node:
     blocks = spec_classes(child_shape(shape, "any"))
     if path == ("hosts",) and isinstance(node, MappingNode):
         node = _invert_sites(node)
+
     if blocks and blocks[0].short_form is not None:
         named = _names_to_mapping(node) if isinstance(node, ListNode) else node
         return _fill_empty_blocks(named) if isinstance(named, MappingNode) else named
+
     if not isinstance(node, ListNode) or path[-1] not in HOST_LIST_TABLES:
         return node
     if path[-1] != "priority":
-        return _number_processes("s" if path[-1] == "processes" else path[-2], node)
-    numbers = [ScalarNode(_PRIORITY - index, item.mark) for index, item in enumerate(node.items)]
-    return _make_mapping([_read_node_name(item) for item in node.items], numbers, node)
+        prefix = "s" if path[-1] == "processes" else path[-2]
+        return _number_processes(prefix, node)
+
+    hosts = [_read_node_name(item) for item in node.items]
+    priorities = [ScalarNode(_PRIORITY - index, item.mark) for index, item in enumerate(node.items)]
+    return _make_mapping(hosts, priorities, node)
 
 
 def _number_processes(prefix: str, hosts: ListNode) -> MappingNode:
@@ -151,18 +170,23 @@ def _number_processes(prefix: str, hosts: ListNode) -> MappingNode:
     indices = range(len(hosts.items))
     by_name = sorted(indices, key=lambda index: natural_key(_read_node_name(hosts.items[index])))
     numbers = {index: number for number, index in enumerate(by_name, 1)}
-    return _make_mapping([f"{prefix}{numbers[index]}" for index in indices], hosts.items, hosts)
+
+    processes = [f"{prefix}{numbers[index]}" for index in indices]
+    return _make_mapping(processes, hosts.items, hosts)
 
 
 def _names_to_mapping(names: ListNode) -> MappingNode:
     """Convert `[a, b]` or `[a: east, b: west]` to a mapping."""
-    pairs: list[tuple[str, Node]] = []
+    keys: list[str] = []
+    values: list[Node] = []
     for item in names.items:
         if isinstance(item, MappingNode):
-            pairs += [(key, entry.node) for key, entry in item.entries.items()]
+            keys += item.entries.keys()
+            values += [entry.node for entry in item.entries.values()]
         else:
-            pairs.append((_read_node_name(item), ScalarNode(None, item.mark)))
-    return _make_mapping([key for key, _ in pairs], [value for _, value in pairs], names)
+            keys.append(_read_node_name(item))
+            values.append(ScalarNode(None, item.mark))
+    return _make_mapping(keys, values, names)
 
 
 def _invert_sites(hosts: MappingNode) -> MappingNode:
@@ -178,24 +202,23 @@ def _invert_sites(hosts: MappingNode) -> MappingNode:
             "a site cannot list its hosts here; give each host its site instead: "
             "`HOST: SITE` in a file, or --set hosts.HOST=SITE"
         )
-    pairs = [
-        (host, ScalarNode(site, entry.mark))
-        for site, entry in hosts.entries.items()
-        for host in (entry.node.items if isinstance(entry.node, ListNode) else [entry.node])
-    ]
-    return _make_mapping(
-        [_read_node_name(host) for host, _ in pairs], [site for _, site in pairs], hosts
-    )
+
+    names = []
+    site_nodes = []
+    for site, entry in hosts.entries.items():
+        members = entry.node.items if isinstance(entry.node, ListNode) else (entry.node,)
+        for host in members:
+            names.append(_read_node_name(host))
+            site_nodes.append(ScalarNode(site, entry.mark))
+    return _make_mapping(names, site_nodes, hosts)
 
 
 def _fill_empty_blocks(table: MappingNode) -> MappingNode:
     """Replace each null value of a table with an empty block."""
-    entries = {
-        key: Entry(entry.mark, MappingNode({}, entry.node.mark))
-        if isinstance(entry.node, ScalarNode) and entry.node.value is None
-        else entry
-        for key, entry in table.entries.items()
-    }
+    entries = dict(table.entries)
+    for key, entry in table.entries.items():
+        if isinstance(entry.node, ScalarNode) and entry.node.value is None:
+            entries[key] = Entry(entry.mark, MappingNode({}, entry.node.mark))
     return MappingNode(entries, table.mark)
 
 
@@ -207,7 +230,10 @@ def _expand_block(node: Node, keys: tuple[str, ...] | None) -> Node:
         return node if node.value is None else _make_mapping(keys[:1], [node], node)
     if len(keys) == 1 or not node.items:
         return _make_mapping(keys[:1], [node], node)
-    return _make_mapping(keys, [node.items[0], ListNode(node.items[1:], node.mark)], node)
+
+    first = node.items[0]
+    others = ListNode(node.items[1:], node.mark)
+    return _make_mapping(keys, [first, others], node)
 
 
 def _make_mapping(keys: Sequence[str], values: Sequence[Node], short: Node) -> MappingNode:

@@ -55,33 +55,49 @@ def host_roles(design: DesignSpec, *, by_site: bool = False) -> dict[str, int]:
     at different sites always differ.
     """
     references = count_references(design)
-    neighbours = {host: list[tuple[str, str]]() for host in design.hosts}
-    runs = {host: list[tuple[str, str]]() for host in design.hosts}
+    neighbours: dict[str, list[tuple[str, str]]] = {host: [] for host in design.hosts}
+    runs: dict[str, list[tuple[str, str]]] = {host: [] for host in design.hosts}
     for program in design.programs():
         block = program.place[:2] if program.group else program.place[:1]
         runs[program.host].append((str(block), program.system.name))
         if program.copies:
             neighbours[program.host].append(("master", program.copies))
             neighbours[program.copies].append(("replica", program.host))
+
     colours = {}
     for name, host in design.hosts.items():
         settings = host.model_dump_json(exclude=None if by_site else {"site"})
         # A host that the design mentions more often has its own options, such as a priority.
         colours[name] = repr((settings, sorted(runs[name]), references[name]))
-    roles, count = _number_colours(colours), 0
-    while count < (count := len({*roles.values()})):
-        at_site = defaultdict[str, Counter[int]](Counter)
-        for name, host in design.hosts.items():
-            at_site[host.site][roles[name]] += 1
-        for name, host in design.hosts.items():
-            around = sorted((relation, roles[other]) for relation, other in neighbours[name])
-            colours[name] = repr((roles[name], around, sorted(at_site[host.site].items())))
-        roles = _number_colours(colours)
-    return roles
+
+    # Refine the roles until a round splits none of them.
+    roles = _number_colours(colours)
+    while True:
+        refined = _refine_roles(design, roles, neighbours)
+        if len(set(refined.values())) == len(set(roles.values())):
+            return refined
+        roles = refined
+
+
+def _refine_roles(
+    design: DesignSpec, roles: Mapping[str, int], neighbours: Mapping[str, list[tuple[str, str]]]
+) -> dict[str, int]:
+    """Split each role by the roles of a host's neighbours, and of the hosts at its site."""
+    at_site: defaultdict[str, Counter[int]] = defaultdict(Counter)
+    for name, host in design.hosts.items():
+        at_site[host.site][roles[name]] += 1
+
+    colours = {}
+    for name, host in design.hosts.items():
+        neighbour_roles = sorted((relation, roles[other]) for relation, other in neighbours[name])
+        site_roles = sorted(at_site[host.site].items())
+        colours[name] = repr((roles[name], neighbour_roles, site_roles))
+    return _number_colours(colours)
 
 
 def _number_colours(colours: Mapping[str, str]) -> dict[str, int]:
-    numbers = {colour: number for number, colour in enumerate(sorted({*colours.values()}))}
+    distinct = sorted(set(colours.values()))
+    numbers = {colour: number for number, colour in enumerate(distinct)}
     return {host: numbers[colour] for host, colour in colours.items()}
 
 
@@ -98,19 +114,24 @@ class HostSymmetry:
         self._names: dict[str, list[str]] = {}
         if design.scripts:
             return
-        references, on_host = count_references(design), defaultdict(list)
+
+        references = count_references(design)
+        on_host = defaultdict(list)
         for program in design.programs():
             on_host[program.host].append(program)
+
         sharded = {
             name
             for name, cluster in design.redis_cluster.items()
             if shards and len(cluster.shards) >= MANY_SHARDS
         }
         roles = host_roles(design, by_site=True) if sharded else {}
+
         firsts: dict[object, list[str]] = {}
         for host, programs in on_host.items():
             if references[host] != len(programs):
                 continue  # this host has its own options
+
             kind: object
             if all(program.place[0] == "applications" for program in programs):
                 programs.sort(key=lambda program: (program.group, program.process))
@@ -120,9 +141,11 @@ class HostSymmetry:
                 kind = roles[host]
             else:
                 continue
+
             self._names[host] = [host, *(program.group for program in programs)]
-            own = [host, *(f"{program.process}@{host}" for program in programs)]
-            self._first |= zip(own, firsts.setdefault(kind, own), strict=True)
+            targets = [host, *(f"{program.process}@{host}" for program in programs)]
+            representatives = firsts.setdefault(kind, targets)
+            self._first.update(zip(targets, representatives, strict=True))
 
     def representative(self, target: str) -> str:
         """Return the first target that is interchangeable with ``target``."""

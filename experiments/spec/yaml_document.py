@@ -55,7 +55,10 @@ def decode(data: bytes, name: str) -> str:
         return decode_text(data)
     except UnicodeDecodeError as error:
         prefix = data[: error.start].decode("utf-8", errors="replace")
-        line, column = prefix.count("\n") + 1, len(prefix) - (prefix.rfind("\n") + 1) + 1
+        line = prefix.count("\n") + 1
+        line_start = prefix.rfind("\n") + 1
+        column = len(prefix) - line_start + 1
+
         byte = data[error.start]
         message = f"byte 0x{byte:02x} is not UTF-8; save the file as UTF-8"
         raise SpecError(name, line, column, message) from None
@@ -71,6 +74,7 @@ def parse_document(text: str, name: str) -> MappingNode:
     node = parse_value(text, name)
     if node is None:
         raise SpecError(name, 1, 1, "the file is empty")
+
     if not isinstance(node, MappingNode):
         kind = "a list" if isinstance(node, ListNode) else format_value(node.value)
         if error := no_break_space_error(text, name):
@@ -85,6 +89,7 @@ def parse_value(text: str, name: str) -> Node | None:
         raise size_error(name, f"has {len(text):,} characters", MAX_BYTES)
     text = text.removeprefix("\ufeff")
     check_text(text, name)
+
     builder = _Builder(name, YAML(typ="safe", pure=True).parse(mask_ranges(text)))
     try:
         return builder.document()
@@ -116,6 +121,7 @@ class _Builder:
             if event.version or event.tags:
                 raise self.mark(event).error("YAML directives (%) are not allowed")
             node = self.node(next(self.events), 1)
+
         if isinstance(node, ScalarNode) and node.value is None:
             return None
         return node
@@ -128,7 +134,10 @@ class _Builder:
             raise mark.error(f"tag {format_value(_short_tag(event.tag))} is not allowed")
         if depth > MAX_DEPTH:
             raise mark.error(f"nested more than {MAX_DEPTH} levels deep")
-        self.count(1, len(event.value) if isinstance(event, yaml.ScalarEvent) else 0, mark)
+
+        characters = len(event.value) if isinstance(event, yaml.ScalarEvent) else 0
+        self.count(1, characters, mark)
+
         node: Node
         if isinstance(event, yaml.SequenceStartEvent):
             node = self.list_node(mark, depth)
@@ -136,6 +145,7 @@ class _Builder:
             node = self.mapping(mark, depth)
         else:
             node = self.scalar(event, mark)
+
         if event.anchor is not None:
             self.anchors[event.anchor] = node
         return node
@@ -156,19 +166,23 @@ class _Builder:
 
     def mapping(self, mark: Mark, depth: int) -> MappingNode:
         entries: dict[str, Entry] = {}
-        following: Any = None
+        value_event: Any = None
         while not isinstance(event := next(self.events), yaml.MappingEndEvent):
             key_mark = self.mark(event)
             key_node = self.node(event, depth + 1)
-            previous_value, following = following, next(self.events)
-            if is_split_by_decimal_comma(previous_value, event, following):
+
+            previous_value = value_event
+            value_event = next(self.events)
+            if is_split_by_decimal_comma(previous_value, event, value_event):
                 number = f"{previous_value.value}.{event.value}"
                 raise key_mark.error(f"a comma ends a value in {{ }}; write {number}")
+
             key = self.key(key_node, key_mark)
             if key in entries:
                 first = entries[key].mark.line
                 raise key_mark.error(f"duplicate key {format_value(key)}, first on line {first}")
-            value = self.node(following, depth + 1)
+
+            value = self.node(value_event, depth + 1)
             if isinstance(value, ScalarNode) and value.value is None:
                 # The parser gives a missing value the position of a later line.
                 value = ScalarNode(None, key_mark)
@@ -188,6 +202,7 @@ class _Builder:
         # An anchor is known only once its node is complete, so no node can contain itself.
         if anchor not in self.anchors:
             raise mark.error(f"alias '*{anchor}' has no anchor '&{anchor}' before it")
+
         node = self.anchors[anchor]
         size = measure_extent(node)
         self.count(size.values, size.characters, mark)
@@ -198,6 +213,7 @@ class _Builder:
     def count(self, values: int, characters: int, mark: Mark) -> None:
         self.values += values
         self.characters += characters
+
         if self.values > MAX_VALUES:
             raise mark.error(f"more than {MAX_VALUES:,} values after expanding aliases")
         if self.characters > MAX_CHARACTERS:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import os
 import re
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping, Sequence, Set
 from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Final
@@ -42,41 +42,67 @@ def find_compose_projects(listed: Mapping[str, bool]) -> ComposeProjects:
 
     ``listed`` maps each file to whether it was found in a directory rather than named explicitly.
     """
-    candidates = (
-        file for file in listed if file.endswith((".yml", ".yaml", ".json")) or is_stream(file)
-    )
-    texts = {
-        file: text for file in candidates if _SERVICES.search(text := read_text_or_empty(file))
-    }
-    texts = {file: text for file, text in texts.items() if not _FOREIGN_KEY.search(text)}
+    texts = _read_compose_files(listed)
     projects = ComposeProjects()
-    if rendered := [file for file, text in texts.items() if is_rendered(text)]:
-        sources = (file for file in texts if file not in rendered and listed[file])
+
+    rendered = [file for file, text in texts.items() if is_rendered(text)]
+    if rendered:
+        sources = [file for file in texts if file not in rendered and listed[file]]
         projects.skipped = dict.fromkeys(sources, f"{rendered[0]} is the rendered Compose file")
-    files = [file for file in texts if file not in (*rendered, *projects.skipped)]
+    files = [file for file in texts if file not in rendered and file not in projects.skipped]
+
     named = [file for file in files if not listed[file]]
-    named = named if named and re.search(r'(?:image|build|extends)"?:', texts[named[0]]) else []
-    # Files in different directories belong to different hosts, unless one only has overrides.
-    later = [
-        file
-        for file in named[1:]
-        if Path(file).parent == Path(named[0]).parent or not re.search("image:|build:", texts[file])
-    ]
-    if later:
-        projects.overrides[named[0]] = later
-        projects.merged |= {*map(os.path.normpath, later)}
-    for file in (file for file in files if file not in (*later, *projects.overrides)):
-        projects.merged |= {*find_default_overrides(file)}
-    for main in (file for file in files if listed[file] and Path(file).name in _MAIN_NAMES):
-        for variant in files:
-            is_beside = variant != main and Path(variant).parent == Path(main).parent
-            if (
-                is_beside
-                and "compose" in Path(variant).name
-                and os.path.normpath(variant) not in projects.merged
-            ):
-                guess = f"that {Path(variant).name} is not merged into {Path(main).name}"
-                report_gap(
-                    Gap(guess, "pass both files to merge them", scope=(main,), is_minor=True)
-                )
+    overrides = _find_named_overrides(named, texts)
+    if overrides:
+        projects.overrides[named[0]] = overrides
+        projects.merged.update(os.path.normpath(file) for file in overrides)
+
+    for file in files:
+        if file not in overrides and file not in projects.overrides:
+            projects.merged.update(find_default_overrides(file))
+
+    for file in files:
+        if listed[file] and Path(file).name in _MAIN_NAMES:
+            _report_unmerged_variants(file, files, projects.merged)
     return projects
+
+
+def _read_compose_files(files: Iterable[str]) -> dict[str, str]:
+    """Return the text of each file that has ``services``, and no other program's top-level key."""
+    texts = {}
+    for file in files:
+        if file.endswith((".yml", ".yaml", ".json")) or is_stream(file):
+            text = read_text_or_empty(file)
+            if _SERVICES.search(text) and not _FOREIGN_KEY.search(text):
+                texts[file] = text
+    return texts
+
+
+def _find_named_overrides(named: Sequence[str], texts: Mapping[str, str]) -> list[str]:
+    """Return the explicitly named files that are merged into the first one."""
+    if not named:
+        return []
+
+    main, *others = named
+    defines_services = re.search(r'(?:image|build|extends)"?:', texts[main])
+    if not defines_services:
+        return []
+
+    # Files in different directories belong to different hosts, unless one only has overrides.
+    overrides = []
+    for file in others:
+        is_beside = Path(file).parent == Path(main).parent
+        has_only_overrides = not re.search("image:|build:", texts[file])
+        if is_beside or has_only_overrides:
+            overrides.append(file)
+    return overrides
+
+
+def _report_unmerged_variants(main: str, files: Iterable[str], merged: Set[str]) -> None:
+    """Report a gap for each Compose file beside ``main`` that is read on its own."""
+    for file in files:
+        path = Path(file)
+        is_variant = file != main and path.parent == Path(main).parent and "compose" in path.name
+        if is_variant and os.path.normpath(file) not in merged:
+            guess = f"that {path.name} is not merged into {Path(main).name}"
+            report_gap(Gap(guess, "pass both files to merge them", scope=(main,), is_minor=True))

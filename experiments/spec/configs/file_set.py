@@ -104,8 +104,11 @@ class FileSet:
         places: Mapping[str, Sequence[str]] | None = None,
     ) -> Deployment:
         """Return the deployment that the configurations describe."""
-        configs, unread = assign_clients(self.configs, clients), describe_skipped(self.skipped)
-        mentions, overlooked = find_mentions(self.paths), [*find_overlooked(self.code, configs)]
+        configs = assign_clients(self.configs, clients)
+        unread = describe_skipped(self.skipped)
+        mentions = find_mentions(self.paths)
+        overlooked = list(find_overlooked(self.code, configs))
+
         return Deployment(
             configs,
             sites or {},
@@ -122,24 +125,24 @@ class FileSet:
         """Return self; raise SpecError if a file is unreadable or every file was skipped."""
         if self.errors:
             raise self.errors[0]
+        if self.configs or self.designs or not self.skipped:
+            return self
+
         gaps = [gap for gap in self.gaps if not gap.is_minor]
-        if gaps and self.skipped and not self.configs and not self.designs:
+        if gaps:
             reason = f"found no failover settings, but had to guess {describe_gaps(gaps)[0]}"
-            raise ForeignFileError(
-                os.path.commonpath([shorten_path(error.file) for error in self.skipped]) or ".",
-                0,
-                0,
-                reason,
-            )
-        if self.skipped and not self.configs and not self.designs:
-            error = min(self.skipped, key=_error_rank)
-            raise self._no_settings_error() if self.paths and NOISE.search(error.message) else error
-        return self
+            files = [shorten_path(error.file) for error in self.skipped]
+            raise ForeignFileError(os.path.commonpath(files) or ".", 0, 0, reason)
+
+        error = min(self.skipped, key=_error_rank)
+        if self.paths and NOISE.search(error.message):
+            raise self._no_settings_error()
+        raise error
 
     def _no_settings_error(self) -> ForeignFileError:
-        directory = os.path.commonpath(
-            [Path(error.file).absolute().parent for error in self.skipped]
-        )
+        parents = [Path(error.file).absolute().parent for error in self.skipped]
+        directory = os.path.commonpath(parents)
+
         hints = (
             f"for {name} ({path}), pass the files as deployed on the servers"
             for name, path in find_mentions(self.paths).items()
@@ -160,6 +163,7 @@ def read_files(inputs: Iterable[str | Path]) -> FileSet:
     with collect_gaps() as log, allow_streams(arguments):
         file_set = FileSet()
         _read_listed_files(file_set, _list_files(file_set, arguments))
+
     file_set.errors[:0] = log.refusals
     file_set.gaps = [*log.gaps, *_report_outside_files(file_set.configs, arguments)]
     return file_set
@@ -173,13 +177,17 @@ def _report_outside_files(configs: Sequence[Config], arguments: Sequence[str]) -
         if "://" not in argument
     )
     roots = tuple(os.path.realpath(path if path.is_dir() else path.parent) for path in paths)
-    files = {line.mark.source for config in configs for line in config.root.everywhere()}
-    files |= {file for config in configs if config.instance for file in config.instance.inputs}
+
+    files: set[str] = set()
+    for config in configs:
+        files.update(line.mark.source for line in config.root.everywhere())
+        if config.instance:
+            files.update(config.instance.inputs)
+
     for file in sorted(files.difference(arguments)):
         if os.path.isfile(file) and not is_within(os.path.realpath(file), roots):
-            yield Gap(
-                f"that {file} belongs to the deployment", "outside the given paths", is_minor=True
-            )
+            guess = f"that {file} belongs to the deployment"
+            yield Gap(guess, "outside the given paths", is_minor=True)
 
 
 def _list_files(file_set: FileSet, arguments: Sequence[str]) -> dict[str, bool]:
@@ -207,52 +215,98 @@ def _file_sort_key(file: str) -> tuple[bool, tuple[str, ...]]:
     """
     path = Path(os.path.abspath(file))
     name = path.name if path.parent.suffix == ".d" else path.stem
-    return "://" not in file, () if is_stream(file) else (*path.parent.parts, name, path.suffix)
+    parts = () if is_stream(file) else (*path.parent.parts, name, path.suffix)
+    is_url = "://" in file
+    return not is_url, parts
 
 
 def _read_listed_files(file_set: FileSet, listed: dict[str, bool]) -> None:
     compose = find_compose_projects(listed)
+
     # The order of the arguments matters only for merging Compose files, and for lists of names.
     positions = {file: position for position, file in enumerate(listed)}
     file_set.positions = {} if any(listed.values()) else positions
     listed = {file: listed[file] for file in sorted(listed, key=_file_sort_key)}
-    overlays = read_overlays([*listed])
-    roles = read_project([*listed], parse_configs)
+
+    # Kustomize, Ansible and Compose each combine several files.
+    overlays = read_overlays(list(listed))
+    roles = read_project(list(listed), parse_configs)
     file_set.configs += roles.configs
-    code = (file for file in listed if _CODE.search(file) and "test" not in Path(file).name)
-    # Ansible variables override each other, so an unused value is normal there.
-    ansible_files = {*filter(is_yaml, roles.used)}
-    file_set.code = [file for file in code if os.path.normpath(file) not in ansible_files]
-    skipped = overlays.skipped | roles.skipped | compose.skipped
-    file_set.skipped += (ForeignFileError(file, 0, 0, reason) for file, reason in skipped.items())
-    used = {*map(os.path.normpath, (*overlays.used, *roles.used, *compose.merged, *skipped))}
-    # A value that a later Compose file overrides is not overlooked.
     is_merged = bool(compose.merged or compose.skipped)
-    file_set.code = [file for file in file_set.code if not (is_merged and "compose" in file)]
-    known = {*map(os.path.normpath, listed)}
+    file_set.code = _list_code(listed, roles.used, is_compose_merged=is_merged)
+
+    skipped = overlays.skipped | roles.skipped | compose.skipped
+    for file, reason in skipped.items():
+        file_set.skipped.append(ForeignFileError(file, 0, 0, reason))
+
+    handled = (*overlays.used, *roles.used, *compose.merged, *skipped)
+    used = {os.path.normpath(file) for file in handled}
+    known = {os.path.normpath(file) for file in listed}
     listed |= {file: True for file in overlays.patches if file not in known}
+
     for source, in_directory in listed.items():
-        if (file := os.path.normpath(source)) not in used:
-            patches, overrides = overlays.patches.get(file, ()), compose.overrides.get(source)
+        file = os.path.normpath(source)
+        if file not in used:
+            patches = overlays.patches.get(file, ())
+            overrides = compose.overrides.get(source)
             _read_file(file_set, source, patches, overrides, in_directory=in_directory)
     file_set.designs.sort(key=lambda file: positions.get(file, len(positions)))
-    samples = {config.name for config in find_samples(file_set.configs) if listed.get(config.name)}
-    file_set.configs = [c for c in file_set.configs if c.instance or c.name not in samples]
-    file_set.skipped += (ForeignFileError(file, 0, 0, "a sample file") for file in sorted(samples))
-    manifests = [
-        manifest for error in file_set.skipped for manifest in getattr(error, "manifests", ())
-    ]
-    file_set.configs = expand_pods([*file_set.configs, *manifests], [*listed])
-    instances = filter(None, (config.instance for config in file_set.configs))
-    inputs = {file for instance in instances for file in instance.inputs}
-    file_set.configs = [  # what a container's script writes is part of that container
-        config
-        for config in file_set.configs
-        if config.instance
-        or not (config.program.images and config.name in inputs and config.name.endswith(".sh"))
-    ]
+
+    _skip_samples(file_set, listed)
+    inputs = _expand_containers(file_set, list(listed))
     _skip_unneeded_resolver_files(file_set)
-    _relate_files(file_set, [*listed], inputs)
+    _relate_files(file_set, list(listed), inputs)
+
+
+def _list_code(
+    files: Iterable[str], ansible_files: Iterable[str], *, is_compose_merged: bool
+) -> list[str]:
+    """Return the scripts, Dockerfiles and YAML files to search for overlooked settings."""
+    ansible_yaml = {file for file in ansible_files if is_yaml(file)}
+
+    code = []
+    for file in files:
+        if not _CODE.search(file) or "test" in Path(file).name:
+            continue
+        # Ansible variables override each other, so an unused value is normal there.
+        if os.path.normpath(file) in ansible_yaml:
+            continue
+        # A value that a later Compose file overrides is not overlooked.
+        if is_compose_merged and "compose" in file:
+            continue
+        code.append(file)
+    return code
+
+
+def _skip_samples(file_set: FileSet, listed: Mapping[str, bool]) -> None:
+    """Leave out the sample files in directories, unless a container uses them."""
+    samples = {config.name for config in find_samples(file_set.configs) if listed.get(config.name)}
+    file_set.configs = [
+        config for config in file_set.configs if config.instance or config.name not in samples
+    ]
+    for file in sorted(samples):
+        file_set.skipped.append(ForeignFileError(file, 0, 0, "a sample file"))
+
+
+def _expand_containers(file_set: FileSet, files: list[str]) -> set[str]:
+    """Add the configurations of pods; return the files that are inputs of any container."""
+    configs = list(file_set.configs)
+    for error in file_set.skipped:
+        configs += getattr(error, "manifests", ())
+    configs = expand_pods(configs, files)
+
+    inputs: set[str] = set()
+    for config in configs:
+        if config.instance:
+            inputs.update(config.instance.inputs)
+
+    # What a container's script writes is part of that container.
+    file_set.configs = []
+    for config in configs:
+        is_script = config.program.images and config.name in inputs and config.name.endswith(".sh")
+        if config.instance or not is_script:
+            file_set.configs.append(config)
+    return inputs
 
 
 def _skip_unneeded_resolver_files(file_set: FileSet) -> None:
@@ -273,6 +327,7 @@ def _relate_files(file_set: FileSet, files: Sequence[str], inputs: set[str]) -> 
     file_set.skipped = [
         error for error in file_set.skipped if os.path.normpath(error.file) not in used
     ]
+
     unread = [error.file for error in file_set.skipped]
     unread += (file for file in file_set.code if file.endswith(".sh"))
     file_set.configs = note_unread_dns_options(configs, unread)
@@ -289,6 +344,7 @@ def _read_file(
     if "://" not in source and not (os.path.isfile(source) or is_stream(source)):
         file_set.designs.append(source)
         return
+
     try:
         text = read_text(Path(source)) if in_directory else None
     except SpecError as error:  # a dump or an archive, or a file of another user
@@ -296,14 +352,17 @@ def _read_file(
         if is_named_after(source) and _CONFIGURATION.search(source):
             report_gap(Gap(f"that {source} has no settings", error.message))
         return
+
     if text and source.endswith(".log") and IS_MANIFEST.search(text):
         file_set.skipped.append(ForeignFileError(source, 0, 0, "saved output of kubectl or Helm"))
         return
+
     try:
         configs = read_configs(source, text, patches, overrides)
-        if configs := [
-            config for config in configs if text is None or not is_false_match(config, text)
-        ]:
+        if text is not None:
+            configs = [config for config in configs if not is_false_match(config, text)]
+
+        if configs:
             file_set.configs += configs
         elif text is None or resembles_design(text):
             file_set.designs.append(source)
@@ -329,5 +388,6 @@ def list_input_files(source: str | Path) -> list[str]:
     """
     if not Path(source).is_dir() or str(source) in shipped("design"):
         return [str(source)]
+
     files = sorted(DirectoryWalk(Path(source)))
     return [str(path) for path in files if not path.match("my-design*.yaml")]

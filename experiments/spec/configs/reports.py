@@ -18,13 +18,15 @@ def as_text(finding: Finding, width: int) -> str:
 
     Lines are wrapped at ``width``, but URLs are not broken.
     """
-    rule, breach = finding.rule, finding.breach
+    rule = finding.rule
+    breach = finding.breach
     parts = (
         breach.values,
         rule.happens,
         f"Write instead: {breach.advice}",
         f"Source: {finding.source}",
     )
+
     wrapped = (
         textwrap.fill(
             part,
@@ -53,7 +55,8 @@ def format_finding_lines(finding: Finding) -> str:
 
 def finding_to_row(finding: Finding) -> dict[str, Any]:
     """Convert a finding to a row for JSON and tables."""
-    rule, breach = finding.rule, finding.breach
+    rule = finding.rule
+    breach = finding.breach
     return {
         "level": rule.level,
         "file": breach.mark.source,
@@ -72,7 +75,9 @@ def format_github_annotation(finding: Finding) -> str:
 
     Source: GitHub's "Workflow commands for GitHub Actions"; ``toolkit``, ``core/src/command.ts``.
     """
-    rule, breach = finding.rule, finding.breach
+    rule = finding.rule
+    breach = finding.breach
+
     fields = {"file": breach.mark.source, "line": str(breach.mark.line), "title": rule.title}
     place = ",".join(f"{key}={_escape(value, ':,')}" for key, value in fields.items())
     text = f"{breach.values}\n{rule.happens}\nWrite instead: {breach.advice}\n{finding.source}"
@@ -88,11 +93,11 @@ def _escape(text: str, extra: str = "") -> str:
 def format_counts(findings: Sequence[Finding]) -> str:
     """Count findings by level: ``2 errors, 1 warning``."""
     numbers = Counter(finding.rule.level for finding in findings)
-    return (
-        ", ".join(_format_count(numbers, level) for level in LEVELS if numbers[level])
-        or "no findings"
-    )
 
-
-def _format_count(numbers: Counter[Any], level: str) -> str:
-    return f"{numbers[level]} {level}{'' if numbers[level] == 1 else 's'}"
+    phrases = []
+    for level in LEVELS:
+        count = numbers[level]
+        if count:
+            noun = level if count == 1 else f"{level}s"
+            phrases.append(f"{count} {noun}")
+    return ", ".join(phrases) or "no findings"

@@ -44,15 +44,22 @@ class DirectoryWalk:
 
     def _list(self, directory: Path, depth: int, *, is_linked: bool) -> Iterator[Path]:
         names = sorted(name for name in os.listdir(directory) if name[0] != ".")
-        self._linked_entries += len(names) * is_linked
-        for path in (directory / name for name in names if name not in _VENDORED):
+        if is_linked:
+            self._linked_entries += len(names)
+
+        for name in names:
+            if name in _VENDORED:
+                continue
+
+            path = directory / name
             os.lstat(path)  # raises if the directory can be listed but not entered
             if os.path.isfile(path):
                 yield path
-            elif not path.is_symlink():
-                self._pending += [(path, depth + 1, is_linked)] * os.path.isdir(path)
-            elif self._should_follow(path):
-                self._pending.append((path, depth + 1, True))
+            elif path.is_symlink():
+                if self._should_follow(path):
+                    self._pending.append((path, depth + 1, True))
+            elif os.path.isdir(path):
+                self._pending.append((path, depth + 1, is_linked))
 
     def _should_follow(self, link: Path) -> bool:
         target = os.path.realpath(link)
@@ -60,18 +67,24 @@ class DirectoryWalk:
             if link.suffix in ("", ".conf", ".cnf", ".cfg") or is_named_after(str(link)):
                 _skip(str(link), "a broken link", is_minor=True)
             return False
+
+        if not os.path.isdir(link):
+            return False  # a device
         ancestors = (os.path.realpath(parent) for parent in link.parents)
-        if not os.path.isdir(link) or any(is_within(parent, (target,)) for parent in ancestors):
-            return False  # a device, or a loop
+        if any(is_within(ancestor, (target,)) for ancestor in ancestors):
+            return False  # a loop
+
         is_inside = is_within(target, (self._top,))
         if os.path.isabs(os.readlink(link)) and not is_inside:
             # In a copy of /etc, an absolute link refers to a directory on the original server.
             _skip(str(link), f"a link to {target}", "pass that directory too")
             return False
+
         is_hidden = is_inside and "/." in target.removeprefix(self._top)
         is_new = (is_hidden or not is_inside) and target not in self._followed
         self._followed.add(target)
-        return is_new or bool(_FOUND_BY_PATH & {*link.parts[-2:]})
+        is_found_by_path = not _FOUND_BY_PATH.isdisjoint(link.parts[-2:])
+        return is_new or is_found_by_path
 
 
 def _skip(path: str, reason: str, remedy: str = "", *, is_minor: bool = False) -> None:

@@ -114,11 +114,18 @@ class Source:
     @cached_property
     def comments(self) -> dict[int, str]:
         """The text of each comment, by its position."""
-        scalars = (span for span in self.root.walk() if span.form in ("scalar", "alias"))
-        bounds = [0, *(position for span in scalars for position in (span.start, span.end))]
-        gaps = zip(bounds[::2], [*bounds[1::2], len(self.text)], strict=True)
-        matches = (match for gap in gaps for match in _COMMENT.finditer(self.text, *gap))
-        return {match.start(): match[0] for match in matches}
+        bounds = [0]
+        for span in self.root.walk():
+            if span.form in ("scalar", "alias"):
+                bounds += [span.start, span.end]
+        bounds.append(len(self.text))
+
+        # A "#" starts a comment only in the gaps between values.
+        comments = {}
+        for start, end in zip(bounds[::2], bounds[1::2], strict=True):
+            for match in _COMMENT.finditer(self.text, start, end):
+                comments[match.start()] = match[0]
+        return comments
 
     def find_line_start(self, position: int) -> int:
         """Return the start of the line that has a position."""
@@ -168,8 +175,8 @@ class Source:
         """Read a value; ``earliest`` is where it would start if it were not omitted."""
         anchor = event.anchor or ""
         if isinstance(event, yaml.AliasEvent):
-            start, end = event.start_mark.index, event.end_mark.index
-            return Span(self._anchors[anchor], "alias", start, end, anchor)
+            value = self._anchors[anchor]
+            return Span(value, "alias", event.start_mark.index, event.end_mark.index, anchor)
 
         if isinstance(event, yaml.ScalarEvent):
             span = self._read_scalar(event, earliest)
@@ -222,7 +229,8 @@ class Source:
             return Item(start, None, self._read_span(event, start + 1))
 
         key = self._read_span(event, start)
-        return Item(start, key, self._read_span(next(self._events), self._skip(_COLON, key.end)))
+        value = self._read_span(next(self._events), self._skip(_COLON, key.end))
+        return Item(start, key, value)
 
 
 def detect_newline(text: str) -> str:

@@ -49,7 +49,8 @@ def splice_value(text: str, value: dict[str, Any]) -> str:
 
 def list_lost_comments(before: str, after: str) -> list[str]:
     """Return the comments of a YAML document that another version of it lacks."""
-    old, new = (Source(text.removeprefix(BYTE_ORDER_MARK)).comments for text in (before, after))
+    old = Source(before.removeprefix(BYTE_ORDER_MARK)).comments
+    new = Source(after.removeprefix(BYTE_ORDER_MARK)).comments
     lost = Counter(old.values()) - Counter(new.values())
     return [comment.rstrip() for comment in lost.elements()]
 

@@ -253,7 +253,8 @@ def _propose_sites(written: Tree, target: Tree, place: _Place) -> Iterator[Tree]
     """Propose hosts that are listed by site; if one has options, they are listed by name."""
     members: dict[Any, list[str]] = {}
     for name, host in target.items():
-        members.setdefault(host.get("site") if isinstance(host, dict) else None, []).append(name)
+        site = host.get("site") if isinstance(host, dict) else None
+        members.setdefault(site, []).append(name)
 
     if all(isinstance(site, str) for site in members):
         by_site = {
@@ -317,11 +318,13 @@ def _propose_list(written: Any, target: list[Any]) -> Iterator[Any]:
     loose: list[Any] = []
     position = 0
     while position < len(target):
-        whole = (each for each in ranged if target[position : position + len(each[1])] == each[1])
-        if match := next(whole, None):
-            items += [*_compress(loose, old), match[0]]
-            loose = []
-            position += len(match[1])
+        for item, names in ranged:
+            end = position + len(names)
+            if target[position:end] == names:
+                items += [*_compress(loose, old), item]
+                loose = []
+                position = end
+                break
         else:
             loose.append(target[position])
             position += 1

@@ -36,15 +36,18 @@ def require_draft(deployment: Deployment) -> None:
 
 def validate_placements(deployment: Deployment) -> None:
     """Raise SpecError if ``--place`` does not match the files, even if no design can be drafted."""
-    errors = _build(deployment, outline=True).errors if deployment.places else []
-    for error in errors:
+    if not deployment.places:
+        return
+
+    for error in _build(deployment, outline=True).errors:
         if error.file.startswith(PLACED):
             raise error
 
 
 def describe_site_source(deployment: Deployment) -> str:
     """Return a note on how the design's sites were inferred; empty if the user specified them."""
-    assign_sites(draft := _build(deployment, outline=True))
+    draft = _build(deployment, outline=True)
+    assign_sites(draft)
     return draft.sites_note
 
 
@@ -63,7 +66,8 @@ def summarise(deployment: Deployment) -> Summary:
 def unused_options(deployment: Deployment) -> list[str]:
     """List the options that the draft does not simulate. Specs are loaded only if needed."""
     outline = _build(deployment, outline=True)
-    if outline.errors or not (outline.stores or outline.services) or not outline.unused_options():
+    is_empty = not outline.stores and not outline.services
+    if outline.errors or is_empty or not outline.unused_options():
         return []
     return _build(deployment, outline=False).unused_options()
 
@@ -78,32 +82,37 @@ def _build(deployment: Deployment, *, outline: bool) -> Draft:
 def _format(draft: Draft) -> str:
     if draft.errors:
         raise draft.errors[0]
+
     configs = draft.deployment.configs_as_given
     non_empty = [config for config in configs if config.root.inside or config.program.store]
-    programs = [*dict.fromkeys(config.program.name for config in non_empty or configs)]
+    programs = list(dict.fromkeys(config.program.name for config in non_empty or configs))
     if not draft.stores and not draft.services:
-        missing = ", ".join(
-            program.name for program in STORE_PROGRAMS if program.name not in programs
-        )
-        if "MySQL" in programs and {"Orchestrator", "mysqlfailover"}.isdisjoint(programs):
-            missing += ", Orchestrator or mysqlfailover"
-        causes = (*draft.deployment.unread, *Summary(draft).uncertain)
-        missing += "".join([f". Note: {cause}" for cause in causes if not NOISE.search(cause)][:1])
-        subject = f"{' and '.join(programs)} alone"
-        if any(connection.is_in_same_compose_file for connection in connections(draft.deployment)):
-            subject = "an application and its database in one Compose file"
-        raise SpecError(
-            configs[0].name,
-            0,
-            0,
-            f"{subject} cannot be simulated; add a configuration file for {missing}",
-        )
+        raise SpecError(configs[0].name, 0, 0, _explain_empty_draft(draft, programs))
+
     # These two are configured in MySQL's option files.
-    programs += (
-        cluster.name for cluster in (GROUP_FILES, GALERA_FILES) if cluster.block in draft.blocks
-    )
+    for cluster in (GROUP_FILES, GALERA_FILES):
+        if cluster.block in draft.blocks:
+            programs.append(cluster.name)
+
     title = ", ".join(name for name in programs if name != TOPOLOGY_FILES.name)
     return format_draft(draft, title or "MySQL")
+
+
+def _explain_empty_draft(draft: Draft, programs: list[str]) -> str:
+    """Return the error message for files that describe neither a data store nor a service."""
+    missing = ", ".join(program.name for program in STORE_PROGRAMS if program.name not in programs)
+    has_mysql_manager = "Orchestrator" in programs or "mysqlfailover" in programs
+    if "MySQL" in programs and not has_mysql_manager:
+        missing += ", Orchestrator or mysqlfailover"
+
+    causes = (*draft.deployment.unread, *Summary(draft).uncertain)
+    relevant = [cause for cause in causes if not NOISE.search(cause)]
+    note = f". Note: {relevant[0]}" if relevant else ""
+
+    subject = f"{' and '.join(programs)} alone"
+    if any(connection.is_in_same_compose_file for connection in connections(draft.deployment)):
+        subject = "an application and its database in one Compose file"
+    return f"{subject} cannot be simulated; add a configuration file for {missing}{note}"
 
 
 def templates() -> tuple[str, ...]:

@@ -35,50 +35,70 @@ def assign_sites(draft: Draft) -> dict[str, str]:
     host_aliases = {host: tuple(draft.aliases(host)) for host in draft.hosts}
     sites = draft.deployment.sites
     _require_match(draft, [alias for aliases in host_aliases.values() for alias in aliases])
-    explicit = draft.zones | {host: site for host in draft.hosts if (site := draft.site_of(host))}
+
+    explicit = dict(draft.zones)
+    for host in draft.hosts:
+        if site := draft.site_of(host):
+            explicit[host] = site
+
     files = _find_host_files(draft)
     by_file = _infer_file_sites(draft.deployment, files.values())
     directories = {host: by_file[file] for host, file in files.items() if file in by_file}
+    directory_sites = set(directories.values())
+
     # With --site a and --site b, the directories room-a and room-b are not two more sites.
-    if len({*directories.values()}) > 1 and {*sites.values()} <= {*directories.values()}:
+    if len(directory_sites) > 1 and directory_sites.issuperset(sites.values()):
         explicit = _extend_by_subnet(
             draft, directories | explicit, host_aliases, "directories of your files"
         )
     elif not sites and (networks := _store_subnets(draft, host_aliases)):
         explicit = _extend_by_subnet(draft, networks, host_aliases, "networks of your servers")
+
     by_directory = _sites_by_directory(files, explicit)
-    named = {
-        host: explicit.get(host, by_directory.get(host, "site1"))
-        for host, origin in draft.hosts.items()
-        if host in explicit or host in by_directory or origin != ASSUMED
-    }
-    known = [*dict.fromkeys(named.values())] or ["site1"]
+    placed = {}
+    for host, origin in draft.hosts.items():
+        if host in explicit:
+            placed[host] = explicit[host]
+        elif host in by_directory:
+            placed[host] = by_directory[host]
+        elif origin != ASSUMED:
+            placed[host] = "site1"
+
+    known_sites = list(dict.fromkeys(placed.values())) or ["site1"]
+    return _default_sites(draft, known_sites) | placed
+
+
+def _default_sites(draft: Draft, sites: list[str]) -> dict[str, str]:
+    """Spread the application's hosts over the sites, and put the others at the first."""
     # Redundant load balancers are spread, too: they exist to survive the loss of a site.
-    spread_hosts = [
-        host for host in sorted(draft.hosts, key=natural_key) if _SPREAD_HOSTS.fullmatch(host)
-    ]
-    spread = {
-        host: known[index % len(known)]
-        for group in (ASSUMED_HOSTS, spread_hosts)
-        for index, host in enumerate(group)
-    }
-    return {host: known[0] for host in draft.hosts} | spread | named
+    hosts = sorted(draft.hosts, key=natural_key)
+    redundant = [host for host in hosts if _SPREAD_HOSTS.fullmatch(host)]
+
+    site_of = dict.fromkeys(draft.hosts, sites[0])
+    for group in (ASSUMED_HOSTS, redundant):
+        for index, host in enumerate(group):
+            site_of[host] = sites[index % len(sites)]
+    return site_of
 
 
 def infer_sites_from_directories(deployment: Deployment) -> dict[str, str]:
     """Return the site of each name and address, if the directories imply several sites."""
     by_file = _infer_file_sites(deployment, (config.name for config in deployment.configs))
-    sites = {
-        alias: site
-        for config in deployment.configs
-        if (site := by_file.get(config.name))
-        for name in (
-            *host_in_path(config.name),
-            *(w for aliases in own_aliases(config) for w in aliases.addresses),
-        )
-        for alias in deployment.machines.words(name)
-    }
-    return sites if len({*sites.values()}) > 1 else {}
+
+    sites = {}
+    for config in deployment.configs:
+        site = by_file.get(config.name)
+        if not site:
+            continue
+
+        names = list(host_in_path(config.name))
+        for aliases in own_aliases(config):
+            names += aliases.addresses
+        for name in names:
+            for alias in deployment.machines.words(name):
+                sites[alias] = site
+
+    return sites if len(set(sites.values())) > 1 else {}
 
 
 def _require_match(draft: Draft, names: list[str]) -> None:
@@ -89,6 +109,7 @@ def _require_match(draft: Draft, names: list[str]) -> None:
         for pattern in sites
         if not filter_names(names, pattern)
     ]
+
     if unmatched and len(unmatched) == len(sites):
         raise SpecError(unmatched[0], 0, 0, "the pattern matches no host in these files")
     draft.doubts += (f"{pattern} matches no host in these files" for pattern in unmatched)
@@ -97,12 +118,14 @@ def _require_match(draft: Draft, names: list[str]) -> None:
 def _find_host_files(draft: Draft) -> dict[str, str]:
     """Return each host's own configuration file, if it has one."""
     files = dict(draft.files)
+
     # A file shared by all hosts may mention one of them, so a server's own file takes priority.
     for config in sorted(draft.deployment.configs, key=lambda config: not config.program.store):
-        for machine in filter(
-            None, (*map(draft.machine, own_aliases(config)), *host_in_path(config.name))
-        ):
-            files.setdefault(as_name(machine), config.name)
+        machines = [draft.machine(aliases) for aliases in own_aliases(config)]
+        for machine in (*machines, *host_in_path(config.name)):
+            if machine:
+                files.setdefault(as_name(machine), config.name)
+
     return {host: file for host, file in files.items() if host in draft.hosts}
 
 
@@ -111,11 +134,13 @@ def _sites_by_directory(files: Mapping[str, str], explicit: Mapping[str, str]) -
     by_directory: dict[Path, set[str]] = {}
     for host in files.keys() & explicit.keys():
         by_directory.setdefault(Path(files[host]).parent, set()).add(explicit[host])
-    return {
-        host: next(iter(sites))
-        for host, file in files.items()
-        if len(sites := by_directory.get(Path(file).parent, set())) == 1
-    }
+
+    site_of = {}
+    for host, file in files.items():
+        sites = by_directory.get(Path(file).parent, set())
+        if len(sites) == 1:
+            site_of[host] = next(iter(sites))
+    return site_of
 
 
 def _store_subnets(draft: Draft, host_aliases: Mapping[str, tuple[str, ...]]) -> dict[str, str]:
@@ -124,15 +149,20 @@ def _store_subnets(draft: Draft, host_aliases: Mapping[str, tuple[str, ...]]) ->
     A tier such as the databases may have its own subnet, but a subnet that splits a tier indicates
     a room or zone.
     """
-    subnets = {
-        host: f"{networks}.x"
-        for host, aliases in host_aliases.items()
-        for networks in _networks(aliases)
-    }
-    groups = [draft.servers_of(name) for name in draft.stores]
-    groups = groups or [group.hosts for group in draft.groups_of("consul")]
-    stores = [{subnets.get(host) for host in group} for group in groups]
-    return subnets if any(len(networks) > 1 and None not in networks for networks in stores) else {}
+    subnets = {}
+    for host, aliases in host_aliases.items():
+        for network in _networks(aliases):
+            subnets[host] = f"{network}.x"
+
+    tiers = [draft.servers_of(name) for name in draft.stores]
+    if not tiers:
+        tiers = [group.hosts for group in draft.groups_of("consul")]
+
+    for tier in tiers:
+        tier_subnets = {subnets.get(host) for host in tier}
+        if len(tier_subnets) > 1 and None not in tier_subnets:
+            return subnets
+    return {}
 
 
 def _extend_by_subnet(
@@ -146,18 +176,22 @@ def _extend_by_subnet(
     for host, site in known_sites.items():
         for network in _networks(host_aliases[host]):
             networks.setdefault(network, set()).add(site)
-    site_of, unknown = dict(known_sites), []
-    for host in (host for host, origin in draft.hosts.items() if origin != ASSUMED):
-        if host not in site_of:
-            candidates = {
-                site
-                for subnet in _networks(host_aliases[host])
-                for site in networks.get(subnet, ())
-            }
-            unknown += [host] * (len(candidates) != 1)
-            # Assume the worse case: a witness whose site is unknown is not at a third site.
-            site_of[host] = min(candidates or {*known_sites.values()})
-    sites = sorted({*site_of.values()})
+
+    site_of = dict(known_sites)
+    unknown = []
+    for host, origin in draft.hosts.items():
+        if origin == ASSUMED or host in site_of:
+            continue
+
+        candidates: set[str] = set()
+        for network in _networks(host_aliases[host]):
+            candidates.update(networks.get(network, ()))
+        if len(candidates) != 1:
+            unknown.append(host)
+        # Assume the worse case: a witness whose site is unknown is not at a third site.
+        site_of[host] = min(candidates or known_sites.values())
+
+    sites = sorted(set(site_of.values()))
     draft.sites_note = f"sites were inferred from the {source}: {', '.join(sites)}"
     if unknown:
         draft.sites_note += (
@@ -180,20 +214,30 @@ def _infer_file_sites(deployment: Deployment, files: Iterable[str]) -> dict[str,
     for config in deployment.configs:
         if config.program.store and any(aliases.addresses for aliases in own_aliases(config)):
             of_store.setdefault(config.program.name, set()).add(parents[config.name])
-    spread = any(len(entry) > 1 and "" not in entry for entry in of_store.values())
-    sites = {file: _find_site_directory(file) or parents.get(file, "") * spread for file in files}
-    return {file: site for file, site in sites.items() if site}
+    parents_are_sites = any(len(names) > 1 and "" not in names for names in of_store.values())
+
+    sites = {}
+    for file in files:
+        site = _find_site_directory(file)
+        if not site and parents_are_sites:
+            site = parents.get(file, "")
+        if site:
+            sites[file] = site
+    return sites
 
 
 def _host_parent(config: Config) -> str:
     """Return the parent of the host's directory, which contains ``etc`` or has the host's name."""
-    host_aliases = (
-        alias for aliases in own_aliases(config) for alias in (*aliases.addresses, *aliases.names)
-    )
-    host_names = {*host_in_path(config.name), *(alias.partition(".")[0] for alias in host_aliases)}
-    directories = Path(config.name).parts[:-1]
-    site = next((parent for parent, entry in pairwise(directories) if entry in host_names), "")
-    return as_name(site) if site.strip("./") and not ROLE.search(site) else ""
+    host_names = set(host_in_path(config.name))
+    for aliases in own_aliases(config):
+        for alias in (*aliases.addresses, *aliases.names):
+            host_names.add(alias.partition(".")[0])
+
+    for parent, directory in pairwise(Path(config.name).parts[:-1]):
+        if directory in host_names:
+            may_be_site = parent.strip("./") and not ROLE.search(parent)
+            return as_name(parent) if may_be_site else ""
+    return ""
 
 
 def _find_site_directory(file: str) -> str:

@@ -50,15 +50,15 @@ def format_draft(draft: Draft, title: str) -> str:
         title=title,
         provenance="".join(f"{line}\n" for line in _provenance(draft)),
     )
-    from_files = "# From your files; each comment gives the source.\n" + _format_blocks(
-        draft.blocks
-    )
-    return f"{head}{assumptions}\n{from_files}"
+
+    from_files = _format_blocks(draft.blocks)
+    return f"{head}{assumptions}\n# From your files; each comment gives the source.\n{from_files}"
 
 
 def _provenance(draft: Draft) -> Iterator[str]:
     """Yield the lines of the ``provenance`` block. Call this after all hosts are placed."""
-    summary, not_simulated = Summary(draft), draft.list_unsimulated()
+    summary = Summary(draft)
+    not_simulated = draft.list_unsimulated()
     lists = {
         "read": summary.read,
         "uncertain": summary.uncertain,
@@ -66,9 +66,11 @@ def _provenance(draft: Draft) -> Iterator[str]:
         "not-simulated": not_simulated,
         "doubts": dict.fromkeys(draft.doubts),
     }
+
     yield "provenance:  # Check this first. Delete an entry once you have corrected the design."
     for key, items in lists.items():
-        yield from [f"  {key}:"] * bool(items)
+        if items:
+            yield f"  {key}:"
         for item in items:
             # YAML folds a line break in a scalar into one space.
             yield from textwrap.wrap(
@@ -84,44 +86,65 @@ def _provenance(draft: Draft) -> Iterator[str]:
 
 def _proxy_hosts(draft: Draft) -> list[str]:
     """Return the hosts of redundant MySQL proxies that have local clients and no virtual IP."""
-    blocks = ["mysql-router", "proxysql", *["haproxy"] * ("galera" in draft.blocks)]
-    host_lists = (
-        proxy["hosts"].value for key in blocks for proxy in draft.blocks.get(key, {}).values()
-    )
-    redundant: list[str] = next((hosts for hosts in host_lists if len(hosts) > 1), [])
-    return [] if "keepalived" in draft.blocks else redundant
+    if "keepalived" in draft.blocks:
+        return []
+
+    keys = ["mysql-router", "proxysql"]
+    if "galera" in draft.blocks:
+        keys.append("haproxy")
+
+    for key in keys:
+        for proxy in draft.blocks.get(key, {}).values():
+            hosts: list[str] = proxy["hosts"].value
+            if len(hosts) > 1:
+                return hosts
+    return []
 
 
 def _assumptions(draft: Draft) -> dict[str, Any]:
     """Return the assumed blocks: sites, delays, and an application that uses each store."""
-    client_hosts = zip(ASSUMED_HOSTS, _proxy_hosts(draft) or ASSUMED_HOSTS, strict=False)
-    app_hosts = draft.client_hosts or [draft.host(host) for _, host in client_hosts]
+    # The application's hosts are added to the draft first, so that they get a site too.
+    candidates = _proxy_hosts(draft)[: len(ASSUMED_HOSTS)] or ASSUMED_HOSTS
+    app_hosts = draft.client_hosts or [draft.host(host) for host in candidates]
     instances = {f"app{number}": host for number, host in enumerate(app_hosts, 1)}
+
+    return {
+        "hosts": compress_table(_build_hosts(draft), MIN_RANGE_HOSTS),
+        "network": NETWORK,
+        "applications": _build_applications(draft, instances),
+    }
+
+
+def _build_hosts(draft: Draft) -> dict[str, Any]:
+    """Return the ``hosts`` block, with a comment on each assumed host."""
     sites = assign_sites(draft)
-    pods = {
-        host: {"pod": "yes", **({"hands-over": handover} if handover else {})}
-        for host, handover in draft.pods.items()
-    }
-    hosts = {
-        host: {"site": sites[host], "boot": BOOT, **pods.get(host, {}), **_aliases(draft, host)}
-        for host in sorted(draft.hosts, key=natural_key)
-    }
     assumed = draft.assumed_hosts
-    marked = {
-        host: Sourced(values, "not mentioned in any file") if host in assumed else values
-        for host, values in hosts.items()
-    }
-    applications: dict[str, Any] = {
-        "app": {"instances": instances, "restart": f"&{RESTART.removeprefix('*')} {RESTART_DELAY}"}
-    }
+
+    hosts: dict[str, Any] = {}
+    for host in sorted(draft.hosts, key=natural_key):
+        options: dict[str, Any] = {"site": sites[host], "boot": BOOT}
+        if host in draft.pods:
+            options["pod"] = "yes"
+            if draft.pods[host]:
+                options["hands-over"] = draft.pods[host]
+        options |= _aliases(draft, host)
+        hosts[host] = Sourced(options, "not mentioned in any file") if host in assumed else options
+    return hosts
+
+
+def _build_applications(draft: Draft, app_instances: Mapping[str, str]) -> dict[str, Any]:
+    """Return the ``applications`` block: the assumed client, and each service that it calls."""
+    anchor = RESTART.removeprefix("*")
+    app: dict[str, Any] = {"instances": app_instances, "restart": f"&{anchor} {RESTART_DELAY}"}
+
     if draft.stores:
-        uses = {
-            name: _DEFAULT_STORE_OPTIONS | ({} if "client" in use else _TIMEOUTS) | use
-            for name, use in draft.stores.items()
-        }
-        applications["app"]["stores"] = uses
+        app["stores"] = {}
+        for name, use in draft.stores.items():
+            timeouts = {} if "client" in use else _TIMEOUTS
+            app["stores"][name] = _DEFAULT_STORE_OPTIONS | timeouts | use
+
     if draft.services:
-        applications["app"]["calls"] = {
+        app["calls"] = {
             name: {
                 "resolver": "consul",
                 **draft.service_resolvers.get(name, {}),
@@ -129,21 +152,21 @@ def _assumptions(draft: Draft) -> dict[str, Any]:
             }
             for name in draft.services
         }
+
+    applications = {"app": app}
     for name, service_hosts in draft.services.items():
         instances = {f"{name}{number}": host for number, host in enumerate(service_hosts, 1)}
         applications[name] = {"instances": instances, "traffic": "internal", "restart": RESTART}
-    return {
-        "hosts": compress_table(marked, MIN_RANGE_HOSTS),
-        "network": NETWORK,
-        "applications": applications,
-    }
+    return applications
 
 
 def _aliases(draft: Draft, host: str) -> dict[str, list[str]]:
     """Return the other names that the files use for a host."""
-    names = (alias for alias in draft.machines.words(host) if re.fullmatch(NAME_PATTERN, alias))
-    known = (alias for alias in names if not is_placeholder(alias))
-    others = [alias for alias in known if as_name(alias) != host and host not in alias]
+    others = []
+    for alias in draft.machines.words(host):
+        is_name = re.fullmatch(NAME_PATTERN, alias) and not is_placeholder(alias)
+        if is_name and as_name(alias) != host and host not in alias:
+            others.append(alias)
     return {"also": others} if others else {}
 
 
@@ -164,6 +187,7 @@ def _format_blocks(blocks: Mapping[str, Any]) -> str:
         lines = [*_format_lines(key, block, "")]
         ends = [len(line) for line, origin in lines if origin and len(line) <= _MAX_INLINE]
         column = max(ends, default=0)
+
         for line, origin in lines:
             text += f"{line.ljust(column)}  # {origin}\n" if origin else f"{line}\n"
     return text
@@ -173,7 +197,9 @@ def _format_lines(key: str, item: Any, indent: str) -> Iterator[tuple[str, str]]
     """Yield each line with its comment."""
     sourced = item if isinstance(item, Sourced) else Sourced(item, "")
     value = sourced.value
-    if isinstance(value, Mapping) and (not indent or (not sourced.origin and _is_large(value))):
+    is_top_level = not indent
+
+    if isinstance(value, Mapping) and (is_top_level or (not sourced.origin and _is_large(value))):
         yield f"{indent}{_format_inline(key)}:", sourced.origin
         for inner, child in value.items():
             yield from _format_lines(inner, child, f"{indent}  ")
