@@ -78,9 +78,8 @@ class AmountFormat(NamedTuple):
             return self._round_time(value * self.metric.unit_s)
         if self.metric.total == SPLIT_BRAIN_RISK and value > 0.99:
             # "100 %" would claim certainty.
-            return Amount(
-                f"{100 * value:.1f}".removesuffix(".0") if value < 0.9995 else "over 99.9", "%"
-            )
+            number = f"{100 * value:.1f}".removesuffix(".0") if value < 0.9995 else "over 99.9"
+            return Amount(number, "%")
         return Amount(short_number(self.factor * value, self.digits), self.unit)
 
     def _round_time(self, seconds: float) -> Amount:

@@ -16,7 +16,11 @@ def assumed_targets(design: DesignSpec) -> set[str]:
     """
     if design.provenance is None:
         return set()
+
     hosts = design.assumed_hosts
-    programs = design.programs()
-    assumed = (item for item in programs if item.host in hosts or item.place[0] == "applications")
-    return {*hosts, *(f"{program.process}@{program.host}" for program in assumed)}
+    targets = set(hosts)
+    for program in design.programs():
+        is_application = program.place[0] == "applications"
+        if is_application or program.host in hosts:
+            targets.add(f"{program.process}@{program.host}")
+    return targets

@@ -25,6 +25,7 @@ def atomic_write(path: Path, *, synced: bool = False) -> Iterator[Path]:
         with _name_errors(path, path):
             yield path
         return
+
     temporary = temporary_path(path)
     try:
         with _name_errors(path, temporary):
@@ -64,5 +65,6 @@ def remove_unfinished(directory: Path, is_own_file: Callable[[str], object]) -> 
     A temporary file is removed only if ``is_own_file`` returns true for the name of its target.
     """
     for path in directory.glob(".*.tmp"):
-        if (match := _TEMPORARY.fullmatch(path.name)) and is_own_file(match[1]):
+        match = _TEMPORARY.fullmatch(path.name)
+        if match and is_own_file(match[1]):
             path.unlink(missing_ok=True)

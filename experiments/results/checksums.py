@@ -33,7 +33,8 @@ def checksum(path: Path) -> str:
 
 def matches_checksum(path: Path) -> bool | None:
     """Return whether a table matches its checksum, or None if none is recorded; raises OSError."""
-    state, expected = path.stat(), _expected_checksum(path)
+    state = path.stat()
+    expected = _expected_checksum(path)
     actual = _cached_checksum(path, state.st_ino, state.st_size, state.st_mtime_ns)
     return None if expected is None else expected == actual
 
@@ -44,8 +45,11 @@ def belongs_to_study(path: Path) -> bool:
     When an older version of sengu overwrites a study, it leaves behind any tables that were
     introduced in later versions.
     """
-    complete = path.with_name(COMPLETE)
-    return path.is_file() and (_expected_checksum(path) is not None or not complete.exists())
+    if not path.is_file():
+        return False
+
+    has_checksum = _expected_checksum(path) is not None
+    return has_checksum or not path.with_name(COMPLETE).exists()
 
 
 @lru_cache(maxsize=256)
@@ -57,5 +61,7 @@ def _cached_checksum(path: Path, inode: int, size_bytes: int, changed_ns: int) -
 def _expected_checksum(path: Path) -> object:
     # The caller that opens the study reports a damaged complete.json.
     with suppress(OSError, ValueError, AttributeError):
-        return json.loads((path.parent / COMPLETE).read_bytes()).get(TABLES_KEY, {}).get(path.name)
+        record = json.loads((path.parent / COMPLETE).read_bytes())
+        checksums = record.get(TABLES_KEY, {})
+        return checksums.get(path.name)
     return None

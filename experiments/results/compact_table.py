@@ -38,7 +38,8 @@ class CompactTable(Table):
         for index, head in enumerate(heads):
             is_text = text_columns is None or index < text_columns
             self.add_column(head, justify="left" if is_text else "right")
-        self._texts = [[*heads]]
+
+        self._texts = [list(heads)]
         for label, *cells in rows:
             indented = _INDENT + label.replace("\n", f"\n{_INDENT}")
             self._texts.append([indented, *cells])
@@ -46,9 +47,8 @@ class CompactTable(Table):
 
     def format(self, width: int) -> str | None:
         """Return the table as text of at most ``width`` columns; None if it cannot fit."""
-        return self._format_rows(self._texts, width) or self._format_rows(
-            self._lift_labels(), width
-        )
+        text = self._format_rows(self._texts, width)
+        return text or self._format_rows(self._lift_labels(), width)
 
     def _lift_labels(self) -> list[list[str]]:
         """Return the rows with each label on a line of its own, to make room for the cells."""
@@ -65,10 +65,16 @@ class CompactTable(Table):
         widths = _fit_columns(full_rows, width - _GAP * gaps)
         if widths is None:
             return None
-        gap = _WIDE_GAP if sum(widths) + _WIDE_GAP * gaps <= width else _GAP
+
+        has_room = sum(widths) + _WIDE_GAP * gaps <= width
+        gap = _WIDE_GAP if has_room else _GAP
+
         lines: list[str] = []
         for row in rows:
-            lines += self._format_row(row, widths, gap) if len(row) > 1 else _wrap(row[0], width)
+            if len(row) > 1:
+                lines += self._format_row(row, widths, gap)
+            else:
+                lines += _wrap(row[0], width)
         return "\n".join(lines)
 
     def _format_row(self, row: Sequence[str], widths: Sequence[int], gap: int) -> Iterator[str]:
@@ -82,24 +88,25 @@ class CompactTable(Table):
 
 def _fit_columns(rows: Sequence[Sequence[str]], total: int) -> list[int] | None:
     """Return the columns' widths. Each step narrows the column that adds the fewest lines."""
-    columns = [*zip(*rows, strict=True)]
-    possible = [[*_list_widths(column, total)] for column in columns]
+    columns = zip(*rows, strict=True)
+    possible = [list(_list_widths(column, total)) for column in columns]
     widths = [choices[0] for choices in possible]
 
     def measure_cost(narrowed: Sequence[int]) -> float:
         gain = sum(widths) - max(sum(narrowed), total)
-        return (_count_lines(rows, narrowed) - _count_lines(rows, widths)) / gain
+        added_lines = _count_lines(rows, narrowed) - _count_lines(rows, widths)
+        return added_lines / gain
 
     while sum(widths) > total:
-        options = [
-            [*widths[:index], narrower, *widths[index + 1 :]]
-            for index, choices in enumerate(possible)
-            for narrower in choices
-            if narrower < widths[index]
-        ]
+        options = []
+        for index, choices in enumerate(possible):
+            for width in choices:
+                if width < widths[index]:
+                    options.append([*widths[:index], width, *widths[index + 1 :]])
         if not options:
             return None
         widths = min(options, key=measure_cost)
+
     # The last step may have freed room that an earlier one can use.
     for index, choices in enumerate(possible):
         room = widths[index] + total - sum(widths)
@@ -118,8 +125,11 @@ def _list_widths(column: Sequence[str], limit: int) -> Iterator[int]:
 
 def _count_lines(rows: Sequence[Sequence[str]], widths: Sequence[int]) -> int:
     """Count the lines of all cells. Those of labels count twice, since they look like new rows."""
-    counts = ([len(lines) for lines in map(_wrap, row, widths)] for row in rows)
-    return sum(2 * label + sum(cells) for label, *cells in counts)
+    total = 0
+    for row in rows:
+        label, *cells = map(_wrap, row, widths)
+        total += 2 * len(label) + sum(len(lines) for lines in cells)
+    return total
 
 
 def _measure(column: Sequence[str], limit: int) -> int:
@@ -133,12 +143,15 @@ def _wrap(cell: str, width: int) -> list[str]:
         if cell_len(text) <= width:
             lines.append(text)
             continue
+
         indent = text.removesuffix(text.lstrip())
+        hanging_indent = indent + _INDENT if indent else ""
         first, *words = _WORD.findall(keep_units_attached(text))
         lines.append(indent + first)
         for word in words:
             if cell_len(f"{lines[-1]} {word}") <= width:
                 lines[-1] += f" {word}"
             else:
-                lines.append(indent + _INDENT + word if indent else word)
+                lines.append(hanging_indent + word)
+
     return [line.replace("\N{NO-BREAK SPACE}", " ") for line in lines]

@@ -73,6 +73,7 @@ def _read_breakdown(directory: Path, table: str, part: str) -> pd.DataFrame:
     wanted = ["replication", part, "downtime_s", unserved]
     columns = {name: NEEDED[name] for name in ("runs", "incidents")}
     columns[table] = tuple(dict.fromkeys(wanted))
+
     rows: list[tuple[Any, ...]] = []
     for point, batches in iter_attributed_points(directory, columns):
         # `Sample` groups by cause, so the stage column is renamed to "cause".
@@ -87,6 +88,7 @@ def _breakdown_rows(sample: Sample, part: str) -> Iterator[tuple[str, float, boo
     """Yield each observed stage or cause, with its values for all `COLUMNS`."""
     by_part = estimate_minutes_by_cause(sample, DOWNTIME.column)
     means = {name: mean for name, mean in by_part.items() if mean.estimate}
+
     first = next(iter(means), "")
     seconds = sample.causes[DOWNTIME.column]
     is_largest = bool(first) and all(
@@ -94,12 +96,12 @@ def _breakdown_rows(sample: Sample, part: str) -> Iterator[tuple[str, float, boo
         for other in means
         if other != first
     )
+
     order: list[str] = list(means)
     if part == "stage":
-        order = [
-            *(stage for stage in STAGES if stage in means),
-            *(stage for stage in means if stage not in STAGES),
-        ]
+        order = [stage for stage in STAGES if stage in means]
+        order += [stage for stage in means if stage not in STAGES]
+
     for name in order:
         mean = means[name]
         yield name, mean.estimate, mean.thin, is_largest and name == first

@@ -44,6 +44,7 @@ def write_estimate(
         return EstimateText(write_amount(value.estimate, number), f"too few {value.period}s")
     if not is_unseen(value):
         return EstimateText(*value.text_parts(number, brief=True))
+
     # A bound such as "1 incident in 200" would say nothing about a year.
     if value.p_any_high is not None and value.period != INCIDENT:
         return EstimateText(NONE_SEEN, value.never_seen(number))

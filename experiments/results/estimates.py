@@ -56,6 +56,7 @@ def unavailability(sample: Sample) -> Interval:
     failed = 1.0 - sample.columns["availability"]
     # Rounding leaves about 1e-17, which would count as an observed outage.
     failed = np.where(np.abs(failed) < 1e-15, 0.0, failed)
+
     per_s = 1.0 / float(sample.columns["horizon_s"].min())
     return sample.estimate_outage_mean(failed, *FAILING_CLASSES, largest=1.0, per_s=per_s)
 
@@ -106,6 +107,7 @@ def unserved_minutes(sample: Sample) -> Interval:
     """
     is_small = round(float(sample.years.sum())) < FEW_YEARS
     unseen_s = sample.longest_incident_s if is_small else 0.0
+
     minutes = _estimate_minutes(sample, "unserved_s", unseen_s)
     return sample.unseen_overlaps.widen_downtime(minutes)
 
@@ -136,14 +138,15 @@ def split_brain_s(sample: Sample) -> Interval:
 
 def split_brain_unserved_s(sample: Sample) -> Interval:
     """Estimate the downtime during split brain, in seconds per year."""
-    return _cap_at_total(
-        _seconds_estimator("split_brain_unserved_s")(sample), split_brain_s(sample)
-    )
+    unserved = _seconds_estimator("split_brain_unserved_s")(sample)
+    return _cap_at_total(unserved, split_brain_s(sample))
 
 
 def _cap_at_total(part: Interval, total: Interval) -> Interval:
     """Cap the upper bound of ``part`` at the upper bound of ``total``."""
-    if total.high is None or (part.high is not None and part.high <= total.high):
+    if total.high is None:
+        return part
+    if part.high is not None and part.high <= total.high:
         return part
     return replace(part, high=total.high, method=f"{part.method}; at most the whole")
 
@@ -237,10 +240,9 @@ def seconds_by_class(sample: Sample) -> dict[str, Interval]:
             missing = sample.estimate_run_mean(bad, largest=YEAR_S, per_s=sample.annual_factor)
             classes[name] = complement(missing, YEAR_S)
         elif column in FAILING_CLASSES:
-            interval = sample.estimate_outage_mean(
+            classes[name] = sample.estimate_outage_mean(
                 seconds, column, largest=YEAR_S, per_s=sample.annual_factor
             )
-            classes[name] = interval
         else:
             classes[name] = _seconds_estimator(column)(sample)
     return classes
@@ -252,13 +254,14 @@ def estimate_minutes_by_cause(sample: Sample, column: str) -> dict[str, Interval
     No upper bound exceeds that of the total.
     """
     total = _estimate_minutes(sample, column)
+    per_s = 1.0 / 60.0 / float(sample.years.min())
+
     by_cause = {}
     for cause in sorted(sample.causes[column]):
         minutes = sample.causes[column][cause] / 60.0 / sample.years
-        part = sample.estimate_run_mean(
-            minutes, largest=MINUTES_PER_YEAR, per_s=1.0 / 60.0 / float(sample.years.min())
-        )
+        part = sample.estimate_run_mean(minutes, largest=MINUTES_PER_YEAR, per_s=per_s)
         by_cause[cause] = _cap_at_total(part, total)
+
     return dict(sorted(by_cause.items(), key=lambda item: (-item[1].estimate, item[0])))
 
 
@@ -268,13 +271,13 @@ def harm_by_cause(sample: Sample) -> HarmByCause:
 
 
 def _estimate_by_cause(sample: Sample, causes: Causes) -> HarmByCause:
-    return {
-        f"{column}_per_year": {
-            cause: sample.estimate_run_mean(attributed / sample.years)
-            for cause, attributed in sorted(causes[column].items())
-        }
-        for column in ATTRIBUTED_COLUMNS
-    }
+    harms = {}
+    for column in ATTRIBUTED_COLUMNS:
+        by_cause = {}
+        for cause, values in sorted(causes[column].items()):
+            by_cause[cause] = sample.estimate_run_mean(values / sample.years)
+        harms[f"{column}_per_year"] = by_cause
+    return harms
 
 
 @aliases(told="estimate")
@@ -302,21 +305,23 @@ def estimate_harm_by_store(sample: Sample) -> dict[str, StoreHarm]:
 
     The result is empty unless every run recorded per-store data.
     """
+    harms = {}
+    for store, causes in sample.stores.items():
+        numbers = {}
+        for column in ATTRIBUTED_COLUMNS:
+            numbers[f"{column}_per_year"] = _estimate_store_total(sample, causes, column)
+        harms[store] = StoreHarm(numbers=numbers, harm_by_cause=_estimate_by_cause(sample, causes))
+    return harms
 
-    def estimate_annual(causes: Causes, column: str) -> Interval:
-        values = sum(causes[column].values(), np.zeros(sample.runs)) / sample.years
-        if column == "writes_lost":
-            return sample.unseen_overlaps.widen_lost_writes(sample.estimate_run_mean(values))
-        seconds = sample.estimate_run_mean(values, largest=YEAR_S, per_s=sample.annual_factor)
-        return sample.unseen_overlaps.widen_split_brain(seconds)
 
-    return {
-        store: StoreHarm(
-            {
-                f"{column}_per_year": estimate_annual(causes, column)
-                for column in ATTRIBUTED_COLUMNS
-            },
-            _estimate_by_cause(sample, causes),
-        )
-        for store, causes in sample.stores.items()
-    }
+def _estimate_store_total(sample: Sample, causes: Causes, column: str) -> Interval:
+    """Estimate one store's annual split brain or lost writes, from all its causes."""
+    per_run = sum(causes[column].values(), np.zeros(sample.runs))
+    per_year = per_run / sample.years
+
+    if column == "writes_lost":
+        writes = sample.estimate_run_mean(per_year)
+        return sample.unseen_overlaps.widen_lost_writes(writes)
+
+    seconds = sample.estimate_run_mean(per_year, largest=YEAR_S, per_s=sample.annual_factor)
+    return sample.unseen_overlaps.widen_split_brain(seconds)

@@ -22,8 +22,11 @@ _DAY_S: Final = 86_400
 
 def short_number(value: float, digits: int = 2) -> str:
     """Round to significant digits: ``0.012``, ``46``, ``250,000``, ``7.8 million``."""
-    if value == 0 or not math.isfinite(value):
-        return f"{abs(value) if value == 0 else value:g}"
+    if value == 0:
+        return "0"
+    if not math.isfinite(value):
+        return f"{value:g}"
+
     value = float(f"{value:.{digits}g}")
     size = abs(value)
     if not 1e-6 <= size < 1e12:
@@ -31,7 +34,10 @@ def short_number(value: float, digits: int = 2) -> str:
     for scale, word in ((1e9, "billion"), (1e6, "million")):
         if size >= scale:
             return f"{value / scale:g} {word}"
-    text = f"{value:,.{max(0, digits - 1 - math.floor(math.log10(size)))}f}"
+
+    exponent = math.floor(math.log10(size))
+    decimals = max(0, digits - 1 - exponent)
+    text = f"{value:,.{decimals}f}"
     return text.rstrip("0").rstrip(".") if "." in text else text
 
 
@@ -39,6 +45,7 @@ def format_seconds(seconds: float) -> str:
     """Format an estimated duration: ``0.2 s``, ``7.5 min``, ``1 h 45 min``, ``20 years``."""
     if seconds < 0:
         return f"-{format_seconds(-seconds)}"
+
     if 0 < seconds < 0.095:
         return f"{max(1, round(1000 * seconds))} ms"
     if seconds < 89.5:
@@ -46,13 +53,19 @@ def format_seconds(seconds: float) -> str:
     if seconds < 59.5 * _MINUTE_S:
         return f"{short_number(seconds / _MINUTE_S)} min"
     if seconds < 10 * _HOUR_S:
-        hours, minutes = divmod(5 * round(seconds / _MINUTE_S / 5), 60)
+        nearest_five_minutes = 5 * round(seconds / _MINUTE_S / 5)
+        hours, minutes = divmod(nearest_five_minutes, 60)
         return f"{hours} h {minutes} min" if minutes else f"{hours} h"
     if seconds < 23.5 * _HOUR_S:
         return f"{seconds / _HOUR_S:.0f} h"
-    unit_s, unit = (_DAY_S, "day") if seconds < 0.95 * YEAR_S else (YEAR_S, "year")
-    number = short_number(round(seconds / unit_s, 1))
-    return f"{number} {unit}{'s' * (number != '1')}"
+    if seconds < 0.95 * YEAR_S:
+        return _format_with_noun(seconds / _DAY_S, "day")
+    return _format_with_noun(seconds / YEAR_S, "year")
+
+
+def _format_with_noun(amount: float, noun: str) -> str:
+    number = short_number(round(amount, 1))
+    return f"1 {noun}" if number == "1" else f"{number} {noun}s"
 
 
 def format_minutes(minutes: float) -> str:
@@ -64,14 +77,18 @@ def format_elapsed(seconds: float) -> str:
     """Format the duration of one event in two units: ``4.2 s``, ``12 min 5 s``, ``2 d 4 h``."""
     if seconds < 59.5:
         return f"{seconds:.1f} s" if seconds < 10 else f"{seconds:.0f} s"
-    total_s = round(seconds)
-    if total_s < _HOUR_S:
-        parts = (total_s // _MINUTE_S, "min"), (total_s % _MINUTE_S, "s")
-    elif total_s < _DAY_S:
-        parts = (total_s // _HOUR_S, "h"), (total_s % _HOUR_S // _MINUTE_S, "min")
+
+    days, rest_s = divmod(round(seconds), _DAY_S)
+    hours, rest_s = divmod(rest_s, _HOUR_S)
+    minutes, rest_s = divmod(rest_s, _MINUTE_S)
+
+    if days:
+        parts = {"d": days, "h": hours}
+    elif hours:
+        parts = {"h": hours, "min": minutes}
     else:
-        parts = (total_s // _DAY_S, "d"), (total_s % _DAY_S // _HOUR_S, "h")
-    return " ".join(f"{number} {unit}" for number, unit in parts if number)
+        parts = {"min": minutes, "s": rest_s}
+    return " ".join(f"{number} {unit}" for unit, number in parts.items() if number)
 
 
 def format_clock(seconds: float) -> str:
@@ -79,8 +96,10 @@ def format_clock(seconds: float) -> str:
     sign = "-" if seconds < -5e-4 else ""
     minutes, rest_ms = divmod(round(abs(seconds) * 1000), 60_000)
     hours, minutes = divmod(minutes, 60)
-    fraction = f".{rest_ms % 1000:03d}".rstrip("0").rstrip(".")
-    return f"{sign}{hours}:{minutes:02d}:{rest_ms // 1000:02d}{fraction}"
+    whole_s, rest_ms = divmod(rest_ms, 1000)
+
+    fraction = f".{rest_ms:03d}".rstrip("0").rstrip(".")
+    return f"{sign}{hours}:{minutes:02d}:{whole_s:02d}{fraction}"
 
 
 def format_percent(share: float) -> str:
@@ -101,13 +120,16 @@ def format_rate(per_year: float) -> str:
     """Format a frequency: ``3 times a month``, ``once a year``, ``once in 12 years``."""
     if per_year <= 0:
         return "never"
+
     for unit, times in (("week", per_year / 52), ("month", per_year / 12), ("year", per_year)):
         if times >= 1.5:
             count = short_number(round(times))
             return f"twice a {unit}" if count == "2" else f"{count} times a {unit}"
+
     if per_year > 0.75:
         return "once a year"
-    return f"once in {short_number(max(2, round(1 / per_year)))} years"
+    years = max(2, round(1 / per_year))
+    return f"once in {short_number(years)} years"
 
 
 def format_range(low: float, high: float, number: Formatter = short_number) -> str:
@@ -115,14 +137,18 @@ def format_range(low: float, high: float, number: Formatter = short_number) -> s
 
     Bounds that round to the same text are written as one number.
     """
-    first, last = number(low), number(high)
+    first = number(low)
+    last = number(high)
     if first == last:
         return first
-    (digits, _, unit), last_unit = first.partition(" "), last.partition(" ")[2]
-    is_shared = (
-        unit == last_unit and " " not in unit
-    )  # Do not mistake the "h 35 min" of "1 h 35 min" for a unit.
-    return f"{digits if is_shared or digits == '0' else first} to {last}"
+
+    digits, _, unit = first.partition(" ")
+    _, _, last_unit = last.partition(" ")
+    # Do not mistake the "h 35 min" of "1 h 35 min" for a unit.
+    shares_unit = unit == last_unit and " " not in unit
+    if shares_unit or digits == "0":
+        return f"{digits} to {last}"
+    return f"{first} to {last}"
 
 
 def format_odds(probability: float, period: str) -> str:

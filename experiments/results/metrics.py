@@ -92,7 +92,9 @@ class Metric(NamedTuple):
 
     def format(self, mean: float) -> str:
         """Format a mean with its unit: ``1 h 45 min``, ``32,000``."""
-        return format_seconds(mean * self.unit_s) if self.unit_s else short_number(mean) + self.unit
+        if self.unit_s:
+            return format_seconds(mean * self.unit_s)
+        return short_number(mean) + self.unit
 
     @property
     def less(self) -> str:

@@ -22,6 +22,9 @@ _PADDING: Final = 3
 _CELL_WIDTHS: Final = range(29, 10, -2)
 """The width of a table, the padding of a column, and the cell widths to try in turn."""
 
+_INTERVAL_BREAK: Final = re.compile(r"(?<=rough,) | (?=to |needed|in \d)|(?<= to) |(?<=most) ")
+"""The spaces at which the text of an interval may be wrapped."""
+
 MAX_ROWS_WITH_INTERVALS: Final = 8
 """Heuristic: with their intervals, more rows would not fit on one screen."""
 
@@ -71,15 +74,16 @@ def fit_number_table(
     for width in _CELL_WIDTHS:
         rows = build_rows(width)
         if not has_intervals:
-            rows = [[*map(_drop_interval, row)] for row in rows]
+            rows = [[_drop_interval(cell) for cell in row] for row in rows]
         columns = [names, *zip(headings, *rows, strict=True)]
-        lines = ("\n".join(column).split("\n") for column in columns)
-        if 1 + sum(max(map(len, column)) + _PADDING for column in lines) <= TABLE_WIDTH:
+        if _measure_table(columns) <= TABLE_WIDTH:
             break
+
     is_rough = any("rough" in cell for row in rows for cell in row)
     caption = ["In brackets: 95 % CI." if has_intervals else "", *notes]
     if is_rough:
         caption.append(ROUGH_NOTE)
+
     table = number_table(title, headings, " ".join(filter(None, caption)))
     table.columns[0].header = names[0]
     for name, row in zip(names[1:], rows, strict=True):
@@ -87,8 +91,18 @@ def fit_number_table(
     return table
 
 
+def _measure_table(columns: Iterable[Sequence[str]]) -> int:
+    """Return the width of a table whose cells may have several lines."""
+    width = 1
+    for cells in columns:
+        lines = "\n".join(cells).split("\n")
+        width += max(len(line) for line in lines) + _PADDING
+    return width
+
+
 def _drop_interval(cell: str) -> str:
-    return cell.partition("\n(")[0] + (" (rough)" if "rough" in cell else "")
+    estimate, _, _ = cell.partition("\n(")
+    return f"{estimate} (rough)" if "rough" in cell else estimate
 
 
 def number_cell(value: Interval | None, unit: str = "", number: Formatter = short_number) -> str:
@@ -105,19 +119,27 @@ def stacked_cell(
     """
     if value is None:
         return "-"
+
     estimate, bounds = value.text_parts(number, mark, brief=True)
-    if not bounds:
-        return "\n".join(wrap(estimate, width, break_long_words=False))
+    lines = wrap(estimate, width, break_long_words=False)
+    if bounds:
+        lines += _wrap_interval(f"({bounds})", width)
+    return "\n".join(lines)
+
+
+def _wrap_interval(text: str, width: int) -> list[str]:
     lines = [""]
-    for part in re.split(r"(?<=rough,) | (?=to |needed|in \d)|(?<= to) |(?<=most) ", f"({bounds})"):
+    for part in _INTERVAL_BREAK.split(text):
         if lines[-1] and len(f"{lines[-1]} {part}") > width:
             lines.append("")
         lines[-1] = f"{lines[-1]} {part}".lstrip()
-    return "\n".join([*wrap(estimate, width, break_long_words=False), *lines])
+    return lines
 
 
 def difference_cell(value: Interval, number: Formatter = short_number) -> str:
     """Format a difference for a table cell, and mark it if it is significant."""
     if value.p_any_high is not None:
         return "no difference"
-    return number_cell(value, number=number) + (" (!)" if value.is_significant else "")
+
+    cell = number_cell(value, number=number)
+    return f"{cell} (!)" if value.is_significant else cell

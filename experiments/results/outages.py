@@ -26,7 +26,9 @@ FAILING_CLASSES: Final = ("downtime_s", "split_brain_s")
 """The columns of the availability classes in which requests may fail."""
 
 _WEIGHTS: Final[tuple[Columns, ...]] = (
-    *(("downtime_s",), ("split_brain_s",), ("unserved_s",)),
+    ("downtime_s",),
+    ("split_brain_s",),
+    ("unserved_s",),
     FAILING_CLASSES,
     ("longest_split_s",),
     ("failover_fault_s",),
@@ -62,11 +64,14 @@ class Outages:
         """
         indices, is_known = self.find_indices(replications)
         for columns, sums in self._sums.items():
-            if not seconds.keys() >= set(columns):
+            if any(name not in seconds for name in columns):
                 continue
+
             weight = np.sum([seconds[name][is_known] for name in columns], axis=0)
             is_positive = weight > 0
-            run, weight = indices[is_positive], weight[is_positive]
+            run = indices[is_positive]
+            weight = weight[is_positive]
+
             # `add.at` adds one incident at a time, so rounding does not depend on the batches.
             np.add.at(sums.events, run, 1)
             np.add.at(sums.total, run, weight)
@@ -77,6 +82,7 @@ class Outages:
         """Return the run index of each known replication, and a mask of which ones are known."""
         if not self.runs:
             return np.zeros(0, np.int64), np.zeros(replications.size, bool)
+
         indices = np.searchsorted(self._sorted, replications).clip(max=self.runs - 1)
         is_known = self._sorted[indices] == replications
         return self._order[indices[is_known]], is_known
@@ -120,19 +126,27 @@ class Outages:
         split = (values > 0) & (sums.total > 0)
         unsplit = values[(values > 0) & (sums.total <= 0)]
         scale = values[split] / sums.total[split]
-        longest = max(
-            float((scale * sums.longest[split]).max(initial=0.0)), float(unsplit.max(initial=0.0))
-        )
+
+        longest_split = float((scale * sums.longest[split]).max(initial=0.0))
+        longest_unsplit = float(unsplit.max(initial=0.0))
+        longest = max(longest_split, longest_unsplit)
         if longest == 0.0:
-            return Parts(0, 0.0, 0.0, 0.0)
-        squares = float(np.sum((scale / longest) ** 2 * sums.squares[split]))
+            return Parts(events=0, total=0.0, longest=0.0, squares=0.0)
+
+        split_squares = float(np.sum((scale / longest) ** 2 * sums.squares[split]))
+        unsplit_squares = float(np.sum((unsplit / longest) ** 2))
         return Parts(
             events=int(sums.events[split].sum()) + int(unsplit.size),
             total=float(values[split].sum() + unsplit.sum()),
             longest=longest,
-            squares=squares + float(np.sum((unsplit / longest) ** 2)),
+            squares=split_squares + unsplit_squares,
         )
 
 
 def _zero_sums(runs: int) -> Sums:
-    return Sums(np.zeros(runs, np.int64), *(np.zeros(runs, np.float64) for _ in range(3)))
+    return Sums(
+        events=np.zeros(runs, np.int64),
+        total=np.zeros(runs),
+        squares=np.zeros(runs),
+        longest=np.zeros(runs),
+    )

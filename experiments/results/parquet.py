@@ -79,10 +79,13 @@ class TableWriter:
         self._pending_rows += piece.num_rows
         if self._pending_rows < ROWS_PER_GROUP:
             return
-        joined, first = self._merge_pending(), 0
+
+        joined = self._merge_pending()
+        first = 0
         while joined.num_rows - first >= ROWS_PER_GROUP:
             self._write(joined.slice(first, ROWS_PER_GROUP))
             first += ROWS_PER_GROUP
+
         self._pending = [joined.slice(first)]
         self._pending_rows = joined.num_rows - first
 
@@ -115,7 +118,9 @@ def _derive_unserved(table: Any) -> Any:
 
     if "split_brain_unserved_s" in table.column_names:
         return compute.add(table["downtime_s"], table["split_brain_unserved_s"])
-    return compute.if_else(compute.equal(table["split_brain_s"], 0), table["downtime_s"], None)
+
+    has_no_split_brain = compute.equal(table["split_brain_s"], 0)
+    return compute.if_else(has_no_split_brain, table["downtime_s"], None)
 
 
 def iter_batches(
@@ -129,18 +134,17 @@ def iter_batches(
     """
     import pyarrow as pa
 
-    if rows == 0 or (name in ADDED_TABLES and not belongs_to_study(directory / f"{name}.parquet")):
+    if rows == 0:
         return
+    if name in ADDED_TABLES and not belongs_to_study(directory / f"{name}.parquet"):
+        return
+
     full_schema = arrow_schema(name)
     schema = pa.schema([full_schema.field(column) for column in columns], full_schema.metadata)
     with _open_table(directory, name) as file:
-        stored = file.schema_arrow.names
-        sources = _UNSERVED_FROM if "unserved_s" in {*columns} - {*stored} else ()
-        present = [column for column in dict.fromkeys((*columns, *sources)) if column in stored]
-        missing = [key for key in columns if key not in present and (name, key) not in ADDED]
-        if missing:
-            raise ValueError(f"missing column {', '.join(missing)}")
+        present = _select_stored_columns(name, columns, file.schema_arrow.names)
         last = file.metadata.num_rows if rows is None else first + rows
+
         start = 0
         for group in range(file.num_row_groups):
             end = start + file.metadata.row_group(group).num_rows
@@ -150,6 +154,18 @@ def iter_batches(
                 wanted = table.slice(begin, min(last, end) - start - begin)
                 yield fill_added_columns(name, wanted, columns).cast(schema)
             start = end
+
+
+def _select_stored_columns(name: str, columns: Sequence[str], stored: Sequence[str]) -> list[str]:
+    """Return the stored columns that provide ``columns``; raise ValueError if one is missing."""
+    missing = [column for column in columns if column not in stored and (name, column) not in ADDED]
+    if missing:
+        raise ValueError(f"missing column {', '.join(missing)}")
+
+    needed = list(columns)
+    if "unserved_s" in columns and "unserved_s" not in stored:
+        needed += _UNSERVED_FROM
+    return [column for column in dict.fromkeys(needed) if column in stored]
 
 
 def count_rows(directory: Path, name: str) -> int:
@@ -178,7 +194,8 @@ def _open_table(directory: Path, name: str) -> Iterator[Any]:
     from pyarrow import parquet
     from pyarrow.lib import ArrowException
 
-    path, is_intact = directory / f"{name}.parquet", None
+    path = directory / f"{name}.parquet"
+    is_intact = None
     try:
         is_intact = matches_checksum(path)
         if is_intact is False:
@@ -192,6 +209,7 @@ def _open_table(directory: Path, name: str) -> Iterator[Any]:
         if isinstance(error, OSError) and error.errno:
             message = os.strerror(error.errno).lower()
             raise ResultsError(f"{path} cannot be read: {message}") from None
+
         reason = " ".join(str(error).split())[:200] or "there is not enough memory"
         if is_intact:
             raise ResultsError(f"{path} cannot be read: {reason}") from None
@@ -225,10 +243,10 @@ def iter_points(
     """Yield each (design, profile) of ``runs``, with its batches of some columns, by table."""
     row_ranges = {name: read_row_ranges(directory, name) for name in columns}
     for point in row_ranges["runs"]:
-        batches = {
-            name: iter_batches(directory, name, columns[name], *ranges.get(point, Rows(0, 0)))
-            for name, ranges in row_ranges.items()
-        }
+        batches = {}
+        for name, ranges in row_ranges.items():
+            rows = ranges.get(point, Rows(first=0, number=0))
+            batches[name] = iter_batches(directory, name, columns[name], rows.first, rows.number)
         yield point, batches
 
 
@@ -252,7 +270,8 @@ def read_row_ranges(directory: Path, name: str) -> dict[tuple[str, str], Rows]:
 def _concatenate(name: str, columns: Sequence[str], pieces: Any) -> Any:
     import pyarrow as pa
 
-    return pa.concat_tables([arrow_schema(name).empty_table().select(list(columns)), *pieces])
+    empty = arrow_schema(name).empty_table().select(list(columns))
+    return pa.concat_tables([empty, *pieces])
 
 
 def read_tables(directory: Path | str) -> Tables:
@@ -266,6 +285,7 @@ def read_tables(directory: Path | str) -> Tables:
     absent = [name for name in needed if not (path / name).is_file()]
     if absent:
         raise ResultsError(f"{path} lacks {', '.join(absent)}; is this a study directory?")
+
     frames = {}
     for name, columns in TABLES.items():
         frame = read_columns(path, name, [column.name for column in columns])

@@ -130,7 +130,8 @@ class Sample:
     @cached_property
     def period(self) -> str:
         """The display name of a run: "year" if runs last a year (within 1 %), else "run"."""
-        return "year" if bool(np.all(np.abs(self.years - 1.0) < 0.01)) else "run"
+        lasts_a_year = np.abs(self.years - 1.0) < 0.01
+        return "year" if lasts_a_year.all() else "run"
 
     @cached_property
     def longest_s(self) -> float | None:
@@ -188,7 +189,8 @@ class Sample:
 
         If most runs have a non-zero value, the events are not rare and only their variance is used.
         """
-        if 2 * np.count_nonzero(values) > values.size:
+        is_common = 2 * np.count_nonzero(values) > values.size
+        if is_common:
             interval = mean(values, largest=largest, period=self.period)
         else:
             longest = None if per_s is None else self._scaled_longest(per_s)
@@ -213,20 +215,27 @@ class Sample:
             name: np.concatenate([piece.columns[name] for piece in pieces])
             for name in first.columns
         }
-        causes = {
-            column: {
-                name: np.concatenate(
-                    [piece.causes[column].get(name, np.zeros(piece.runs)) for piece in pieces]
-                )
-                for name in dict.fromkeys(name for part in pieces for name in part.causes[column])
-            }
-            for column in first.causes
-        }
-        failed = sum(piece.failed for piece in pieces)
-        outages = Outages.concatenate([piece.outages for piece in pieces])
-        longest_s = max(piece.longest_incident_s for piece in pieces)
-        faults = [fault for piece in pieces for fault in piece.long_faults]
-        return cls(failed, columns, outages, causes, None, longest_s, long_faults=faults)
+        causes = {column: _concatenate_causes(pieces, column) for column in first.causes}
+
+        return cls(
+            failed=sum(piece.failed for piece in pieces),
+            columns=columns,
+            outages=Outages.concatenate([piece.outages for piece in pieces]),
+            causes=causes,
+            longest_incident_s=max(piece.longest_incident_s for piece in pieces),
+            long_faults=[fault for piece in pieces for fault in piece.long_faults],
+        )
+
+
+def _concatenate_causes(pieces: Sequence[Sample], column: str) -> dict[str, Floats]:
+    """Concatenate each cause's values in a column; they are 0 in a sample without that cause."""
+    causes = dict.fromkeys(cause for piece in pieces for cause in piece.causes[column])
+
+    joined = {}
+    for cause in causes:
+        arrays = [piece.causes[column].get(cause, np.zeros(piece.runs)) for piece in pieces]
+        joined[cause] = np.concatenate(arrays)
+    return joined
 
 
 def read_sample(
@@ -247,6 +256,7 @@ def read_sample(
     attributed: Causes = {
         column: {} for column in ("downtime_s", "unserved_s", *ATTRIBUTED_COLUMNS)
     }
+
     longest_s = 0.0
     long_faults: list[LongFault] = []
     for batch in incidents:
@@ -256,18 +266,20 @@ def read_sample(
         for column in ATTRIBUTED_COLUMNS:
             harmful = batch.filter(compute.greater(batch[column], 0))
             _add_by_cause(attributed, harmful, outages, column)
+
     for batch in causes:
         _add_by_cause(attributed, batch, outages, "downtime_s")
         _add_by_cause(attributed, _fill_unserved(batch), outages, "unserved_s")
     if "split_brain_unserved_s" in columns:
         _attribute_remainder(attributed["unserved_s"], columns)
+
     return Sample(
-        failed,
-        columns,
-        outages,
-        attributed,
-        _read_stores(stores, outages),
-        float(longest_s),
+        failed=failed,
+        columns=columns,
+        outages=outages,
+        causes=attributed,
+        stores=_read_stores(stores, outages),
+        longest_incident_s=float(longest_s),
         long_faults=long_faults,
     )
 
@@ -285,10 +297,12 @@ def _read_seconds(incidents: Any) -> dict[str, Floats]:
     columns["unserved_s"] = compute.coalesce(incidents["unserved_s"], failing_s)
     episode_s = incidents["longest_split_s"]
     columns["longest_split_s"] = compute.coalesce(episode_s, incidents["split_brain_s"])
+
     failovers = compute.add(incidents["failovers_true"], incidents["failovers_false"])
     # A fault that is over at once, such as a kill, lasts as long as its outage.
     fault_s = compute.max_element_wise(incidents["longest_fault_s"], incidents["downtime_s"])
     columns["failover_fault_s"] = compute.if_else(compute.greater(failovers, 0), fault_s, 0.0)
+
     return {name: _to_numpy(column, np.float64) for name, column in columns.items()}
 
 
@@ -314,6 +328,7 @@ def _attribute_remainder(by_cause: dict[str, Floats], columns: dict[str, Floats]
     remainder_s = np.minimum(remainder_s, columns["split_brain_unserved_s"])
     # Summing a year of seconds leaves a rounding error of up to a millisecond.
     remainder_s[remainder_s < 1e-3] = 0.0
+
     if remainder_s.any():
         by_cause[IN_SPLIT_BRAIN] = by_cause.get(IN_SPLIT_BRAIN, 0.0) + remainder_s
 
@@ -324,17 +339,16 @@ def _read_stores(pieces: Iterable[Any], outages: Outages) -> dict[str, Causes]:
     stores: dict[str, Causes] = {}
     is_recorded = np.zeros(outages.runs, bool)
     for batch in pieces:
-        is_recorded[outages.find_indices(_to_numpy(batch["replication"], np.int64))[0]] = True
+        run_indices, _ = outages.find_indices(_to_numpy(batch["replication"], np.int64))
+        is_recorded[run_indices] = True
+
         for store in batch["store"].unique().to_pylist():
             store_rows = batch.filter(compute.equal(batch["store"], store))
+            causes = stores.setdefault(store, {name: {} for name in ATTRIBUTED_COLUMNS})
             for column in ATTRIBUTED_COLUMNS:
                 harmful = store_rows.filter(compute.greater(store_rows[column], 0))
-                _add_by_cause(
-                    stores.setdefault(store, {name: {} for name in ATTRIBUTED_COLUMNS}),
-                    harmful,
-                    outages,
-                    column,
-                )
+                _add_by_cause(causes, harmful, outages, column)
+
     return stores if is_recorded.all() else {}
 
 
@@ -352,13 +366,16 @@ def _read_runs(
         numbers.append(_to_numpy(finished["replication"], np.int64))
         for name in measured:
             columns[name].append(_to_numpy(finished[name], np.float64))
+
     empty = np.zeros(0, np.float64)
     joined = {}
     for name in measured:
         # Release each column's batches as soon as they are concatenated.
         arrays = columns.pop(name)
         joined[name] = np.concatenate(arrays) if arrays else empty
-    return failed, np.concatenate([np.zeros(0, np.int64), *numbers]), joined
+
+    replications = np.concatenate([np.zeros(0, np.int64), *numbers])
+    return failed, replications, joined
 
 
 def _to_numpy(column: Any, kind: Any) -> Any:
@@ -372,6 +389,7 @@ def _add_by_cause(attributed: Causes, batch: Any, outages: Outages, column: str)
     indices, is_known = outages.find_indices(_to_numpy(batch["replication"], np.int64))
     codes = _to_numpy(coded.indices, np.int64)[is_known]
     values = _to_numpy(batch[column], np.float64)[is_known]
+
     for code, cause in enumerate(coded.dictionary.to_pylist()):
         has_cause = codes == code
         if has_cause.any():

@@ -28,16 +28,18 @@ class Scale(NamedTuple):
     def fit(cls, metric: Metric, values: Iterable[float]) -> Scale:
         """Return the scale that gives the largest value three digits, or a percentage two."""
         seen = [value for value in values if value] or [0.0]
-        smallest, largest = min(seen), max(seen)
-        factor, unit = 1.0, "%" if metric.total == SPLIT_BRAIN_RISK else metric.unit.strip()
+        largest = max(seen)
         if metric.unit_s:
-            factor, unit = metric.unit_s, "s"
-            for larger, least in _LARGER_UNITS:
-                if factor * largest < (least if factor * smallest >= 60 else _MAX_NUMBER):
-                    break
-                factor, unit = factor / 60, larger
-        decimals = _count_decimals(factor * largest, 2 if unit == "%" else 3)
-        return cls(factor, unit, max(decimals, 0) if unit else decimals)
+            factor, unit = _choose_time_unit(metric.unit_s, min(seen), largest)
+        else:
+            factor = 1.0
+            unit = "%" if metric.total == SPLIT_BRAIN_RISK else metric.unit.strip()
+
+        digits = 2 if unit == "%" else 3
+        decimals = _count_decimals(factor * largest, digits)
+        if unit:
+            decimals = max(decimals, 0)
+        return cls(factor=factor, unit=unit, decimals=decimals)
 
     def refine(self, value: float) -> Scale:
         """Return the same unit with enough decimals to give a small value two digits."""
@@ -54,6 +56,21 @@ class Scale(NamedTuple):
     def text(self, value: float) -> str:
         """Format a value with the unit."""
         return f"{self.refine(value).number(value)} {self.unit}".rstrip()
+
+
+def _choose_time_unit(unit_s: float, smallest: float, largest: float) -> tuple[float, str]:
+    """Return the factor and the name of the unit for times that are given in ``unit_s``."""
+    factor = unit_s
+    unit = "s"
+    for larger_unit, threshold in _LARGER_UNITS:
+        avoids_fractions = factor * smallest >= 60
+        limit = threshold if avoids_fractions else _MAX_NUMBER
+        if factor * largest < limit:
+            break
+
+        factor /= 60
+        unit = larger_unit
+    return factor, unit
 
 
 def _count_decimals(value: float, digits: int) -> int:

@@ -161,6 +161,7 @@ class DesignSummary:
         mean = self.numbers.get(name)
         if mean is None or mean.period == INCIDENT:  # Incident mode samples every cause.
             return False
+
         metric = name.removesuffix("_with_unknown_rates")
         return bool(self.too_few_for_stores) and metric in _STORE_MEANS
 
@@ -187,10 +188,13 @@ class DesignSummary:
         """
         if name.endswith("_with_unknown_rates") and self.is_undersampled(name):
             return None
+
         value = self.numbers.get(name)
         if value is None or value.needed is None:
             return value
-        return None if f"{DOWNTIME.number}_with_unknown_rates" in self.numbers else value
+
+        has_rate_range = f"{DOWNTIME.number}_with_unknown_rates" in self.numbers
+        return None if has_rate_range else value
 
 
 def summarise_sample(
@@ -198,12 +202,22 @@ def summarise_sample(
 ) -> DesignSummary:
     """Summarise the sample of one point."""
     if not sample.runs:
-        return DesignSummary(design, profile, 0, sample.failed, 0.0, "run", 0)
+        return DesignSummary(
+            design=design,
+            profile=profile,
+            runs=0,
+            failed=sample.failed,
+            years=0.0,
+            period="run",
+            outages=0,
+        )
+
     numbers = {
         name: number(sample) for name, number in NUMBERS.items() if name not in sample.unknown
     }
     numbers |= uptime_numbers(numbers[DOWNTIME.number])
     numbers[SPLIT_BRAIN_RISK.number] = p_long_split_brain(sample, long_split_brain_s)
+
     return DesignSummary(
         design=design,
         profile=profile,

@@ -59,24 +59,27 @@ def render_summary(summaries: Sequence[DesignSummary]) -> Table:
     min_width = max(map(len, caption.splitlines()))
     table = Table(box=box.SIMPLE_HEAD, caption=caption, caption_justify="left", min_width=min_width)
     table.add_column("", no_wrap=True)
+
     if len(summaries) <= SIDE_BY_SIDE:
         for summary in summaries:
             table.add_column(f"{summary.design}\n{summary.profile}", overflow="fold")
         for row in _table_rows(summaries):
             table.add_row(*row)
         return table
+
     table.add_column("estimate (95 % CI)", overflow="fold")
     for summary in summaries:
-        for number, (label, cell) in enumerate(_table_rows([summary])):
-            style = "bold" if number == 0 else None
-            name = f"{summary.design}, {summary.profile}" if number == 0 else label
-            table.add_row(name, cell, style=style)
+        (_, sample_size), *rows = _table_rows([summary])
+        table.add_row(f"{summary.design}, {summary.profile}", sample_size, style="bold")
+        for label, cell in rows:
+            table.add_row(label, cell)
         table.add_section()
     return table
 
 
 def _caption(summaries: Sequence[DesignSummary]) -> str:
     values = [value for summary in summaries for value in _intervals(summary)]
+
     lines = ["In brackets: 95 % CI. --json reports the method of each interval."]
     if any(value.is_rough for value in values):
         lines.append(ROUGH_NOTE)
@@ -86,6 +89,7 @@ def _caption(summaries: Sequence[DesignSummary]) -> str:
         lines.append(
             "Only rows with 'uncertain rates' include the uncertainty of the failure rates."
         )
+
     return "\n".join(lines) + small_sample_note(summaries) + incident_mode_note(summaries)
 
 
@@ -102,16 +106,18 @@ def small_sample_note(summaries: Sequence[DesignSummary]) -> str:
 
 def incident_mode_note(summaries: Sequence[DesignSummary]) -> str:
     """Return a caption line that lists the means from incident mode, or "" if there are none."""
-    means = [
-        (METRICS[name].label, value.n)
-        for summary in summaries
-        for name, value in summary.numbers.items()
-        if value.period == INCIDENT and summary.observation != INCIDENT
-    ]
-    if not means:
+    labels = []
+    sizes = []
+    for summary in summaries:
+        for name, value in summary.numbers.items():
+            if value.period == INCIDENT and summary.observation != INCIDENT:
+                labels.append(METRICS[name].label)
+                sizes.append(value.n)
+    if not labels:
         return ""
-    count, labels = min(size for _, size in means), ", ".join(dict(means))
-    return f"\nEstimated from {count:,} individual incidents per design: {labels}."
+
+    listed = ", ".join(dict.fromkeys(labels))
+    return f"\nEstimated from {min(sizes):,} individual incidents per design: {listed}."
 
 
 def _intervals(summary: DesignSummary) -> Iterator[Interval]:
@@ -122,6 +128,12 @@ def _intervals(summary: DesignSummary) -> Iterator[Interval]:
 
 def _table_rows(summaries: Sequence[DesignSummary]) -> Iterator[list[str]]:
     yield ["", *(_describe_sample(summary) for summary in summaries)]
+    yield from _metric_rows(summaries)
+    yield from _cause_rows(summaries)
+    yield from _class_rows(summaries)
+
+
+def _metric_rows(summaries: Sequence[DesignSummary]) -> Iterator[list[str]]:
     labelled = max(summaries, key=lambda summary: summary.runs)
     for name, wording in METRICS.items():
         if wording.hide_if_zero and _is_zero_everywhere(summaries, name):
@@ -129,36 +141,52 @@ def _table_rows(summaries: Sequence[DesignSummary]) -> Iterator[list[str]]:
         values = [summary.in_table(name) for summary in summaries]
         if all(value is None for value in values):
             continue
-        yield [strip_time_unit(labelled.label_of(name)), *_list_cells(summaries, name, values)]
+
+        label = strip_time_unit(labelled.label_of(name))
+        yield [label, *_list_cells(summaries, name, values)]
         for store, store_values in metric_by_store(summaries, name):
             yield [f"  of {store}", *_list_cells(summaries, name, store_values)]
+
+
+def _cause_rows(summaries: Sequence[DesignSummary]) -> Iterator[list[str]]:
     by_cause = [summary.by_origin(DOWNTIME.number) for summary in summaries]
     causes = list(dict.fromkeys(cause for parts in by_cause for cause in parts))
     if causes:
         yield ["downtime a year by cause", *("" for _ in summaries)]
+
     for cause in causes:
         means = (parts.get(cause) for parts in by_cause)
         cells = (number_cell(mean, number=format_minutes) for mean in means)
         yield [f"  {CAUSES.get(cause, cause)}", *cells]
-    classes = list(dict.fromkeys(c for s in summaries for c in s.seconds_by_class))
+
+
+def _class_rows(summaries: Sequence[DesignSummary]) -> Iterator[list[str]]:
+    classes = dict.fromkeys(name for summary in summaries for name in summary.seconds_by_class)
     if classes:
         yield ["time a year by class", *("" for _ in summaries)]
+
     for name in classes:
         times = [summary.seconds_by_class.get(name) for summary in summaries]
         if name == "good":  # nearly the whole year, so rare causes hardly change it
             times = [mean and replace(mean, needed=None) for mean in times]
+
         if name == "split-brain":
-            yield [f"  {name}", *_list_cells(summaries, SPLIT_BRAIN.number, times)]
+            cells = _list_cells(summaries, SPLIT_BRAIN.number, times)
         else:
-            yield [f"  {name}", *(number_cell(mean, number=format_seconds) for mean in times)]
+            cells = [number_cell(mean, number=format_seconds) for mean in times]
+        yield [f"  {name}", *cells]
 
 
 def metric_by_store(
     summaries: Sequence[DesignSummary], number: str
 ) -> Iterator[tuple[str, list[Interval | None]]]:
     """Yield each store with its metric in every summary, if any design has several stores."""
-    several = (summary.stores for summary in summaries if len(summary.stores) > 1)
-    for store in dict.fromkeys(name for stores in several for name in stores):
+    stores: list[str] = []
+    for summary in summaries:
+        if len(summary.stores) > 1:
+            stores += summary.stores
+
+    for store in dict.fromkeys(stores):
         harms = (summary.stores.get(store) for summary in summaries)
         values = [None if harm is None else harm.numbers.get(number) for harm in harms]
         if any(values):
@@ -176,6 +204,7 @@ def _describe_sample(summary: DesignSummary) -> str:
         return f"no run finished{failed}"
     if summary.observation == INCIDENT:
         return f"{summary.runs:,} simulated incidents"
+
     per_year = short_number(summary.outages / summary.years)
     return f"{summary.runs} {summary.period}s{failed}, {per_year} outages a year (of any length)"
 
@@ -186,15 +215,16 @@ def to_json(summaries: Sequence[DesignSummary]) -> list[dict[str, object]]:
     Intervals become objects with the fields of `Interval`. Infinite values, such as the nines of a
     design that never failed, become None, because JSON has no infinity.
     """
-    return [
-        {
-            str(key): replace_infinities(value)
-            for key, value in asdict(summary).items()
-            if key != "paired_excess"
-            and (summary.unknown is not None or key not in _RATE_UNCERTAINTY_KEYS)
-        }
-        for summary in summaries
-    ]
+    return [_summary_to_json(summary) for summary in summaries]
+
+
+def _summary_to_json(summary: DesignSummary) -> dict[str, object]:
+    omitted = {"paired_excess"}
+    if summary.unknown is None:
+        omitted.update(_RATE_UNCERTAINTY_KEYS)
+
+    fields = asdict(summary)
+    return {key: replace_infinities(value) for key, value in fields.items() if key not in omitted}
 
 
 def replace_infinities(value: object) -> object:

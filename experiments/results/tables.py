@@ -46,6 +46,7 @@ def _describe_columns() -> str:
         "incidents, month is the month of the run in which the incident began, starting at 1.",
         "In runs and incidents, total_downtime_s repeats unserved_s, the printed downtime.",
     ]
+
     for name, columns in TABLES.items():
         lines += ["", f"{name}: {ROWS[name]}"]
         for column in columns:
@@ -73,6 +74,7 @@ def table_from_rows(name: str, rows: Iterable[Mapping[str, object]]) -> pd.DataF
     unknown = sorted({key for row in records for key in row} - known)
     if unknown:
         raise ResultsError(f"table {name}: unknown columns {', '.join(unknown)}")
+
     data = {
         column.name: pd.array([row.get(column.name) for row in records], dtype=object)
         for column in columns
@@ -99,6 +101,7 @@ def conform(name: str, table: pd.DataFrame) -> pd.DataFrame:
             f"table {name}: missing columns: {', '.join(missing) or 'none'}; "
             f"unknown columns: {', '.join(unknown) or 'none'}"
         )
+
     converted = pd.DataFrame(
         {column.name: _convert_column(name, column, table[column.name]) for column in columns}
     )
@@ -117,6 +120,7 @@ def _convert_column(name: str, column: Column, values: pd.Series[Any]) -> pd.Ser
         if column.kind == "integer" and pd.api.types.infer_dtype(values) == "integer":
             # Avoid floats, which are exact only up to 2**53: 104 days in ns.
             return values.astype("Int64")
+
         # Frames built from dicts use NaN for a missing measurement; nullable types use NA.
         numbers = values.astype("Float64")
         if column.kind == "number":
@@ -137,6 +141,7 @@ def _check_present(name: str, table: pd.DataFrame) -> None:
         if invalid:
             raise ResultsError(f"table runs: status must be ok or failed, not {invalid[0]!r}")
         finished = table[table["status"] == "ok"]
+
     for column in table.columns:
         is_optional = ADDED.get((name, column), 0) is None
         if not is_optional and finished[column].isna().any():
@@ -149,6 +154,7 @@ def _check_partition(runs: pd.DataFrame) -> None:
     classes = list(CLASS_COLUMNS.values())
     gap = (finished[classes].sum(axis=1) - finished["horizon_s"]).abs()
     wrong = finished[gap > PARTITION_TOLERANCE * finished["horizon_s"]]
+
     if len(wrong):
         row = wrong.iloc[0]
         raise ResultsError(

@@ -67,6 +67,7 @@ class UnseenOverlaps:
         self._years = years
         self._failovers_per_s = failovers / (years * YEAR_S)
         self._master_fault_s = failover_fault_s / max(1, failovers)
+
         self._lasts_s = np.array([fault.longest_fault_s for fault in faults])
         self._stale_s = np.array([fault.stale_s for fault in faults])
         self._backlogs = np.array([fault.writes_missed for fault in faults])
@@ -74,20 +75,23 @@ class UnseenOverlaps:
     def widen_downtime(self, minutes: Interval) -> Interval:
         """Allow for outages while a long fault and a master's, or two long ones, are active."""
         both_s = np.minimum(self._lasts_s, self._master_fault_s)
-        with_masters = _Pairs(self._failovers_per_s * self._lasts_s, both_s / 60)
-        with_long = _Pairs(self._rate_other_long_faults() * self._lasts_s, self._lasts_s / 2 / 60)
+        with_masters = _Pairs(counts=self._failovers_per_s * self._lasts_s, harms=both_s / 60)
+
+        long_overlaps = self._rate_other_long_faults() * self._lasts_s
+        with_long = _Pairs(counts=long_overlaps, harms=self._lasts_s / 2 / 60)
         return self._widen(minutes, with_masters, with_long, largest=YEAR_S / 60)
 
     def widen_split_brain(self, seconds: Interval) -> Interval:
         """Allow for a split brain from a stale replica's promotion until the end of its fault."""
-        promotions = self._failovers_per_s * self._stale_s
-        return self._widen(seconds, _Pairs(promotions, self._stale_s / 2), largest=YEAR_S)
+        promotions = _Pairs(counts=self._failovers_per_s * self._stale_s, harms=self._stale_s / 2)
+        return self._widen(seconds, promotions, largest=YEAR_S)
 
     def widen_lost_writes(self, writes: Interval) -> Interval:
         """Allow for promoting a stale replica, or one that returns while the master is down."""
-        stale = _Pairs(self._failovers_per_s * self._stale_s, self._backlogs / 2)
+        stale = _Pairs(counts=self._failovers_per_s * self._stale_s, harms=self._backlogs / 2)
+
         both_s = np.minimum(self._lasts_s, self._master_fault_s)
-        returning = _Pairs(self._failovers_per_s * both_s, self._backlogs)
+        returning = _Pairs(counts=self._failovers_per_s * both_s, harms=self._backlogs)
         return self._widen(writes, stale, returning)
 
     def _rate_other_long_faults(self) -> Floats:
@@ -101,6 +105,7 @@ class UnseenOverlaps:
         unseen = max(map(_bound_unseen_harm, kinds)) / self._years
         if mean.high is None or unseen <= _MATERIAL * mean.high:
             return mean
+
         high = min(largest, mean.estimate + hypot(mean.high - mean.estimate, unseen))
         method = f"{mean.method}; {UNDERSAMPLED_CAUSES}, and {UNSEEN_OVERLAPS}"
         return replace(mean, high=high, thin=True, method=method)
@@ -111,6 +116,7 @@ def _bound_unseen_harm(pairs: _Pairs) -> float:
     possible = float(pairs.counts @ pairs.harms)
     if not possible:
         return 0.0
+
     typical = float(pairs.counts @ pairs.harms**2) / possible
     if possible > _ENOUGH_PAIRS * typical:
         return 0.0

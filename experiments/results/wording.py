@@ -142,7 +142,8 @@ def metric_name(name: str) -> str:
 
 def strip_time_unit(label: str) -> str:
     """Remove the time unit: ``downtime, min/year`` becomes ``downtime a year``."""
-    return re.sub(r", (min|s)$", "", re.sub(r", (min|s)/year$", " a year", label))
+    label = re.sub(r", (min|s)/year$", " a year", label)
+    return re.sub(r", (min|s)$", "", label)
 
 
 def choose_formatter(name: str) -> Formatter:
@@ -151,7 +152,9 @@ def choose_formatter(name: str) -> Formatter:
         return format_percent
     if "_minutes" in name:
         return format_minutes
-    return format_seconds if re.search(r"(?<!_per)_s(_per_year|$)", name) else short_number
+
+    is_in_seconds = re.search(r"(?<!_per)_s(_per_year|$)", name)
+    return format_seconds if is_in_seconds else short_number
 
 
 def format_probability(value: Interval | None, gap: str = " ") -> str:
@@ -166,17 +169,21 @@ def risk_label(long_split_brain_s: float, period: str = "a year") -> str:
 
 def is_informative(low: float | None, high: float | None) -> bool:
     """Return whether the bounds are close enough together to be useful."""
-    return low is not None and high is not None and low != 0 and high / low < _MAX_BOUND_RATIO
+    if low is None or high is None or low == 0:
+        return False
+    return high / low < _MAX_BOUND_RATIO
 
 
 def required_sample_size(value: Interval) -> int | None:
     """Return the sample size that an estimate needs, or None if the sample is large enough."""
     if value.needed is not None:
         return value.needed
-    if value.p_any_high is not None or not value.thin or is_informative(value.low, value.high):
+    if not value.is_rough or is_informative(value.low, value.high):
         return None
     if value.allows_for_unknown_rates or value.allows_for_rare_causes:
         return None  # More years alone would not help.
+
     needed = value.n * MIN_RELIABLE_EVENTS / max(1, value.events or 0)
-    size = int(10 ** math.floor(math.log10(needed)))
-    return math.ceil(needed / size) * size
+    # Round up to one significant digit.
+    magnitude = int(10 ** math.floor(math.log10(needed)))
+    return math.ceil(needed / magnitude) * magnitude

@@ -59,10 +59,11 @@ def _split_to_fit(
     words: Sequence[str], width: int, breaks: Sequence[re.Pattern[str]]
 ) -> Iterator[str]:
     """Split words at the first kind of break, and pieces that are too wide at the next."""
+    preferred, *fallbacks = breaks
     for word in words:
-        for piece in breaks[0].split(word):
-            if count_columns(piece) > width and breaks[1:]:
-                yield from _split_to_fit([piece], width, breaks[1:])
+        for piece in preferred.split(word):
+            if count_columns(piece) > width and fallbacks:
+                yield from _split_to_fit([piece], width, fallbacks)
             else:
                 yield piece
 

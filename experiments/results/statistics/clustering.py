@@ -9,7 +9,7 @@ It is estimated from the total of each service life.
 from __future__ import annotations
 
 from dataclasses import replace
-from math import inf, sqrt
+from math import sqrt
 
 import numpy as np
 from numpy.typing import NDArray
@@ -24,6 +24,7 @@ def design_effect(values: Floats, life_runs: int) -> float:
     residuals = values - values.mean()
     if life_runs == 1 or values.size < 2 * life_runs or not residuals.any():
         return 1.0
+
     residuals /= np.abs(residuals).max()
     sums = np.add.reduceat(residuals, np.arange(0, values.size, life_runs))
     between = (sums**2).sum() * sums.size / (sums.size - 1)
@@ -41,11 +42,21 @@ def widen_for_clustering(
 
     Its bounds stay within ``limits``.
     """
-    factor, mean = sqrt(design_effect(values, life_runs)), interval.estimate
-    low, high = interval.low, interval.high
+    factor = sqrt(design_effect(values, life_runs))
+    mean = interval.estimate
+    low = interval.low
+    high = interval.high
+
     if factor > 1 and low is not None and high is not None:
         floor, ceiling = limits
-        # A positive mean keeps a positive lower bound.
-        low = mean * (low / mean) ** factor if floor == 0 < mean else mean - factor * (mean - low)
-        high = min(mean + factor * (high - mean), inf if ceiling is None else ceiling)
+        if floor == 0 and mean > 0:
+            # A positive mean keeps a positive lower bound.
+            low = mean * (low / mean) ** factor
+        else:
+            low = mean - factor * (mean - low)
+
+        high = mean + factor * (high - mean)
+        if ceiling is not None:
+            high = min(high, ceiling)
+
     return replace(interval, low=low, high=high, life_runs=life_runs)

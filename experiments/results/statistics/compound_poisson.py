@@ -84,10 +84,13 @@ class Parts(NamedTuple):
 def summarise_parts(outages: Floats) -> Parts:
     """Summarise an array of positive outages, shape (k,)."""
     if outages.size == 0:
-        return Parts(0, 0.0, 0.0, 0.0)
+        return Parts(events=0, total=0.0, longest=0.0, squares=0.0)
+
     longest = float(outages.max())
     squares = float(np.sum((outages / longest) ** 2))
-    return Parts(int(outages.size), float(outages.sum()), longest, squares)
+    return Parts(
+        events=int(outages.size), total=float(outages.sum()), longest=longest, squares=squares
+    )
 
 
 def unseen_factor(count: Floats) -> Floats:
@@ -169,18 +172,27 @@ def rare_event_mean(
     n = int(sample.size)
     if outages.events == 0:
         return zero_sample_interval(n, confidence, longest=longest, largest=largest, period=period)
-    unit = outages.longest  # Everything below is in units of the longest part.
+
+    # The bounds are computed in units of the longest part.
+    unit = outages.longest
     squares = _total_variance(sample / unit, outages.squares)
     thin = outages.events < MIN_RELIABLE_EVENTS
-    min_unseen = max(longest if thin and longest else 0.0, unseen_floor)
+    prior_longest = longest if thin and longest else 0.0
+    min_unseen = max(prior_longest, unseen_floor)
     unseen, assumption = _unseen_outage(outages.events, min_unseen / unit)
     total = np.array([outages.total / unit])
     lows, highs = compound_bounds(total, np.array([squares]), np.array([unseen]), confidence)
-    estimate, high = float(sample.mean()), float(highs[0]) * unit / n
+
+    estimate = float(sample.mean())
+    low = float(lows[0]) * unit / n
+    high = float(highs[0]) * unit / n
+    if largest is not None:
+        high = min(high, largest)
+
     return Interval(
         estimate=estimate,
-        low=min(float(lows[0]) * unit / n, estimate),
-        high=max(estimate, high if largest is None else min(high, largest)),
+        low=min(low, estimate),
+        high=max(estimate, high),
         method=f"gamma for rate x duration (Fay-Feuer), an unseen outage {assumption}",
         n=n,
         events=outages.events,
@@ -208,14 +220,18 @@ def _unseen_outage(count: int, minimum: float) -> tuple[float, str]:
 def _validate_parts(sample: Floats, parts: Sequence[float] | Floats | Parts | None) -> Parts:
     """Validate a sample and return its parts; raises ValueError like `rare_event_mean`."""
     if isinstance(parts, Parts):
-        outages, smallest, finite = parts, 1.0, math.isfinite(parts.longest)
+        outages = parts
+        are_finite = math.isfinite(parts.longest)
+        are_positive = True
     else:
         pieces = sample[sample > 0] if parts is None else np.asarray(parts, dtype=np.float64)
-        finite = bool(np.isfinite(pieces).all())
-        outages, smallest = summarise_parts(pieces), float(pieces.min()) if pieces.size else 1.0
-    if not finite:
+        outages = summarise_parts(pieces)
+        are_finite = bool(np.isfinite(pieces).all())
+        are_positive = bool((pieces > 0).all())
+
+    if not are_finite:
         raise ValueError("values must not be NaN or infinite; exclude failed runs")
-    if sample.min() < 0 or smallest <= 0:
+    if sample.min() < 0 or not are_positive:
         raise ValueError("values must be non-negative, and parts must be positive")
     if not math.isclose(sample.sum(), outages.total, rel_tol=1e-6):
         raise ValueError(f"the parts sum to {outages.total}, but the values sum to {sample.sum()}")

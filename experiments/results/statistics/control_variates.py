@@ -58,15 +58,17 @@ def adjusted(values: Floats, controls: Floats) -> Floats:
     """
     if values.ndim != 1 or controls.ndim != 2 or len(values) != len(controls):
         raise ValueError(f"incompatible shapes: values {values.shape}, controls {controls.shape}")
-    fold = np.arange(values.size) % FOLDS
+
     residuals = values.astype(np.float64, copy=True)
     if values.size < MIN_OBSERVATIONS:
         return residuals
+
+    fold = np.arange(values.size) % FOLDS
     for number in range(FOLDS):
-        held_out, training = fold == number, fold != number
-        residuals[held_out] -= controls[held_out] @ _fit_weights(
-            values[training], controls[training]
-        )
+        held_out = fold == number
+        training = ~held_out
+        weights = _fit_weights(values[training], controls[training])
+        residuals[held_out] -= controls[held_out] @ weights
     return residuals
 
 
@@ -78,22 +80,29 @@ def _fit_weights(values: Floats, controls: Floats) -> Floats:
     usable = np.flatnonzero(scale > 0)
     if not usable.size:
         return weights
+
     # The true mean is 0, so the sample mean of each variate provides the correction.
     unit = controls[:, usable] / scale[usable]
     spread = unit - unit.mean(axis=0)
     length = np.linalg.norm(spread, axis=0)
+
     selected: list[int] = []
-    fitted, residuals = np.zeros(0), centred
-    for _ in range(min(values.size // RUNS_PER_CONTROL, usable.size)):
+    fitted = np.zeros(0)
+    residuals = centred
+    max_selected = min(values.size // RUNS_PER_CONTROL, usable.size)
+    for _ in range(max_selected):
         explained = np.abs(residuals @ spread) / np.where(length > 0, length, np.inf)
         explained[selected] = 0.0
         best = int(explained.argmax())
-        if explained[best] ** 2 * values.size <= _MIN_STANDARD_ERRORS**2 * float(
-            residuals @ residuals
-        ):
+
+        threshold = _MIN_STANDARD_ERRORS**2 * float(residuals @ residuals)
+        may_be_chance = explained[best] ** 2 * values.size <= threshold
+        if may_be_chance:
             break
+
         selected.append(best)
         fitted = np.linalg.lstsq(spread[:, selected], centred, rcond=None)[0]
         residuals = centred - spread[:, selected] @ fitted
+
     weights[usable[selected]] = fitted / scale[usable[selected]]
     return weights

@@ -55,16 +55,20 @@ def decision_distance(
         means: both means with 95 % intervals, if they were estimated from individual outages.
         confidence: the level of the deciding interval.
     """
-    gap, margin = higher - lower, margin_share * float(lower.mean())
+    gap = higher - lower
+    margin = margin_share * float(lower.mean())
+
     if not gap.any():
         greatest = float(higher.max())
         upper_bound = zero_sample_interval(gap.size, confidence, largest=greatest).high
-        return math.inf if upper_bound is None or not margin else upper_bound / margin
-    interval = (
-        difference_of_designs(higher, lower, means, confidence)
-        if means
-        else difference(gap, confidence)
-    )
+        if upper_bound is None or not margin:
+            return math.inf
+        return upper_bound / margin
+
+    if means:
+        interval = difference_of_designs(higher, lower, means, confidence)
+    else:
+        interval = difference(gap, confidence)
     return _distance_to_decision(interval, margin)
 
 
@@ -77,9 +81,13 @@ def _distance_to_decision(interval: Interval, margin: float) -> float:
     """Return how far an interval is from showing either superiority or equivalence."""
     if interval.low is None or interval.high is None:
         return math.inf
+
     centre = interval.estimate
-    below, above = centre - interval.low, interval.high - centre
+    below = centre - interval.low
+    above = interval.high - centre
     to_superiority = below / centre if centre > 0 else math.inf
     if abs(centre) >= margin:
         return to_superiority
-    return min(to_superiority, max(above / (margin - centre), below / (margin + centre)))
+
+    to_equivalence = max(above / (margin - centre), below / (margin + centre))
+    return min(to_superiority, to_equivalence)

@@ -57,6 +57,12 @@ Floats = NDArray[np.float64]
 UNSEEN_SCALE: Final = 0.7
 """A fitted scale for the unseen outage: the lowest coverage is .957 with it, and .92 with 0.5."""
 
+_ROUNDING: Final = 1e-9
+"""An upper bound on the relative error from summing a year of seconds in a different order."""
+
+_MIN_SKEWNESS: Final = 1e-3
+"""Below this skewness, the gamma distribution is replaced by a normal one."""
+
 
 def difference(
     values: Sequence[float] | Floats,
@@ -80,13 +86,18 @@ def difference(
     """
     require_confidence(confidence)
     sample = finite_sample(values)
-    n, seen = int(sample.size), int(np.count_nonzero(sample)) if events is None else events
+    n = int(sample.size)
     if not sample.any():
         return zero_sample_interval(n, confidence, period=period)
-    low, high, method = None, None, "no interval: a single observation"
+
+    seen = int(np.count_nonzero(sample)) if events is None else events
+    low = high = None
+    method = "no interval: a single observation"
     if n > 1:
-        low, high = -_upper_bound(-sample, seen, confidence), _upper_bound(sample, seen, confidence)
+        low = -_upper_bound(-sample, seen, confidence)
+        high = _upper_bound(sample, seen, confidence)
         method = "shifted gamma, allowing for an unseen outage on either side"
+
     return Interval(
         estimate=float(sample.mean()),
         low=low,
@@ -117,35 +128,34 @@ def difference_of_designs(
         means: their annual means with 95 % intervals.
         confidence: two-sided nominal coverage.
     """
-    needed = max((mean.needed or 0 for mean in means), default=0)
-    if INCIDENT in {mean.period for mean in means}:
+    if any(mean.period == INCIDENT for mean in means):
         return difference_of_means(*means, confidence=confidence)
-    paired, life_runs = subtract_paired(minuend, subtrahend), means[0].life_runs
-    years = widen_for_clustering(
-        difference(paired, confidence), paired, life_runs, (-math.inf, None)
-    )
+
+    paired = subtract_paired(minuend, subtrahend)
+    years = difference(paired, confidence)
+    years = widen_for_clustering(years, paired, means[0].life_runs, limits=(-math.inf, None))
+    needed = max(mean.needed or 0 for mean in means)
     years = replace(years, needed=needed or None)
     if years.low is None or years.high is None:
         return years
-    correlation = (
-        float(np.corrcoef(minuend, subtrahend)[0, 1])
-        if minuend.std() > 0 and subtrahend.std() > 0
-        else 0.0
-    )
+
+    both_vary = minuend.std() > 0 and subtrahend.std() > 0
+    correlation = float(np.corrcoef(minuend, subtrahend)[0, 1]) if both_vary else 0.0
     from_means = difference_of_means(*means, correlation=correlation, confidence=confidence)
     if from_means.low is None or from_means.high is None:
         return years
+
     # A year that only one design finished is in its mean, but not in the difference.
     shift = years.estimate - from_means.estimate
-    low, high = max(years.low, from_means.low + shift), min(years.high, from_means.high + shift)
+    low = max(years.low, from_means.low + shift)
+    high = min(years.high, from_means.high + shift)
     return replace(years, low=low, high=high, method=f"{years.method}; {from_means.method}")
 
 
 def subtract_paired(minuend: Floats, subtrahend: Floats) -> Floats:
     """Return the annual differences, with 0 where the values differ only by rounding."""
-    differences: Floats = np.where(
-        np.isclose(minuend, subtrahend, rtol=_ROUNDING, atol=0.0), 0.0, minuend - subtrahend
-    )
+    is_equal = np.isclose(minuend, subtrahend, rtol=_ROUNDING, atol=0.0)
+    differences: Floats = np.where(is_equal, 0.0, minuend - subtrahend)
     return differences
 
 
@@ -159,16 +169,21 @@ def difference_of_means(
     approach", Statistics in Medicine 27 (2008) 1693-1702). A negative ``correlation`` is treated as
     0. For another ``confidence``, the bounds are scaled as for a normal distribution.
     """
-    centre, rho = minuend.estimate - subtrahend.estimate, max(correlation, 0.0)
+    centre = minuend.estimate - subtrahend.estimate
+    rho = max(correlation, 0.0)
 
     def margin(bound: float | None, other_bound: float | None) -> float | None:
         """Return the distance to a confidence bound; None if either mean has no bound."""
         if bound is None or other_bound is None:
             return None
-        first, second = abs(bound - minuend.estimate), abs(other_bound - subtrahend.estimate)
-        return math.sqrt(max(first**2 + second**2 - 2 * rho * first * second, 0.0))
 
-    below, above = margin(minuend.low, subtrahend.high), margin(minuend.high, subtrahend.low)
+        first = abs(bound - minuend.estimate)
+        second = abs(other_bound - subtrahend.estimate)
+        squared = first**2 + second**2 - 2 * rho * first * second
+        return math.sqrt(max(squared, 0.0))
+
+    below = margin(minuend.low, subtrahend.high)
+    above = margin(minuend.high, subtrahend.low)
     interval = replace(
         minuend,
         estimate=centre,
@@ -186,11 +201,13 @@ def change_confidence(interval: Interval, confidence: float) -> Interval:
     """Convert a 95 % interval to another level, as for a normal distribution."""
     from scipy.special import ndtri
 
-    centre, scale = interval.estimate, float(ndtri((1 + confidence) / 2) / ndtri(0.975))
-    low, high = (
-        bound if bound is None or confidence == 0.95 else centre + scale * (bound - centre)
-        for bound in (interval.low, interval.high)
-    )
+    if confidence == 0.95:
+        return replace(interval, confidence=confidence)
+
+    centre = interval.estimate
+    scale = float(ndtri((1 + confidence) / 2) / ndtri(0.975))
+    low = None if interval.low is None else centre + scale * (interval.low - centre)
+    high = None if interval.high is None else centre + scale * (interval.high - centre)
     return replace(interval, low=low, high=high, confidence=confidence)
 
 
@@ -202,10 +219,12 @@ def _upper_bound(sample: Floats, seen: int, confidence: float) -> float:
     unit = float(np.abs(sample).max())
     scaled = sample / unit
     unseen = _unseen_difference(scaled, seen)
+
     deviations = scaled - scaled.mean()
     total = float(scaled.sum()) + unseen
     variance = float((deviations**2).sum()) * sample.size / (sample.size - 1) + unseen**2
     skewness = (float((deviations**3).sum()) + unseen**3) / variance**1.5
+
     share = (1 + confidence) / 2
     if abs(skewness) < _MIN_SKEWNESS:
         z = float(ndtri(share))
@@ -213,6 +232,7 @@ def _upper_bound(sample: Floats, seen: int, confidence: float) -> float:
         shape = 4 / skewness**2
         tail = share if skewness > 0 else 1 - share
         z = skewness / 2 * (float(gammaincinv(shape, tail)) - shape)
+
     upper = total + z * math.sqrt(variance)
     return max(upper, float(scaled.sum())) * unit / sample.size
 
@@ -222,11 +242,6 @@ def _unseen_difference(scaled: Floats, seen: int) -> float:
     positive = scaled[scaled > 0]
     counts = np.array([seen, max(1, positive.size)], dtype=np.float64)
     overall, same_sign = UNSEEN_SCALE * unseen_factor(counts)
-    return float(min(overall, same_sign * positive.max()) if positive.size else overall)
-
-
-_ROUNDING: Final = 1e-9
-"""An upper bound on the relative error from summing a year of seconds in a different order."""
-
-_MIN_SKEWNESS: Final = 1e-3
-"""Below this skewness, the gamma distribution is replaced by a normal one."""
+    if not positive.size:
+        return float(overall)
+    return float(min(overall, same_sign * positive.max()))

@@ -125,10 +125,11 @@ class Interval:
     @property
     def is_too_wide(self) -> bool:
         """Whether the upper bound is too far above a positive mean to be informative."""
-        is_positive = self.estimate > 0 and self.low is not None and self.low >= 0
-        return (
-            is_positive and self.high is not None and self.high > _TOO_WIDE_FACTOR * self.estimate
-        )
+        if self.low is None or self.high is None:
+            return False
+
+        is_positive = self.estimate > 0 and self.low >= 0
+        return is_positive and self.high > _TOO_WIDE_FACTOR * self.estimate
 
     @property
     def is_significant(self) -> bool:
@@ -166,7 +167,8 @@ class Interval:
 
     def scaled(self, factor: float, unit: str = "") -> Interval:
         """Return the interval multiplied by a positive factor, which converts it to ``unit``."""
-        low, high = (None if bound is None else factor * bound for bound in (self.low, self.high))
+        low = None if self.low is None else factor * self.low
+        high = None if self.high is None else factor * self.high
         return replace(self, estimate=factor * self.estimate, low=low, high=high, unit=unit)
 
     def text(self, number: Formatter = short_number, unit: str = "", *, brief: bool = False) -> str:
@@ -191,30 +193,40 @@ class Interval:
             return f"too few {self.period}s", f"about {self.needed:,} needed"
         if self.p_any_high is not None:
             return NONE_SEEN, self.never_seen(lambda bound: number(bound) + unit)
-        if self.thin and self.is_too_wide and not self.allows_for_unseen_overlaps:
-            return number(self.estimate) + unit, "rough"
-        if not self.thin and self.ci(number, brief=True) == number(self.estimate):
-            return number(self.estimate) + unit, ""
-        return number(self.estimate) + unit, "rough, " * self.thin + self.ci(number, brief=brief)
+
+        estimate = number(self.estimate)
+        if not self.thin:
+            bounds_round_to_estimate = self.ci(number, brief=True) == estimate
+            uncertainty = "" if bounds_round_to_estimate else self.ci(number, brief=brief)
+        elif self.is_too_wide and not self.allows_for_unseen_overlaps:
+            uncertainty = "rough"
+        else:
+            uncertainty = f"rough, {self.ci(number, brief=brief)}"
+        return estimate + unit, uncertainty
 
     def ci(self, number: Formatter = short_number, *, brief: bool = False) -> str:
         """Format the confidence interval alone: ``95 % CI 0.2 to 0.4 s``."""
         low = None if self.low is None or math.isinf(self.low) else self.low
         high = None if self.high is None or math.isinf(self.high) else self.high
-        if high is None:
-            if low is None:
-                return "no interval"
+
+        if low is not None and high is not None:
+            if 0 < low < _NEGLIGIBLE * high:
+                low = 0.0
+            bounds = format_range(low, high, number)
+        elif low is not None:
             bounds = f"at least {number(low)}"
-        elif low is None:
+        elif high is not None:
             bounds = f"at most {number(high)}"
         else:
-            bounds = format_range(0.0 if 0 < low < _NEGLIGIBLE * high else low, high, number)
+            return "no interval"
+
         return bounds if brief else f"{100 * self.confidence:g} % CI {bounds}"
 
     def never_seen(self, number: Formatter = short_number) -> str:
         """Format the upper bound of a sample of zeros; empty for any other sample."""
         if self.p_any_high is None:
             return ""
+
         # Without these methods, `high` only says that a year has at most a year of downtime.
         is_bounded = (
             self.assumes_longer_outage
@@ -225,7 +237,9 @@ class Interval:
             return f"at most {number(self.high)}"
         if self.p_any_high >= 1:
             return "no bound"
-        return f"at most 1 {self.period} in {max(1, int(1 / self.p_any_high))}"
+
+        periods = max(1, int(1 / self.p_any_high))
+        return f"at most 1 {self.period} in {periods}"
 
     def __float__(self) -> float:
         return float(self.estimate)

@@ -25,7 +25,8 @@ def time_in_states(rates: Floats, horizon: float) -> Floats:
     This is the integral of the matrix exponential, by C. Van Loan, "Computing integrals involving
     the matrix exponential", IEEE Trans. Autom. Control 23 (1978) 395-404.
     """
-    return _advance(rates, horizon)[1]
+    _, times = _advance(rates, horizon)
+    return times
 
 
 def occupancy(rates: Floats, horizon: float) -> Floats:
@@ -39,14 +40,19 @@ def occupancy_gradient(rates: Floats, horizon: float) -> Floats:
 
     An extra transition from x to y at time t replaces the remaining path from x with that from y.
     """
-    moves, times = _advance(rates, horizon / _STEPS)
-    half_times = time_in_states(rates, horizon / _STEPS / 2)
-    distribution, remaining = np.eye(1, len(rates))[0], half_times
-    spent, futures = [], []
+    step = horizon / _STEPS
+    moves, times = _advance(rates, step)
+    distribution = np.eye(1, len(rates))[0]  # The chain starts in state 0.
+    remaining = time_in_states(rates, step / 2)
+
+    spent = []
+    futures = []
     for _ in range(_STEPS):
         spent.append(distribution @ times)
         futures.append(remaining)
-        distribution, remaining = distribution @ moves, times + moves @ remaining
+        distribution = distribution @ moves
+        remaining = times + moves @ remaining
+
     joint = np.tensordot(spent, futures[::-1], axes=(0, 0)) / horizon
     gradient: Floats = joint - np.einsum("xxz->xz", joint)[:, None, :]
     return gradient
@@ -62,6 +68,8 @@ def _advance(rates: Floats, duration: float) -> tuple[Floats, Floats]:
     # The identity matrix is handled separately, so that small rates are not lost in rounding.
     change = (rates - np.diag(rates.sum(axis=1))) * step
     times = np.eye(len(rates)) * step
+
     for _ in range(_SQUARINGS):
-        change, times = 2 * change + change @ change, 2 * times + change @ times
+        times = 2 * times + change @ times
+        change = 2 * change + change @ change
     return np.eye(len(rates)) + change, times

@@ -69,11 +69,13 @@ def mean(
     seen = int(np.count_nonzero(sample)) if events is None else events
     if not sample.any():
         return zero_sample_interval(int(sample.size), confidence, largest=largest, period=period)
+
     low, high, method = _hall_bounds(sample, confidence)
     if low is not None and sample.min() >= 0:
         low = max(low, 0.0)
     if high is not None and largest is not None:
         high = min(high, largest)
+
     return Interval(
         estimate=float(sample.mean()),
         low=low,
@@ -112,13 +114,19 @@ def zero_sample_interval(
     times `longest`, assumes that the mean outage is no longer than `longest`.
     """
     p_any_high = 1.0 - (1.0 - confidence) ** (1.0 / n)
-    high, bound = None, "no bound on the mean"
+    high = None
+    bound = "no bound on the mean"
+
     if largest is not None:
-        high, bound = p_any_high * largest, "P(any) times the largest possible value"
+        high = p_any_high * largest
+        bound = "P(any) times the largest possible value"
+
     if longest is not None:
         rate = -math.log((1.0 - confidence) / 2) / n
         if high is None or rate * longest < high:
-            high, bound = rate * longest, f"exact Poisson rate times {KNOWN_LONGEST}"
+            high = rate * longest
+            bound = f"exact Poisson rate times {KNOWN_LONGEST}"
+
     return Interval(
         estimate=0.0,
         low=0.0,
@@ -142,11 +150,13 @@ def _hall_bounds(
     n = sample.size
     if n < 2:
         return None, None, "no interval: a single observation"
+
     deviation = float(sample.std(ddof=1))
     centre = float(sample.mean())
     # Equal numbers may differ from their own mean by rounding, and skewness would then be noise.
     if deviation <= 1e-12 * abs(centre):
         return None, None, "no interval: all observations are equal"
+
     error = deviation / math.sqrt(n)
     t_critical = float(stdtrit(n - 1, (1 + confidence) / 2))
     skewness = _skewness(sample)
@@ -160,6 +170,7 @@ def _skewness(sample: NDArray[np.float64]) -> float:
     n = sample.size
     if n < 3:
         return 0.0
+
     deviations = sample - sample.mean()
     biased = float((deviations**3).mean() / (deviations**2).mean() ** 1.5)
     return biased * math.sqrt(n * (n - 1)) / (n - 2)

@@ -19,7 +19,9 @@ from sengu.experiments.results.statistics.interval import Interval, require_conf
 def quantile_ranks(n: int, p: float, confidence: float = 0.95) -> tuple[int, int]:
     """Return the 1-based ranks that bracket the p-quantile; 0 or n + 1 if n is too small."""
     tail = (1.0 - confidence) / 2
-    return _binomial_quantile(tail, n, p), _binomial_quantile(1 - tail, n, p) + 1
+    lower = _binomial_quantile(tail, n, p)
+    upper = _binomial_quantile(1 - tail, n, p) + 1
+    return lower, upper
 
 
 def _binomial_quantile(share: float, n: int, p: float) -> int:
@@ -28,7 +30,9 @@ def _binomial_quantile(share: float, n: int, p: float) -> int:
 
     number = math.ceil(bdtrik(share, n, p))
     # The inverse is continuous, so rounding up can overshoot by one.
-    return number - 1 if number > 0 and bdtr(number - 1, n, p) >= share else number
+    if number > 0 and bdtr(number - 1, n, p) >= share:
+        return number - 1
+    return number
 
 
 def quantile(
@@ -61,14 +65,22 @@ def quantile(
         raise ValueError("values must not be NaN; exclude failed runs")
     if not 0.0 < p < 1.0:
         raise ValueError(f"p must be between 0 and 1, for example 0.95, not {p}")
+
     n = int(sample.size)
     lower, upper = quantile_ranks(n, p, confidence)
     low = float(sample[lower - 1]) if lower >= 1 else None
     high = float(sample[upper - 1]) if upper <= n else None
-    method = f"order statistics, ranks {max(lower, 1)} and {min(upper, n)} of {n}"
-    if low is None or high is None:
-        side = "a lower" if high is not None else "an upper" if low is not None else "any"
-        method = f"order statistics: {n} {period}s are too few for {side} bound"
+
+    too_few = f"order statistics: {n} {period}s are too few"
+    if low is None and high is None:
+        method = f"{too_few} for any bound"
+    elif low is None:
+        method = f"{too_few} for a lower bound"
+    elif high is None:
+        method = f"{too_few} for an upper bound"
+    else:
+        method = f"order statistics, ranks {lower} and {upper} of {n}"
+
     # Rounding in n * p (20 * 0.95 = 19.000000000000004 for example) must not move the rank.
     rank = max(1, math.ceil(n * p - 1e-9))
     return Interval(

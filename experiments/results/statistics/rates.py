@@ -39,6 +39,7 @@ def poisson_rate(count: int, exposure: float, confidence: float = 0.95) -> Inter
         raise ValueError(f"a count cannot be negative: {count}")
     if not exposure > 0:
         raise ValueError(f"exposure must be above 0, not {exposure}")
+
     tail = (1.0 - confidence) / 2
     low = float(gammaincinv(count, tail)) if count else 0.0
     high = float(gammaincinv(count + 1, 1 - tail))
@@ -64,7 +65,9 @@ def proportion(successes: int, n: int, confidence: float = 0.95) -> Interval:
     require_confidence(confidence)
     if n < 1 or not 0 <= successes <= n:
         raise ValueError(f"cannot have {successes} successes in {n} trials")
-    tail, failures = (1.0 - confidence) / 2, n - successes
+
+    tail = (1.0 - confidence) / 2
+    failures = n - successes
     return Interval(
         estimate=successes / n,
         low=float(betaincinv(successes, failures + 1, tail)) if successes else 0.0,
@@ -104,15 +107,19 @@ def count_rate(
         raise ValueError(
             f"expected one count per run, got shapes {observed.shape} and {lengths.shape}"
         )
+
     total = int(observed.sum())
-    exact = replace(poisson_rate(total, float(lengths.sum()), confidence), n=int(observed.size))
+    exact = poisson_rate(total, float(lengths.sum()), confidence)
+    exact = replace(exact, n=int(observed.size))
     if total == 0 or observed.size < 2:
         return exact
+
     expected = exact.estimate * lengths
     dispersion = float(np.sum((observed - expected) ** 2 / expected))
-    if float(chdtrc(observed.size - 1, dispersion)) >= P_OVERDISPERSED:
+    p_value = float(chdtrc(observed.size - 1, dispersion))
+    if p_value >= P_OVERDISPERSED:
         return exact
+
     interval = mean(observed / lengths, confidence, events=total)
-    return replace(
-        interval, method=f"{interval.method}; counts are overdispersed relative to Poisson"
-    )
+    method = f"{interval.method}; counts are overdispersed relative to Poisson"
+    return replace(interval, method=method)

@@ -46,6 +46,7 @@ def share_of_periods(
     require_confidence(confidence)
     share, effective_n = _effective_sample(counts, periods_per_run)
     low, high = _bounds(share, np.array([effective_n]), confidence)
+
     observed = np.asarray(counts)
     return Interval(
         estimate=share,
@@ -68,8 +69,11 @@ def estimate_runs_needed(
     """
     share, effective_n = _effective_sample(counts, periods_per_run)
     low, high = _bounds(share, effective_n * _MULTIPLES, confidence)
+
     decisive = np.flatnonzero((low > bound) | (high <= bound))
-    return float(_MULTIPLES[decisive[0]]) * len(counts) if decisive.size else None
+    if not decisive.size:
+        return None
+    return float(_MULTIPLES[decisive[0]]) * len(counts)
 
 
 def _effective_sample(counts: Counts, periods_per_run: int) -> tuple[float, float]:
@@ -77,12 +81,15 @@ def _effective_sample(counts: Counts, periods_per_run: int) -> tuple[float, floa
     observed = np.asarray(counts, dtype=np.int64)
     if observed.size == 0 or observed.min() < 0 or observed.max() > periods_per_run:
         raise ValueError(f"expected at least one run, with counts from 0 to {periods_per_run}")
-    number = float(observed.size * periods_per_run)
-    share = float(observed.sum()) / number
+
+    periods = float(observed.size * periods_per_run)
+    share = float(observed.sum()) / periods
     if observed.size < 2 or share in (0.0, 1.0):
-        return share, number
-    effect = float(observed.var(ddof=1)) / (periods_per_run * share * (1 - share))
-    return share, number / max(1.0, effect)
+        return share, periods
+
+    binomial_variance = periods_per_run * share * (1 - share)
+    design_effect = float(observed.var(ddof=1)) / binomial_variance
+    return share, periods / max(1.0, design_effect)
 
 
 def _bounds(share: float, numbers: Floats, confidence: float) -> tuple[Floats, Floats]:
@@ -90,7 +97,9 @@ def _bounds(share: float, numbers: Floats, confidence: float) -> tuple[Floats, F
     from scipy.special import betaincinv
 
     tail = (1.0 - confidence) / 2
-    successes, failures = share * numbers, (1 - share) * numbers
+    successes = share * numbers
+    failures = (1 - share) * numbers
+
     low = betaincinv(successes, failures + 1, tail) if share > 0 else np.zeros_like(numbers)
     high = betaincinv(successes + 1, failures, 1 - tail) if share < 1 else np.ones_like(numbers)
     return np.asarray(low, dtype=np.float64), np.asarray(high, dtype=np.float64)

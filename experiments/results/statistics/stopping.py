@@ -74,9 +74,13 @@ def relative_half_width(interval: Interval) -> float:
 
     It is uninformative if a bound is missing, or if there are too few events for a mean.
     """
-    low, high, centre = interval.low, interval.high, interval.estimate
-    if low is None or high is None or centre == 0:
+    centre = interval.estimate
+    if interval.low is None or interval.high is None or centre == 0:
         return math.inf
-    if interval.thin or (interval.events is not None and interval.events < MIN_EVENTS):
+
+    has_few_events = interval.events is not None and interval.events < MIN_EVENTS
+    if interval.thin or has_few_events:
         return math.inf
-    return max(high - centre, centre - low) / abs(centre)
+
+    half_width = max(interval.high - centre, centre - interval.low)
+    return half_width / abs(centre)

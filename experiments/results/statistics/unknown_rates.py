@@ -77,11 +77,9 @@ class RateUncertainty:
     def rate_ratios(self, cause: str) -> Floats | float:
         """Return draws of the ratio of a cause's true rate to its rate in the profile."""
         distribution = self.rates.get(cause)
-        return (
-            1.0
-            if distribution is None
-            else _rate_ratio_quantiles(distribution, _stratified_uniforms(f"rate of {cause}"))
-        )
+        if distribution is None:
+            return 1.0
+        return _rate_ratio_quantiles(distribution, _stratified_uniforms(f"rate of {cause}"))
 
 
 def has_uncertain_rate(distribution: Distribution | None) -> bool:
@@ -92,11 +90,8 @@ def has_uncertain_rate(distribution: Distribution | None) -> bool:
 def rate_bounds(distribution: Distribution, confidence: float = 0.95) -> tuple[float, float]:
     """Return the confidence bounds of a fault's rate per year."""
     tail = (1 - confidence) / 2
-    low, high = (
-        _rate_ratio_quantiles(distribution, np.array([tail, 1 - tail]))
-        * YEAR_S
-        / distribution.mean_s
-    )
+    ratios = _rate_ratio_quantiles(distribution, np.array([tail, 1 - tail]))
+    low, high = ratios * YEAR_S / distribution.mean_s
     return float(low), float(high)
 
 
@@ -113,35 +108,41 @@ def add_rate_uncertainty_to_difference(
 ) -> Interval:
     """Like `add_rate_uncertainty`, but for the difference of two means that share their rates."""
     minuend, subtrahend = parts
-    rescaled, gaps, total_gap, explained = np.zeros(DRAWS), np.zeros(DRAWS), 0.0, 0.0
+    minuend_rates, subtrahend_rates = uncertainty
+
+    rescaled = np.zeros(DRAWS)
+    gaps = np.zeros(DRAWS)
+    total_gap = 0.0
+    explained = 0.0
     for cause in {**minuend, **subtrahend}:
-        gap = sum(
-            sign * by_cause[cause].estimate
-            for sign, by_cause in ((1, minuend), (-1, subtrahend))
-            if cause in by_cause
-        )
+        gap = _contribution(minuend, cause) - _contribution(subtrahend, cause)
+        ratios = minuend_rates.rate_ratios(cause)
         explained += gap
-        rescaled += gap * uncertainty[0].rate_ratios(cause)
-        gaps += abs(gap) * uncertainty[0].rate_ratios(cause)
+        rescaled += gap * ratios
+        gaps += abs(gap) * ratios
         total_gap += abs(gap)
+
     # The sampling error, and any part that only incident mode found, scale with the average rate.
     average = gaps / total_gap if total_gap else 1.0
     draws = rescaled + average * (difference.estimate - explained + _sample_error(difference))
-    return _set_quantile_bounds(
-        difference,
-        draws - _sample_missed_harm(uncertainty[1]),
-        draws + _sample_missed_harm(uncertainty[0]),
-    )
+
+    lows = draws - _sample_missed_harm(subtrahend_rates)
+    highs = draws + _sample_missed_harm(minuend_rates)
+    return _set_quantile_bounds(difference, lows, highs)
+
+
+def _contribution(parts: Parts, cause: str) -> float:
+    return parts[cause].estimate if cause in parts else 0.0
 
 
 def most_uncertain_cause(parts: Parts, uncertainty: RateUncertainty) -> str:
     """Return the cause whose rate uncertainty widens the interval most, or "" if none does."""
-    widths = {
-        cause: parts[cause].estimate
-        * float(np.ptp(np.quantile(uncertainty.rate_ratios(cause), (0.025, 0.975))))
-        for cause in uncertainty.rates
-        if cause in parts and parts[cause].estimate
-    }
+    widths = {}
+    for cause in uncertainty.rates:
+        contribution = _contribution(parts, cause)
+        if contribution:
+            bounds = np.quantile(uncertainty.rate_ratios(cause), (0.025, 0.975))
+            widths[cause] = contribution * float(np.ptp(bounds))
     return max(widths, key=lambda cause: widths[cause], default="")
 
 
@@ -164,10 +165,8 @@ def _rate_ratio_quantiles(distribution: Distribution, shares: Floats) -> Floats:
     if isinstance(distribution, Counted):
         rates = gammaincinv(distribution.events + 0.5, shares) / (distribution.years * YEAR_S)
     elif isinstance(distribution, Ranged):
-        middle, half_width = (
-            np.log(distribution.low_s * distribution.high_s) / 2,
-            np.log(distribution.high_s / distribution.low_s) / 2,
-        )
+        middle = np.log(distribution.low_s * distribution.high_s) / 2
+        half_width = np.log(distribution.high_s / distribution.low_s) / 2
         rates = np.exp(half_width * _normal_quantiles(shares) - middle)
     else:
         raise TypeError(f"{distribution} does not specify the uncertainty of its mean")
@@ -191,7 +190,8 @@ def _stratified_uniforms(name: str) -> Floats:
 
 def _sample_rate_ratio(parts: Parts, uncertainty: RateUncertainty) -> Floats:
     """Sample the average rate ratio, weighted by each cause's contribution."""
-    rescaled, total = np.zeros(DRAWS), np.zeros(DRAWS)
+    rescaled = np.zeros(DRAWS)
+    total = np.zeros(DRAWS)
     for cause, part in parts.items():
         if part.estimate:
             draws = _sample_mean(part, cause)
@@ -207,6 +207,7 @@ def _sample_mean(mean: Interval, name: str) -> Floats:
         # No events were observed, so use an exponential distribution.
         tail = (1 - mean.confidence) / 2
         return np.asarray(np.log1p(-shares) / np.log(tail) * (mean.high or 0.0))
+
     low = max(mean.low or 0.0, _MIN_LOW_SHARE * mean.estimate)
     high = mean.estimate if mean.high is None else mean.high
     half_width = np.where(shares < 0.5, np.log(mean.estimate / low), np.log(high / mean.estimate))
@@ -216,12 +217,14 @@ def _sample_mean(mean: Interval, name: str) -> Floats:
 
 def _sample_error(difference: Interval) -> Floats:
     """Sample the error of an estimated difference."""
-    shares, centre = _stratified_uniforms("years of the difference"), difference.estimate
-    low, high = (centre if bound is None else bound for bound in (difference.low, difference.high))
+    centre = difference.estimate
+    low = centre if difference.low is None else difference.low
+    high = centre if difference.high is None else difference.high
+
+    shares = _stratified_uniforms("years of the difference")
     half_width = np.where(shares < 0.5, centre - low, high - centre)
-    return np.asarray(
-        half_width * _normal_quantiles(shares, difference.confidence), dtype=np.float64
-    )
+    errors = half_width * _normal_quantiles(shares, difference.confidence)
+    return np.asarray(errors, dtype=np.float64)
 
 
 def _sample_missed_harm(uncertainty: RateUncertainty) -> Floats:
@@ -230,8 +233,7 @@ def _sample_missed_harm(uncertainty: RateUncertainty) -> Floats:
 
     missed = np.zeros(DRAWS)
     for rare in uncertainty.unmet:
-        share = betaincinv(
-            0.5, rare.strikes + 0.5, _stratified_uniforms(f"strikes of {rare.cause}")
-        )
+        uniforms = _stratified_uniforms(f"strikes of {rare.cause}")
+        share = betaincinv(0.5, rare.strikes + 0.5, uniforms)
         missed += rare.most_per_year * share * uncertainty.rate_ratios(rare.cause)
     return missed
