@@ -37,15 +37,14 @@ def retry_remedy(finding: Finding, remedy: Remedy, evaluator: FixEvaluator) -> R
     if _helps_in_most_trials(finding, after):
         return remedy
 
-    first_seed = max(finding.outcome.seeds.stop, after.seeds.stop)
-    seeds = range(first_seed, first_seed + NEW_TRIALS)
+    seeds = range(after.seeds.stop, after.seeds.stop + NEW_TRIALS)
     new_before = evaluator.replay(unchanged, [mode], seeds)[mode]
     new_after = evaluator.replay(changed, [mode], seeds)[mode]
     if not is_cure(_count_bad(finding, new_before), _count_bad(finding, new_after)):
         return remedy._replace(objection="unconfirmed")
 
     all_after = replace(after, trials=after.trials + new_after.trials)
-    return remedy._replace(result=describe_result(finding, all_after))
+    return remedy._replace(result=describe_result(finding, all_after), result_seeds=all_after.seeds)
 
 
 def is_cure(bad_before: int, bad_after: int) -> bool:

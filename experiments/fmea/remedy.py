@@ -30,6 +30,7 @@ class Remedy(NamedTuple):
         objection: why the change is not worth making; empty if it is.
         worst_cost: the single fault that gets worst, which may be the finding's own.
         added_hosts, added_sites: the further hosts and sites that it needs.
+        result_seeds: the trials that ``result`` describes, if they are more than the finding's.
     """
 
     change: ProposedChange
@@ -44,6 +45,7 @@ class Remedy(NamedTuple):
     worst_cost: Regression | None = None
     added_hosts: int = 0
     added_sites: int = 0
+    result_seeds: range | None = None
 
     @property
     def costs(self) -> tuple[str, ...]:

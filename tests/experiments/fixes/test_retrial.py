@@ -35,4 +35,6 @@ def test_a_lucky_timer_is_no_cure():
         return retry_remedy(finding, Remedy(ProposedChange("Set it", (setting,)), ""), evaluator)
 
     assert retry("mysqlfailover.monitor.interval=5s").objection == "unconfirmed"
-    assert not retry("mysql.parcels.read-only=no").objection
+    cure = retry("mysql.parcels.read-only=no")
+    assert not cure.objection
+    assert cure.result_seeds == range(68)

@@ -49,6 +49,9 @@ _FAULTS: Final = {
 }
 """The command that a reader would type for each clause. Operations on whole stores are left out."""
 
+_Claim = tuple[str, str, list[Sequence[str]], range]
+"""A fault, its effect, the overrides under which it may be meant, and the seeds of its trials."""
+
 _UNITS_S: Final = {"s": 1, "min": 60, "h": 3600}
 _LASTING_S: Final = 300.0
 """A harm that lasts until the repair, or to the end of the trial, is at least this long."""
@@ -60,12 +63,10 @@ def check_claims(case: Case) -> Figures:
         path = Path(directory, "design.yaml")
         path.write_text(to_yaml(case.document))
         faults, counts = sengu.faults(path, workers=1), {"claims": 0, "skipped": 0}
-        claims = []
+        claims: list[_Claim] = []
         for finding in faults.findings[:SHOWN]:
             check_causes(finding, faults.design)
-            claims += [
-                (*claim, finding.outcome.seeds) for claim in _list_claims(finding, faults.design)
-            ]
+            claims += _list_claims(finding, faults.design)
         earlier: tuple[str, ...] = ()
         for step in faults._plan.steps:
             if step.example:
@@ -122,21 +123,21 @@ def _is_amount(text: str, amount: float) -> bool:
     return (text == "none") == (amount < 0.5)
 
 
-def _list_claims(
-    finding: Finding, design: sengu.Design
-) -> Iterator[tuple[str, str, list[Sequence[str]]]]:
-    """Yield the fault and effect of each claim, and the overrides under which it may be meant."""
+def _list_claims(finding: Finding, design: sengu.Design) -> Iterator[_Claim]:
+    """Yield the claims of a finding and of its fix."""
+    seeds = finding.outcome.seeds
     when = finding.when.partition("hen ")[2]
-    yield when, finding.effect, [finding.settings]
+    yield when, finding.effect, [finding.settings], seeds
     if remedy := finding.remedy:
         changed = remedy.change.settings
         placed = finding.placement.settings(sengu.Design.of(design, changed).spec)
         moved = merge_settings(*changed, *placed)
-        yield when, remedy.result, [moved]
+        yield when, remedy.result, [moved], remedy.result_seeds or seeds
         for cost in remedy.main_costs:
-            yield cost.when, cost.effect, [*dict.fromkeys((changed, moved))]
+            yield cost.when, cost.effect, [*dict.fromkeys((changed, moved))], seeds
             if now := re.search(r"\(now (.*)\)$", cost.text):
-                yield cost.when, f"users wait {now[1]}", [*dict.fromkeys(((), finding.settings))]
+                unchanged = dict.fromkeys(((), finding.settings))
+                yield cost.when, f"users wait {now[1]}", [*unchanged], seeds
 
 
 def _read_fault(clause: str) -> list[str]:
