@@ -362,7 +362,10 @@ def to_json_value(text: str) -> object:
 def has_renderer(package: str) -> bool:
     """Return whether a name is that of a system's package with a renderer."""
     system = f"sengu.models.{package}"
-    return package != "base" and bool(find_spec(system) and find_spec(f"{system}.instructions"))
+
+    # `find_spec` raises if the parent of a module is missing.
+    modules = (system, f"{system}.config", f"{system}.config.instructions")
+    return all(find_spec(module) for module in modules)
 
 
 def load_renderer(package: str) -> Renderer:
