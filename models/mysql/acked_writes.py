@@ -38,7 +38,8 @@ def _merge(intervals: list[Interval]) -> list[Interval]:
     merged: list[Interval] = []
     for start, end in sorted(intervals):
         if merged and start <= merged[-1][1]:
-            merged[-1] = (merged[-1][0], max(merged[-1][1], end))
+            last_start, last_end = merged[-1]
+            merged[-1] = (last_start, max(last_end, end))
         elif end > start:
             merged.append((start, end))
     return merged
@@ -46,6 +47,10 @@ def _merge(intervals: list[Interval]) -> list[Interval]:
 
 def _length(intervals: list[Interval], below: float = float("inf")) -> float:
     return sum(max(0.0, min(end, below) - start) for start, end in intervals)
+
+
+def _highest_count(sets: list[GtidSet], stream: Stream) -> float:
+    return max((gtids.count(stream) for gtids in sets), default=0.0)
 
 
 class AckedWrites:
@@ -78,14 +83,12 @@ class AckedWrites:
 
     def highest_number(self, gtids: GtidSet, source: str) -> float:
         """Return the highest transaction number of ``source`` in a GTID set."""
-        return max(
-            (
-                self.number_before[stream] + gtids.count(stream)
-                for stream in gtids.streams()
-                if stream.source == source and stream.kind == "acked"
-            ),
-            default=0.0,
-        )
+        numbers = [
+            self.number_before[stream] + gtids.count(stream)
+            for stream in gtids.streams()
+            if stream.source == source and stream.kind == "acked"
+        ]
+        return max(numbers, default=0.0)
 
     # The authoritative server ------------------------------------------------------------------
 
@@ -103,6 +106,7 @@ class AckedWrites:
             self._lost[stream] = [
                 (max(low, count), high) for low, high in self._lost[stream] if high > count
             ]
+
         self.authoritative = server
         self.count_losses()
 
@@ -114,10 +118,12 @@ class AckedWrites:
         lost = self._lost[stream]
         if self.authoritative is None or gtids is None:
             return lost
+
         acked = self.counts[stream].value_at(self.kernel.now)
         surviving = min(acked, gtids.count(stream))
         if surviving == acked and not self.authoritative.skipped:
             return lost
+
         skipped = [
             (0.0, min(count, acked))
             for other, count in self.authoritative.skipped
@@ -140,14 +146,17 @@ class AckedWrites:
         for stream in self._streams():
             before = _length(self._lost[stream])
             self._lost[stream] = self._find_lost_intervals(stream, gtids)
-            self._notify(stream.source, _length(self._lost[stream]) - before)
+            newly_lost = _length(self._lost[stream]) - before
+            self._notify(stream.source, newly_lost)
 
     def _notify(self, source: str, count: float) -> None:
         # Accumulate fractions until they reach half a write.
-        self._unreported[source] = self._unreported.get(source, 0.0) + count
-        if self._unreported[source] >= 0.5 and source in self._listeners:
-            count, self._unreported[source] = self._unreported[source], 0.0
-            self._listeners[source](count)
+        unreported = self._unreported.get(source, 0.0) + count
+        if unreported >= 0.5 and source in self._listeners:
+            self._unreported[source] = 0.0
+            self._listeners[source](unreported)
+        else:
+            self._unreported[source] = unreported
 
     @property
     def acked_count(self) -> float:
@@ -156,15 +165,13 @@ class AckedWrites:
 
     def count_missing(self, server: Transactions, others: Iterable[Transactions]) -> float:
         """Return the number of acknowledged writes that ``server`` has and the ``others`` lack."""
-        gtids, other_sets = server.received_gtids(), [other.received_gtids() for other in others]
-        return sum(
-            max(
-                0.0,
-                gtids.count(stream)
-                - max((other.count(stream) for other in other_sets), default=0.0),
-            )
-            for stream in self._streams()
+        gtids = server.received_gtids()
+        other_sets = [other.received_gtids() for other in others]
+
+        leads = (
+            gtids.count(stream) - _highest_count(other_sets, stream) for stream in self._streams()
         )
+        return sum(max(0.0, lead) for lead in leads)
 
     def count_skipped(self, server: Transactions) -> float:
         """Return the writes that ``server`` has skipped, and that are lost if it is promoted."""
@@ -176,13 +183,24 @@ class AckedWrites:
         """Return the acknowledged writes by outcome. ``others`` are the servers of the group."""
         gtids = self._authoritative_set() or GtidSet()
         sets = [other.received_gtids() for other in others if other is not self.authoritative]
-        safe = at_risk = 0.0
+
+        surviving = 0.0
+        at_risk = 0.0
         for stream in self._streams():
             lost = self._find_lost_intervals(stream, gtids)
-            present = min(gtids.count(stream), self.counts[stream].value_at(self.kernel.now))
-            copied = min(present, max((other.count(stream) for other in sets), default=0.0))
-            safe += copied - _length(lost, below=copied)
-            at_risk += (present - _length(lost, below=present)) - (
-                copied - _length(lost, below=copied)
-            )
-        return Balance(self.acked_count, safe, at_risk, self.lost_count)
+            acked = self.counts[stream].value_at(self.kernel.now)
+            present = min(gtids.count(stream), acked)
+            copied = min(present, _highest_count(sets, stream))
+
+            # A write that was once lost stays lost, even if it is present again.
+            present -= _length(lost, below=present)
+            copied -= _length(lost, below=copied)
+            surviving += copied
+            at_risk += present - copied
+
+        return Balance(
+            acked_writes=self.acked_count,
+            surviving_writes=surviving,
+            at_risk_writes=at_risk,
+            lost_writes=self.lost_count,
+        )

@@ -27,9 +27,9 @@ def _set_read_only(target: MySqlTarget, setting: str) -> None:
 
 
 def _change_master(target: MySqlTarget, host: str) -> None:
-    target.server.change_master(
-        target.require_other_server(target.runbook.store.server_on(host), host)
-    )
+    server = target.runbook.store.server_on(host)
+    master = target.require_other_server(server, host)
+    target.server.change_master(master)
 
 
 _COMMANDS_5_7: Final = (
@@ -63,10 +63,13 @@ _COMMANDS_5_7: Final = (
 
 def _get_replica_status(target: MySqlTarget) -> dict[str, str] | None:
     status = _get_slave_status(target)
-    renames = {
-        key.replace("Master", "Source").replace("Slave", "Replica"): key for key in status or ()
+    if status is None:
+        return None
+
+    return {
+        column.replace("Master", "Source").replace("Slave", "Replica"): value
+        for column, value in status.items()
     }
-    return status and {new: status[old] for new, old in renames.items()}
 
 
 MYSQL_COMMANDS: Final = (

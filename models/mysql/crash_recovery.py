@@ -38,6 +38,7 @@ class CrashRecovery(Entity):
         """Record whether the process crashed, and truncate the logs accordingly."""
         self.timer.clear()
         process = self.server.process
+
         # An interrupted recovery must be repeated. A clean shutdown clears ``enabled``.
         self.crashed = process.enabled or process.host.down > 0 or self.running
         self.running = False
@@ -45,19 +46,28 @@ class CrashRecovery(Entity):
             self._lose_log_tails(power_lost=process.host.down > 0)
 
     def _lose_log_tails(self, *, power_lost: bool) -> None:
-        spec, now = self.server.spec, self.kernel.now
-        logged_ns, data_ns, commits = now, now, 0.0
-        level = spec.innodb_flush_log_at_trx_commit
-        if level == 0 or (power_lost and level == 2):
-            data_ns -= round(self._draw_uniform("innodb-log") * NS_PER_S)
+        spec = self.server.spec
+        now = self.kernel.now
+
+        # InnoDB's log decides what remains in the tables.
+        tables_until_ns = now
+        flush_level = spec.innodb_flush_log_at_trx_commit
+        if flush_level == 0 or (power_lost and flush_level == 2):
+            tables_until_ns -= round(self._draw_uniform("innodb-log") * NS_PER_S)
+
+        # The binary log decides what replicas can still receive.
+        logged_until_ns = now
+        unsynced_commits = 0.0
         if power_lost and spec.commits_per_sync == 0:
             stream = self.kernel.stream(self.server.path, "unsynced-binlog")
-            logged_ns -= spec.unsynced_binlog.sample_ns(stream)
+            logged_until_ns -= spec.unsynced_binlog.sample_ns(stream)
         elif power_lost and spec.commits_per_sync > 1:
-            commits = self._draw_uniform("unsynced-commits") * spec.commits_per_sync
+            unsynced_commits = self._draw_uniform("unsynced-commits") * spec.commits_per_sync
+
         own_count = self.server.own_count
-        acked, in_tables = own_count.value_at(now), own_count.value_at(data_ns)
-        logged = max(0.0, own_count.value_at(logged_ns) - commits)
+        acked = own_count.value_at(now)
+        in_tables = own_count.value_at(tables_until_ns)
+        logged = max(0.0, own_count.value_at(logged_until_ns) - unsynced_commits)
         if self.server.truncate_logs(logged=logged, in_tables=in_tables):
             self.server.record_truncation(binlog=acked - logged, tables=acked - in_tables)
 
@@ -69,9 +79,11 @@ class CrashRecovery(Entity):
         if not self.crashed:
             self.server.finish_startup()
             return
+
         stream = self.kernel.stream(self.server.path, "crash-recovery")
         drawn_ns = self.server.spec.crash_recovery.sample_ns(stream)
         lasts_ns = round(drawn_ns * self.server.process.host.slow_factor)
+
         self.running = True
         self.server.record("crash-recovery-started")
         self.timer.set(self.kernel.now + lasts_ns, self._on_recovered)

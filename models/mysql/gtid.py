@@ -81,13 +81,12 @@ class GtidSet:
         """Interpolate linearly between this set (``share`` 0) and ``later`` (``share`` 1)."""
         if share >= 1.0:
             return later
-        streams = self._counts.keys() | later._counts.keys()
-        return GtidSet(
-            {
-                stream: self.count(stream) + share * (later.count(stream) - self.count(stream))
-                for stream in streams
-            }
-        )
+
+        counts = {}
+        for stream in self._counts.keys() | later._counts.keys():
+            growth = later.count(stream) - self.count(stream)
+            counts[stream] = self.count(stream) + share * growth
+        return GtidSet(counts)
 
     def count_ahead_of(self, other: GtidSet) -> int:
         """Return the number of transactions that ``other`` lacks, to the nearest whole one."""
@@ -130,6 +129,7 @@ class TransactionCount:
         step = bisect_right(self._since_ns, at_ns) - 1
         if step < 0:
             return 0.0
+
         elapsed_s = to_seconds(at_ns - self._since_ns[step])
         return self._positions[step] + self._rates_per_s[step] * elapsed_s
 
@@ -137,10 +137,12 @@ class TransactionCount:
         """Change the rate from ``now_ns`` on."""
         if rate_per_s == self._rates_per_s[-1]:
             return
+
         position = self.value_at(now_ns)
         if self._since_ns[-1] == now_ns:
             self._rates_per_s[-1] = rate_per_s
             return
+
         self._since_ns.append(now_ns)
         self._positions.append(position)
         self._rates_per_s.append(rate_per_s)

@@ -81,11 +81,13 @@ class IoThread(Entity):
         kernel = server.kernel
         super().__init__(kernel, f"{server.address}/io-thread")
         self.server = server
+
         self.net_timeout = Alarm(kernel, f"{self.path}/slave-net-timeout")
         self.retry_limit = Alarm(kernel, f"{self.path}/master-retry-count")
         self.resume_timer = Timer(kernel, f"{self.path}/carry")
         grid = Regular(0, server.spec.master_connect_retry)
         self.retry = Ticker(kernel, f"{self.path}/retry", grid, self._may_connect, self._connect)
+
         up: PathState = "open"
         idle: Attempt = "idle"
         Watch(kernel, f"{self.path}/wire", lambda: self._path_state, self._on_path_change, up)
@@ -108,7 +110,8 @@ class IoThread(Entity):
     # Current state -----------------------------------------------------------------------------
 
     def _route(self, master: MySqlServer) -> Route:
-        own_host, master_host = self.server.process.host.name, master.process.host.name
+        own_host = self.server.process.host.name
+        master_host = master.process.host.name
         return self.server.network.route(own_host, master_host)
 
     @computed
@@ -117,10 +120,13 @@ class IoThread(Entity):
         master = self.server.master
         if master is None:
             return "open"
+
         hosts = (self.server.process.host, master.process.host)
         if any(host.down for host in hosts):
             return "down"
-        return "open" if self._route(master).open and all(host.running for host in hosts) else "cut"
+
+        is_open = self._route(master).open and all(host.running for host in hosts)
+        return "open" if is_open else "cut"
 
     @property
     def _is_same_peer(self) -> bool:
@@ -161,6 +167,7 @@ class IoThread(Entity):
         """Whether the thread has detected the loss of its connection, by a close or a timeout."""
         if self.running != "Yes" or not self._executes:
             return False
+
         closed = self._path_state == "open" and self.tcp_delivers and not self._is_same_peer
         return closed or self.net_timeout.due
 
@@ -170,6 +177,7 @@ class IoThread(Entity):
         master = self.server.master
         if self.running != "Connecting" or master is None or not self._executes:
             return "idle"
+
         is_refused = master.refuses_logins or self.server.replication_faults.receiver > 0
         outcome = call_outcome(
             self.server.network,
@@ -213,24 +221,29 @@ class IoThread(Entity):
     def _connect_or_retry(self) -> None:
         self.is_denied = self.server.replication_faults.receiver > 0
         self._set_status("Connecting")
+
         spec = self.server.spec
-        self.retry_limit.arm(self.kernel.now + spec.master_retry_count * spec.master_connect_retry)
-        self.scheduled_outcome = attempt = self._attempt_outcome
+        retries_ns = spec.master_retry_count * spec.master_connect_retry
+        self.retry_limit.arm(self.kernel.now + retries_ns)
+
+        attempt = self._attempt_outcome
+        self.scheduled_outcome = attempt
         if attempt == "answered":
             self._connect()
         elif attempt == "silent":
             # The first SYN of the attempt has just been lost.
             self.retry.reschedule_ticks(self._build_grid(self.kernel.now, attempt))
         else:
-            self.retry.reschedule_ticks(
-                self._build_grid(self.kernel.now + spec.master_connect_retry, attempt)
-            )
+            next_try_ns = self.kernel.now + spec.master_connect_retry
+            self.retry.reschedule_ticks(self._build_grid(next_try_ns, attempt))
 
     def _build_grid(self, first_ns: int, attempt: Attempt) -> Grid:
         """Return the schedule of connection attempts from ``first_ns`` on."""
-        spec, master = self.server.spec, self.server.master
+        spec = self.server.spec
+        master = self.server.master
         if attempt != "silent" or master is None:
             return Regular(first_ns, spec.master_connect_retry)
+
         syns_ns = self._route(master).syns_ns
         duration_ns = attempt_ns(syns_ns, spec.net_timeout_ns)
         syn_times_ns = tuple(after_ns for after_ns in syns_ns if after_ns < duration_ns)
@@ -240,9 +253,8 @@ class IoThread(Entity):
         """Recompute the retry schedule, starting after the current attempt or wait."""
         if attempt not in ("idle", self.scheduled_outcome):
             self.scheduled_outcome = attempt
-            self.retry.reschedule_ticks(
-                self._build_grid(self.retry.grid.first_tick_after(self.kernel.now), attempt)
-            )
+            next_try_ns = self.retry.grid.first_tick_after(self.kernel.now)
+            self.retry.reschedule_ticks(self._build_grid(next_try_ns, attempt))
 
     def _may_connect(self) -> bool:
         return self._attempt_outcome == "answered"
@@ -252,10 +264,12 @@ class IoThread(Entity):
         assert master is not None
         self.retry_limit.disarm()
         self.net_timeout.disarm()
+
         if self._has_transactions_lost_by(master):
             # Last_IO_Errno, with the text of ER_SLAVE_HAS_MORE_GTIDS_THAN_MASTER.
             self._set_status("No", last_error=1236)
             return
+
         self.incarnation = master.process.incarnation
         self.resume_timer.clear()
         self.dropped_by_master = False
@@ -270,13 +284,17 @@ class IoThread(Entity):
         already reused the lost numbers, however, the mismatch goes unnoticed, and the replica skips
         the new transactions with those numbers.
         """
-        acked_writes, source = self.server.acked_writes, master.address
+        acked_writes = self.server.acked_writes
+        source = master.address
         received = self.server.omit_unlogged(self.server.received_gtids())
         offered = master.offered_gtids_at(self.kernel.now)
-        highest = acked_writes.highest_number(received, source)
-        if whole(highest) > whole(acked_writes.highest_number(offered, source)):
+
+        last_received = acked_writes.highest_number(received, source)
+        last_offered = acked_writes.highest_number(offered, source)
+        if whole(last_received) > whole(last_offered):
             return True
-        reused = highest - acked_writes.number_before[master.own_stream]
+
+        reused = last_received - acked_writes.number_before[master.own_stream]
         if received.count(master.own_stream) == 0.0 and reused > 0.0:
             self.server.skip(master.own_stream, reused)
             self.server.record("numbers-skipped", source=source, count=round(reused))
@@ -293,9 +311,12 @@ class IoThread(Entity):
             self.tcp_delivers = False
             self.dropped_by_master = self.dropped_by_master or path_state == "down"
             return
+
         if self.tcp_delivers:
             return
-        if self.kernel.now - self.cut_at_ns > _LAST_RETRANSMISSION_NS:
+
+        cut_for_ns = self.kernel.now - self.cut_at_ns
+        if cut_for_ns > _LAST_RETRANSMISSION_NS:
             self.dropped_by_master = True
         if self.running == "Yes" and not self.dropped_by_master:
             at_ns = compute_resume_time(self.kernel.now, self.cut_at_ns, None)

@@ -12,7 +12,8 @@ if TYPE_CHECKING:
 
 
 def _extract_fields(event_fields: Mapping[str, str], context: LogContext) -> Mapping[str, str]:
-    address = f"{context.address_of(event_fields.get('master', context.leader))}:3306"
+    master = event_fields.get("master", context.leader)
+    address = f"{context.address_of(master)}:3306"
     return {
         "program": "/usr/sbin/mysqld",
         "version": "8.4.2",
@@ -32,14 +33,17 @@ def _iter_notices(server: MySqlServer) -> Iterator[Notice]:
     """
     from sengu.models.base.network.connection import call_outcome  # every command loads this table
 
-    master, host = server.master, server.process.host.name
-    if master is not None and server.io_thread.running == "Connecting":
-        arrives = server.network.route(host, master.process.host.name).open
-        result = call_outcome(
-            server.network, host, master.process, arrives=arrives, listening=master.listening
-        )
-        after_s = 0.0 if result == "refused" else 1.0
-        yield Notice(f"connects found={result} master={master.address}", after_s)
+    master = server.master
+    if master is None or server.io_thread.running != "Connecting":
+        return
+
+    host = server.process.host.name
+    arrives = server.network.route(host, master.process.host.name).open
+    outcome = call_outcome(
+        server.network, host, master.process, arrives=arrives, listening=master.listening
+    )
+    after_s = 0.0 if outcome == "refused" else 1.0
+    yield Notice(f"connects found={outcome} master={master.address}", after_s)
 
 
 SERVER_LINES: Final = (

@@ -40,12 +40,7 @@ class MySqlRunbook(RunbookOf[MySqlStore]):
 
     def promotable_replicas(self) -> list[MySqlServer]:
         """Return the running replicas, excluding those known to be broken."""
-        return [
-            server
-            for server in self.store.servers.values()
-            if not server.is_master and _is_up(server)
-            if not (server.process.latent_noticed or server.has_stalled_disk)
-        ]
+        return [server for server in self.store.servers.values() if _is_promotable(server)]
 
     @property
     def promotes_after_fencing(self) -> bool:
@@ -65,15 +60,17 @@ class MySqlRunbook(RunbookOf[MySqlStore]):
     def has_caught_up(self, server: Server) -> bool:
         """Return whether a replica has applied all of its master's transactions."""
         slave = self.store.servers[server.address]
-        master, now = slave.master, self.kernel.now
+        master = slave.master
+        now = self.kernel.now
         if master is None or not slave.is_replicating:
             return False
         if slave.sql_thread.wait_ns(now):
             return False
+
         behind_ns = slave.io_lag_ns() + slave.sql_lag_ns()
-        return not master.offered_gtids_at(now).sources_ahead_of(
-            master.offered_gtids_at(now - behind_ns)
-        )
+        offered = master.offered_gtids_at(now)
+        applied = master.offered_gtids_at(now - behind_ns)
+        return not offered.sources_ahead_of(applied)
 
     def start_as_replica(self, server: Server) -> None:
         """Start a server read-only, without configuring replication."""
@@ -87,22 +84,27 @@ class MySqlRunbook(RunbookOf[MySqlStore]):
         persisted, so that replicas restart read-only and the master does not.
         """
         if not self.manager.programs:
-            for server in self.store.servers.values():
-                if server.process.running:
-                    read_only = not server.is_master
-                    effect = partial(server.set_read_only, read_only, persist=True)
-                    self.execute(effect, self._persist_command(server, read_only))
+            self._persist_roles()
             return
+
         read_only = self.store.spec.starts_read_only
         for slave in self.promotable_replicas():
             if slave.read_only != read_only:
-                command = f'{_cli(slave)} -e "SET GLOBAL read_only = {int(read_only)}"'
+                command = _read_only_command(slave, read_only=read_only)
                 self.execute(partial(slave.set_read_only, read_only), command)
+
+    def _persist_roles(self) -> None:
+        for server in self.store.servers.values():
+            if server.process.running:
+                read_only = not server.is_master
+                effect = partial(server.set_read_only, read_only, persist=True)
+                self.execute(effect, self._persist_command(server, read_only))
 
     def _persist_command(self, server: MySqlServer, read_only: bool) -> str:
         """Return the command that persists read_only: ``SET PERSIST``, or a file before 8.0."""
         if self.store.spec.version.startswith("8"):
             return f'{_cli(server)} -e "SET PERSIST read_only = {int(read_only)}"'
+
         text = f'printf "[mysqld]\\nread_only = {int(read_only)}\\n"'
         return f"ssh {server.process.host.name} '{text} > /etc/mysql/mysql.conf.d/zz-role.cnf'"
 
@@ -111,40 +113,47 @@ class MySqlRunbook(RunbookOf[MySqlStore]):
         for server in self.store.servers.values():
             if server.accepts_writes:
                 self.stopped_master = server
-                command, undo = (
-                    f'{_cli(server)} -e "SET GLOBAL read_only = {value}"' for value in (1, 0)
-                )
+                command = _read_only_command(server, read_only=True)
+                undo = _read_only_command(server, read_only=False)
                 self.execute(partial(server.set_read_only, True), command, undo=undo)
 
     def resume_writes(self) -> None:
         """Make the stopped master writable again."""
-        server, self.stopped_master = self.stopped_master, None
+        server = self.stopped_master
+        self.stopped_master = None
+
         if server is not None and server.is_master and _is_up(server):
-            command = f'{_cli(server)} -e "SET GLOBAL read_only = 0"'
+            command = _read_only_command(server, read_only=False)
             self.execute(partial(server.set_read_only, False), command)
 
     def promote(self, server: Server) -> None:
         """Make a server the writable master, repoint the others, and update the names."""
         master = self.store.servers[server.address]
         host = master.process.host.name
-        published, api = self.store.spec.published, self._get_consul_api(master)
+        published = self.store.spec.published
+        api = self._get_consul_api(master)
+
         if published is not None and api is not None:
             deregister = partial(deregister_master_db, api, published, lambda code: None)
             self.execute(deregister, f"ssh {host} ./deregister-master-db.sh")
+
         templates = _PROMOTE if self._has_gtids else _PROMOTE_AT_POSITION
         commands = (template.format(host) for template in templates)
         self.execute(partial(_make_master, master), *self._catch_up_commands(master), *commands)
+
         for other in self.store.servers.values():
             if other is not master and _is_up(other):
                 position = "MASTER_AUTO_POSITION=1" if self._has_gtids else "$AT"
                 command = _FOLLOW.format(other.process.host.name, host, position)
                 self.execute(partial(_follow, other, master), command)
+
         if published is not None and api is not None:
             publish_slave = partial(self._publish_slave, master)
             register = partial(
                 register_master_db, api, published, host, lambda code: publish_slave()
             )
             self.execute(register, f"ssh {host} ./register-master-db.sh {host}")
+
         self.manager.restart(master)
         self.final_commands = self.manager.restart_commands(master)
 
@@ -157,6 +166,7 @@ class MySqlRunbook(RunbookOf[MySqlStore]):
         old = self.stopped_master
         if old is None or old is master or not _is_up(old):
             return []
+
         if not self._has_gtids:
             position = f"$({_cli(old)} -Ne 'SHOW MASTER STATUS' | {_QUOTE_POSITION})"
             return [f'{_cli(master)} -e "SELECT MASTER_POS_WAIT({position})"']
@@ -180,19 +190,24 @@ class MySqlRunbook(RunbookOf[MySqlStore]):
         The talk's scripts use ``curl``, which fails silently if Consul has no leader. Nothing
         retries.
         """
-        published, master = self.store.spec.published, self.store.authoritative
+        published = self.store.spec.published
+        master = self.store.authoritative
         if published is None or self.consul is None or master is None:
             return False
+
         published_host = dict(self.consul.catalogue.external).get(published.master_name)
         return published_host != master.process.host.name
 
     def restore_service(self) -> None:
         """Make the master writable and correct its name, in case the failover did not."""
-        published, master = self.store.spec.published, self.store.authoritative
+        published = self.store.spec.published
+        master = self.store.authoritative
         if master is None or not _is_up(master):
             return
+
         if master.is_master and master.read_only:
             master.set_read_only(False)
+
         if self.is_name_stale() and published and self.consul is not None:
             host = master.process.host.name
             self.consul.http(host).register_node(published.master_name, host, lambda status: None)
@@ -201,21 +216,20 @@ class MySqlRunbook(RunbookOf[MySqlStore]):
 
     def _detached_servers(self, master: MySqlServer) -> list[MySqlServer]:
         """Return the other running servers that accept writes, or do not follow ``master``."""
-        return [
-            server
-            for server in self.store.servers.values()
-            if server is not master
-            and _is_up(server)
-            and (
-                server.master is not master or server.accepts_writes or _has_stopped_thread(server)
-            )
-        ]
+        detached = []
+        for server in self.store.servers.values():
+            if server is master or not _is_up(server):
+                continue
+            if server.master is not master or server.accepts_writes or _has_stopped_thread(server):
+                detached.append(server)
+        return detached
 
     def misconfigured_servers(self) -> tuple[str, ...]:
         """Return the detached servers, and the monitors that need a restart."""
         master = self.store.authoritative
         if master is None or not _is_up(master):
             return ()
+
         servers = [server.address for server in self._detached_servers(master)]
         return (*servers, *self.manager.programs_to_restart(master))
 
@@ -230,9 +244,12 @@ class MySqlRunbook(RunbookOf[MySqlStore]):
         master = self.store.authoritative
         if master is None or not _is_up(master):
             return
+
         master.semisync.clear_stall()
         master.reset_slave_all()  # Clients may have been writing to a replica.
-        network, master_host = master.network, master.process.host.name
+
+        network = master.network
+        master_host = master.process.host.name
         detached = [
             server
             for server in self._detached_servers(master)
@@ -242,11 +259,13 @@ class MySqlRunbook(RunbookOf[MySqlStore]):
             server.kill_connections()
             server.rebuild_from(master)
             self._reset_read_only(server)
+
         if detached:
             self.restore_service()
             if self.store.spec.read_only == "replicas":
                 master.set_read_only(False, persist=True)
             self._publish_slave(master)
+
         if detached or self.manager.programs_to_restart(master):
             self.manager.restart(master)
 
@@ -266,10 +285,13 @@ class MySqlRunbook(RunbookOf[MySqlStore]):
         masters = [server for server in self.store.servers.values() if server.accepts_writes]
         current = self.store.authoritative
         is_broken = current is not None and current.process.latent_noticed
-        if len(masters) > 1 or (masters and is_broken):
-            busiest = max(masters, key=lambda server: (server.attempted_per_s, server is current))
-            if busiest is not current:
-                self.store.make_authoritative(busiest)
+        must_choose = len(masters) > 1 or (masters and is_broken)
+        if not must_choose:
+            return
+
+        busiest = max(masters, key=lambda server: (server.attempted_per_s, server is current))
+        if busiest is not current:
+            self.store.make_authoritative(busiest)
 
     def _get_consul_api(self, master: MySqlServer) -> HttpApi | None:
         return self.consul.http(master.process.host.name) if self.consul is not None else None
@@ -279,11 +301,12 @@ class MySqlRunbook(RunbookOf[MySqlStore]):
 
         The failover hook, the script on slide 70 of the talk, has removed that name.
         """
-        published, api = self.store.spec.published, self._get_consul_api(master)
+        published = self.store.spec.published
+        api = self._get_consul_api(master)
+
         servers = self.store.servers.values()
-        slave = next(
-            (server for server in servers if server.master is master and _is_up(server)), None
-        )
+        slaves = (server for server in servers if server.master is master and _is_up(server))
+        slave = next(slaves, None)
         if published is not None and api is not None and slave is not None:
             api.register_node(published.slave_name, slave.process.host.name, lambda status: None)
 
@@ -319,6 +342,16 @@ not work, because the client that reads from it would be in the list and kill it
 
 def _cli(server: MySqlServer) -> str:
     return f"mysql -h {server.process.host.name}"
+
+
+def _read_only_command(server: MySqlServer, *, read_only: bool) -> str:
+    return f'{_cli(server)} -e "SET GLOBAL read_only = {int(read_only)}"'
+
+
+def _is_promotable(server: MySqlServer) -> bool:
+    if server.is_master or not _is_up(server):
+        return False
+    return not (server.process.latent_noticed or server.has_stalled_disk)
 
 
 def _has_stopped_thread(replica: MySqlServer) -> bool:

@@ -56,11 +56,22 @@ _ENDLESS_TIMEOUT_NS: Final = from_seconds(86_400)
 """Heuristic: my.cnf has no infinite timeout, so a day or more stands for one."""
 
 _LEGACY_KEYS: Final = (
-    *("master", "slaves", "skip-slave-start", "slave-net-timeout", "master-connect-retry"),
-    *("master-retry-count", "rpl-semi-sync-master-enabled", "rpl-semi-sync-slave-enabled"),
-    *(f"rpl-semi-sync-master-{suffix}" for suffix in ("timeout", "wait-point", "wait-no-slave")),
+    "master",
+    "slaves",
+    "skip-slave-start",
+    "slave-net-timeout",
+    "master-connect-retry",
+    "master-retry-count",
+    "rpl-semi-sync-master-enabled",
+    "rpl-semi-sync-slave-enabled",
+    "rpl-semi-sync-master-timeout",
+    "rpl-semi-sync-master-wait-point",
+    "rpl-semi-sync-master-wait-no-slave",
     "rpl-semi-sync-master-wait-for-slave-count",
 )
+_MYSQL_8_ALIASES: Final = {
+    key.replace("master", "source").replace("slave", "replica"): key for key in _LEGACY_KEYS
+}
 
 
 class MySqlSpec(StrictModel):
@@ -72,9 +83,7 @@ class MySqlSpec(StrictModel):
     kind: ClassVar[str] = "mysql"
     short_form: ClassVar[tuple[str, ...] | None] = ("master", "slaves")
     other_names: ClassVar[Mapping[str, str]] = {
-        **{
-            key.replace("master", "source").replace("slave", "replica"): key for key in _LEGACY_KEYS
-        },
+        **_MYSQL_8_ALIASES,
         "primary": "master",
         "semi-sync": "rpl-semi-sync-master-enabled",
         "log-slave-updates": "this option is assumed to be on; remove it",
@@ -85,6 +94,7 @@ class MySqlSpec(StrictModel):
         "slave-skip-errors": "replication errors are not simulated; remove this key",
     }
     units: ClassVar[Mapping[str, str]] = {"rpl-semi-sync-master-timeout": "ms"}
+
     version: Version = "5.6"
     """The MySQL version, which determines some of the defaults."""
     gtid_mode: YesNo = False
@@ -177,6 +187,7 @@ class MySqlSpec(StrictModel):
                 "MySQL 5.6 has no AFTER_SYNC, which needs 5.7.2; use AFTER_COMMIT or remove this "
                 "key",
             )
+
         if self.version == "5.6" and self.super_read_only:
             raise FieldError(
                 ("super_read_only",),
@@ -201,21 +212,23 @@ class MySqlSpec(StrictModel):
     @property
     def net_timeout_ns(self) -> int:
         """The effective ``slave_net_timeout``, in ns."""
-        configured = self.slave_net_timeout
-        return (
-            from_seconds(default_net_timeout_s(self.version)) if configured is None else configured
-        )
+        if self.slave_net_timeout is not None:
+            return self.slave_net_timeout
+        return from_seconds(default_net_timeout_s(self.version))
 
     @property
     def commits_per_sync(self) -> int:
         """The effective ``sync_binlog``: the commits between syncs, or 0 for never."""
-        return _SYNC_BINLOG.get(self.version, 1) if self.sync_binlog is None else self.sync_binlog
+        if self.sync_binlog is not None:
+            return self.sync_binlog
+        return _SYNC_BINLOG.get(self.version, 1)
 
     @property
     def semi_sync(self) -> SemiSyncMode:
         """The point at which a commit waits for a replica's acknowledgement, or ``off``."""
         if not self.rpl_semi_sync_master_enabled:
             return "off"
+
         point = self.rpl_semi_sync_master_wait_point
         if point is None:
             point = "AFTER_COMMIT" if self.version == "5.6" else "AFTER_SYNC"
@@ -241,6 +254,7 @@ class MySqlSpec(StrictModel):
         """Yield each server process with its host."""
         master_label, replica_label = (f"MySQL {name}, {role}" for role in self.roles)
         yield PlacedProgram(MYSQL, ("master",), "mysql", self.master, master_label)
+
         for number, host in enumerate(self.slaves):
             place = ("slaves", number)
             yield PlacedProgram(MYSQL, place, "mysql", host, replica_label, copies=self.master)
@@ -259,6 +273,7 @@ class MySqlSpec(StrictModel):
         """The host of each published name at the start, unless `external-nodes` states another."""
         if self.published is None:
             return {}
+
         names = self.published.master_name, self.published.slave_name
         return dict(zip(names, (self.master, *self.slaves), strict=False))
 
@@ -266,10 +281,14 @@ class MySqlSpec(StrictModel):
         """Raise FieldError if clients look up a Consul node that nothing registers."""
         if design.consul is None or design.scripts:
             return
+
         registered = {*self.published_nodes, *design.consul.external_nodes}
         for application, spec in design.applications.items():
-            lookup = spec.stores[name].lookup if name in spec.stores else None
-            node, is_node, _ = (lookup or "").partition(".node.")
+            if name not in spec.stores:
+                continue
+
+            lookup = spec.stores[name].lookup or ""
+            node, is_node, _ = lookup.partition(".node.")
             if is_node and node not in {*registered, *design.hosts}:
                 raise FieldError(
                     ("applications", application, "stores", name, "lookup"),

@@ -38,9 +38,11 @@ class SqlThread:
         """Return which of the ``received`` transactions have been applied by now."""
         if self._applied is None:
             return received
+
         elapsed_ns = now_ns - self._since_ns if self.running else 0
         if elapsed_ns >= self._backlog_ns and self.running:
             return received
+
         share = elapsed_ns / self._backlog_ns if self._backlog_ns else 0.0
         return self._applied.interpolate(received, share)
 
@@ -48,15 +50,20 @@ class SqlThread:
         """Return the time until all received transactions are applied, in ns."""
         if self._applied is None:
             return 0
-        return (
-            max(0, self._since_ns + self._backlog_ns - now_ns) if self.running else self._backlog_ns
-        )
+        if not self.running:
+            return self._backlog_ns
+
+        done_ns = self._since_ns + self._backlog_ns
+        return max(0, done_ns - now_ns)
 
     def stop(self, received: GtidSet, now_ns: int) -> None:
         """Stop at the current position."""
         if not self.running:
             return
-        executed, backlog_ns = self.executed_gtids(received, now_ns), self.wait_ns(now_ns)
+
+        executed = self.executed_gtids(received, now_ns)
+        backlog_ns = self.wait_ns(now_ns)
+
         self.running = False
         self.stopped_ns = now_ns
         if backlog_ns:

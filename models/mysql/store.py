@@ -26,6 +26,7 @@ class MySqlGroup:
         self.acked_writes: AckedWrites = servers[0].acked_writes
         if any(server.acked_writes is not self.acked_writes for server in servers):
             raise ValueError("the servers of a group must share one AckedWrites")
+
         for server in servers:
             server.group = servers
 
@@ -71,22 +72,27 @@ class MySqlStore(StoreOf[MySqlServer]):
 
     def __init__(self, infra: Infrastructure, name: str) -> None:
         """Build the group in its steady state, with all replicas in sync."""
-        spec, acked_writes = infra.design.mysql[name], AckedWrites(infra.kernel)
+        spec = infra.design.mysql[name]
+        acked_writes = AckedWrites(infra.kernel)
         servers = []
         for host in spec.hosts:
             process = infra.server_process("mysql", host, name, spec.restart)
             servers.append(MySqlServer(process, spec, acked_writes, infra.network))
+
         group = MySqlGroup(tuple(servers))
         first = group.servers[f"mysql@{spec.master}"]
         super().__init__(infra.kernel, name, group.servers, first)
         self.spec = spec
         self.group = group
+
         if spec.read_only == "replicas":
             first.persisted_read_only = False
         group.settle(first)
+
         operator_spec = infra.design.operator
         if operator_spec is not None and name in operator_spec.promote_by_hand:
             first.read_only = False
+
         self.authoritative = first
         self.on_role_change(self._update_authoritative)
 
@@ -97,9 +103,8 @@ class MySqlStore(StoreOf[MySqlServer]):
 
     def _update_authoritative(self) -> None:
         current = self.group.acked_writes.authoritative
-        self.authoritative = next(
-            (server for server in self.servers.values() if server is current), None
-        )
+        matches = (server for server in self.servers.values() if server is current)
+        self.authoritative = next(matches, None)
 
     @property
     def consul_node(self) -> str | None:

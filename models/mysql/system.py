@@ -35,23 +35,27 @@ def propose_orchestrator(design: DesignSpec, system: System) -> Iterator[Propose
     """Propose Orchestrator, with its recommended settings, for a store with manual failover."""
     monitored = (monitor.of for monitor in design.mysqlfailover.values())
     watched = {*design.orchestrator, *design.endpoint, *monitored}
+
     for name, group in design.mysql.items():
-        if group.slaves and name not in watched:
-            site = design.hosts[group.slaves[0]].site
-            host, host_setting = new_host(site)
-            block = f"{{hosts: [{host}], recover-non-writeable-master: yes, restart: 100ms}}"
-            needed = (
-                f"mysql.{name}.{option}"
-                for option in ("gtid-mode=yes", "read-only=yes", *FAST_DETECTION)
-            )
-            yield ProposedChange(
-                f"Add Orchestrator on a new host {describe_location(design, site)} "
-                f"to fail over {name}",
-                (host_setting, f"orchestrator.{name}={block}", *needed),
-                labels=("Orchestrator",),
-                changes_topology=True,
-                new_hosts=(host,),
-            )
+        if not group.slaves or name in watched:
+            continue
+
+        site = design.hosts[group.slaves[0]].site
+        host, host_setting = new_host(site)
+        location = describe_location(design, site)
+
+        block = f"{{hosts: [{host}], recover-non-writeable-master: yes, restart: 100ms}}"
+        settings = [host_setting, f"orchestrator.{name}={block}"]
+        for option in ("gtid-mode=yes", "read-only=yes", *FAST_DETECTION):
+            settings.append(f"mysql.{name}.{option}")
+
+        yield ProposedChange(
+            text=f"Add Orchestrator on a new host {location} to fail over {name}",
+            settings=tuple(settings),
+            labels=("Orchestrator",),
+            changes_topology=True,
+            new_hosts=(host,),
+        )
 
 
 def propose_monitored_replica(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
@@ -71,17 +75,20 @@ def propose_semi_sync(design: DesignSpec, system: System) -> Iterator[ProposedCh
     for name, group in design.mysql.items():
         if group.semi_sync != "off" or not group.slaves:
             continue
+
         settings = tuple(f"mysql.{name}.rpl-semi-sync-{side}-enabled=yes" for side in group.roles)
         slower_ns = min(round_trip_ns(design, group.master, host) for host in group.slaves)
-        text = f"Turn on semi-synchronous replication in MySQL {name}"
-        falls_back = group.rpl_semi_sync_master_timeout != "infinite"
-        note = (
-            "without replicas, a master accepts writes again after the timeout"
-            if falls_back
-            else ""
-        )
+        note = ""
+        if group.rpl_semi_sync_master_timeout != "infinite":
+            note = "without replicas, a master accepts writes again after the timeout"
+
         yield ProposedChange(
-            text, settings, "writes_lost", (), slower_ns, note=note, labels=("semi-sync",)
+            text=f"Turn on semi-synchronous replication in MySQL {name}",
+            settings=settings,
+            against="writes_lost",
+            slower_ns=slower_ns,
+            note=note,
+            labels=("semi-sync",),
         )
 
 
@@ -95,20 +102,20 @@ def propose_lossless_semi_sync(design: DesignSpec, system: System) -> Iterator[P
         is_set = group.is_semi_sync_on_master_only and group.semi_sync_never_times_out
         if is_set or not group.slaves:
             continue
+
         master, replica = group.roles
-        options = (
-            f"{master}-enabled={master}",
-            f"{replica}-enabled=yes",
-            f"{master}-timeout=infinite",
-        )
-        slower_ns = min(round_trip_ns(design, group.master, host) for host in group.slaves)
         is_blocked = group.semi_sync != "off" and group.semi_sync_never_times_out
-        changed = options[:1] if is_blocked and group.rpl_semi_sync_slave_enabled else options
+        has_other_options = is_blocked and group.rpl_semi_sync_slave_enabled
+        options = [f"{master}-enabled={master}"]
+        if not has_other_options:
+            options += [f"{replica}-enabled=yes", f"{master}-timeout=infinite"]
+
+        slower_ns = min(round_trip_ns(design, group.master, host) for host in group.slaves)
         yield ProposedChange(
-            f"Use semi-synchronous replication without a timeout in MySQL {name}, "
+            text=f"Use semi-synchronous replication without a timeout in MySQL {name}, "
             f"enabled on the {master} only",
-            tuple(f"mysql.{name}.rpl-semi-sync-{option}" for option in changed),
-            "down_s" if is_blocked else "writes_lost",
+            settings=tuple(f"mysql.{name}.rpl-semi-sync-{option}" for option in options),
+            against="down_s" if is_blocked else "writes_lost",
             slower_ns=slower_ns if group.semi_sync == "off" else 0,
             note="keep "
             f"rpl_semi_sync_{master}_enabled off on every {replica}, where it blocks the failover, "
@@ -123,8 +130,8 @@ def propose_semi_sync_timeout(design: DesignSpec, system: System) -> Iterator[Pr
         if group.semi_sync != "off" and group.semi_sync_never_times_out:
             option = f"rpl-semi-sync-{group.roles[0]}-timeout"
             yield ProposedChange(
-                f"Set {option.replace('-', '_')} to 10000 in MySQL {name}",
-                (f"mysql.{name}.{option}=10s",),
+                text=f"Set {option.replace('-', '_')} to 10000 in MySQL {name}",
+                settings=(f"mysql.{name}.{option}=10s",),
                 price="after the timeout, a failover can lose acknowledged writes",
             )
 
@@ -132,11 +139,17 @@ def propose_semi_sync_timeout(design: DesignSpec, system: System) -> Iterator[Pr
 def propose_durable_logs(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
     """Propose flushing both logs on commit, so that a power loss loses no commit."""
     for name, group in design.mysql.items():
-        if (group.commits_per_sync, group.innodb_flush_log_at_trx_commit) != (1, 1):
-            keys = ("sync-binlog", "innodb-flush-log-at-trx-commit")
-            text = f"Set sync_binlog and innodb_flush_log_at_trx_commit to 1 in MySQL {name}"
-            settings = tuple(f"mysql.{name}.{key}=1" for key in keys)
-            yield ProposedChange(text, settings, "writes_lost", price="commits wait for the disk")
+        is_durable = group.commits_per_sync == 1 and group.innodb_flush_log_at_trx_commit == 1
+        if is_durable:
+            continue
+
+        keys = ("sync-binlog", "innodb-flush-log-at-trx-commit")
+        yield ProposedChange(
+            text=f"Set sync_binlog and innodb_flush_log_at_trx_commit to 1 in MySQL {name}",
+            settings=tuple(f"mysql.{name}.{key}=1" for key in keys),
+            against="writes_lost",
+            price="commits wait for the disk",
+        )
 
 
 MYSQL: Final = System(

@@ -61,6 +61,7 @@ class Transactions(Server):
         self.sql_thread = SqlThread()
         self.steady_io_ns = from_seconds(spec.io_thread_lag.median_s)
         self.steady_sql_ns = from_seconds(spec.sql_thread_lag.median_s)
+
         self.own_stream = Stream(self.address)
         acked_writes.open(self.own_stream)
 
@@ -139,9 +140,11 @@ class Transactions(Server):
 
     def stop_receiving(self) -> None:
         """Stop receiving. The replica lags the master, unless it was acknowledging semi-sync."""
-        master, now = self.master, self.kernel.now
+        master = self.master
+        now = self.kernel.now
         if not self.receiving or master is None:
             return
+
         if master.semisync.fastest_replica() is self:
             io_ns = 0
         elif self.uses_mean_lag:
@@ -149,11 +152,14 @@ class Transactions(Server):
         else:
             io_ns = self.io_lag_ns()
         sql_ns = self.sql_lag_ns()
+
         executed = self.sql_thread.executed_gtids(self.received, now)
         if self._applies_immediately:
             executed = executed.union(master.offered_gtids_at(now - io_ns - sql_ns))
         self.received = self.received.union(master.offered_gtids_at(now - io_ns))
-        self.sql_thread.fall_behind(executed, max(sql_ns, self.sql_thread.wait_ns(now)), now)
+        backlog_ns = max(sql_ns, self.sql_thread.wait_ns(now))
+        self.sql_thread.fall_behind(executed, backlog_ns, now)
+
         self.receiving = False
         self.received_until_ns = now
 
@@ -161,6 +167,7 @@ class Transactions(Server):
         """Resume or halt the SQL thread. While it is halted, the relay log keeps growing."""
         if applies == self.sql_thread.running:
             return
+
         was_receiving = self.receiving
         self.stop_receiving()  # This brings the backlog up to date.
         if applies:
@@ -185,7 +192,10 @@ class Transactions(Server):
         """
         gtids = source.executed_gtids()
         self._begin_stream(self.acked_writes.highest_number(gtids, self.address))
-        self.received, self.log_ends, self.skipped = gtids, source.log_ends, source.skipped
+
+        self.received = gtids
+        self.log_ends = source.log_ends
+        self.skipped = source.skipped
         self.sql_thread.clear_backlog()
 
     def keep_unacked(self, count: float) -> None:
@@ -198,17 +208,21 @@ class Transactions(Server):
         rate_per_s = self.own_count.rate_per_s
         self.own_count.set_rate(self.kernel.now, 0.0)
         self.received = self._add_own_stream(self.received, self.kernel.now)
+
         self.own_stream = self.own_stream._replace(epoch=self.own_stream.epoch + 1)
-        self.acked_writes.open(self.own_stream, number_before).set_rate(self.kernel.now, rate_per_s)
+        count = self.acked_writes.open(self.own_stream, number_before)
+        count.set_rate(self.kernel.now, rate_per_s)
 
     def truncate_logs(self, *, logged: float, in_tables: float) -> bool:
         """Truncate the server's own transactions, and return whether any were lost.
 
         ``in_tables`` transactions remain in the tables, and ``logged`` in the binary log.
         """
-        acked, old = self.own_count.value_at(self.kernel.now), self.own_stream
+        old = self.own_stream
+        acked = self.own_count.value_at(self.kernel.now)
         if logged >= acked and in_tables >= acked:
             return False
+
         self._begin_stream(self.acked_writes.number_before[old] + logged)
         self.received = self.received.with_count(old, in_tables)
         self.log_ends = (*self.log_ends, (old, logged))

@@ -17,7 +17,8 @@ _SINCE_8: Final = {
     "MASTER_": "SOURCE_",
     " SLAVE": " REPLICA",
 }
-_SINCE_8_4: Final = {"SHOW MASTER STATUS": "SHOW BINARY LOG STATUS"}
+_SINCE_8_4: Final = {"SHOW MASTER STATUS": "SHOW BINARY LOG STATUS", **_SINCE_8}
+_REPLACEMENTS: Final = {"8.0": _SINCE_8, "8.4": _SINCE_8_4}
 
 
 def default_net_timeout_s(version: str) -> int:
@@ -27,7 +28,7 @@ def default_net_timeout_s(version: str) -> int:
 
 def command_for_version(command: str, version: str) -> str:
     """Translate a statement into the syntax of a version."""
-    replacements = {"8.0": _SINCE_8, "8.4": {**_SINCE_8_4, **_SINCE_8}}.get(version, {})
+    replacements = _REPLACEMENTS.get(version, {})
     for old, new in replacements.items():
         command = command.replace(old, new)
     return command
