@@ -34,24 +34,31 @@ def fail_over(tool: MysqlFailover) -> Work[None]:
     old = tool.master
     tool.record("master-is-confirmed-down", master=old.address)
     tool.master_link.close()
+
     if tool.mode == "fail":
         tool.record("failover-not-enabled")
         yield from _run_post_failover(tool, old, None)
         raise ProgramExit("mode-fail")
+
     tool.record("failover-starting", mode=tool.mode)
     new = yield from _choose_candidate(tool)
     tool.record("will-become-the-new-master", server=new.address)
+
     yield from _check_slaves_status(tool)
     yield from _prepare_candidate(tool, new)
     tool.record("creating-replication-user", server=new.address)
     yield from _await_sql_thread(tool, new)
+
     # From here on the tool regards the new server as the master, even if a later step fails.
     tool.watched = new
-    if not (yield from tool.connections.connect(tool.link(new))):
+    connected = yield from tool.connections.connect(tool.link(new))
+    if not connected:
         raise ProgramExit("new-master-unreachable")
+
     yield from run_script(tool, "exec-before", tool.hooks.exec_before, old, new)
     yield from _switch_slaves(tool, new)
     yield from run_script(tool, "exec-after", tool.hooks.exec_after, old, new)
+
     yield from _check_slaves(tool, new)
     tool.record("failover-complete", master=new.address)
     yield from _finish(tool, old, new)
@@ -68,16 +75,20 @@ def _choose_candidate(tool: MysqlFailover) -> Work[MySqlServer]:
     connections = tool.connections
     for name in tool.command_line.candidates:
         candidate = tool.servers[name]
-        if not (yield from connections.connect(tool.link(candidate))):
+        connected = yield from connections.connect(tool.link(candidate))
+        if not connected:
             tool.record("candidate-unreachable", server=candidate.address)
             raise ProgramExit("candidate-unreachable")
         if _is_eligible(tool, candidate):
             return candidate
         tool.record("candidate-not-eligible", server=candidate.address)
+
     if tool.mode == "auto":
         for slave in tool.slaves:
-            if (yield from connections.ask(tool.link(slave))) and _is_eligible(tool, slave):
+            answered = yield from connections.ask(tool.link(slave))
+            if answered and _is_eligible(tool, slave):
                 return slave
+
     tool.record("no-candidate-found")
     raise ProgramExit("no-candidate-found")
 
@@ -94,7 +105,8 @@ def _live_slaves(tool: MysqlFailover) -> Work[tuple[MySqlServer, ...]]:
     """Return the replicas that answer a query. A silent one blocks the tool until TCP times out."""
     live: list[MySqlServer] = []
     for slave in tool.slaves:
-        if (yield from tool.connections.ask(tool.link(slave))):
+        answered = yield from tool.connections.ask(tool.link(slave))
+        if answered:
             live.append(slave)
     return tuple(live)
 
@@ -111,6 +123,7 @@ def _check_slaves_status(tool: MysqlFailover) -> Work[None]:
             problem = "sql-thread"
         else:
             continue
+
         tool.record("slave-problem", slave=slave.address, problem=problem)
         if tool.spec.pedantic:
             raise ProgramExit("slave-problem")
@@ -120,10 +133,12 @@ def _prepare_candidate(tool: MysqlFailover, new: MySqlServer) -> Work[None]:
     """Fetch missing transactions from each live replica (``_prepare_candidate_for_failover``)."""
     tool.record("preparing-candidate", server=new.address)
     yield from _check_aliases(tool)
+
     for slave in tool.slaves:
-        link = tool.link(slave)
-        if not (yield from tool.connections.ask(link)):
+        answered = yield from tool.connections.ask(tool.link(slave))
+        if not answered:
             continue
+
         wait_ns = slave.relay_wait_ns()
         if wait_ns is not None:
             yield from tool.connections.sleep(min(wait_ns, tool.spec.timeout))
@@ -136,13 +151,16 @@ def _catch_up(tool: MysqlFailover, new: MySqlServer, slave: MySqlServer) -> Work
     sources = new.count_missing_sources(slave)
     if not sources:
         return
+
     yield from _query(tool, new, "catch-up")
     yield from _stop_slave(tool, new)
+
     # FLUSH TABLES WITH READ LOCK on the replica has no timeout.
     yield from _query(tool, slave, "flush-tables")
     needed_ns = new.fetch_from(slave)
     if tool.spec.clears_read_only and slave.read_only:
         slave.set_read_only(False)
+
     # --timeout applies to each source UUID in turn.
     limit_ns = sources * tool.spec.timeout
     tool.record("catching-up", server=new.address, source=slave.address)
@@ -150,6 +168,7 @@ def _catch_up(tool: MysqlFailover, new: MySqlServer, slave: MySqlServer) -> Work
     if needed_ns > limit_ns:
         # The wait returns -1, which the tool ignores, so the remaining transactions are lost.
         tool.record("catch-up-timed-out", server=new.address, source=slave.address)
+
     yield from _query(tool, new, "catch-up")
     yield from _stop_slave(tool, new)
 
@@ -169,13 +188,14 @@ def _stop_slave(tool: MysqlFailover, slave: MySqlServer) -> Work[None]:
 
 def _check_aliases(tool: MysqlFailover) -> Work[None]:
     """Wait for the forward and reverse DNS lookups of ``is_alias`` in ``server.py``."""
-    takes_ns = tool.spec.alias_check.sample_ns(tool.kernel.stream(tool.path, "alias-check"))
-    yield from tool.connections.sleep(takes_ns)
+    stream = tool.kernel.stream(tool.path, "alias-check")
+    yield from tool.connections.sleep(tool.spec.alias_check.sample_ns(stream))
 
 
 def _query(tool: MysqlFailover, server: MySqlServer, step: str) -> Work[None]:
     """Send a statement without error handling. Raises ProgramExit if it fails."""
-    if not (yield from tool.connections.ask(tool.link(server))):
+    answered = yield from tool.connections.ask(tool.link(server))
+    if not answered:
         raise ProgramExit(f"{step}-failed")
 
 
@@ -186,9 +206,11 @@ def _switch_slaves(tool: MysqlFailover, new: MySqlServer) -> Work[None]:
     tool.record("stopping-slaves")
     for slave in (yield from _live_slaves(tool)):
         yield from _stop_slave(tool, slave)
+
     yield from _check_aliases(tool)
     tool.slaves = tuple(slave for slave in tool.slaves if slave is not new)
     tool.discovered = tuple(slave for slave in tool.discovered if slave is not new)
+
     tool.record("switching-slaves-to-new-master")
     for slave in (yield from _live_slaves(tool)):
         slow_factor = tool.process.host.slow_factor * slave.process.host.slow_factor
@@ -196,10 +218,12 @@ def _switch_slaves(tool: MysqlFailover, new: MySqlServer) -> Work[None]:
         yield from tool.connections.sleep(takes_ns)
         yield from _query(tool, slave, "change-master")
         slave.change_master(new)
+
     yield from _query(tool, new, "reset-slave-all")
     tool.record("disconnecting-new-master-as-slave", server=new.address)
     new.stop_slave()
     new.reset_slave_all()
+
     tool.record("starting-slaves")
     for slave in (yield from _live_slaves(tool)):
         slave.start_slave()
@@ -215,9 +239,9 @@ def _check_slaves(tool: MysqlFailover, new: MySqlServer) -> Work[None]:
     """
     network = tool.connections.network
     for slave in (yield from _live_slaves(tool)):
-        slave_host, master_host = slave.process.host.name, new.process.host.name
-        route = network.route(slave_host, master_host)
-        if not (route.open and new.process.running and new.listening):
+        route = network.route(slave.process.host.name, new.process.host.name)
+        can_connect = route.open and new.process.running and new.listening
+        if not can_connect:
             yield from tool.connections.sleep(tool.spec.ping)
 
 
@@ -225,8 +249,10 @@ def _finish(tool: MysqlFailover, old: MySqlServer, new: MySqlServer) -> Work[Non
     tool.slaves = tuple(slave for slave in tool.slaves if slave not in tool.discovered)
     tool.discovered = ()
     yield from discover(tool)
+
     yield Wait(tool.kernel.now + _PAUSE_NS)
     yield from _run_post_failover(tool, old, new)
+
     unregister_slaves(tool)
     tool.record("registering", server=new.address)
     yield from _query(tool, new, "register")

@@ -52,10 +52,13 @@ def run_script(
     """Run a script, wait for it without a timeout, and return its exit code."""
     if hook is None:
         return 0
+
     tool.record(name, old=old.address, new="" if new is None else new.address)
     code = yield from hook(tool, old, new)
+
     threshold = tool.spec.script_threshold
-    if threshold is not None and code >= threshold and name != "exec-fail-check":
+    has_failed = threshold is not None and code >= threshold
+    if has_failed and name != "exec-fail-check":
         tool.record("script-failed", script=name, code=code)
         if not tool.spec.survives_scripts:
             raise ProgramExit("script-threshold")
@@ -95,13 +98,18 @@ class ActionScript:
 
     def __call__(self, tool: MysqlFailover, old: MySqlServer, new: MySqlServer | None) -> Work[int]:
         """Run the actions, and return the highest exit code of the Consul scripts."""
-        call = HookCall(End(tool.process, tool.connections.network), self.spec, old, new)
+        caller = End(tool.process, tool.connections.network)
+        call = HookCall(caller, self.spec, old, new)
+
         code = 0
         for action in self.actions:
-            if action not in ACTIONS:
-                code = max(code, (yield from self._update_consul(action, tool, new)))
-            elif not (yield from self.fencing.run(action, call, aborts=self.aborts)):
-                raise ProgramExit("fencing-failed")
+            if action in ACTIONS:
+                may_continue = yield from self.fencing.run(action, call, aborts=self.aborts)
+                if not may_continue:
+                    raise ProgramExit("fencing-failed")
+            else:
+                script_code = yield from self._update_consul(action, tool, new)
+                code = max(code, script_code)
         return code
 
     def _update_consul(
@@ -109,7 +117,9 @@ class ActionScript:
     ) -> Work[int]:
         assert self.consul is not None
         if action == "deregister-master-db.sh":
-            return (yield from await_exit(tool, partial(deregister_master_db, *self.consul)))
+            deregister = partial(deregister_master_db, *self.consul)
+            return (yield from await_exit(tool, deregister))
+
         if new is None:
             return 0
         register = partial(register_master_db, *self.consul, new.process.host.name)
@@ -125,5 +135,6 @@ class MasterQuery:
     def __call__(self, tool: MysqlFailover, old: MySqlServer, new: MySqlServer | None) -> Work[int]:
         """Query the master, and return the exit code."""
         outcome = partial(tool.connections.connect_outcome, old)
-        yield Wait(tool.kernel.now + self.timeout_ns, lambda: outcome() not in ("silent", "hung"))
-        return int(outcome() != "open")
+        deadline_ns = tool.kernel.now + self.timeout_ns
+        yield Wait(deadline_ns, lambda: outcome() not in ("silent", "hung"))
+        return 0 if outcome() == "open" else 1

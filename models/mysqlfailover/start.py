@@ -26,6 +26,7 @@ def register(tool: MysqlFailover, *, clear: bool = False) -> bool:
     """
     if tool.mode == "fail":
         return False
+
     master = tool.master
     if clear:
         master.failover_console = ""
@@ -33,6 +34,7 @@ def register(tool: MysqlFailover, *, clear: bool = False) -> bool:
         tool.mode = "fail"
         tool.record("failover-mode", mode="fail", registered=master.failover_console)
         return True
+
     master.failover_console = tool.process.path
     return False
 
@@ -64,22 +66,33 @@ def start_up(tool: MysqlFailover) -> Work[None]:
         # restart loop is simulated as one wait.
         yield Wait(None, lambda: connections.connect_outcome(tool.master) != "silent")
     tool.exit_reason = ""
-    if not (yield from connections.connect(tool.master_link)):
+
+    connected = yield from connections.connect(tool.master_link)
+    if not connected:
         raise ProgramExit("master-unreachable")
+
     for slave in tool.slaves:
-        if not (yield from connections.connect(tool.link(slave))):
+        connected = yield from connections.connect(tool.link(slave))
+        if not connected:
             # ``_connect_to_servers`` keeps no object for it, so ``get_health`` never reconnects.
             tool.link(slave).is_abandoned = True
             tool.record("cannot-connect-to-slave", slave=slave.address)
     yield from discover(tool)
+
     for name in tool.command_line.candidates:
         link = tool.link(tool.servers[name])
-        if not link.is_current and not (yield from connections.connect(link)):
+        if link.is_current:
+            continue
+        connected = yield from connections.connect(link)
+        if not connected:
             raise ProgramExit("candidate-unreachable")
+
     unregister_slaves(tool)
     tool.record("registering", server=tool.master.address)
-    if register(tool, clear=tool.command_line.force):
+    fell_back = register(tool, clear=tool.command_line.force)
+    if fell_back:
         yield from connections.sleep(_NOTICE_NS)
+
     check_errant(tool)
     tool.record("started", mode=tool.mode, master=tool.master.address)
     tool.phase = "calm"
@@ -88,7 +101,8 @@ def start_up(tool: MysqlFailover) -> Work[None]:
 def discover(tool: MysqlFailover) -> Work[None]:
     """Add the replicas that the master lists, if discovery is enabled."""
     for server in tool.new_slaves():
-        if (yield from tool.connections.connect(tool.link(server))):
+        connected = yield from tool.connections.connect(tool.link(server))
+        if connected:
             tool.slaves = (*tool.slaves, server)
             tool.discovered = (*tool.discovered, server)
             tool.record("discovered", slave=server.address)
@@ -101,5 +115,6 @@ def check_errant(tool: MysqlFailover) -> None:
         tool.errant_replicas = errant
         if errant:
             tool.record("errant-transactions", slaves=" ".join(errant))
+
     if errant and tool.spec.pedantic:
         raise ProgramExit("errant-transactions")

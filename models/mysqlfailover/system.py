@@ -35,15 +35,18 @@ _TCP_RETRIES: Final = {"tcp_retries2": 5, "tcp_syn_retries": 2}
 def propose_tcp_timeouts(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
     """Propose fewer TCP retries on the tool's host, because its connector has no timeout."""
     for name, monitor in design.mysqlfailover.items():
-        lower = {key: count for key, count in _TCP_RETRIES.items() if getattr(monitor, key) > count}
-        if lower:
-            sysctls = " and ".join(f"net.ipv4.{key} to {count}" for key, count in lower.items())
+        sysctls = []
+        settings = []
+        for key, count in _TCP_RETRIES.items():
+            if getattr(monitor, key) > count:
+                sysctls.append(f"net.ipv4.{key} to {count}")
+                settings.append(f"mysqlfailover.{name}.{key.replace('_', '-')}={count}")
+
+        if settings:
             yield ProposedChange(
                 # Another change may move the tool, so only the steps name the host.
-                f"Set {sysctls} on the host of mysqlfailover",
-                tuple(
-                    f"mysqlfailover.{name}.{key.replace('_', '-')}={lower[key]}" for key in lower
-                ),
+                text=f"Set {' and '.join(sysctls)} on the host of mysqlfailover",
+                settings=tuple(settings),
                 labels=("shorter TCP timeouts",),
             )
 
@@ -51,17 +54,22 @@ def propose_tcp_timeouts(design: DesignSpec, system: System) -> Iterator[Propose
 def propose_fail_check(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
     """Propose a check script with a timeout, which replaces the second round of reconnects."""
     for name, monitor in design.mysqlfailover.items():
-        if monitor.exec_fail_check is None and monitor.version != "1.5.3":
-            has_retry = monitor.master_fail_retry is not None  # The tool refuses both together.
-            yield ProposedChange(
-                f"Check the master of {monitor.of} with an --exec-fail-check script that has a "
-                f"timeout of {format_duration(monitor.fencing.timeout)}",
-                (
-                    *([f"mysqlfailover.{name}.master-fail-retry=null"] if has_retry else []),
-                    f"mysqlfailover.{name}.exec-fail-check=query-master",
-                ),
-                labels=("an --exec-fail-check script",),
-            )
+        ignores_script = monitor.version == "1.5.3"
+        if ignores_script or monitor.exec_fail_check is not None:
+            continue
+
+        settings = []
+        if monitor.master_fail_retry is not None:
+            # The tool refuses both options together.
+            settings.append(f"mysqlfailover.{name}.master-fail-retry=null")
+        settings.append(f"mysqlfailover.{name}.exec-fail-check=query-master")
+
+        yield ProposedChange(
+            text=f"Check the master of {monitor.of} with an --exec-fail-check script that has a "
+            f"timeout of {format_duration(monitor.fencing.timeout)}",
+            settings=tuple(settings),
+            labels=("an --exec-fail-check script",),
+        )
 
 
 def propose_forced_restart(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
@@ -86,14 +94,17 @@ def propose_own_host(design: DesignSpec, system: System) -> Iterator[ProposedCha
 def _propose_own_host(design: DesignSpec, name: str) -> Iterator[ProposedChange]:
     monitor = design.mysqlfailover[name]
     group = design.mysql[monitor.of]
-    if monitor.host in group.hosts:
-        for host in list_spare_hosts(design, group.hosts)[:1]:
-            text = f"Run mysqlfailover on {host} instead of {monitor.host}"
-            yield ProposedChange(
-                text,
-                (f"mysqlfailover.{name}.host={quote_name(host)}",),
-                labels=(f"mysqlfailover on {host}",),
-            )
+    if monitor.host not in group.hosts:
+        return
+
+    spare_hosts = list_spare_hosts(design, group.hosts)
+    if spare_hosts:
+        host = spare_hosts[0]
+        yield ProposedChange(
+            text=f"Run mysqlfailover on {host} instead of {monitor.host}",
+            settings=(f"mysqlfailover.{name}.host={quote_name(host)}",),
+            labels=(f"mysqlfailover on {host}",),
+        )
 
 
 def propose_hooks(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
@@ -101,27 +112,32 @@ def propose_hooks(design: DesignSpec, system: System) -> Iterator[ProposedChange
     for name, spec in design.mysqlfailover.items():
         before = HookSetting(f"mysqlfailover.{name}", "exec-before", spec.exec_before)
         after = HookSetting(before.block, "exec-after", spec.exec_after)
-        group, is_made_writable = design.mysql[spec.of], MAKE_WRITABLE in spec.actions
+        group = design.mysql[spec.of]
+
+        is_made_writable = MAKE_WRITABLE in spec.actions
         writable = () if is_made_writable else (after.prepend(MAKE_WRITABLE),)
         if group.starts_read_only and writable:
             text = f"Turn read_only off on the new master of {spec.of} in --exec-after"
             yield ProposedChange(text, writable, labels=("a hook that ends read_only",))
+
         if group.read_only is not True:
             yield ProposedChange(
-                f"Start each server of {spec.of} read-only, and make the new master writable "
+                text=f"Start each server of {spec.of} read-only, and make the new master writable "
                 "in --exec-after",
-                (f"mysql.{spec.of}.read-only=yes", *writable),
-                "split_brain_s",
+                settings=(f"mysql.{spec.of}.read-only=yes", *writable),
+                against="split_brain_s",
                 labels=("read_only at start",),
             )
+
         fences = propose_power_off(spec.of, before, spec.fencing)
         if spec.host != group.master:
             yield from fences
         else:
-            yield from (
-                combine(move, fence)._replace(against=fence.against)
-                for move, fence in zip(_propose_own_host(design, name), fences, strict=False)
-            )
+            # The tool would power off its own host, so it must move first.
+            moves = _propose_own_host(design, name)
+            for move, fence in zip(moves, fences, strict=False):
+                yield combine(move, fence)._replace(against=fence.against)
+
         if MOVE_ADDRESS not in spec.actions:
             yield from propose_address_move(design, spec.of, after)
             if has_static_clients(design, spec.of):
