@@ -23,6 +23,7 @@ from sengu.models.mysql.config.reader import (
 )
 
 if TYPE_CHECKING:
+    from sengu.models.assembly.configs.config import Config
     from sengu.models.assembly.configs.draft import Draft
 
 _WAITS: Final = "rpl-semi-sync-master-enabled"
@@ -36,10 +37,10 @@ _REPLICA_OPTIONS: Final = ("skip-slave-start", "slave-net-timeout", "master-retr
 """Options that affect only a replica, so that the source's file may omit them."""
 
 _NO_SPARE_REPLICA: Final = Consequence(
-    "Without one of the replicas that acknowledge, all writes wait for the semi-sync timeout",
-    "warning",
-    "ON on every replica, with the replica's semi-sync plugin loaded",
-    "https://dev.mysql.com/doc/refman/8.0/en/replication-semisync-installation.html",
+    harm="Without one of the replicas that acknowledge, all writes wait for the semi-sync timeout",
+    level="warning",
+    instead="ON on every replica, with the replica's semi-sync plugin loaded",
+    source="https://dev.mysql.com/doc/refman/8.0/en/replication-semisync-installation.html",
 )
 """MySQL 5.7's ``repl_semi_binlog_dump_start`` registers only replicas that enable semi-sync."""
 
@@ -60,34 +61,64 @@ def list_settings(
 
     A file that describes no single server applies to those below its directory, or else to all.
     """
-    files = [entry for entry in servers_with_aliases(draft.deployment) if entry[1] in sections]
-    paths = [PurePath(config.name) for config, _, _ in files]
+    files = [
+        (config, section)
+        for config, section, _ in servers_with_aliases(draft.deployment)
+        if section in sections
+    ]
+    paths = [PurePath(config.name) for config, _ in files]
     names = [path.name for path in paths]
     has_main_file = any(path.parent.suffix != ".d" for path in paths)
-    members = [*group.members]
-    servers, shared = list[ServerSettings](), list[ServerSettings]()
-    for (config, section, _), path in zip(files, paths, strict=True):
-        member = next((member for member in members if member.settings == section), None)
+
+    unmatched = list(group.members)
+    servers: list[ServerSettings] = []
+    shared: list[ServerSettings] = []
+    for (config, section), path in zip(files, paths, strict=True):
+        member = next((member for member in unmatched if member.settings == section), None)
         if member:
-            members.remove(member)
+            unmatched.remove(member)
         elif config.instance and config.hosts:
             continue  # such as Orchestrator's backend
+
         is_part = (has_main_file and path.parent.suffix == ".d") or is_persisted(config.name)
         is_copy = member is not None and names.count(path.name) > 1
-        is_own = bool(config.instance) or is_server_specific(section) or is_copy
-        is_own = is_own or any(section.last(*key) for key in config.program.addresses[:-1])
+        is_own = is_copy or _describes_one_server(config, section)
         is_main = member is not None and is_own and bool(config.instance or not is_part)
+
         host = member.host if member else ""
         settings = draft.server_settings(config, read(section), host=host, is_main=is_main)
-        (servers if is_own else shared).append(settings)
+        if is_own:
+            servers.append(settings)
+        else:
+            shared.append(settings)
+
     for file in reversed(shared):
-        directory = PurePath(file.mark.source).parent
-        below = [each for each in servers if directory in PurePath(each.mark.source).parents]
-        servers = [
-            each._replace(lines=(*file.lines, *each.lines)) if each in below or not below else each
-            for each in servers
-        ]
+        servers = _prepend_shared_file(file, servers)
     return servers or shared
+
+
+def _describes_one_server(config: Config, section: Directive) -> bool:
+    if config.instance or is_server_specific(section):
+        return True
+
+    identifying_addresses = config.program.addresses[:-1]  # all but bind-address
+    return any(section.last(*key) for key in identifying_addresses)
+
+
+def _prepend_shared_file(
+    file: ServerSettings, servers: list[ServerSettings]
+) -> list[ServerSettings]:
+    """Add a shared file's lines to the servers below its directory, or else to all."""
+    directory = PurePath(file.mark.source).parent
+    below = [server for server in servers if directory in PurePath(server.mark.source).parents]
+
+    merged = []
+    for server in servers:
+        if server in below or not below:
+            merged.append(server._replace(lines=(*file.lines, *server.lines)))
+        else:
+            merged.append(server)
+    return merged
 
 
 def merge_replication_options(
@@ -97,44 +128,67 @@ def merge_replication_options(
     servers = list_settings(draft, group, sections, _supported_lines)
     sources = [server for server in servers if server.host == group.hosts[0]]
     replicas = [server for server in servers if server not in sources]
+
     waiting = [server for server in servers if _enables(server, _WAITS)]
     is_by_role = len(waiting) == 1 and waiting == sources and bool(replicas)
     acknowledging = [server for server in replicas if _enables(server, _ACKNOWLEDGES)]
+
     compared = []
     for server in sources:
         unused = [key for key in _REPLICA_OPTIONS if _find_line(server, key) is None]
         if not _enables(server, _ACKNOWLEDGES):
             unused.append(_ACKNOWLEDGES)
         compared.append(server._replace(is_master=True, exempt=unused))
+
     for server in replicas:
         unused = [] if server in waiting else [*_WAIT_OPTIONS]
         if is_by_role:
             unused.append(_WAITS)
         decides = [_ACKNOWLEDGES] if server in (acknowledging or replicas) else []
         compared.append(server._replace(exempt=unused, decides=decides))
-    consequences = {"gtid-mode": _MIXED_GTIDS}
-    if waiting and len(acknowledging) <= read_int(_find_line(waiting[0], _COUNT), 1):
-        has_timeout = _find_line(waiting[0], _TIMEOUT) is not None  # the default is only 10 s
-        consequences[_ACKNOWLEDGES] = _NO_SPARE_REPLICA._replace(is_decisive=has_timeout)
+
     options = draft.merge_options(
-        SERVER, compared, defaults=lambda: _list_defaults(version), consequences=consequences
+        SERVER,
+        compared,
+        defaults=lambda: _list_defaults(version),
+        consequences=_list_consequences(waiting, acknowledging),
     )
     if is_by_role and _WAITS in options:
         options[_WAITS] = Sourced("master", options[_WAITS].origin)
     return options
 
 
+def _list_consequences(
+    waiting: Sequence[ServerSettings], acknowledging: Sequence[ServerSettings]
+) -> dict[str, Consequence]:
+    """Return the harm of a difference between the servers, by option."""
+    consequences = {"gtid-mode": _MIXED_GTIDS}
+    if not waiting:
+        return consequences
+
+    required = read_int(_find_line(waiting[0], _COUNT), 1)
+    if len(acknowledging) <= required:
+        has_timeout = _find_line(waiting[0], _TIMEOUT) is not None  # the default is only 10 s
+        consequences[_ACKNOWLEDGES] = _NO_SPARE_REPLICA._replace(is_decisive=has_timeout)
+    return consequences
+
+
 def _supported_lines(section: Directive) -> Iterable[Directive]:
     """Return a server's lines, without ``read_only`` and the options of plugins that it lacks."""
-    unknown = (*(f"rpl-semi-sync-{side}-" for side in SYNONYM if lacks_plugin(section, side)),)
-    lines = (line for line in section.inside if line.words[0] not in READ_ONLY)
-    return (line for line in lines if not line.words[0].startswith(unknown))
+    unsupported = tuple(f"rpl-semi-sync-{side}-" for side in SYNONYM if lacks_plugin(section, side))
+    for line in section.inside:
+        name = line.words[0]
+        if name not in READ_ONLY and not name.startswith(unsupported):
+            yield line
 
 
 def _find_line(server: ServerSettings, key: str) -> Directive | None:
     """Return the last line of an option, under its old or its new name."""
-    names = key, "-".join(SYNONYM.get(word, word) for word in key.split("-"))
-    return next((line for line in reversed(server.lines) if line.words[0] in names), None)
+    synonym = "-".join(SYNONYM.get(word, word) for word in key.split("-"))
+    for line in reversed(server.lines):
+        if line.words[0] in (key, synonym):
+            return line
+    return None
 
 
 def _enables(server: ServerSettings, key: str) -> bool:

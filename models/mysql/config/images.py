@@ -24,20 +24,22 @@ _VARIABLE: Final = re.compile(
     r"(?:MYSQL|MARIADB)_(REPLICATION_MODE|MASTER_HOST|SERVER_ID)"
     r"|(?:MARIADB_GALERA|WSREP|GALERA)_((?:CLUSTER|NODE)_(?:ADDRESS|NAME)|SST_METHOD)"
 )
+_EXTRA_FLAG: Final = re.compile(r"--([\w-]+)=?['\"]?([^\s'\"]*)")
 
 
 def read_container(container: Container) -> Iterator[Directive]:
     """Yield the options of a MySQL container, unless none of them concerns replication."""
     flags = [*_options_from_variables(container), *container.flags(_SERVER)]
-    bootstraps = {
-        bool(_BOOTSTRAP.search(" ".join(start.arguments)))
-        for start in container.find_commands(_SERVER)
-    }
-    if len(bootstraps) > 1:
+
+    commands = [" ".join(start.arguments) for start in container.find_commands(_SERVER)]
+    bootstraps = [_BOOTSTRAP.search(command) for command in commands]
+    if any(bootstraps) and not all(bootstraps):
         # A script bootstraps the cluster only in one of its branches, such as the first start.
         flags = [flag for flag in flags if not _BOOTSTRAP.search("=".join(flag.words))]
-    options = map(normalise_option, flags)
-    if has_replication_option(server := Directive(("mysqld",), container.mark, (*options,))):
+
+    options = tuple(normalise_option(flag) for flag in flags)
+    server = Directive(("mysqld",), container.mark, options)
+    if has_replication_option(server):
         yield Directive((), container.mark, (server,))
 
 
@@ -52,11 +54,16 @@ def _options_from_variables(container: Container) -> Iterator[Directive]:
         yield Directive(("wsrep-on", "ON"), container.mark)
     if is_galera and "MARIADB_GALERA_CLUSTER_ADDRESS" in container.variables:
         yield Directive(("wsrep-sst-method", "mariabackup"), container.mark)
+
     for name, line in container.variables.items():
-        if (match := _VARIABLE.fullmatch(name)) and line.value not in ("", "gcomm://"):
-            yield Directive((match[1] or f"wsrep_{match[2]}", line.value), line.mark)
+        match = _VARIABLE.fullmatch(name)
+        if match and line.value not in ("", "gcomm://"):
+            server_option, galera_option = match.groups()
+            option = server_option or f"wsrep_{galera_option}"
+            yield Directive((option, line.value), line.mark)
         elif name == "CLUSTER_JOIN" and line.value:
             yield Directive(("wsrep-cluster-address", f"gcomm://{line.value}"), line.mark)
         elif re.fullmatch("(?:MYSQL|MARIADB)_EXTRA_FLAGS", name):
-            flags = re.findall(r"--([\w-]+)=?['\"]?([^\s'\"]*)", line.value)
-            yield from (Directive((*filter(None, flag),), line.mark) for flag in flags)
+            for flag, value in _EXTRA_FLAG.findall(line.value):
+                words = (flag, value) if value else (flag,)
+                yield Directive(words, line.mark)

@@ -29,6 +29,9 @@ _SWITCHES: Final = ("rpl-semi-sync-master-enabled", "rpl-semi-sync-slave-enabled
 _TIMEOUT: Final = "rpl-semi-sync-master-timeout"
 _NET_TIMEOUT: Final = ("slave-net-timeout",)
 
+_BY_ROLE: Final = ("master", "source", "replicas")
+"""The values that turn an option on only for the servers of one role."""
+
 
 def _find_gtid_procedure(version: str) -> str:
     """Return the link to MySQL's procedure for GTIDs; the online one needs 5.7.6."""
@@ -67,23 +70,29 @@ class MySqlRenderer(Renderer):
 
     def name(self, path: Path, version: str = "") -> str:
         name = super().name(path)
-        return (
-            name.replace("master", "source").replace("slave", "replica") if version >= "8" else name
-        )
+        if version >= "8":
+            return name.replace("master", "source").replace("slave", "replica")
+        return name
 
     def value(self, path: Path, value: object) -> str:
-        if value in ("master", "source", "replicas"):
+        if value == "infinite":
+            return str(ENDLESS_TIMEOUT_MS)
+        if value in _BY_ROLE:
             value = True
-        return str(ENDLESS_TIMEOUT_MS) if value == "infinite" else super().value(path, value)
+        return super().value(path, value)
 
     def find_version(self, deployment: Deployment) -> str:
-        return {True: "5.7", False: "8.0", None: ""}[deployment.older("mysql", "8.0.26")]
+        has_old_names = deployment.older("mysql", "8.0.26")
+        if has_old_names is None:
+            return ""
+        return "5.7" if has_old_names else "8.0"
 
     def list_sections(
         self, change: BlockChange, deployment: Deployment, path: Path
     ) -> Iterable[Directive]:
         """Return the servers' options, unless the change is for only some of the servers."""
-        return mysql_servers(deployment) if {*change.hosts} >= {*change.new.hosts} else ()
+        is_for_all = set(change.hosts) >= set(change.new.hosts)
+        return mysql_servers(deployment) if is_for_all else ()
 
     def list_drift_warnings(self, difference: Difference, deployment: Deployment) -> Iterator[str]:
         yield from super().list_drift_warnings(difference, deployment)
@@ -97,7 +106,9 @@ class MySqlRenderer(Renderer):
         options = self.spell(change).items()
         lines = (f'mysql -e "SET GLOBAL {name} = {value}"' for name, value in options)
         yield Step(change.where, tuple(lines))
-        if channel := self._format_channel(change):
+
+        channel = self._format_channel(change)
+        if channel:
             sql = f'mysql -e "STOP SLAVE; CHANGE MASTER TO {channel}; START SLAVE"'
             text = "on each replica; without a shorter heartbeat, an idle source would time out"
             yield Step(text, (command_for_version(sql, change.version or "8.0"),))
@@ -108,11 +119,14 @@ class MySqlRenderer(Renderer):
         MySQL does not adjust the heartbeat period when the network timeout changes. Source: "CHANGE
         REPLICATION SOURCE TO", SOURCE_HEARTBEAT_PERIOD.
         """
+        channel_values, _ = change.split(*_CHANNEL)
         options = [
             f"{self.name(path).upper()} = {self.value(path, value)}"
-            for path, value in change.split(*_CHANNEL)[0].items()
+            for path, value in channel_values.items()
         ]
-        if timeout := change.values.get(_NET_TIMEOUT):
+
+        timeout = change.values.get(_NET_TIMEOUT)
+        if timeout:
             period = int(self.value(_NET_TIMEOUT, timeout)) / 2
             options.append(f"MASTER_HEARTBEAT_PERIOD = {period:g}")
         return ", ".join(options)
@@ -120,27 +134,42 @@ class MySqlRenderer(Renderer):
     def write(self, change: BlockChange) -> Iterator[Step]:
         yield from self._describe_gtids(change)
         yield from self._describe_semi_sync(change)
-        groups: dict[tuple[str, ...], dict[Path, Any]] = {}
-        for path, value in change.split(*_CHANNEL, "gtid-mode")[1].values.items():
-            hosts = change.hosts
-            if value in ("master", "source", "replicas"):
-                hosts = tuple(change.new.slaves) if value == "replicas" else (change.new.master,)
-                others = tuple(host for host in change.hosts if host not in hosts)
-                groups.setdefault(others, {})[path] = False
-            groups.setdefault(hosts, {})[path] = value
+
+        groups = self._group_by_hosts(change)
         for hosts in sorted(groups, key=len, reverse=True):
             part = change._replace(values=groups[hosts], hosts=hosts)
             plugins = self._list_plugins(change) if hosts == change.hosts else ()
             yield self.edit(part, (*plugins, *self.format_lines(part)), "[mysqld]")
-        if not change.with_commands and (channel := self._format_channel(change)):
+
+        if change.with_commands:
+            return
+        channel = self._format_channel(change)
+        if channel:
             state = f"each replica's channel has {channel} (CHANGE MASTER TO)"
             yield require(command_for_version(state, change.version))
 
+    def _group_by_hosts(self, change: BlockChange) -> dict[tuple[str, ...], dict[Path, Any]]:
+        """Return the values for ``my.cnf``, keyed by the hosts that get them."""
+        _, file_change = change.split(*_CHANNEL, "gtid-mode")
+
+        groups: dict[tuple[str, ...], dict[Path, Any]] = {}
+        for path, value in file_change.values.items():
+            hosts = change.hosts
+            if value in _BY_ROLE:
+                hosts = tuple(change.new.slaves) if value == "replicas" else (change.new.master,)
+                others = tuple(host for host in change.hosts if host not in hosts)
+                groups.setdefault(others, {})[path] = False
+            groups.setdefault(hosts, {})[path] = value
+        return groups
+
     def _describe_gtids(self, change: BlockChange) -> Iterator[Step]:
         """Yield no lines for GTIDs: a restart with them is what loses rows."""
-        if (is_on := change.values.get(("gtid-mode",))) is None:
+        is_on = change.values.get(("gtid-mode",))
+        if is_on is None:
             return
+
         yield warn(_SKIPS_ROWS)
+
         updates = self.name(("log-slave-updates",), change.version)
         state = (
             f"gtid_mode, enforce_gtid_consistency, log_bin and {updates} are on for every server, "
@@ -150,22 +179,33 @@ class MySqlRenderer(Renderer):
         yield require(state if is_on else "gtid_mode is OFF on every server", link)
 
     def _describe_semi_sync(self, change: BlockChange) -> Iterator[Step]:
-        if any(change.split(*_SWITCHES)[0].values()):
+        switches, _ = change.split(*_SWITCHES)
+        if any(switches.values()):
             limit = "for ever" if change.new.semi_sync_never_times_out else "until the timeout"
             yield warn(f"{SEMI_SYNC_WARNING} {limit}")
+
             link = f"{MANUAL}/8.0/en/replication-semisync-installation.html"
             yield require("the semi-sync plugins are loaded on every server", link)
-            if len({change.design.hosts[host].site for host in change.hosts}) == 1:
+
+            sites = {change.design.hosts[host].site for host in change.hosts}
+            if len(sites) == 1:
                 yield caution("writes can be lost if all servers lose power together")
-        is_changed = change.split(*_SWITCHES, _TIMEOUT)[0] and change.old.semi_sync != "off"
+
+        options, _ = change.split(*_SWITCHES, _TIMEOUT)
+        is_changed = options and change.old.semi_sync != "off"
         if change.version >= "8" and is_changed:
             yield Step("with the plugin semisync_master.so, the names say master and slave")
 
     def _list_plugins(self, change: BlockChange) -> Iterator[str]:
         """Yield the lines without which a server rejects the options of semi-sync."""
         for key, side in zip(_SWITCHES, ("master", "slave"), strict=True):
-            if change.values.get((key,)) and not getattr(change.old, key.replace("-", "_")):
-                yield f"plugin_load_add = semisync_{self.name((side,), change.version)}.so"
+            if not change.values.get((key,)):
+                continue
+
+            was_enabled = getattr(change.old, key.replace("-", "_"))
+            if not was_enabled:
+                plugin = self.name((side,), change.version)
+                yield f"plugin_load_add = semisync_{plugin}.so"
 
 
 RENDERER: Final = MySqlRenderer()

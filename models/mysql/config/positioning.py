@@ -40,14 +40,16 @@ class Positioning(NamedTuple):
 def find_file_positioning(inventory: Inventory) -> Positioning | None:
     """Return the statement that leaves a replica without auto-positioning."""
     replicas = [host for group in inventory.groups_of("mysql") for host in group.hosts[1:]]
-    statements = [*_list_statements(inventory, replicas)]
-    is_set_anywhere = any(each.value not in ("default", "off") for each in statements)
+    statements = list(_list_statements(inventory, replicas))
+    is_set_anywhere = any(statement.value not in ("default", "off") for statement in statements)
+
     for replica in replicas:
         last = _find_effective(statements, replica)
         if last is None:
             continue
         if last.value == "off":
             return last
+
         is_unset = last.value == "default" and (last.replica or not is_set_anywhere)
         if is_unset and not _has_mariadb(inventory.deployment):  # its default is not assumed
             return last
@@ -61,12 +63,17 @@ def _has_mariadb(deployment: Deployment) -> bool:
 
 def _find_effective(statements: Sequence[Positioning], replica: str) -> Positioning | None:
     """Return a replica's last explicit value. Its own files override those for all replicas."""
-    own_files = {each.line.mark.source for each in statements if each.replica == replica}
+    own_files = {
+        statement.line.mark.source for statement in statements if statement.replica == replica
+    }
 
-    def rank(each: Positioning) -> tuple[bool, bool, bool]:
-        return each.value == "seen", each.value != "default", each.line.mark.source in own_files
+    def rank(statement: Positioning) -> tuple[bool, bool, bool]:
+        is_observed = statement.value == "seen"
+        is_explicit = statement.value != "default"
+        is_in_own_file = statement.line.mark.source in own_files
+        return is_observed, is_explicit, is_in_own_file
 
-    candidates = [each for each in statements if each.replica in ("", replica)]
+    candidates = [statement for statement in statements if statement.replica in ("", replica)]
     return max(reversed(candidates), key=rank, default=None)
 
 
@@ -88,6 +95,7 @@ def _list_statements(inventory: Inventory, replicas: Sequence[str]) -> Iterator[
         if not host:
             stem = PurePath(line.mark.source).stem
             names = [stem, *re.split("[._-]", stem), inventory.find_host_for_file(config)]
+
         hosts = (inventory.machines.name(name) for name in names if name)
         replica = next((host for host in hosts if host in replicas), "")
         yield Positioning(value, replica, option, line)
@@ -101,15 +109,20 @@ def _list_lines(deployment: Deployment) -> Iterator[tuple[Config, Directive]]:
     """
     configs = sorted(deployment.of(TOPOLOGY_FILES), key=lambda config: config.name)
     lines = [(config, line) for config in configs for line in config.root.each("positioning")]
+
     evaluated = [line for config, line in lines if config.instance]
-    sources = {line.mark.source for line in evaluated}
-    enabling = {line.mark.source for line in evaluated if line.words[1] == "on"}
-    in_setup = {*topology_lines(deployment, "positioning")}
+    evaluated_files = {line.mark.source for line in evaluated}
+    enabling_files = {line.mark.source for line in evaluated if line.words[1] == "on"}
+    setup_lines = set(topology_lines(deployment, "positioning"))
+
     setup = []
     for config, line in lines:
-        is_replaced = not config.instance and line.mark.source in sources
-        if line in in_setup and not is_replaced:
+        is_setup = line in setup_lines
+        is_replaced = not config.instance and line.mark.source in evaluated_files
+        is_already_enabled = is_setup and line.mark.source in enabling_files
+        if is_setup and not is_replaced:
             setup.append((config, line))
-        elif line.words[1] == "on" and (line not in in_setup or line.mark.source not in enabling):
+        elif line.words[1] == "on" and not is_already_enabled:
             yield config, line
+
     yield from setup

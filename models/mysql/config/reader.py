@@ -39,15 +39,17 @@ STORE: Final = "mysql"
 ENDLESS_TIMEOUT_MS: Final = 2**32 - 1
 """A semi-sync timeout that stands for "never": 49 days, the most that 32 bits hold."""
 
+
+def _read_semi_sync_timeout(line: Directive) -> str | None:
+    is_endless = line.value == str(ENDLESS_TIMEOUT_MS) or re.fullmatch(r"\d{13,}", line.value)
+    return "infinite" if is_endless else to_duration(line.value, "ms")
+
+
 SERVER: Final = Options(
     "mysql.MySqlSpec",
     synonyms={"slave": "replica", "master": "source"},
     exclude=("master", "rpl_user"),
-    rpl_semi_sync_master_timeout=lambda line: (
-        "infinite"
-        if line.value == str(ENDLESS_TIMEOUT_MS) or re.fullmatch(r"\d{13,}", line.value)
-        else to_duration(line.value, "ms")
-    ),
+    rpl_semi_sync_master_timeout=_read_semi_sync_timeout,
 )
 """The option names of MySQL 5.6 to 8."""
 
@@ -56,8 +58,12 @@ _SERVER: Final = re.compile(r"(?:mysqld|mariadbd?|server|galera)(?:-[\d.]+)?|mys
 _MEMBERSHIP: Final = re.compile(r"group-replication-(?:group-(?:name|seeds)|local-address)")
 
 _PER_SERVER: Final = (
-    *("server-id", "report-host", "read-only", "super-read-only"),
-    *("group-replication-local-address", "group-replication-bootstrap-group"),
+    "server-id",
+    "report-host",
+    "read-only",
+    "super-read-only",
+    "group-replication-local-address",
+    "group-replication-bootstrap-group",
 )
 """Server-specific options. They are ignored if a script sets them on an unknown host."""
 
@@ -87,23 +93,33 @@ def servers_with_aliases(deployment: Deployment) -> Iterator[tuple[Config, Direc
 
 def server_files(deployment: Deployment) -> list[Config]:
     """Return the option files, with each ``mysqld-auto.cnf`` appended to the nearest one."""
-    settings, files = topology_lines(deployment, "set"), deployment.of(MYSQL_FILES)
-    hosts = {ALL, *(host for config in files for host in config.hosts)} if settings else set()
+    settings = topology_lines(deployment, "set")
+    files = deployment.of(MYSQL_FILES)
+    hosts = {ALL}
+    if settings:
+        hosts.update(host for config in files for host in config.hosts)
     configs = [_add_script_options(config, settings, hosts) for config in files]
+
     persisted = [config for config in configs if is_persisted(config.name)]
     option_files = [config for config in configs if not is_persisted(config.name)]
     if len(option_files) < len(persisted):
         return configs
+
     for auto in persisted:
-        directories = PurePath(auto.name).parents
-        closeness = [
-            len({*directories} & {*PurePath(other.name).parents}) for other in option_files
-        ]
-        if closeness.count(max(closeness)) > 1:
+        index = _find_nearest(auto, option_files)
+        if index is None:
             return configs
-        index = closeness.index(max(closeness))
         option_files[index] = _append_sections(option_files[index], *auto.root.inside)
     return option_files
+
+
+def _find_nearest(config: Config, others: Sequence[Config]) -> int | None:
+    """Return the index of the file that shares most directories with ``config``; None for a tie."""
+    directories = set(PurePath(config.name).parents)
+    shared = [len(directories.intersection(PurePath(other.name).parents)) for other in others]
+
+    most = max(shared)
+    return shared.index(most) if shared.count(most) == 1 else None
 
 
 def _add_script_options(config: Config, settings: Sequence[Directive], hosts: set[str]) -> Config:
@@ -111,20 +127,23 @@ def _add_script_options(config: Config, settings: Sequence[Directive], hosts: se
 
     A declared instance counts as a server even if its file has no server section.
     """
-    options = tuple(
-        option
-        for line in settings
-        for option in line.inside
-        if line.value in (ALL, *config.hosts)
-        or not (line.value in hosts or option.words[0] in _PER_SERVER)
-    )
-    if not (options if parse_servers(config.root) else config.instance):
+    options: list[Directive] = []
+    for line in settings:
+        target = line.value
+        if target == ALL or target in config.hosts:
+            options.extend(line.inside)
+        elif target not in hosts:
+            options.extend(option for option in line.inside if option.words[0] not in _PER_SERVER)
+
+    needs_section = options if parse_servers(config.root) else config.instance
+    if not needs_section:
         return config
-    return _append_sections(config, Directive(("mysqld",), config.root.mark, options))
+    return _append_sections(config, Directive(("mysqld",), config.root.mark, tuple(options)))
 
 
 def _append_sections(config: Config, *sections: Directive) -> Config:
-    return replace(config, root=replace(config.root, inside=(*config.root.inside, *sections)))
+    root = replace(config.root, inside=(*config.root.inside, *sections))
+    return replace(config, root=root)
 
 
 def is_persisted(file: str) -> bool:
@@ -137,7 +156,8 @@ def timeout_edit(line: Directive | None, anchor: Directive, name: str, value: st
 
     Placeholders are left to the user, and so is ``mysqld-auto.cnf``, which only MySQL may write.
     """
-    wanted, mark = f"{name} = {value}", (line or anchor).mark
+    wanted = f"{name} = {value}"
+    mark = (line or anchor).mark
     if is_persisted(mark.source):
         return Edit(mark, manual_edit, f"SET PERSIST {wanted}")
 
@@ -154,18 +174,25 @@ def parse_servers(root: Directive) -> list[Directive]:
     A client's file has none. With ``mysqld_multi``, each server has a numbered section in addition
     to the shared ones.
     """
-    sections = [
-        (line, match["number"] if match else None)
-        for line in root.inside
-        if (match := _SERVER.fullmatch(line.words[0])) or _is_galera_section(line)
-    ]
+    sections: list[tuple[Directive, str | None]] = []
+    for section in root.inside:
+        match = _SERVER.fullmatch(section.words[0])
+        if match:
+            sections.append((section, match["number"]))
+        elif _is_galera_section(section):
+            sections.append((section, None))
+    if not sections:
+        return []
+
     numbers = dict.fromkeys(number for _, number in sections if number)
-    return [
-        _merge_sections(
-            [line for line, section_number in sections if section_number in (None, number)]
-        )
-        for number in numbers or ([None] if sections else [])
-    ]
+    if not numbers:
+        return [_merge_sections([section for section, _ in sections])]
+
+    servers = []
+    for server_number in numbers:
+        own = [section for section, number in sections if number in (None, server_number)]
+        servers.append(_merge_sections(own))
+    return servers
 
 
 def _is_galera_section(section: Directive) -> bool:
@@ -182,9 +209,9 @@ def _merge_sections(sections: list[Directive]) -> Directive:
 def is_galera(server: Directive) -> bool:
     """Return whether a server belongs to a Galera cluster, and ``wsrep_on`` is not off."""
     wsrep_on = server.last("wsrep-on")
-    if wsrep_on is not None and is_filled_in(wsrep_on) and not is_on(wsrep_on):
-        return False
-    return wsrep_on is not None or _is_galera_section(server)
+    if wsrep_on is None:
+        return _is_galera_section(server)
+    return not is_filled_in(wsrep_on) or is_on(wsrep_on)
 
 
 def is_mariadb(deployment: Deployment, server: Directive) -> bool:
@@ -194,15 +221,16 @@ def is_mariadb(deployment: Deployment, server: Directive) -> bool:
 
 def _read(text: str, name: str) -> Directive:
     """Parse an option file, or the ``mysqld-auto.cnf`` that ``SET PERSIST`` writes."""
-    return read_persisted(text, name) if text.lstrip().startswith("{") else read_ini(text, name)
+    is_json = text.lstrip().startswith("{")
+    return read_persisted(text, name) if is_json else read_ini(text, name)
 
 
 def group_servers(deployment: Deployment) -> list[Directive]:
     """Return the configured group members, or all servers if other files imply a group."""
     members = group_members(deployment)
-    return (
-        [*mysql_servers(deployment)] if len(members) < 2 and implies_group(deployment) else members
-    )
+    if len(members) < 2 and implies_group(deployment):
+        return list(mysql_servers(deployment))
+    return members
 
 
 def implies_group(deployment: Deployment) -> bool:
@@ -212,14 +240,15 @@ def implies_group(deployment: Deployment) -> bool:
 
 def routed_groups(deployment: Deployment) -> list[Directive]:
     """Return the ``[metadata_cache]`` sections of MySQL Router, except for a ReplicaSet."""
-    files = [config.root for config in deployment.configs if config.program.block == "mysql-router"]
-    caches = [
-        section for root in files for section in root.inside if "metadata_cache" in section.words[0]
-    ]
-    is_replica_set = caches and topology_lines(deployment, "creates", "replicaset")
-    return [
-        cache for cache in caches if cache.text("cluster-type") in ("", "gr") and not is_replica_set
-    ]
+    caches: list[Directive] = []
+    for config in deployment.configs:
+        if config.program.block == "mysql-router":
+            sections = config.root.inside
+            caches.extend(section for section in sections if "metadata_cache" in section.words[0])
+
+    if caches and topology_lines(deployment, "creates", "replicaset"):
+        return []
+    return [cache for cache in caches if cache.text("cluster-type") in ("", "gr")]
 
 
 def is_managed(deployment: Deployment) -> bool:
@@ -227,9 +256,8 @@ def is_managed(deployment: Deployment) -> bool:
 
     The program counts only if its own settings or a my.cnf were provided.
     """
-    managers = [
-        c for c in deployment.configs if c.program.block in ("mysqlfailover", "orchestrator")
-    ]
+    blocks = ("mysqlfailover", "orchestrator")
+    managers = [config for config in deployment.configs if config.program.block in blocks]
     return any(config.root.inside or deployment.of(MYSQL_FILES) for config in managers)
 
 
@@ -246,18 +274,23 @@ def group_members(deployment: Deployment) -> list[Directive]:
 
     def implies_membership(line: Directive) -> bool:
         name = line.words[0]
-        loads = name.startswith("plugin-load") and "group_replication" in line.value
-        mentions = loads or name.startswith("group-replication")
-        return bool(_MEMBERSHIP.match(name)) if is_dormant else mentions
+        if is_dormant:
+            return bool(_MEMBERSHIP.match(name))
+
+        loads_plugin = name.startswith("plugin-load") and "group_replication" in line.value
+        return loads_plugin or name.startswith("group-replication")
 
     members = [
         server
         for server in mysql_servers(deployment)
         if any(map(implies_membership, server.inside))
     ]
+
     boots = (server.last("group-replication-start-on-boot") for server in members)
     never_starts = all(line and not is_on(line) for line in boots)
-    return [] if has_source and never_starts and not is_started else members
+    if has_source and never_starts and not is_started:
+        return []
+    return members
 
 
 def _listen_addresses(deployment: Deployment) -> Iterator[Address]:
@@ -298,8 +331,10 @@ class RequiredOption(NamedTuple):
 
     def is_set(self, line: Directive | None) -> bool:
         """Return whether a line has the required value, or a placeholder."""
-        if line is None or not is_filled_in(line):
-            return line is not None
+        if line is None:
+            return False
+        if not is_filled_in(line):
+            return True
         if self.value == "ON":
             return is_on(line)
         return self.default == "OFF" or line.value.upper() == self.value
@@ -323,23 +358,27 @@ def _to_configs(writer: DesignFileBuilder, store: str) -> Iterator[Config]:
     """Yield the file that all servers share."""
     if store not in writer.design.mysql:
         return
-    spec, path = writer.design.mysql[store], ("mysql", store)
+
+    spec = writer.design.mysql[store]
+    path = ("mysql", store)
     options = writer.options(spec, path, SERVER)
+
     # A design implies the options that GTIDs require.
     options += [writer.line(path, option.name, option.value) for option in GTID_OPTIONS[1:]]
-    yield writer.config(MYSQL_FILES, path, [writer.line(path, "mysqld", inside=options)])
+    section = writer.line(path, "mysqld", inside=options)
+    yield writer.config(MYSQL_FILES, path, [section])
 
 
 MYSQL_FILES: Final = ConfiguredProgram(
-    "MySQL",
-    _read,
-    re.compile(
+    name="MySQL",
+    read=_read,
+    signature=re.compile(
         r"(^[ \t]*\[(?:mysql(?!nd|i\b)|client|mariadb|galera)[\w.-]*\]"
         r"|^[ \t]*!include\w*|wsrep[-_]cluster[-_]address\b"
         r'|"mysql_(?:server|(?:static|dynamic)(?:_parse_early)?_variables)"(?=\s*:))',
         re.M,
     ),
-    ("!include", "!includedir"),
+    include=("!include", "!includedir"),
     in_parts=True,
     images=r"^(?!.*(?:router|orch|proxy|toolkit|mongo|postgres|workbench|operator$))"
     r"(?:mysql|maria|galera|percona|pxc|community-server)",
@@ -353,7 +392,9 @@ MYSQL_FILES: Final = ConfiguredProgram(
     versions=("mysql", "mariadb"),
     machines=parse_servers,
     addresses=(
-        *(("report-host",), ("group-replication-local-address",), ("wsrep-node-address",)),
+        ("report-host",),
+        ("group-replication-local-address",),
+        ("wsrep-node-address",),
         ("bind-address",),
     ),
     names=(("wsrep-node-name",),),

@@ -46,15 +46,17 @@ def log_not_synced(deployment: Deployment) -> Iterator[Breach]:
     is_old = deployment.older("mysql", "5.7.7")
     for server in _binlog_servers(deployment):
         for name in ("sync-binlog", "innodb-flush-log-at-trx-commit"):
-            line, option = server.last(name), name.replace("-", "_")
+            line = server.last(name)
+            option = name.replace("-", "_")
             if line and read_int(line, 1) != 1:
                 yield Breach(line.mark, f"{option} = {line.value}", f"{option} = 1")
+
         log_bin = server.last("log-bin")
-        if (
-            log_bin
-            and not server.last("sync-binlog")
-            and (is_old or is_mariadb(deployment, server))
-        ):
+        if not log_bin or server.last("sync-binlog"):
+            continue
+
+        defaults_to_unsynced = is_old or is_mariadb(deployment, server)
+        if defaults_to_unsynced:
             yield Breach(log_bin.mark, "sync_binlog = 0 (default)", "sync_binlog = 1")
 
 
@@ -72,25 +74,35 @@ def nobody_acknowledges(deployment: Deployment) -> Iterator[Breach]:
     In MySQL each side is a plugin with its own options, renamed in 8.0.26. MariaDB has both built
     in since 10.3.3 ("Semisynchronous Replication").
     """
-    servers = [*_binlog_servers(deployment)]
-    if any(_enabled_side(server, side) for server in servers for side in ("slave", "replica")):
-        return
+    servers = list(_binlog_servers(deployment))
+    for server in servers:
+        if _enabled_side(server, "slave") or _enabled_side(server, "replica"):
+            return
+
     for server in servers:
         for side, other in (("master", "slave"), ("source", "replica")):
             line = _enabled_side(server, side)
-            if line and is_filled_in(line):
-                option = f"rpl_semi_sync_{other}_enabled"
-                instead = f"{option} = ON"
-                if not is_mariadb(deployment, server):
-                    instead += f", plugin_load_add = semisync_{other}.so"
-                values = f"rpl_semi_sync_{side}_enabled = ON, {option} is not set anywhere"
-                yield Breach(line.mark, values, f"{instead}; on all servers")
+            if not line or not is_filled_in(line):
+                continue
+
+            option = f"rpl_semi_sync_{other}_enabled"
+            instead = f"{option} = ON"
+            if not is_mariadb(deployment, server):
+                instead += f", plugin_load_add = semisync_{other}.so"
+
+            yield Breach(
+                line.mark,
+                values=f"rpl_semi_sync_{side}_enabled = ON, {option} is not set anywhere",
+                instead=f"{instead}; on all servers",
+            )
 
 
 def _enabled_side(server: Directive, side: str) -> Directive | None:
     """Return the line that enables one side of semi-sync, or that has a placeholder for it."""
     line = server.last(f"rpl-semi-sync-{side}-enabled")
-    return line if line and (is_on(line) or not is_filled_in(line)) else None
+    if line and (is_on(line) or not is_filled_in(line)):
+        return line
+    return None
 
 
 @rule(
@@ -125,14 +137,15 @@ def same_server_id(deployment: Deployment) -> Iterator[Breach]:
         line = server.last("server-id")
         if line is None or not line.value.isdecimal() or is_galera(server):
             continue
+
         owner = config.hosts[0] if config.hosts else line.mark.source
-        if owners.setdefault(line.value, owner) != owner:
-            values = f"server_id = {line.value}, as in {owners[line.value]}"
+        first_owner = owners.setdefault(line.value, owner)
+        if first_owner != owner:
             yield Breach(
                 line.mark,
-                values,
-                "a unique server_id for each server; on a cloned server, also delete auto.cnf, "
-                "which has the same server_uuid",
+                values=f"server_id = {line.value}, as in {first_owner}",
+                instead="a unique server_id for each server; on a cloned server, also delete "
+                "auto.cnf, which has the same server_uuid",
             )
 
 
@@ -150,17 +163,21 @@ def plugin_has_other_words(deployment: Deployment) -> Iterator[Breach]:
     for server in _binlog_servers(deployment):
         for side, other in SYNONYM.items():
             line = server.last(f"rpl-semi-sync-{side}-enabled")
-            if line and is_filled_in(line) and lacks_plugin(server, side):
-                values = f"rpl_semi_sync_{side}_enabled with semisync_{other}.so"
+            if not (line and is_filled_in(line) and lacks_plugin(server, side)):
+                continue
+
+            has_new_name = side in ("source", "replica")
+            if has_new_name:
+                instead = f"semisync_{side}.so"
+            else:
                 instead = f"rpl_semi_sync_{other}_enabled, and '{other}' in its other options"
-                if side in ("source", "replica"):
-                    instead = f"semisync_{side}.so"
-                warnings = (SEMI_SYNC_WARNING,) if side in ("master", "source") else ()
-                yield Breach(
-                    line.mark,
-                    values,
-                    instead,
-                    may_start=line.is_loose,
-                    warnings=warnings,
-                    effect="allows failover" if line.is_loose else None,
-                )
+
+            makes_commits_wait = side in ("master", "source")
+            yield Breach(
+                line.mark,
+                values=f"rpl_semi_sync_{side}_enabled with semisync_{other}.so",
+                instead=instead,
+                may_start=line.is_loose,
+                warnings=(SEMI_SYNC_WARNING,) if makes_commits_wait else (),
+                effect="allows failover" if line.is_loose else None,
+            )

@@ -64,33 +64,48 @@ _CLUSTER_OPTIONS: Final = {
     "consistency": "group-replication-consistency",
     "memberweight": "member-weight",
 }
+_CLUSTER_OPTION: Final = rf"\b({'|'.join(_CLUSTER_OPTIONS)})['\"]?\s*[:=]\W*(\w+)"
+_ADD_INSTANCE: Final = rf"\badd[-_]?instance(?:\(|$)(?:{_ADDED_HOST})?"
+
+_DUMP_LINE_LENGTH: Final = 2000
+"""Lines of this length or more are taken for the rows of a dump."""
 
 
 def find_matches(pattern: str, lines: Text) -> Iterator[tuple[re.Match[str], Mark]]:
     """Yield each case-insensitive match outside comments, with its position."""
     text = _COMMENT.sub(r"\1", join_lines(lines))
     text = _BLOCK_COMMENT.sub(lambda comment: re.sub(".", " ", comment[0]), text)
-    row = start = 0
+
+    row = 0
+    start = 0
     for match in re.finditer(pattern, text, re.IGNORECASE | re.MULTILINE):
         row += text.count("\n", start, match.start())
         start = match.start()
-        yield match, replace(lines[row].mark, column=start - text.rfind("\n", 0, start))
+        column = start - text.rfind("\n", 0, start)
+        yield match, replace(lines[row].mark, column=column)
 
 
 def client_input(command: Command) -> Text:
     """Return the arguments and the input of a MySQL client; nothing for any other command."""
     if command.name not in ("mysql", "mariadb", "mysqlsh"):
         return ()
-    words = ((_OPTION_PREFIX.sub("", text), mark) for text, mark in command.spans[1:])
-    statements = (line for line in command.stdin if len(line.text) < 2000)  # not a dump's rows
-    return (*(line for word in words for line in lines_at(*word)), *statements)
+
+    arguments: Text = ()
+    for text, mark in command.spans[1:]:
+        arguments += lines_at(_OPTION_PREFIX.sub("", text), mark)
+
+    statements = (line for line in command.stdin if len(line.text) < _DUMP_LINE_LENGTH)
+    return (*arguments, *statements)
 
 
 def read_client_command(command: Command) -> Iterator[Directive]:
     """Yield the settings that a MySQL client command applies to the server it connects to."""
     named = host_aliases([command.option("-h", "--host")]).addresses
-    host = next(iter(named), command.host or command.variables.get("HOSTNAME", ""))
-    return read_sql(client_input(command), "" if is_placeholder(host) else host)
+    own_host = command.host or command.variables.get("HOSTNAME", "")
+    host = named[0] if named else own_host
+    if is_placeholder(host):
+        host = ""
+    return read_sql(client_input(command), host)
 
 
 def read_sql(lines: Text, host: str = "") -> Iterator[Directive]:
@@ -101,16 +116,23 @@ def read_sql(lines: Text, host: str = "") -> Iterator[Directive]:
             yield Directive(("server", "replica", host, "other"), mark)
         for source in host_aliases([match[1] or ""]).addresses:
             yield Directive(("server", "source", source, "first"), mark)
+
     for match, mark in find_matches(_SOURCE_OPTION, lines):
-        yield Directive((option_name(f"master_{match[1]}"), match[2]), mark)
+        name, value = match.groups()
+        yield Directive((option_name(f"master_{name}"), value), mark)
+
     for _, mark in find_matches(r"(?:^|;)[ \t]*START GROUP_REPLICATION\b", lines):
         yield Directive(("creates", "cluster"), mark)
+
     for match, mark in find_matches(_SET, lines):
-        scope, name, value = match[1].lower(), option_name(match[2]), match[3].strip()
+        scope = match[1].lower()
+        name = option_name(match[2])
+        value = match[3].strip()
         if scope == "persist" or _FAILOVER_OPTION.search(name):
             yield _make_directive(scope, host, name, value, mark)
         elif name.endswith("read-only") and value.lower() in ("1", "on", "true"):
             yield _make_directive(scope, host, "read-only", value, mark)
+
     yield from _read_positioning(lines, host)
     yield from _read_admin_api(lines, host)
 
@@ -123,15 +145,19 @@ def _read_positioning(lines: Text, host: str) -> list[Directive]:
     """
     by_offset = {}
     for match, mark in find_matches(_AUTO_POSITION, lines):
-        value = _POSITIONING.get(match[2].lower(), "unknown")
-        by_offset[match.start()] = Directive(("positioning", value, host, match[1].upper()), mark)
+        option, setting = match.groups()
+        value = _POSITIONING.get(setting.lower(), "unknown")
+        by_offset[match.start()] = Directive(("positioning", value, host, option.upper()), mark)
+
     for match, mark in find_matches(_CHANGE_SOURCE, lines):
-        options = match[2].upper()
+        keyword, arguments = match.groups()
+        options = arguments.upper()
         if re.search(_AUTO_POSITION, options):
             continue
-        names = _OPTION_VALUE.sub(" ", match[2]).partition('"')[0]
-        option = f"{match[1].split()[-1].upper()}_AUTO_POSITION"
-        if "$" in names or is_placeholder(re.sub(r"(?:SOURCE|MASTER)_\w+", "", names)):
+
+        role = keyword.split()[-1].upper()
+        option = f"{role}_AUTO_POSITION"
+        if _has_variable_options(arguments):
             by_offset[match.start()] = Directive(("positioning", "unknown", host, option), mark)
             continue
 
@@ -140,35 +166,54 @@ def _read_positioning(lines: Text, host: str) -> list[Directive]:
         if re.search(_COORDINATES, options):
             words = ("positioning", "coordinates", host, "MASTER_USE_GTID")
             by_offset[match.start(2)] = Directive(words, mark)
+
     return [by_offset[offset] for offset in sorted(by_offset)]
+
+
+def _has_variable_options(arguments: str) -> bool:
+    """Return whether a variable or placeholder stands for whole options of CHANGE MASTER."""
+    names, _, _ = _OPTION_VALUE.sub(" ", arguments).partition('"')
+    unknown_names = re.sub(r"(?:SOURCE|MASTER)_\w+", "", names)
+    return "$" in names or is_placeholder(unknown_names)
 
 
 def _read_admin_api(lines: Text, host: str) -> Iterator[Directive]:
     """Yield the members and persisted options of ``dba.createCluster`` and ``addInstance``."""
-    for match, mark in find_matches(rf"\badd[-_]?instance(?:\(|$)(?:{_ADDED_HOST})?", lines):
-        words = ("server", "added", match[1], "unknown") if match[1] else ("unnamed",)
-        yield Directive(words, mark)
+    for match, mark in find_matches(_ADD_INSTANCE, lines):
+        added_host = match[1]
+        if added_host:
+            yield Directive(("server", "added", added_host, "unknown"), mark)
+        else:
+            yield Directive(("unnamed",), mark)
+
     for _, mark in find_matches(r"\.create_?cluster_?set\(", lines):
         yield Directive(("creates", "clusterset"), mark)
+
     creation = next(find_matches(CREATES, lines), None)
     if creation is None:
         return
+
     match, mark = creation
     is_group = match[1].lower() == "cluster"
     yield Directive(("creates", "cluster" if is_group else "replicaset"), mark)
+
     connected = [uri[1] for uri, _ in find_matches(_CONNECTED_HOST, lines)]
-    if seeds := host_aliases((*connected, host)).addresses:
+    seeds = host_aliases((*connected, host)).addresses
+    if seeds:
         yield Directive(("server", "seed", seeds[0], "first"), mark)
+
     if is_group and not any(find_matches(r"(?:adoptFromGR|manualStartOnBoot)\W+true", lines)):
         for name in ("group-replication-start-on-boot", "super-read-only"):
             yield _make_directive("persist", ALL, name, "ON", mark)
-    for option, mark in find_matches(
-        rf"\b({'|'.join(_CLUSTER_OPTIONS)})['\"]?\s*[:=]\W*(\w+)", lines
-    ):
-        yield _make_directive("persist", ALL, _CLUSTER_OPTIONS[option[1].lower()], option[2], mark)
+
+    for match, mark in find_matches(_CLUSTER_OPTION, lines):
+        option, value = match.groups()
+        yield _make_directive("persist", ALL, _CLUSTER_OPTIONS[option.lower()], value, mark)
+
     for _, mark in find_matches(r"\bmulti(?:Primary|Master)\W+true", lines):
         yield _make_directive("persist", ALL, "group-replication-single-primary-mode", "OFF", mark)
 
 
 def _make_directive(scope: str, host: str, name: str, value: str, mark: Mark) -> Directive:
-    return Directive(("set", scope, host), mark, (Directive((name, value), mark),))
+    option = Directive((name, value), mark)
+    return Directive(("set", scope, host), mark, inside=(option,))

@@ -42,42 +42,79 @@ _FAILOVER_SCRIPT: Final = re.compile(
 
 def _read(text: str, name: str) -> Directive:
     """Parse into ``server KIND HOST first|other|unknown`` directives, versions and options."""
+    mark = Mark(name, 1, 1)
+    directives = (
+        *_read_member_table(text, name),
+        *_read_tool_output(text, name),
+        *_read_orchestrator_replicas(text, name),
+        *read_sql(lines_at(text, mark, numbered=True)),
+    )
+    return Directive((), mark, directives)
 
-    def line(offset: int, *words: str) -> Directive:
-        return Directive(words, Mark(name, text.count("\n", 0, offset) + 1, 1))
 
-    directives = []
+def _mark_of(match: re.Match[str], file: str) -> Mark:
+    line = match.string.count("\n", 0, match.start()) + 1
+    return Mark(file, line, 1)
+
+
+def _read_member_table(text: str, file: str) -> Iterator[Directive]:
+    """Yield the host, role and version in each row of ``replication_group_members``."""
     is_table = "MEMBER_HOST" in text.upper() and not text.startswith("#!")
-    for row in _ROW.finditer(text) if is_table else ():
+    if not is_table:
+        return
+
+    for row in _ROW.finditer(text):
         cells = re.findall(r"[^\s|]+", row[0])
-        role = "first" if "PRIMARY" in cells else "other" if "SECONDARY" in cells else "unknown"
-        hosts = [
-            cell for cell in cells if re.fullmatch(HOST, cell) and not _NOT_A_HOST.fullmatch(cell)
-        ]
-        directives += [line(row.start(), "server", "member", host, role) for host in hosts[:1]]
-        versions = (cell for cell in cells if re.fullmatch(r"\d+\.\d+\.\d+", cell))
-        directives += [line(row.start(), "version", "mysql", version) for version in versions]
+        if "PRIMARY" in cells:
+            role = "first"
+        elif "SECONDARY" in cells:
+            role = "other"
+        else:
+            role = "unknown"
+
+        for cell in cells:
+            if re.fullmatch(HOST, cell) and not _NOT_A_HOST.fullmatch(cell):
+                yield Directive(("server", "member", cell, role), _mark_of(row, file))
+                break
+
+        for cell in cells:
+            if re.fullmatch(r"\d+\.\d+\.\d+", cell):
+                yield Directive(("version", "mysql", cell), _mark_of(row, file))
+
+
+def _read_tool_output(text: str, file: str) -> Iterator[Directive]:
+    """Yield the servers and versions that MySQL Shell, Router and Orchestrator list."""
     for kind, pattern in _TOOL_OUTPUT.items():
         for entry in re.finditer(pattern, text, re.MULTILINE):
-            parts = entry.groupdict()
-            role = "first" if parts.get("role", "") in ("", "PRIMARY") else "other"
-            words = kind, entry["host"], "unknown" if kind == "routed" else role
-            directives.append(line(entry.start(), "server", *words))
-            if "version" in parts:
-                program = "mariadb" if re.match(r"1\d\.", parts["version"]) else "mysql"
-                directives.append(line(entry.start(), "version", program, parts["version"]))
+            if kind == "routed":
+                role = "unknown"
+            elif entry["role"] in ("", "PRIMARY"):
+                role = "first"
+            else:
+                role = "other"
+
+            mark = _mark_of(entry, file)
+            yield Directive(("server", kind, entry["host"], role), mark)
+
+            version = entry.groupdict().get("version")
+            if version:
+                program = "mariadb" if re.match(r"1\d\.", version) else "mysql"
+                yield Directive(("version", program, version), mark)
+
+
+def _read_orchestrator_replicas(text: str, file: str) -> Iterator[Directive]:
+    """Yield which of Orchestrator's replicas are chained, and which use GTIDs."""
     # Orchestrator indents each replica below its source.
-    replicas = [
-        entry
-        for entry in re.finditer(_TOOL_OUTPUT["watched"], text, re.MULTILINE)
-        if entry["role"].strip()
-    ]
-    chained = (entry for entry in replicas if len(entry["role"]) > len(replicas[0]["role"]))
-    directives += (line(entry.start(), "chained") for entry in chained)
-    for flag in re.finditer(r"^[ -]*\+ (\S+) +\[.*,GTID\b", text, re.MULTILINE):
-        directives.append(line(flag.start(), "positioning", "seen", host_of(flag[1]), ""))
-    mark = Mark(name, 1, 1)
-    return Directive((), mark, (*directives, *read_sql(lines_at(text, mark, numbered=True))))
+    entries = re.finditer(_TOOL_OUTPUT["watched"], text, re.MULTILINE)
+    replicas = [entry for entry in entries if entry["role"].strip()]
+    for replica in replicas:
+        is_deeper = len(replica["role"]) > len(replicas[0]["role"])
+        if is_deeper:
+            yield Directive(("chained",), _mark_of(replica, file))
+
+    for replica in re.finditer(r"^[ -]*\+ (\S+) +\[.*,GTID\b", text, re.MULTILINE):
+        host = host_of(replica[1])
+        yield Directive(("positioning", "seen", host, ""), _mark_of(replica, file))
 
 
 def topology_lines(deployment: Deployment, *words: str) -> list[Directive]:
@@ -87,35 +124,45 @@ def topology_lines(deployment: Deployment, *words: str) -> list[Directive]:
     file's raw text.
     """
     configs = deployment.of(TOPOLOGY_FILES)
-    evaluated = {line.mark.source for file in configs if file.instance for line in file.root.inside}
-    return [
-        line
-        for config in configs
-        for line in config.root.each(*words)
-        if line.words[0] not in ("set", "unnamed")
-        or config.instance
-        or line.mark.source not in evaluated
-        if not (
-            line.mark.source.endswith(".sh")
-            and _FAILOVER_SCRIPT.match(PurePath(line.mark.source).name)
-        )
-    ]
+    evaluated_files: set[str] = set()
+    for config in configs:
+        if config.instance:
+            evaluated_files.update(line.mark.source for line in config.root.inside)
+
+    lines = []
+    for config in configs:
+        for line in config.root.each(*words):
+            is_raw_copy = not config.instance and line.mark.source in evaluated_files
+            is_replaced = is_raw_copy and line.words[0] in ("set", "unnamed")
+            if not is_replaced and not _is_failover_script(line.mark.source):
+                lines.append(line)
+    return lines
+
+
+def _is_failover_script(file: str) -> bool:
+    return file.endswith(".sh") and bool(_FAILOVER_SCRIPT.match(PurePath(file).name))
 
 
 def _server_lists(deployment: Deployment, store: str) -> Iterator[list[Server]]:
-    """Return the server lists. Sources come last, as a script may also list them as replicas."""
+    """Yield the server lists. Sources come last, as a script may also list them as replicas."""
+    if store != "mysql":
+        return
+
     lists: dict[tuple[bool, str], list[Server]] = {}
-    for line in topology_lines(deployment, "server") if store == "mysql" else ():
+    for line in topology_lines(deployment, "server"):
         first = {"first": True, "other": False}.get(line.value)
         server = Server(host_aliases(line.words[2:3]), [line], first=first)
-        lists.setdefault((line.words[1] == "source", line.mark.source), []).append(server)
-    return (lists[key] for key in sorted(lists))
+        is_source = line.words[1] == "source"
+        lists.setdefault((is_source, line.mark.source), []).append(server)
+
+    for key in sorted(lists):
+        yield lists[key]
 
 
 TOPOLOGY_FILES: Final = ConfiguredProgram(
-    "a list of MySQL servers",
-    _read,
-    re.compile(
+    name="a list of MySQL servers",
+    read=_read,
+    signature=re.compile(
         r'^[|\s]{0,9}(?:CHANNEL_NAME|MEMBER_ID|MEMBER_HOST)(?=[\s|]+MEMBER_)|"memberRole"'
         r'|"defaultReplicaSet"|"cluster-metadata-servers"|"metadata-cache"'
         r"|^\S{1,260}:\d+\s+\[\w+,ok,"
