@@ -34,25 +34,30 @@ def fixed_routes(deployment: Deployment) -> Iterator[Directive]:
     ``round-robin``, and ``mode = read-only`` in old files, are for readers.
     """
     for config in deployment.of(ROUTER_FILES):
-        routes = [
-            (section, line)
-            for section in config.root.inside
-            if (line := section.last("destinations"))
-        ]
-        if any("role=primary" in line.value.lower() for _, line in routes):
+        routes = []
+        for section in config.root.inside:
+            destinations = section.last("destinations")
+            if destinations:
+                routes.append((section, destinations))
+
+        selects_primary = any("role=primary" in line.value.lower() for _, line in routes)
+        if selects_primary:
             continue
+
         for route, line in routes:
             strategy = route.last("routing-strategy") or route.last("mode")
-            if strategy and strategy.value in _FOR_WRITERS and "://" not in line.value:
+            is_static = "://" not in line.value
+            if is_static and strategy and strategy.value in _FOR_WRITERS:
                 yield line
 
 
 def _server_lists(deployment: Deployment, store: str) -> Iterator[list[Server]]:
-    if store == "mysql":
-        for line in fixed_routes(deployment):
-            yield [
-                Server(host_aliases([word]), [line]) for word in re.findall(r"[^\s,]+", line.value)
-            ]
+    if store != "mysql":
+        return
+
+    for line in fixed_routes(deployment):
+        addresses = re.findall(r"[^\s,]+", line.value)
+        yield [Server(host_aliases([address]), [line]) for address in addresses]
 
 
 def _locate(inventory: Inventory) -> None:
@@ -60,10 +65,12 @@ def _locate(inventory: Inventory) -> None:
     deployment = inventory.deployment
     roots = [config.root.inside for config in deployment.of(ROUTER_FILES)]
     is_routed = routed_groups(deployment) or not any(roots)
-    if roots and is_routed and inventory.groups_of("group-replication"):
-        routes = [section for root in roots for section in root if section.last("bind-port")]
-        is_loopback = bool(routes) and all(is_local(route.text("bind-address")) for route in routes)
-        inventory.locate_copies(ROUTER_FILES, STORE, binds_loopback=is_loopback)
+    if not (roots and is_routed and inventory.groups_of("group-replication")):
+        return
+
+    routes = [section for root in roots for section in root if section.last("bind-port")]
+    is_loopback = bool(routes) and all(is_local(route.text("bind-address")) for route in routes)
+    inventory.locate_copies(ROUTER_FILES, STORE, binds_loopback=is_loopback)
 
 
 def _option_lines(root: Directive) -> Iterator[Directive]:
@@ -79,24 +86,31 @@ def _add(draft: Draft) -> None:
     files = draft.deployment.of(ROUTER_FILES)
     if not files:
         return
-    if (line := next(fixed_routes(draft.deployment), None)) and STORE in draft.stores:
+
+    line = next(fixed_routes(draft.deployment), None)
+    if line and STORE in draft.stores:
         reason = (
             "MySQL Router is left out; clients use the first server that responds, as Router would"
         )
         draft.doubts.append(f"{draft.place(line)}: {reason}")
         draft.stores[STORE] = {"resolver": Sourced("first-host", draft.origin(line))}
         return
-    if not (group := draft.groups.get(("mysql-router", STORE))):
+
+    group = draft.groups.get(("mysql-router", STORE))
+    if not group:
         names = ", ".join(draft.label(config.name) for config in files)
         draft.doubts.append(f"{names}: routes to no group, so applications connect directly")
         return
+
     routers = [draft.server_settings(config, _option_lines(config.root)) for config in files]
     options = draft.merge_options(ROUTER, routers)
+
     for config in files:
         # Parameters of a route's URI, such as ``disconnect_on_metadata_unavailable``
         uris = " ".join(section.text("destinations") for section in config.root.inside)
         parameters = re.findall(r"[?&](?!role=)(\w+)=", uris)
         draft.left_out.setdefault(config.name, []).extend(parameters)
+
     router = {"hosts": group.listed, **options, **draft.restart_option("mysqlrouter")}
     draft.blocks["mysql-router"] = {STORE: router}
     draft.stores[STORE] = {"resolver": "router"}
@@ -105,8 +119,10 @@ def _add(draft: Draft) -> None:
 def _read_container(container: Container) -> Iterator[Directive]:
     """Yield a metadata cache, as Oracle's image bootstraps against ``MYSQL_HOST``."""
     hosts = (line for name, line in container.variables.items() if name.endswith("MYSQL_HOST"))
-    if host := next(hosts, None) or next(container.flags("mysqlrouter"), None):
-        yield Directive((), container.mark, (Directive(("metadata_cache:group",), host.mark),))
+    evidence = next(hosts, None) or next(container.flags("mysqlrouter"), None)
+    if evidence:
+        cache = Directive(("metadata_cache:group",), evidence.mark)
+        yield Directive((), container.mark, inside=(cache,))
 
 
 def _listen_addresses(deployment: Deployment) -> Iterator[Address]:
@@ -117,9 +133,11 @@ def _listen_addresses(deployment: Deployment) -> Iterator[Address]:
 
 
 ROUTER_FILES: Final = ConfiguredProgram(
-    "MySQL Router",
-    read_ini,
-    re.compile(r"^[ \t]*(\[(?:metadata_cache|routing)\b[^\]]*\]|destinations\s*=)", re.MULTILINE),
+    name="MySQL Router",
+    read=read_ini,
+    signature=re.compile(
+        r"^[ \t]*(\[(?:metadata_cache|routing)\b[^\]]*\]|destinations\s*=)", re.MULTILINE
+    ),
     images=r"(?:mysql.?|\b)router",
     in_container=_read_container,
     manages=STORE,

@@ -26,6 +26,7 @@ def router_knows_no_primary(deployment: Deployment) -> Iterator[Breach]:
     """Find ``destinations`` that list a group's members while no route selects the primary."""
     if not group_servers(deployment):
         return
+
     for line in fixed_routes(deployment):
         instead = "the file that `mysqlrouter --bootstrap` writes, which needs an InnoDB Cluster"
         yield Breach(line.mark, f"destinations = {line.value}", instead)
