@@ -42,6 +42,7 @@ class _GaleraRenderer(Renderer):
             state = f"garbd on {', '.join(arbitrators)} is a member, and starts at each boot"
             link = f"{_MANUAL}/arbitrator.html"
             yield require(f"{state}. The host receives all replication traffic", link)
+
         nodes_added = tuple(host for host in change.added if host not in arbitrators)
         yield from super().change_members(change._replace(added=nodes_added))
 

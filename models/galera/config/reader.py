@@ -15,6 +15,7 @@ from sengu.models.base.files.containers import Container
 from sengu.models.base.files.directives import Directive
 from sengu.models.base.files.edits import Edit, LineEdit, insert_line_after
 from sengu.models.base.files.formats.sections import read_ini
+from sengu.models.base.files.groups import Group
 from sengu.models.base.files.hosts import host_aliases, host_in_path, host_of
 from sengu.models.base.files.known_options import KnownOptions
 from sengu.models.base.files.options import Options
@@ -73,25 +74,28 @@ def _period_to_seconds(value: str) -> str:
     match = _PERIOD.fullmatch(value)
     if match is None or not any(match.groups()):
         return value
+
     hours, minutes, seconds = (float(part or 0) for part in match.groups())
     return f"{3600 * hours + 60 * minutes + seconds:g}s"
 
 
 def cluster_address_hosts(address: Directive) -> list[str]:
     """Return the hosts in ``wsrep_cluster_address``; an empty list bootstraps a cluster."""
-    words = address.value.partition("://")[2].partition("?")[0].split(",")
-    return [host_of(word) for word in words if word.strip()]
+    _, _, location = address.value.partition("://")
+    members, _, _ = location.partition("?")
+    return [host_of(member) for member in members.split(",") if member.strip()]
 
 
 def bootstrap_line(node: Directive) -> Directive | None:
     """Return the option that makes a node bootstrap a cluster at every start, if any."""
+    flag = node.last("wsrep-new-cluster")
+    if flag:
+        return flag
+
     address = node.last(ADDRESS)
-    is_empty = (
-        address is not None
-        and address.value.startswith("gcomm:")
-        and not cluster_address_hosts(address)
-    )
-    return node.last("wsrep-new-cluster") or (address if is_empty else None)
+    if address and address.value.startswith("gcomm:") and not cluster_address_hosts(address):
+        return address
+    return None
 
 
 def _find_longest_address(deployment: Deployment) -> Directive | None:
@@ -105,100 +109,162 @@ def _find_arbitrators(deployment: Deployment) -> Iterator[tuple[Directive, Seque
 
     These are its declared hosts, or else the cluster members that the line does not list.
     """
-    members = cluster_address_hosts(line) if (line := _find_longest_address(deployment)) else []
+    longest = _find_longest_address(deployment)
+    members = cluster_address_hosts(longest) if longest else []
+
     for config in deployment.of(GARBD_FILES):
-        for child in config.root.everywhere():
-            if child.words[:1] == ("galera-nodes",):
-                with_data = {host_of(word) for word in re.split(r"[\s,]+", child.value)}
-                yield child, config.hosts or [name for name in members if name not in with_data]
+        for line in config.root.everywhere():
+            if line.words[:1] == ("galera-nodes",):
+                with_data = {host_of(word) for word in re.split(r"[\s,]+", line.value)}
+                without_data = [name for name in members if name not in with_data]
+                yield line, config.hosts or without_data
 
 
 def _read_container(container: Container) -> Iterator[Directive]:
     """Yield an arbitrator for a ``garbd`` container, regardless of its options."""
-    yield Directive((), container.mark, (Directive(("galera-nodes",), container.mark),))
+    arbitrator = Directive(("galera-nodes",), container.mark)
+    yield Directive((), container.mark, inside=(arbitrator,))
 
 
 def _add(draft: Draft) -> None:
     """Add the cluster, with the options of its nodes."""
-    if not (group := draft.groups.get(("galera", STORE))):
+    group = draft.groups.get(("galera", STORE))
+    if not group:
         return
-    servers = [*nodes(draft.deployment)]
+
+    servers = list(nodes(draft.deployment))
     cluster: dict[str, Any] = {"members": group.listed}
-    cluster |= draft.merge_options(PROVIDER, list_settings(draft, group, servers, provider_options))
+    settings = list_settings(draft, group, servers, provider_options)
+    cluster |= draft.merge_options(PROVIDER, settings)
+
+    _report_unknown_options(draft, servers)
+    _report_cluster_names(draft, servers)
+
+    cluster |= _per_node_options(draft, group)
+    arbitrators = [host for host in group.voters if host not in group.hosts]
+    if arbitrators:
+        cluster["garbd"] = Sourced(arbitrators, draft.hosts[arbitrators[0]])
+    cluster |= draft.restart_option("mysqld")
+
+    draft.blocks["galera"] = {STORE: cluster}
+    draft.stores[STORE] = {"resolver": "hosts"}
+
+
+def _report_unknown_options(draft: Draft, servers: Sequence[Directive]) -> None:
     for server in servers:
         for option in provider_options(server):
             key = option.words[0]
-            if not (_KNOWN.is_harmless(key) or is_placeholder(key) or key in PROVIDER):
+            is_covered = _KNOWN.is_harmless(key) or is_placeholder(key) or key in PROVIDER
+            if not is_covered:
                 draft.left_out.setdefault(option.mark.source, []).append(provider_option_name(key))
+
+        # The entries are reported one by one, so the line itself counts as used.
         draft.origin(*server.each(_OPTIONS))
-    names = dict.fromkeys(
-        line.value
-        for node in servers
-        for line in node.each("wsrep-cluster-name")
-        if is_filled_in(line)
-    )
+
+
+def _report_cluster_names(draft: Draft, servers: Sequence[Directive]) -> None:
+    """Report the assumption that nodes with different cluster names are one cluster."""
+    lines = (line for server in servers for line in server.each("wsrep-cluster-name"))
+    names = dict.fromkeys(line.value for line in lines if is_filled_in(line))
     if len(names) > 1:
-        draft.uncertain.append(
-            f"that {' and '.join(names)} are one cluster (if not, pass each separately)"
-        )
-    settings = {host: server for host, _, server in group.members if server}
-    weights = {
-        host: Sourced(int(option.value), draft.origin(option))
-        for host, server in settings.items()
-        for option in provider_options(server)
-        if option.words[0] == "pc-weight" and option.value.isdecimal()
-    }
+        listed = " and ".join(names)
+        draft.uncertain.append(f"that {listed} are one cluster (if not, pass each separately)")
+
+
+def _per_node_options(draft: Draft, group: Group) -> dict[str, Any]:
+    """Return the weights of the nodes, and the nodes that bootstrap a cluster at each start."""
+    servers = {member.host: member.settings for member in group.members if member.settings}
+
+    weights = {}
+    bootstraps = {}
+    for host, server in servers.items():
+        for option in provider_options(server):
+            if option.words[0] == "pc-weight" and option.value.isdecimal():
+                weights[host] = Sourced(int(option.value), draft.origin(option))
+
+        bootstrap = bootstrap_line(server)
+        if bootstrap:
+            bootstraps[host] = bootstrap
+
+    options: dict[str, Any] = {}
     if weights:
-        cluster["weights"] = weights
-    if bootstraps := {
-        host: line for host, server in settings.items() if (line := bootstrap_line(server))
-    }:
-        cluster["begins-alone"] = Sourced([*bootstraps], draft.origin(*bootstraps.values()))
-    if arbitrators := [host for host in group.voters if host not in group.hosts]:
-        cluster["garbd"] = Sourced(arbitrators, draft.hosts[arbitrators[0]])
-    draft.blocks["galera"] = {STORE: {**cluster, **draft.restart_option("mysqld")}}
-    draft.stores[STORE] = {"resolver": "hosts"}
+        options["weights"] = weights
+    if bootstraps:
+        options["begins-alone"] = Sourced(list(bootstraps), draft.origin(*bootstraps.values()))
+    return options
 
 
 def _locate(inventory: Inventory) -> None:
     """Add the data nodes, starting with the proxy's first backend, and the arbitrators."""
     deployment = inventory.deployment
-    servers = [*nodes(deployment)]
+    servers = list(nodes(deployment))
     if not servers:
         return
-    arbitrators = [*_find_arbitrators(deployment)]
+
+    arbitrators = list(_find_arbitrators(deployment))
     without_data = {name for _, names in arbitrators for name in names}
     longest = _find_longest_address(deployment)
     size = len(cluster_address_hosts(longest)) if longest else 0
-    servers_with_files = (
-        Server(aliases, [*server.each("wsrep-node-address")][-1:], settings=server)
-        for config, server, aliases in servers_with_aliases(deployment)
-        # A Compose file for one host often has variants, so it counts only by its address.
-        if is_galera(server)
-        and (size < 2 or config.hosts or not config.instance or inventory.machine(aliases))
-    )
-    roster = Roster(inventory, servers_with_files)
-    lists = [line for server in servers if (line := server.last(ADDRESS))]
-    for line in lists:
+
+    roster = Roster(inventory, _servers_with_files(inventory, size))
+    address_lines = [line for server in servers if (line := server.last(ADDRESS))]
+    for line in address_lines:
         words = (word for word in cluster_address_hosts(line) if word not in without_data)
         roster.add(Server(host_aliases([word]), [line]) for word in words)
-    backends = [entries for servers in inventory.before(STORE) if (entries := [*servers])]
-    for backend in backends:
-        roster.add(backend)
-    writer = as_name(inventory.machine(backends[0][0].aliases)) if backends else ""
+
+    writer = _add_proxy_backends(roster)
     members = sorted(roster.members("db"), key=lambda member: member.host != writer)
     group = locate_peers(inventory, "galera", members)
-    if 1 < size < len(members) and ASSUMED in map(inventory.hosts.get, group.hosts):
+
+    has_unlisted_members = 1 < size < len(members)
+    if has_unlisted_members and any(inventory.hosts.get(host) == ASSUMED for host in group.hosts):
         counts = f"{len(members)} in the files, {size} in wsrep_cluster_address"
         inventory.uncertain.append(f"the number of Galera servers ({counts})")
+
     voters = group.hosts
     for number, (line, names) in enumerate(arbitrators, 1):
-        name = (*names, *host_in_path(line.mark.source), f"garbd{number}")[0]
+        known_names = (*names, *host_in_path(line.mark.source))
+        name = known_names[0] if known_names else f"garbd{number}"
         voters.append(inventory.host(name, inventory.origin(line)))
-    filled = [word for line in lists if is_filled_in(line) for word in cluster_address_hosts(line)]
-    is_known = is_complete(inventory, group, filled)
-    first = (longest or servers[0]) if is_known else None
-    inventory.add(replace(group, line=first, voters=voters, title="Galera"))
+
+    listed_hosts = []
+    for line in address_lines:
+        if is_filled_in(line):
+            listed_hosts += cluster_address_hosts(line)
+
+    evidence = None
+    if is_complete(inventory, group, listed_hosts):
+        evidence = longest or servers[0]
+    inventory.add(replace(group, line=evidence, voters=voters, title="Galera"))
+
+
+def _servers_with_files(inventory: Inventory, cluster_size: int) -> Iterator[Server]:
+    for config, server, aliases in servers_with_aliases(inventory.deployment):
+        if not is_galera(server):
+            continue
+
+        # A Compose file for one host often has variants, so it counts only by its address.
+        may_be_variant = cluster_size >= 2 and config.instance and not config.hosts
+        if may_be_variant and not inventory.machine(aliases):
+            continue
+
+        addresses = list(server.each("wsrep-node-address"))
+        yield Server(aliases, lines=addresses[-1:], settings=server)
+
+
+def _add_proxy_backends(roster: Roster) -> str:
+    """Add the servers that proxies list. Return the host of the first, or an empty string."""
+    inventory = roster.inventory
+    backends = [list(servers) for servers in inventory.before(STORE)]
+    backends = [servers for servers in backends if servers]
+    if not backends:
+        return ""
+
+    for servers in backends:
+        roster.add(servers)
+
+    first_server = backends[0][0]
+    return as_name(inventory.machine(first_server.aliases))
 
 
 def _iter_edits(
@@ -223,8 +289,13 @@ def _set_provider_option(name: str, wanted: str) -> LineEdit:
     def edit_line(line: str) -> str | None:
         if old.search(line):
             return old.sub(wanted, line, count=1)
-        begin = re.match(r"([^=]+=\s*[\"']?)", line)
-        return f"{begin[1]}{wanted}; {line[begin.end() :]}" if begin else None
+
+        assignment = re.match(r"[^=]+=\s*[\"']?", line)
+        if assignment is None:
+            return None
+
+        other_options = line[assignment.end() :]
+        return f"{assignment[0]}{wanted}; {other_options}"
 
     return edit_line
 
@@ -233,14 +304,18 @@ def _to_configs(writer: DesignFileBuilder, store: str) -> Iterator[Config]:
     """Yield the file that all nodes share."""
     if store not in writer.design.galera:
         return
-    spec, path = writer.design.galera[store], ("galera", store)
+
+    spec = writer.design.galera[store]
+    path = ("galera", store)
     members = ",".join((*spec.members, *spec.garbd))
     options = ";".join("=".join(line.words) for line in writer.options(spec, path, PROVIDER))
+
     lines = [
         writer.line([*path, "members"], ADDRESS, f"gcomm://{members}"),
         writer.line(path, _OPTIONS, options),
     ]
     yield writer.config(MYSQL_FILES, path, [writer.line(path, "mysqld", inside=lines)])
+
     if spec.begins_alone:
         alone = writer.line([*path, "begins-alone"], ADDRESS, "gcomm://")
         yield writer.config(MYSQL_FILES, path, [writer.line(path, "mysqld", inside=[alone])])
@@ -248,7 +323,7 @@ def _to_configs(writer: DesignFileBuilder, store: str) -> Iterator[Config]:
 
 
 GALERA_FILES: Final = ConfiguredProgram(
-    "Galera",
+    name="Galera",
     block="galera",
     locate=_locate,
     add=_add,
@@ -258,9 +333,9 @@ GALERA_FILES: Final = ConfiguredProgram(
 )
 
 GARBD_FILES: Final = ConfiguredProgram(
-    "garbd",
-    read_ini,
-    re.compile(r"^[ \t]*(GALERA_(?:NODES|GROUP|OPTIONS))=", re.MULTILINE),
+    name="garbd",
+    read=read_ini,
+    signature=re.compile(r"^[ \t]*(GALERA_(?:NODES|GROUP|OPTIONS))=", re.MULTILINE),
     images="garb(?!age)|galera.?arbit",
     in_container=_read_container,
     started_as=("garbd",),

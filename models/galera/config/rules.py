@@ -33,21 +33,39 @@ _DOCS: Final = "https://galeracluster.com/library/documentation"
 )
 def begins_a_new_cluster(deployment: Deployment) -> Iterator[Breach]:
     """Find ``--wsrep-new-cluster``, or a ``wsrep_cluster_address`` without other nodes."""
-    inventory, lines = deployment.inventory, (node.last(ADDRESS) for node in nodes(deployment))
-    listed_hosts = {word for line in lines if line for word in cluster_address_hosts(line)}
-    addresses = [
-        next((word for word in inventory.aliases(host) if word in listed_hosts), host)
-        for group, _ in inventory.quorums("galera")
-        for host in group.voters
-    ]
+    addresses = ",".join(_member_addresses(deployment)) or "ADDRESS,ADDRESS,ADDRESS"
     for node in nodes(deployment):
         line = bootstrap_line(node)
-        if line is not None and line.words[0] != ADDRESS:
-            yield Breach(line.mark, "--wsrep-new-cluster", "this option only for the first start")
-        elif line is not None:
-            others = ",".join(addresses) or "ADDRESS,ADDRESS,ADDRESS"
-            values = f"wsrep_cluster_address = {line.value}"
-            yield Breach(line.mark, values, f"wsrep_cluster_address = gcomm://{others}")
+        if line is None:
+            continue
+
+        if line.words[0] == ADDRESS:
+            yield Breach(
+                line.mark,
+                values=f"wsrep_cluster_address = {line.value}",
+                instead=f"wsrep_cluster_address = gcomm://{addresses}",
+            )
+        else:
+            yield Breach(
+                line.mark,
+                values="--wsrep-new-cluster",
+                instead="this option only for the first start",
+            )
+
+
+def _member_addresses(deployment: Deployment) -> Iterator[str]:
+    """Yield the address of each member, preferably as a ``wsrep_cluster_address`` spells it."""
+    inventory = deployment.inventory
+    listed_hosts: set[str] = set()
+    for node in nodes(deployment):
+        line = node.last(ADDRESS)
+        if line:
+            listed_hosts.update(cluster_address_hosts(line))
+
+    for group, _ in inventory.quorums("galera"):
+        for host in group.voters:
+            listed_aliases = (alias for alias in inventory.aliases(host) if alias in listed_hosts)
+            yield next(listed_aliases, host)
 
 
 @rule(
@@ -62,6 +80,7 @@ def even_number_of_nodes(deployment: Deployment) -> Iterator[Breach]:
     options = (line for node in nodes(deployment) for line in provider_options(node))
     if any(option.words[0] == "pc-weight" for option in options):
         return
+
     for group, mark in deployment.inventory.quorums("galera"):
         if len(group.voters) % 2 == 0:
             instead = "garbd on another host, or one more node"
@@ -80,6 +99,7 @@ def copy_stops_the_donor(deployment: Deployment) -> Iterator[Breach]:
     # mariabackup is for MariaDB only (Percona XtraDB Cluster, "State snapshot transfer").
     method = "xtrabackup-v2" if deployment.release("mysql") else "mariabackup, with wsrep_sst_auth"
     instead = f"wsrep_sst_method = {method}"
+
     is_set = any(node.last("wsrep-sst-method") for node in nodes(deployment))
     for node in nodes(deployment):
         line = node.last("wsrep-sst-method")
@@ -105,6 +125,6 @@ def both_parts_go_on(deployment: Deployment) -> Iterator[Breach]:
                 name = provider_option_name(option.words[0])
                 yield Breach(
                     option.mark,
-                    f"{name}={option.value}",
-                    f"{name}=false, and garbd as a third member",
+                    values=f"{name}={option.value}",
+                    instead=f"{name}=false, and garbd as a third member",
                 )
