@@ -28,9 +28,11 @@ class _GroupRenderer(MySqlRenderer):
 
     def change_members(self, change: BlockChange) -> Iterator[Step]:
         """Yield the new members. Source: ``check_cluster_status`` in MySQL Router 8.0."""
-        if not (change.added and change.name in change.design.mysql_router):
+        grows_behind_router = change.added and change.name in change.design.mysql_router
+        if not grows_behind_router:
             yield from super().change_members(change)
             return
+
         yield warn(NEW_MEMBER_WARNING)
         yield require(
             f"the group and the cluster's metadata have the members {', '.join(change.hosts)}",

@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING, Any, Final
 
 from sengu.models.base.files.directives import Directive
 from sengu.models.base.files.edits import Edit
+from sengu.models.base.files.groups import Group
 from sengu.models.base.files.hosts import host_aliases
 from sengu.models.base.files.options import Options
 from sengu.models.base.files.programs import ConfiguredProgram
@@ -50,9 +51,12 @@ _OLD_DEFAULTS: Final = {
 
 def _locate(inventory: Inventory) -> None:
     """Add the members found in option files, then in seed lists, then in proxy backends."""
-    servers, routed = group_servers(inventory.deployment), routed_groups(inventory.deployment)
-    if not servers and not implies_group(inventory.deployment):
+    deployment = inventory.deployment
+    servers = group_servers(deployment)
+    routed = routed_groups(deployment)
+    if not servers and not implies_group(deployment):
         return
+
     roster = Roster(inventory, _servers_with_files(inventory))
     seeds = [line for server in servers if (line := server.last(SEEDS))]
     for line in seeds:
@@ -61,30 +65,40 @@ def _locate(inventory: Inventory) -> None:
         roster.add(listed)
     if not seeds:
         _drop_spares(roster)
-    group = locate_peers(inventory, "group-replication", [*roster.members("db")])
+
+    group = locate_peers(inventory, "group-replication", list(roster.members("db")))
     if len(group.known_hosts) < 2 and routed:
         doubt = "routes to a group with unknown members; add the output of `cluster.status()`"
         inventory.doubts.append(f"{inventory.place(routed[0])}: {doubt}")
-    added = {line.words[2] for line in topology_lines(inventory.deployment, "server", "added")}
-    is_partial = topology_lines(inventory.deployment, "unnamed") or len(added) == len(group.hosts)
-    if is_partial and not (roster.is_closed or seeds or servers[1:]):
+
+    added = {line.words[2] for line in topology_lines(deployment, "server", "added")}
+    is_partial = topology_lines(deployment, "unnamed") or len(added) == len(group.hosts)
+    if is_partial and not (roster.is_closed or seeds or len(servers) > 1):
         inventory.uncertain.append("the number of servers (the script does not name all members)")
-    addresses = [host for line in seeds for host in host_aliases(_seed_addresses(line)).addresses]
+
+    addresses: list[str] = []
+    for line in seeds:
+        addresses += host_aliases(_seed_addresses(line)).addresses
     if servers and is_complete(inventory, group, addresses):
-        line = (*seeds, *servers)[0]
+        line = seeds[0] if seeds else servers[0]
         inventory.add(replace(group, line=line, voters=group.hosts, title="Group Replication"))
 
 
 def _drop_spares(roster: Roster) -> None:
     """If a MySQL Shell script lists all members, drop the servers that it does not add."""
-    inventory, deployment = roster.inventory, roster.inventory.deployment
+    inventory = roster.inventory
+    deployment = inventory.deployment
     seeds = topology_lines(deployment, "server", "seed")
     lines = (*seeds, *topology_lines(deployment, "server", "added"))
     named = {line.words[2] for line in lines}
+
     hosts = [inventory.machine(server.aliases) for server in roster.servers]
     spare = [host for host in hosts if named.isdisjoint(inventory.aliases(host))]
+    joining = len(hosts) - len(spare)
+
     names_all = seeds and not topology_lines(deployment, "unnamed")
-    if names_all and spare and 2 < len(hosts) - len(spare) == len(named):
+    forms_group = joining > 2 and joining == len(named)
+    if names_all and forms_group and spare:
         inventory.guesses.append(f"that {', '.join(spare)} never join (no script adds them)")
         pairs = zip(roster.servers, hosts, strict=True)
         roster.servers = [server for server, host in pairs if host not in spare]
@@ -92,46 +106,65 @@ def _drop_spares(roster: Roster) -> None:
 
 def _add(draft: Draft) -> None:
     """Add the group, with the options of its members."""
-    if not (members := draft.groups.get(("group-replication", STORE))):
+    members = draft.groups.get(("group-replication", STORE))
+    if not members:
         return
+
     servers = group_servers(draft.deployment)
     group: dict[str, Any] = {"members": members.listed, **_choose_version(draft)}
     if has_old_defaults(draft.deployment):
         origin = f"the default before 8.0.21 ({release_origin(draft)})"
         group |= {key: Sourced(value, origin) for key, value in _OLD_DEFAULTS.items()}
+
     settings = list_settings(draft, members, servers, lambda server: server.inside)
     group |= draft.merge_options(
         SERVER, settings, exempt=READ_ONLY, defaults=lambda: _list_defaults(draft, group["version"])
     )
-    modes = (server.last("group-replication-single-primary-mode") for server in servers)
-    if multi_primary := next(
-        (line for line in modes if line and line.value.lower() in ("off", "0", "false")), None
-    ):
-        place = draft.origin(multi_primary)
-        draft.uncertain.append(
-            f"how multi-primary mode fails (simulated with a single primary, {place})"
-        )
+    _report_unsimulated_modes(draft, servers)
+
+    weights = _member_weights(draft, members)
+    if weights:
+        group["member-weights"] = weights
+    group |= draft.restart_option("mysqld")
+
+    draft.blocks["group-replication"] = {STORE: group}
+    draft.stores[STORE] = {"resolver": "hosts"}
+
+
+def _report_unsimulated_modes(draft: Draft, servers: Sequence[Directive]) -> None:
+    """Report several primaries or several groups; one of each is simulated."""
+    for server in servers:
+        single_primary = server.last("group-replication-single-primary-mode")
+        if single_primary and single_primary.value.lower() in ("off", "0", "false"):
+            place = draft.origin(single_primary)
+            draft.uncertain.append(
+                f"how multi-primary mode fails (simulated with a single primary, {place})"
+            )
+            break
+
     names = {server.text("group-replication-group-name") for server in servers} - {""}
     if len(names) > 1 or topology_lines(draft.deployment, "creates", "clusterset"):
         draft.uncertain.append("that all servers are in one group (pass each group separately)")
-    weights = {
-        host: Sourced(int(line.value), draft.origin(line))
-        for host, _, server in members.members
-        if server and (line := server.last(_WEIGHT)) and line.value.isdecimal()
-    }
-    if weights:
-        group["member-weights"] = weights
-    draft.blocks["group-replication"] = {STORE: {**group, **draft.restart_option("mysqld")}}
-    draft.stores[STORE] = {"resolver": "hosts"}
+
+
+def _member_weights(draft: Draft, group: Group) -> dict[str, Sourced]:
+    weights = {}
+    for member in group.members:
+        line = member.settings.last(_WEIGHT) if member.settings else None
+        if line and line.value.isdecimal():
+            weights[member.host] = Sourced(int(line.value), draft.origin(line))
+    return weights
 
 
 def _list_defaults(draft: Draft, version: Sourced) -> dict[str, object]:
     consistency = "EVENTUAL" if version.value == "8.0" else "BEFORE_ON_PRIMARY_FAILOVER"
-    return {
+    defaults: dict[str, object] = {
         "group-replication-exit-state-action": SERVER.default_spec(version).exit_state_action,
         "group-replication-consistency": consistency,
-        **(dict.fromkeys(_OLD_DEFAULTS, 0) if has_old_defaults(draft.deployment) else {}),
     }
+    if has_old_defaults(draft.deployment):
+        defaults.update(dict.fromkeys(_OLD_DEFAULTS, 0))
+    return defaults
 
 
 def has_old_defaults(deployment: Deployment) -> bool:
@@ -140,7 +173,10 @@ def has_old_defaults(deployment: Deployment) -> bool:
 
 
 def _seed_addresses(seeds: Directive) -> Iterator[str]:
-    return filter(None, (word.strip() for word in ",".join(seeds.words[1:]).split(",")))
+    for word in seeds.words[1:]:
+        for address in word.split(","):
+            if address.strip():
+                yield address.strip()
 
 
 def _choose_version(draft: Draft) -> dict[str, Sourced]:
@@ -157,12 +193,11 @@ def _servers_with_files(inventory: Inventory) -> Iterator[Server]:
     for _, server, aliases in servers_with_aliases(inventory.deployment):
         if server not in grouped:
             continue
-        address_lines = [
-            server.last(name) for name in ("report-host", "group-replication-local-address")
-        ]
+
+        address = server.last("report-host") or server.last("group-replication-local-address")
         bootstrap = server.last("group-replication-bootstrap-group")
         first = True if bootstrap is not None and is_on(bootstrap) else None
-        yield Server(aliases, [*filter(None, address_lines)][:1], first=first, settings=server)
+        yield Server(aliases, lines=[address] if address else [], first=first, settings=server)
 
 
 def _iter_edits(
@@ -170,23 +205,27 @@ def _iter_edits(
 ) -> Iterator[Edit]:
     """Yield edits that set an option on each member, adding the line if it is missing."""
     for server in group_members(deployment):
-        first = next((line for line in server.inside if "group" in line.words[0]), server.inside[0])
-        yield timeout_edit(server.last(path[-1]), first, name, value)
+        group_options = (line for line in server.inside if "group" in line.words[0])
+        anchor = next(group_options, server.inside[0])
+        yield timeout_edit(server.last(path[-1]), anchor, name, value)
 
 
 def _to_configs(writer: DesignFileBuilder, store: str) -> Iterator[Config]:
     """Yield the file that all members share."""
     if store not in writer.design.group_replication:
         return
-    spec, path = writer.design.group_replication[store], ("group-replication", store)
+
+    spec = writer.design.group_replication[store]
+    path = ("group-replication", store)
     seeds = ",".join(f"{host}:{_PORT}" for host in spec.members)
     lines = [writer.line([*path, "members"], SEEDS, seeds), *writer.options(spec, path, SERVER)]
+
     yield writer.config(MYSQL_FILES, path, [writer.line(path, "mysqld", inside=lines)])
     yield writer.unit("mysqld", spec, path)
 
 
 GROUP_FILES: Final = ConfiguredProgram(
-    "Group Replication",
+    name="Group Replication",
     versions=("mysql",),
     block="group-replication",
     locate=_locate,

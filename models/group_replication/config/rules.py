@@ -55,9 +55,10 @@ def begins_a_second_group(deployment: Deployment) -> Iterator[Breach]:
 )
 def never_comes_back(deployment: Deployment) -> Iterator[Breach]:
     """Find ``group_replication_autorejoin_tries = 0``, the default before 8.0.21."""
+    name = "group_replication_autorejoin_tries"
     is_old = has_old_defaults(deployment)
+
     for server in group_members(deployment):
-        name = "group_replication_autorejoin_tries"
         line = server.last("group-replication-autorejoin-tries")
         if line is None and is_old:
             upgrade = " (needs MySQL 8.0.16)" if deployment.older("mysql", "8.0.16") else ""
@@ -93,9 +94,11 @@ def even_number_in_group(deployment: Deployment) -> Iterator[Breach]:
     """Find groups with an even number of members."""
     for group, mark in deployment.inventory.quorums("group-replication"):
         if len(group.voters) % 2 == 0:
-            instead = f"{len(group.voters) + 1} members"
             yield Breach(
-                mark, group.describe_tolerance("members"), instead, warnings=(NEW_MEMBER_WARNING,)
+                mark,
+                values=group.describe_tolerance("members"),
+                instead=f"{len(group.voters) + 1} members",
+                warnings=(NEW_MEMBER_WARNING,),
             )
 
 
@@ -116,8 +119,13 @@ def expels_too_late(deployment: Deployment) -> Iterator[Breach]:
         line = _find_explicit_setting(server, "group-replication-member-expel-timeout")
         if line is not None and read_int(line, 5) > 30:
             option = "group_replication_member_expel_timeout"
-            values, risk = f"{option} = {line.value}", RENDERER.risks[option.replace("_", "-")]
-            yield Breach(line.mark, values, f"{option} = 30 or less", warnings=(risk,))
+            risk = RENDERER.risks["group-replication-member-expel-timeout"]
+            yield Breach(
+                line.mark,
+                values=f"{option} = {line.value}",
+                instead=f"{option} = 30 or less",
+                warnings=(risk,),
+            )
 
 
 @rule(
@@ -131,8 +139,12 @@ def writes_without_a_group(deployment: Deployment) -> Iterator[Breach]:
     """Find members that start without ``super_read_only``; even the primary can safely set it."""
     for server in group_members(deployment):
         line = server.last("super-read-only")
-        if line is None or (is_filled_in(line) and not is_on(line)):
+        is_writable = line is None or (is_filled_in(line) and not is_on(line))
+        if is_writable:
             value = "OFF" if line else "OFF (default)"
-            mark = (line or server).mark
-            values = f"super_read_only = {value}"
-            yield Breach(mark, values, "super_read_only = ON", warnings=(READ_ONLY_WARNING,))
+            yield Breach(
+                (line or server).mark,
+                values=f"super_read_only = {value}",
+                instead="super_read_only = ON",
+                warnings=(READ_ONLY_WARNING,),
+            )
