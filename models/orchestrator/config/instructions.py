@@ -87,23 +87,29 @@ class _OrchestratorRenderer(Renderer):
     def steps(self, change: BlockChange) -> Iterator[Step]:
         if change.is_new:  # The filters are empty by default, and nothing fails over.
             change = change._replace(values={_FILTERS: True, **change.values})
+
         added = (action for key in _HOOKS for action in list_new_actions(change, key))
-        if change.split(*_GUARDS)[0] or any(action in FENCING_ACTIONS for action in added):
+        guards, _ = change.split(*_GUARDS)
+        if guards or any(action in FENCING_ACTIONS for action in added):
             yield warn(_HEALTHY_MASTER)
+
         _, options = change.split(*_HOOKS, *_GUARDS, "fencing")
         yield from super().steps(options)
         if options.values.get(_FILTERS):
             yield Step(WILDCARD_WARNING)
+
         for key, hook in _HOOKS.items():
             yield from describe_scripts(change, key, hook, _HOOKS_MANUAL)
-        if change.split(*_GUARDS)[0]:
+        if guards:
             yield require("the fencing script succeeds without acting in both cases", _HOOKS_MANUAL)
-        if on_failure := change.values.get(("fencing", "on-failure")):
+
+        on_failure = change.values.get(("fencing", "on-failure"))
+        if on_failure:
             code = "0" if on_failure == "continue" else "an error, which aborts the failover,"
             yield require(f"the fencing script exits with {code} if it fails", _HOOKS_MANUAL)
-        yield from describe_power_control(
-            change, aborts=change.new.fencing.on_failure != "continue"
-        )
+
+        aborts = change.new.fencing.on_failure != "continue"
+        yield from describe_power_control(change, aborts=aborts)
 
     def change_members(self, change: BlockChange) -> Iterator[Step]:
         if change.is_new:

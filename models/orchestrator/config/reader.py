@@ -55,22 +55,27 @@ _LOGGING_HOOK: Final = re.compile(r"\s*(?:echo|logger)\b[^|;&]*")
 
 def _read(text: str, name: str) -> Directive:
     root = read_hcl(text, name)
-    lines = (
-        Directive(
-            (key, *line.words[1:]) if _is_safe_to_keep(key, line.value) else (key,), line.mark
-        )
-        for line in root.inside
-        if (key := line.words[0].lower())
-        and not (key.endswith("processes") and _LOGGING_HOOK.fullmatch(line.value))
-    )
+
+    lines = []
+    for line in root.inside:
+        key = line.words[0].lower()
+        only_logs = key.endswith("processes") and _LOGGING_HOOK.fullmatch(line.value)
+        if not key or only_logs:
+            continue
+
+        values = line.words[1:] if _is_safe_to_keep(key, line.value) else ()
+        lines.append(Directive((key, *values), line.mark))
     return Directive((), root.mark, tuple(lines))
 
 
 def _is_safe_to_keep(key: str, value: str) -> bool:
-    is_plain = value in ("true", "false") or value.replace(".", "", 1).isdecimal()
-    return bool(_SAFE_STRING_OPTION.fullmatch(key)) or (
-        is_plain and not key.endswith(("password", "token"))
-    )
+    if _SAFE_STRING_OPTION.fullmatch(key):
+        return True
+    if key.endswith(("password", "token")):
+        return False
+
+    is_number = value.replace(".", "", 1).isdecimal()
+    return is_number or value in ("true", "false")
 
 
 def has_recovery_filter(root: Directive) -> bool:
@@ -84,33 +89,45 @@ def has_recovery_filter(root: Directive) -> bool:
 
 def has_failover_hook(root: Directive) -> bool:
     """Return whether a post-failover hook does more than log a line."""
-    return any(
-        root.values(name) for name in ("postmasterfailoverprocesses", "postfailoverprocesses")
-    )
+    hooks = ("postmasterfailoverprocesses", "postfailoverprocesses")
+    return any(root.values(hook) for hook in hooks)
 
 
 def _server_lists(deployment: Deployment, store: str) -> Iterator[list[Server]]:
-    if store == "mysql":
-        for config in deployment.of(ORCHESTRATOR_FILES)[:1]:
-            seeds = config.root.each("discoveryseeds")
-            yield [Server(host_aliases([line.value]), [line]) for line in seeds]
+    if store != "mysql":
+        return
+
+    files = deployment.of(ORCHESTRATOR_FILES)
+    if files:
+        seeds = files[0].root.each("discoveryseeds")
+        yield [Server(host_aliases([line.value]), [line]) for line in seeds]
 
 
 def _locate(inventory: Inventory) -> None:
     """Add the Raft nodes; without Raft, one Orchestrator for each copy of the file."""
-    for config in inventory.deployment.of(ORCHESTRATOR_FILES)[:1]:
-        if (
-            lines := [*config.root.each("raftnodes")]
-            if is_enabled(config.root.last("raftenabled"))
-            else []
-        ):
-            names = (inventory.machine(host_aliases([line.value])) for line in lines)
-            hosts = (name or f"orc{number}" for number, name in enumerate(names, 1))
-            members = inventory.members(hosts, inventory.origin(*lines))
-            voters = [member.host for member in members]
-            inventory.add(Group("orchestrator", members, STORE, lines[0], voters, "Orchestrator"))
-        else:
-            inventory.locate_copies(ORCHESTRATOR_FILES, STORE, assumed=("admin1",))
+    files = inventory.deployment.of(ORCHESTRATOR_FILES)
+    if not files:
+        return
+
+    root = files[0].root
+    raft_nodes = list(root.each("raftnodes"))
+    uses_raft = raft_nodes and is_enabled(root.last("raftenabled"))
+    if not uses_raft:
+        inventory.locate_copies(ORCHESTRATOR_FILES, STORE, assumed=("admin1",))
+        return
+
+    names = (inventory.machine(host_aliases([line.value])) for line in raft_nodes)
+    hosts = (name or f"orc{number}" for number, name in enumerate(names, 1))
+    members = inventory.members(hosts, inventory.origin(*raft_nodes))
+    group = Group(
+        block="orchestrator",
+        members=members,
+        name=STORE,
+        line=raft_nodes[0],
+        voters=[member.host for member in members],
+        title="Orchestrator",
+    )
+    inventory.add(group)
 
 
 def has_pseudo_gtid(deployment: Deployment) -> bool:
@@ -127,7 +144,9 @@ def find_missing_auto_position(deployment: Deployment) -> Positioning | None:
     Orchestrator (730db91f) reads ``Auto_Position`` or MariaDB's ``Using_Gtid``, whatever
     ``gtid_mode`` is (``instance_dao.go``), and needs it on every replica (``analysis_dao.go``).
     """
-    return None if has_pseudo_gtid(deployment) else find_file_positioning(deployment.inventory)
+    if has_pseudo_gtid(deployment):
+        return None
+    return find_file_positioning(deployment.inventory)
 
 
 def _add(draft: Draft) -> None:
@@ -139,61 +158,84 @@ def _add(draft: Draft) -> None:
         reason = "Orchestrator is left out, because another program handles failover"
         draft.omitted.append(f"{draft.label(files[0].name)}: {reason}")
         return
-    root, group = _choose_file(draft, files), draft.blocks["mysql"][STORE]
-    if "gtid-mode" not in group or group["gtid-mode"].value != "yes":
-        group["gtid-mode"] = Sourced("yes", ASSUMED)
-    modes = (server.last("gtid-mode") for server in mysql_servers(draft.deployment))
-    if gtid_off := next((line for line in modes if line and line.value.upper() == "OFF"), None):
-        guess = f"that GTIDs are on, despite {draft.place(gtid_off)}"
-        draft.ledger.assume_fixed("failover-needs-gtids", or_guess=guess)
-    elif statement := find_missing_auto_position(draft.deployment):
-        guess = f"that replicas use auto-positioning, despite {draft.place(statement.line)}"
-        draft.ledger.assume_fixed("failover-needs-gtids", or_guess=guess)
+
+    root = _choose_file(draft, files)
+    _assume_gtids(draft)
     if not root.inside:
         draft.decisive.append("that Orchestrator recovers this cluster (its file was not provided)")
+
     nodes = draft.groups["orchestrator", STORE]
     block: dict[str, Any] = {"hosts": nodes.listed}
     if len(nodes.hosts) > 1 and not nodes.voters:
         block["raft-enabled"] = Sourced("no", ASSUMED)
     copies = [draft.server_settings(file, _option_lines(file.root)) for file in files]
     block |= draft.merge_options(OPTIONS, copies)
+
     if has_failover_hook(root):
         block.pop("apply-mysql-promotion-after-master-failover", None)
-        if (line := root.last("applymysqlpromotionaftermasterfailover")) and not is_enabled(line):
-            draft.decisive.append(
-                f"that a hook makes the new source writable ({draft.place(line)})"
-            )
+        promotion = root.last("applymysqlpromotionaftermasterfailover")
+        if promotion and not is_enabled(promotion):
+            place = draft.place(promotion)
+            draft.decisive.append(f"that a hook makes the new source writable ({place})")
     block |= _promotion_rules(draft, root, draft.servers_of(STORE))
-    if not has_recovery_filter(root):
+
+    recovers = has_recovery_filter(root)
+    if not recovers:
         origin = draft.origin(*root.each(FILTERS)) or f"{draft.label(root.mark.source)} has none"
         block["recover-master-cluster-filters"] = Sourced("no", origin)
     else:
         for config in files:
             _report_filters(draft, config.root.values(FILTERS))
-    if not any(root.values(name) for name in ("datacenterpattern", "detectdatacenterquery")):
+
+    knows_data_centers = root.values("datacenterpattern") or root.values("detectdatacenterquery")
+    if not knows_data_centers:
         block.pop("prevent-cross-data-center-master-failover", None)  # all in one data center
-    draft.blocks["orchestrator"] = {STORE: {**block, **draft.restart_option("orchestrator")}}
-    draft.add_operator(
-        STORE, "orchestrator" if has_recovery_filter(root) else "an Orchestrator that promotes"
-    )
+
+    block |= draft.restart_option("orchestrator")
+    draft.blocks["orchestrator"] = {STORE: block}
+    draft.add_operator(STORE, "orchestrator" if recovers else "an Orchestrator that promotes")
+
+
+def _assume_gtids(draft: Draft) -> None:
+    """Turn GTIDs on, which Orchestrator needs, and report the first line that contradicts that."""
+    group = draft.blocks["mysql"][STORE]
+    if "gtid-mode" not in group or group["gtid-mode"].value != "yes":
+        group["gtid-mode"] = Sourced("yes", ASSUMED)
+
+    for server in mysql_servers(draft.deployment):
+        mode = server.last("gtid-mode")
+        if mode and mode.value.upper() == "OFF":
+            guess = f"that GTIDs are on, despite {draft.place(mode)}"
+            draft.ledger.assume_fixed("failover-needs-gtids", or_guess=guess)
+            return
+
+    statement = find_missing_auto_position(draft.deployment)
+    if statement:
+        guess = f"that replicas use auto-positioning, despite {draft.place(statement.line)}"
+        draft.ledger.assume_fixed("failover-needs-gtids", or_guess=guess)
 
 
 def _choose_file(draft: Draft, files: Sequence[Config]) -> Directive:
     """Return a file that agrees with most nodes on whether any cluster is recovered."""
-    settings, provided = [], [file for file in files if file.root.inside] or files
+    provided = [file for file in files if file.root.inside] or files
+
+    settings = []
     for file in provided:
         text = "set" if has_recovery_filter(file.root) else "empty"
-        settings.append(
-            Setting(draft.server_settings(file, ()), text, text, file.root.last(FILTERS))
-        )
-    name, consequence = "RecoverMasterClusterFilters", Consequence(is_decisive=True)
+        server = draft.server_settings(file, ())
+        settings.append(Setting(server, value=text, text=text, line=file.root.last(FILTERS)))
+
+    name = "RecoverMasterClusterFilters"
+    consequence = Consequence(is_decisive=True)
     chosen = draft.choose(FILTERS, settings, name, consequence, package="orchestrator")
     return provided[settings.index(chosen)].root
 
 
 def _option_lines(root: Directive) -> Iterator[Directive]:
     yield from root.inside
-    if (line := root.last("recoveryperiodblockseconds")) and line.value == "0":
+
+    line = root.last("recoveryperiodblockseconds")
+    if line and line.value == "0":
         # The older option then applies (``postReadAdjustments``).
         minutes = read_int(root.last("recoveryperiodblockminutes"), 60)
         yield Directive((line.words[0], str(60 * minutes)), line.mark)
@@ -204,13 +246,17 @@ def _report_filters(draft: Draft, filters: Sequence[str]) -> None:
 
     A filter is a pattern for the cluster's name or alias (``filtersMatchCluster``).
     """
-    if not filters or {"*", ".*"} & {*filters}:
+    has_wildcard = "*" in filters or ".*" in filters
+    if not filters or has_wildcard:
         return
+
     ports = {"3306", *(address.port for address in draft.deployment.listening[STORE])}
     hosts = [name for host in draft.servers_of(STORE) for name in draft.aliases(host)]
     names = [f"{host}:{port}" for host in hosts for port in ports]
+
     guess = f"that RecoverMasterClusterFilters ({', '.join(filters)}) matches this cluster"
-    if any(_matches(text.removeprefix("alias~="), name) for text in filters for name in names):
+    patterns = [text.removeprefix("alias~=") for text in filters]
+    if any(_matches(pattern, name) for pattern in patterns for name in names):
         draft.guesses.append(guess)
     else:
         draft.decisive.append(f"{guess}, although it matches no known host")
@@ -218,8 +264,12 @@ def _report_filters(draft: Draft, filters: Sequence[str]) -> None:
 
 def _matches(pattern: str, name: str) -> bool:
     """Return whether a filter matches; false if it is invalid, or could take too long in Python."""
-    if not pattern or re.search(r"\)[*+{]|\[\[", pattern) or len(re.findall("[*+?{]", pattern)) > 4:
+    repeats_group = re.search(r"\)[*+{]", pattern)
+    has_nested_set = "[[" in pattern
+    quantifiers = re.findall("[*+?{]", pattern)
+    if not pattern or repeats_group or has_nested_set or len(quantifiers) > 4:
         return False
+
     try:
         return re.search(pattern, name) is not None
     except (re.error, OverflowError):
@@ -228,57 +278,69 @@ def _matches(pattern: str, name: str) -> bool:
 
 def _promotion_rules(draft: Draft, root: Directive, hosts: Sequence[str]) -> dict[str, Sourced]:
     """Return ``must_not`` rules for the servers that a filter excludes. Only ``.*`` is special."""
-    rules, lines = {}, [*root.each("promotionignorehostnamefilters")]
+    lines = list(root.each("promotionignorehostnamefilters"))
+
+    rules = {}
     for line in lines:
-        parts = line.value.replace("\\", "").strip("^$").split(".*")
         for host in hosts:
-            words = draft.machines.words(host)
-            if line.value and any(all(part in word for part in parts) for word in words):
+            names = draft.machines.words(host)
+            if line.value and any(_has_literal_parts(name, line.value) for name in names):
                 rules[host] = "must_not"
-                draft.origin(line)
-    return {"promotion-rules": Sourced(rules, draft.place(lines[0]))} if rules else {}
+                draft.origin(line)  # This marks the line as used.
+
+    if not rules:
+        return {}
+    return {"promotion-rules": Sourced(rules, draft.place(lines[0]))}
+
+
+def _has_literal_parts(name: str, pattern: str) -> bool:
+    parts = pattern.replace("\\", "").strip("^$").split(".*")
+    return all(part in name for part in parts)
 
 
 def _iter_edits(
     deployment: Deployment, path: Sequence[str], name: str, value: str
 ) -> Iterator[Edit]:
+    wanted = f'"{name}": {value}'
     for config in deployment.of(ORCHESTRATOR_FILES):
-        wanted = f'"{name}": {value}'
-        if line := config.root.last(name.lower()):
+        entries = config.root.inside
+        line = config.root.last(name.lower())
+        if line:
             yield Edit(line.mark, replace_value(line.words, value), wanted)
-        elif config.root.inside:
-            alone = len(config.root.inside) == 1
-            yield Edit(
-                config.root.inside[0].mark,
-                insert_entry_before(name, value, alone=alone),
-                wanted,
-            )
+        elif entries:
+            insertion = insert_entry_before(name, value, alone=len(entries) == 1)
+            yield Edit(entries[0].mark, insertion, wanted)
 
 
 def _to_configs(writer: DesignFileBuilder, store: str) -> Iterator[Config]:
     """Yield the file that all nodes share."""
     if store not in writer.design.orchestrator:
         return
-    spec, path = writer.design.orchestrator[store], ("orchestrator", store)
+
+    spec = writer.design.orchestrator[store]
+    path = ("orchestrator", store)
     lines = writer.options(spec, path, OPTIONS)
     if spec.recover_master_cluster_filters:
         lines.append(writer.line(path, FILTERS, "*"))
+
     if MAKE_WRITABLE in list_actions(spec.post_failover_processes):
         lines.append(writer.line(path, "postfailoverprocesses", MAKE_WRITABLE))
     before = list_actions(spec.pre_failover_processes)
     if POWER_OFF in before and spec.fencing.on_failure != "continue":
         lines.append(writer.line(path, "prefailoverprocesses", POWER_OFF))
+
     if spec.raft_enabled:
         lines.append(writer.line(path, "raftenabled", "true"))
         lines += [writer.line([*path, "hosts"], "raftnodes", host) for host in spec.hosts]
+
     yield writer.config(ORCHESTRATOR_FILES, path, lines)
     yield writer.unit("orchestrator", spec, path)
 
 
 ORCHESTRATOR_FILES: Final = ConfiguredProgram(
-    "Orchestrator",
-    _read,
-    name_pattern(
+    name="Orchestrator",
+    read=_read,
+    signature=name_pattern(
         r"MySQL(?:Topology|Orchestrator)\w+|InstancePollSeconds|Recover\w+(?:Filters|Seconds)"
         r"|Raft(?:Enabled|Nodes|Bind)|BackendDB|\w+Failover(?:Processes)?"
     ),

@@ -44,6 +44,7 @@ if TYPE_CHECKING:
 
 _SLAVE_POS_WARNING: Final = "a replica's gtid_slave_pos must cover the data that it already has"
 _DOCS: Final = "https://github.com/percona/orchestrator/blob/master/docs"
+_LAG_QUERIES: Final = ("replicationlagquery", "slavelagquery")
 
 
 def _settings(deployment: Deployment) -> list[Directive]:
@@ -73,9 +74,13 @@ def no_cluster_is_recovered(deployment: Deployment) -> Iterator[Breach]:
     for root in _settings(deployment):
         if not has_recovery_filter(root):
             line = root.last(FILTERS)
-            values = f"RecoverMasterClusterFilters: [{line.value if line else ''}]"
-            instead = '"RecoverMasterClusterFilters": ["*"]'
-            yield Breach((line or root).mark, values, instead, warnings=(WILDCARD_WARNING,))
+            filters = line.value if line else ""
+            yield Breach(
+                (line or root).mark,
+                values=f"RecoverMasterClusterFilters: [{filters}]",
+                instead='"RecoverMasterClusterFilters": ["*"]',
+                warnings=(WILDCARD_WARNING,),
+            )
 
 
 @rule(
@@ -107,23 +112,32 @@ def failover_needs_gtids(deployment: Deployment) -> Iterator[Breach]:
     """Find a lack of ``gtid_mode`` or auto-positioning, except with Pseudo-GTID."""
     if not _settings(deployment) or has_pseudo_gtid(deployment):
         return
-    if statement := find_missing_auto_position(deployment):
+
+    statement = find_missing_auto_position(deployment)
+    if statement:
         is_mysql = statement.option.endswith("AUTO_POSITION")
-        setting = f"{statement.option}={1 if is_mysql else 'slave_pos'}"
+        value = "1" if is_mysql else "slave_pos"
+        setting = f"{statement.option}={value}"
         yield Breach(
             statement.line.mark,
-            f"replication is set up without {setting}",
-            f"{setting} on each replica, without a log file and position",
+            values=f"replication is set up without {setting}",
+            instead=f"{setting} on each replica, without a log file and position",
             warnings=(AUTO_POSITION_WARNING if is_mysql else _SLAVE_POS_WARNING,),
         )
+
     gtids = GTID_OPTIONS[0]
     for server in _monitored_servers(deployment):
         line = server.last(gtids.name)
-        if not (gtids.is_set(line) or is_mariadb(deployment, server)):
-            values = f"gtid_mode {line.value if line else 'OFF (default)'}"
-            instead = "gtid_mode = ON, enforce_gtid_consistency = ON"
-            warning = format_gtid_warning(deployment)
-            yield Breach((line or server).mark, values, instead, warnings=(warning,))
+        if gtids.is_set(line) or is_mariadb(deployment, server):
+            continue
+
+        mode = line.value if line else "OFF (default)"
+        yield Breach(
+            (line or server).mark,
+            values=f"gtid_mode {mode}",
+            instead="gtid_mode = ON, enforce_gtid_consistency = ON",
+            warnings=(format_gtid_warning(deployment),),
+        )
 
 
 @rule(
@@ -139,9 +153,18 @@ def replica_cannot_be_a_source(deployment: Deployment) -> Iterator[Breach]:
     is_on_by_default = simulated_version(deployment).startswith("8")
     for server in _monitored_servers(deployment):
         line = server.last("log-replica-updates") or server.last("log-slave-updates")
-        if not (is_on(line) or not is_filled_in(line) if line else is_on_by_default):
-            values = f"log_slave_updates {line.value if line else 'OFF (default)'}"
-            yield Breach((line or server).mark, values, "log_slave_updates = ON, with log_bin")
+        if line:
+            may_log_updates = is_on(line) or not is_filled_in(line)
+        else:
+            may_log_updates = is_on_by_default
+
+        if not may_log_updates:
+            value = line.value if line else "OFF (default)"
+            yield Breach(
+                (line or server).mark,
+                values=f"log_slave_updates {value}",
+                instead="log_slave_updates = ON, with log_bin",
+            )
 
 
 @rule(
@@ -155,12 +178,19 @@ def old_source_starts_writable(deployment: Deployment) -> Iterator[Breach]:
     """Find servers that start without ``read_only``, unless a design powers the old source off."""
     if any(POWER_OFF in root.values("prefailoverprocesses") for root in _settings(deployment)):
         return
+
     for server in _monitored_servers(deployment):
-        lines = filter(None, map(server.last, ("read-only", "super-read-only")))
-        if not read_only_lines(server) and all(map(is_filled_in, lines)):
-            instead = 'read_only = ON on all servers, and "RecoverNonWriteableMaster": true'
-            warnings = READ_ONLY_WARNING, NON_WRITEABLE_WARNING
-            yield Breach(server.mark, "no read_only = ON", instead, warnings=warnings)
+        lines = (server.last("read-only"), server.last("super-read-only"))
+        has_placeholder = any(line and not is_filled_in(line) for line in lines)
+        if read_only_lines(server) or has_placeholder:
+            continue
+
+        yield Breach(
+            server.mark,
+            values="no read_only = ON",
+            instead='read_only = ON on all servers, and "RecoverNonWriteableMaster": true',
+            warnings=(READ_ONLY_WARNING, NON_WRITEABLE_WARNING),
+        )
 
 
 @rule(
@@ -175,19 +205,23 @@ def replicas_notice_late(deployment: Deployment) -> Iterator[Breach]:
     queries = (config.values(name) for config in _settings(deployment) for name in _LAG_QUERIES)
     if any(query and query != ("false",) for query in queries):
         return
+
     version = simulated_version(deployment)
     default_s = default_net_timeout_s(version)
     for server in _monitored_servers(deployment):
         line = net_timeout_line(server)
-        if (line is None or is_filled_in(line)) and read_int(line, default_s) >= 60:
-            values = f"replica_net_timeout {line.value if line else f'{default_s} (default)'}"
-            heartbeat = command_for_version("MASTER_HEARTBEAT_PERIOD", version)
-            name = RENDERER.name(("slave-net-timeout",), RENDERER.find_version(deployment))
-            instead = f"{name} = 4, and {heartbeat} = 2 on each replica"
-            yield Breach((line or server).mark, values, instead)
+        has_placeholder = line is not None and not is_filled_in(line)
+        if has_placeholder or read_int(line, default_s) < 60:
+            continue
 
-
-_LAG_QUERIES: Final = ("replicationlagquery", "slavelagquery")
+        timeout = line.value if line else f"{default_s} (default)"
+        heartbeat = command_for_version("MASTER_HEARTBEAT_PERIOD", version)
+        name = RENDERER.name(("slave-net-timeout",), RENDERER.find_version(deployment))
+        yield Breach(
+            (line or server).mark,
+            values=f"replica_net_timeout {timeout}",
+            instead=f"{name} = 4, and {heartbeat} = 2 on each replica",
+        )
 
 
 @rule(
@@ -201,12 +235,18 @@ def relay_log_discarded(deployment: Deployment) -> Iterator[Breach]:
     """Find semi-sync without an option that delays or fails the promotion of a late replica."""
     if not any(map(_waits_for_replicas, _monitored_servers(deployment))):
         return
-    delay, fail = (f"{verb}MasterPromotionIfSQLThreadNotUpToDate" for verb in ("Delay", "Fail"))
+
+    delay = "DelayMasterPromotionIfSQLThreadNotUpToDate"
+    fail = "FailMasterPromotionIfSQLThreadNotUpToDate"
     for root in _settings(deployment):
         guards = [root.last(name.lower()) for name in (delay, fail)]
-        if not any(is_enabled(line) or not is_filled_in(line) for line in guards):
-            values = f"semi-sync is on, and neither {delay} nor {fail} is true"
-            yield Breach((guards[0] or root).mark, values, f'"{delay}": true')
+        may_be_guarded = any(is_enabled(line) or not is_filled_in(line) for line in guards)
+        if not may_be_guarded:
+            yield Breach(
+                (guards[0] or root).mark,
+                values=f"semi-sync is on, and neither {delay} nor {fail} is true",
+                instead=f'"{delay}": true',
+            )
 
 
 def _find_semi_sync_option(server: Directive, suffix: str) -> Directive | None:
@@ -237,12 +277,17 @@ def takeover_blocks_writes(deployment: Deployment) -> Iterator[Breach]:
 
     for server in servers:
         count = _find_semi_sync_option(server, "wait-for-slave-count")
-        keeps_waiting = _find_semi_sync_option(server, "wait-no-slave")
-        if count and read_int(count, 1) > 1 and (keeps_waiting is None or is_on(keeps_waiting)):
+        wait_no_slave = _find_semi_sync_option(server, "wait-no-slave")
+        keeps_waiting = wait_no_slave is None or is_on(wait_no_slave)
+
+        if count and read_int(count, 1) > 1 and keeps_waiting:
             option = count.words[0].replace("-", "_")
-            instead = f"{option} = 1, at least during each takeover"
-            warning = "an acknowledged write may then be on only one replica"
-            yield Breach(count.mark, f"{option} = {count.value}", instead, warnings=(warning,))
+            yield Breach(
+                count.mark,
+                values=f"{option} = {count.value}",
+                instead=f"{option} = 1, at least during each takeover",
+                warnings=("an acknowledged write may then be on only one replica",),
+            )
 
 
 @rule(
