@@ -35,18 +35,39 @@ _VARIABLE: Final = (
 
 def read_statements(lines: Text) -> Iterator[Directive]:
     """Yield each inserted row, and the variables that are set to a number or a boolean."""
+    yield from _read_rows(lines)
+    for _, mark in find_matches(r"INTO scheduler", lines):
+        yield Directive(("scheduler", "on"), mark)
+    yield from _read_variables(lines)
+
+
+def _read_rows(lines: Text) -> Iterator[Directive]:
     for match, mark in find_matches(_INSERT, lines):
-        table = match[1].lower()
-        columns = re.findall(r"\w+", (match[2] or _COLUMNS.get(table, _CLUSTER_COLUMNS)).lower())
-        # Give each column its own position, so that an unused one can be reported.
-        marks = [replace(mark, column=mark.column + n) for n in range(1, len(columns) + 1)]
-        for row in re.findall(r"\(([^()]*)\)", match[3]):
-            values = (cell.strip(" \t\n'\"\\") for cell in row.split(","))
-            cells = map(Directive, zip(columns, values, strict=False), marks)
-            yield Directive((table,), mark, (*cells,))
-    yield from (
-        Directive(("scheduler", "on"), mark) for _, mark in find_matches(r"INTO scheduler", lines)
-    )
+        table_name, named_columns, rows = match.groups()
+        table = table_name.lower()
+        column_list = named_columns or _COLUMNS.get(table, _CLUSTER_COLUMNS)
+        columns = re.findall(r"\w+", column_list.lower())
+
+        for row in re.findall(r"\(([^()]*)\)", rows):
+            values = [cell.strip(" \t\n'\"\\") for cell in row.split(",")]
+            cells = []
+            for number, (column, value) in enumerate(zip(columns, values, strict=False), 1):
+                # Give each column its own position, so that an unused one can be reported.
+                position = replace(mark, column=mark.column + number)
+                cells.append(Directive((column, value), position))
+            yield Directive((table,), mark, inside=tuple(cells))
+
+
+def _read_variables(lines: Text) -> Iterator[Directive]:
+    """Yield the variables that a ``WHERE`` clause selects, or that ``SET`` names itself."""
     for match, mark in find_matches(_VARIABLE, lines):
-        for name in re.findall(r"mysql-(\w+)", match["names"] or f"mysql-{match['name'] or ''}"):
-            yield Directive(("mysql_variables",), mark, (Directive((name, match["value"]), mark),))
+        if match["names"]:
+            names = re.findall(r"mysql-(\w+)", match["names"])
+        elif match["name"]:
+            names = [match["name"]]
+        else:
+            continue
+
+        for name in names:
+            variable = Directive((name, match["value"]), mark)
+            yield Directive(("mysql_variables",), mark, inside=(variable,))

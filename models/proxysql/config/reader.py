@@ -51,12 +51,14 @@ _TOKEN: Final = re.compile(r'"(?:[^"\\]|\\.)*"|\#[^\n]*|//[^\n]*|/\*.*?\*/|[();]
 
 
 def _read(text: str, name: str) -> Directive:
-    return read_hcl(_TOKEN.sub(lambda match: _TO_HCL.get(match[0], match[0]), text), name)
+    hcl = _TOKEN.sub(lambda match: _TO_HCL.get(match[0], match[0]), text)
+    return read_hcl(hcl, name)
 
 
 def _read_sql(text: str, name: str) -> Directive:
     mark = Mark(name, 1, 1)
-    return Directive((), mark, (*read_statements(lines_at(text, mark, numbered=True)),))
+    lines = lines_at(text, mark, numbered=True)
+    return Directive((), mark, inside=tuple(read_statements(lines)))
 
 
 def find_configs(deployment: Deployment) -> list[Config]:
@@ -78,17 +80,25 @@ def _writers(config: Config) -> list[Directive]:
     groups = _hostgroups(config)
     kinds = ("writer", "backup_writer", "reader")
     numbers = [groups.text(f"{kind}_hostgroup") for kind in kinds] if groups else []
-    ranked = {
-        (numbers.index(group) if group in numbers else 0, -_weight(row), index): row
-        for index, row in enumerate(config.root.each("mysql_servers"))
-        if (group := row.text("hostgroup") or row.text("hostgroup_id")) in ("", *numbers)
-        or not numbers
-    }
-    return [row for _, row in sorted(ranked.items()) if row.inside]
+
+    def rank(row: Directive) -> tuple[int, int]:
+        number = _hostgroup_number(row)
+        place = numbers.index(number) if number in numbers else 0
+        return place, -_weight(row)
+
+    rows = [row for row in config.root.each("mysql_servers") if row.inside]
+    if numbers:
+        rows = [row for row in rows if _hostgroup_number(row) in ("", *numbers)]
+    return sorted(rows, key=rank)
+
+
+def _hostgroup_number(server: Directive) -> str:
+    return server.text("hostgroup") or server.text("hostgroup_id")
 
 
 def _weight(server: Directive) -> int:
-    return int(weight) if (weight := server.text("weight")).isdecimal() else 1
+    weight = server.text("weight")
+    return int(weight) if weight.isdecimal() else 1
 
 
 def _aliases(server: Directive) -> HostAliases:
@@ -105,7 +115,8 @@ def _listen_addresses(deployment: Deployment) -> Iterator[Address]:
     """Yield the ports in ``interfaces``; the default is 6033, as in ProxySQL's sample file."""
     for config in deployment.of(PROXYSQL_FILES):
         interfaces = config.root.text("mysql_variables", "interfaces") or ":6033"
-        yield from (Address("", port) for port in re.findall(r":(\d+)", interfaces))
+        for port in re.findall(r":(\d+)", interfaces):
+            yield Address("", port)
 
 
 def _locate(inventory: Inventory) -> None:
@@ -113,26 +124,38 @@ def _locate(inventory: Inventory) -> None:
     configs = find_configs(inventory.deployment)
     if not configs or not inventory.groups_of(*HOSTGROUPS):
         return
+
     rows = (row for config in configs for row in config.root.each("proxysql_servers"))
     peers = [row for row in rows if _aliases(row).addresses]
-    if not peers or any(config.instance and config.hosts for config in configs):
-        texts = (config.root.text("mysql_variables", "interfaces") for config in configs)
-        interfaces = (interface for text in texts for interface in text.split(";"))
-        is_loopback = all(is_local(each) or each.startswith("/") for each in interfaces)
+    is_declared = any(config.instance and config.hosts for config in configs)
+    if is_declared or not peers:
+        is_loopback = all(_listens_locally(config) for config in configs)
         inventory.locate_copies(PROXYSQL_FILES, STORE, binds_loopback=is_loopback)
-    else:
-        hosts = (_aliases(row).addresses[0] for row in peers)
-        inventory.add(Group("proxysql", inventory.members(hosts, inventory.origin(*peers)), STORE))
+        return
+
+    hosts = (_aliases(row).addresses[0] for row in peers)
+    members = inventory.members(hosts, inventory.origin(*peers))
+    inventory.add(Group("proxysql", members, STORE))
+
+
+def _listens_locally(config: Config) -> bool:
+    """Return whether each interface is a loopback address or a Unix socket."""
+    interfaces = config.root.text("mysql_variables", "interfaces").split(";")
+    return all(is_local(interface) or interface.startswith("/") for interface in interfaces)
 
 
 def _add(draft: Draft) -> None:
     """Add ProxySQL in front of the store whose writer it follows."""
-    if not (configs := find_configs(draft.deployment)):
+    configs = find_configs(draft.deployment)
+    if not configs:
         return
-    block, label = next(filter(draft.blocks.get, HOSTGROUPS), ""), draft.label(configs[0].name)
+
+    block = next((kind for kind in HOSTGROUPS if draft.blocks.get(kind)), "")
+    label = draft.label(configs[0].name)
     if not block:
         draft.doubts.append(f"{label}: no file configures the MySQL servers behind this ProxySQL")
         return
+
     if block == "mysql" and "read-only" not in draft.blocks[block][STORE]:
         if "mysqlfailover" in draft.blocks:
             reason = "ProxySQL is left out: it would write to all servers, as none has read_only"
@@ -141,37 +164,63 @@ def _add(draft: Draft) -> None:
         draft.blocks[block][STORE]["read-only"] = Sourced("replicas", ASSUMED)
         guess = "that the replicas are read-only, which ProxySQL relies on"
         draft.ledger.assume_fixed("replica-is-a-writer", or_guess=guess)
+
     scripts = draft.deployment.of(ADMIN_SQL)
     files = draft.deployment.of(PROXYSQL_FILES) or scripts
     static = [file for file in files if _writers(file) and not _hostgroups(file)]
-    if not any(map(_hostgroups, scripts if static else configs)):
-        subject = f"{draft.label(static[0].name)} has no" if static else "no file has"
-        has_operator = bool(static) and draft.is_generated(_writers(static[0])[0])
-        guesses = draft.guesses if has_operator else draft.decisive
-        guesses.append(f"that ProxySQL follows the writer ({subject} {HOSTGROUPS[block]})")
+    # If a file lists servers without hostgroups, only a script can still add those.
+    deciding = scripts if static else configs
+    if not any(_hostgroups(config) for config in deciding):
+        _report_missing_hostgroups(draft, static, HOSTGROUPS[block])
+
     options: dict[str, Any] = {"hosts": draft.groups["proxysql", STORE].listed}
     proxies = [draft.server_settings(file, _option_lines([file, *scripts])) for file in files]
     options |= draft.merge_options(PROXY, proxies)
     for config in configs:
         options |= _weights(draft, config)
+
     draft.blocks["proxysql"] = {STORE: {**options, **draft.restart_option("proxysql")}}
     draft.stores[STORE] = {"resolver": "proxysql"}
 
 
+def _report_missing_hostgroups(draft: Draft, static: Sequence[Config], table: str) -> None:
+    """Report the guess that ProxySQL follows the writer; ``static`` files list only servers."""
+    subject = "no file has"
+    is_generated = False
+    if static:
+        file = static[0]
+        subject = f"{draft.label(file.name)} has no"
+        is_generated = draft.is_generated(_writers(file)[0])
+
+    guess = f"that ProxySQL follows the writer ({subject} {table})"
+    if is_generated:
+        draft.guesses.append(guess)
+    else:
+        draft.decisive.append(guess)
+
+
 def _option_lines(configs: Sequence[Config]) -> Iterator[Directive]:
     for config in configs:
-        for section in filter(None, (*config.root.each("mysql_variables"), _hostgroups(config))):
+        for section in config.root.each("mysql_variables"):
             yield from section.inside
+
+        hostgroups = _hostgroups(config)
+        if hostgroups:
+            yield from hostgroups.inside
 
 
 def _weights(draft: Draft, config: Config) -> dict[str, Any]:
     """Return the explicit weights of Galera nodes."""
     weights = {}
     for server in _writers(config):
-        line, host = server.last("weight"), as_name(draft.machine(_aliases(server)))
+        line = server.last("weight")
+        host = as_name(draft.machine(_aliases(server)))
         if line is not None and host in draft.servers_of(STORE):
             weights[host] = Sourced(_weight(server), draft.origin(line))
-    return {"weights": weights} if weights and "galera" in draft.blocks else {}
+
+    if weights and "galera" in draft.blocks:
+        return {"weights": weights}
+    return {}
 
 
 def _iter_edits(
@@ -181,7 +230,8 @@ def _iter_edits(
     wanted = f"{name}={value}"
     for config in deployment.of(PROXYSQL_FILES):
         variables = config.root.inside_of("mysql_variables")
-        if line := next((variable for variable in variables if variable.words[0] == name), None):
+        line = next((variable for variable in variables if variable.words[0] == name), None)
+        if line:
             yield Edit(line.mark, replace_value(line.words, value), wanted)
         elif variables:
             yield Edit(variables[-1].mark, _make_insertion(wanted), wanted)
@@ -190,13 +240,19 @@ def _iter_edits(
 
 
 def _make_insertion(wanted: str) -> LineEdit:
-    return lambda line: None if "{" in line else insert_line_before(wanted)(line)
+    insert = insert_line_before(wanted)
+
+    def edit_line(line: str) -> str | None:
+        opens_section = "{" in line
+        return None if opens_section else insert(line)
+
+    return edit_line
 
 
 PROXYSQL_FILES: Final = ConfiguredProgram(
-    "ProxySQL",
-    _read,
-    re.compile(
+    name="ProxySQL",
+    read=_read,
+    signature=re.compile(
         r"^[ \t]*(admin_variables|mysql_(?:variables|servers|users|\w+_hostgroups))\b",
         re.MULTILINE,
     ),
@@ -215,9 +271,9 @@ PROXYSQL_FILES: Final = ConfiguredProgram(
 )
 
 ADMIN_SQL: Final = ConfiguredProgram(
-    "SQL for ProxySQL",
-    _read_sql,
-    re.compile(
+    name="SQL for ProxySQL",
+    read=_read_sql,
+    signature=re.compile(
         rf"^[ \t]*(?:INSERT|REPLACE)\s+INTO\s+(?:main\.)?({TABLES})\b", re.IGNORECASE | re.MULTILINE
     ),
     in_script=lambda command: read_statements(client_input(command)),

@@ -29,14 +29,21 @@ def replica_is_a_writer(deployment: Deployment) -> Iterator[Breach]:
     is_scripted = any(line.last("read-only") for line in topology_lines(deployment, "set"))
     if is_scripted or not deployment.inventory.groups_of("mysql"):
         return
+
     roots = (config.root for config in find_configs(deployment))
-    if any(line.inside for root in roots for line in root.each(HOSTGROUPS["mysql"])):
-        servers = filter(is_server_specific, mysql_servers(deployment))
-        writable = [server.mark for server in servers if not read_only_lines(server)]
-        for mark in writable[1:]:
-            values = f"no read_only, as in {writable[0].source}"
-            instead = "read_only = ON in whichever of the two is a replica"
-            yield Breach(mark, values, instead, warnings=(READ_ONLY_WARNING,))
+    hostgroups = (row for root in roots for row in root.each(HOSTGROUPS["mysql"]))
+    if not any(row.inside for row in hostgroups):
+        return
+
+    servers = (server for server in mysql_servers(deployment) if is_server_specific(server))
+    writable = [server.mark for server in servers if not read_only_lines(server)]
+    for mark in writable[1:]:
+        yield Breach(
+            mark,
+            values=f"no read_only, as in {writable[0].source}",
+            instead="read_only = ON in whichever of the two is a replica",
+            warnings=(READ_ONLY_WARNING,),
+        )
 
 
 @rule(
@@ -52,8 +59,11 @@ def monitor_disabled(deployment: Deployment) -> Iterator[Breach]:
     for config in find_configs(deployment):
         root = config.root
         groups = [row for table in HOSTGROUPS.values() for row in root.each(table) if row.inside]
+        if not groups:
+            continue
+
         switches = [row.last("active") for row in groups]
-        switches += [root.at("mysql_variables", "monitor_enabled")] if groups else []
+        switches.append(root.at("mysql_variables", "monitor_enabled"))
         for line in switches:
             if line is not None and line.value.lower() in ("0", "false"):
                 name = line.words[0]
