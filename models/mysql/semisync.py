@@ -17,7 +17,7 @@ Replicas log applied transactions if they use GTIDs, for which MySQL 5.6 require
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Callable, Iterable
 from typing import TYPE_CHECKING, Final
 
 from sengu.models.base.stores.cause import Cause
@@ -46,6 +46,7 @@ def describe_blocked_replica(servers: Iterable[MySqlServer]) -> Cause:
                 "nothing for rpl_semi_sync_master_timeout after a restart",
                 key="semisync-delays-replica",
             )
+
     return Cause(
         "the replica cannot be promoted: with rpl_semi_sync_master_enabled and no timeout, it "
         "waits forever for a replica of its own",
@@ -79,42 +80,27 @@ class SemiSync(Entity):
         self.server = server
         self.timeout = Alarm(kernel, f"{self.path}/timeout")
         self.stall = Timer(kernel, f"{self.path}/stall")
+
         spec = server.spec
         is_used = spec.semi_sync != "off"
         is_exempt = spec.is_semi_sync_on_master_only and server.process.host.name != spec.master
-        self.on = self.enabled = is_used and not is_exempt
-        if is_used:
-            Watch(
-                kernel,
-                f"{self.path}/acked",
-                lambda: self.has_enough_acks,
-                self._on_acked,
-                initial=False,
-            )
-            Watch(
-                kernel,
-                f"{self.path}/waits",
-                lambda: self._is_waiting,
-                self._on_waiting,
-                initial=False,
-            )
-            Watch(kernel, f"{self.path}/due", lambda: self.timeout.due, self._fall_back, False)
-            Watch(
-                kernel,
-                f"{self.path}/applies",
-                lambda: self._logs_replicated_writes,
-                self._on_applying,
-                False,
-            )
-            Watch(kernel, f"{self.path}/stalls", self._is_stall_outdated, self._update_stall, False)
-        if is_used and not spec.rpl_semi_sync_master_wait_no_slave:
-            Watch(
-                kernel,
-                f"{self.path}/deserted",
-                lambda: self._has_too_few_slaves,
-                self._fall_back,
-                False,
-            )
+        self.on = is_used and not is_exempt
+        self.enabled = self.on
+        if not is_used:
+            return
+
+        self._watch("acked", lambda: self.has_enough_acks, self._on_acked)
+        self._watch("waits", lambda: self._is_waiting, self._on_waiting)
+        self._watch("due", lambda: self.timeout.due, self._fall_back)
+        self._watch("applies", lambda: self._logs_replicated_writes, self._on_applying)
+        self._watch("stalls", self._is_stall_outdated, self._update_stall)
+        if not spec.rpl_semi_sync_master_wait_no_slave:
+            self._watch("deserted", lambda: self._has_too_few_slaves, self._fall_back)
+
+    def _watch(
+        self, name: str, condition: Callable[[], bool], on_change: Callable[[bool], None]
+    ) -> None:
+        Watch(self.kernel, f"{self.path}/{name}", condition, on_change, initial=False)
 
     @property
     def _slaves(self) -> list[MySqlServer]:
@@ -123,7 +109,8 @@ class SemiSync(Entity):
         return [slave for slave in slaves if slave.spec.rpl_semi_sync_slave_enabled]
 
     def _meets_wait_count(self, slaves: Iterable[object]) -> bool:
-        return sum(map(bool, slaves)) >= self.server.spec.rpl_semi_sync_master_wait_for_slave_count
+        count = sum(map(bool, slaves))
+        return count >= self.server.spec.rpl_semi_sync_master_wait_for_slave_count
 
     @property
     def has_enough_acks(self) -> bool:
@@ -188,6 +175,7 @@ class SemiSync(Entity):
             return False
         if self._is_waiting or self.server.spec.semi_sync_never_times_out:
             return True
+
         others = (server for server in self.server.group if server is not self.server)
         return not any(other.is_master and other.process.running for other in others)
 
@@ -226,8 +214,10 @@ class SemiSync(Entity):
     def hand_over(self, master: SemiSync) -> None:
         """Move the option to ``master`` if only a master may have it, as an operator would."""
         if self.enabled and self.server.spec.is_semi_sync_on_master_only:
-            self.enabled = self.on = False
-            master.enabled = master.on = True
+            self.enabled = False
+            self.on = False
+            master.enabled = True
+            master.on = True
 
     def _on_acked(self, acked: bool) -> None:
         if acked and self.enabled and not self.on:
@@ -253,6 +243,7 @@ class SemiSync(Entity):
         limit_ns = self.server.spec.rpl_semi_sync_master_timeout
         if self.is_stalled or not self._would_stall or limit_ns == "infinite":
             return
+
         if self._receives_writes or self._is_behind():
             self.is_stalled = True
             self.server.set_applying(False)
@@ -281,6 +272,7 @@ class SemiSync(Entity):
         server = self.server
         self.stall.clear()
         self.is_stalled = False
+
         if server.process.alive and not server.recovery.running:
             if self.stops_after_stall:
                 server.stop_slave()
@@ -301,6 +293,7 @@ class SemiSync(Entity):
         """Turn semi-sync off and apply the backlog, as an operator does before a promotion."""
         if self.server.replication_faults.applier:
             return
+
         if self.stalls_after_start or self.has_left_backlog():
             self.stops_after_stall = False
             self._fall_back(due=True)
@@ -316,6 +309,7 @@ class SemiSync(Entity):
         """
         if not (self.enabled and self.on):
             return None
+
         acking = [slave for slave in self._slaves if slave.receives_from(self.server)]
         return min(acking, key=lambda slave: (slave.io_lag_ns(), slave.path), default=None)
 
@@ -327,14 +321,18 @@ class SemiSync(Entity):
         """
         if not (self.enabled and self.on):
             return 0.0
+
         if self.waits_since_ns >= 0:
             waited_s = to_seconds(self.kernel.now - self.waits_since_ns)
             attempted = self.server.attempted_per_s * waited_s
             return min(attempted, float(self.server.spec.max_connections))
+
         slave = self.fastest_replica()
         if slave is None:
             return 0.0
-        own_host, slave_host = self.server.process.host.name, slave.process.host.name
+
+        own_host = self.server.process.host.name
+        slave_host = slave.process.host.name
         network = self.server.network
         round_trip_ns = (
             network.path(own_host, slave_host).delay_ns

@@ -68,6 +68,7 @@ class MySqlServer(Transactions):
         super().__init__(process, spec, acked_writes, network)
         self.read_only = spec.starts_read_only
         acked_writes.on_loss(self.address, self._on_writes_lost)
+
         self.recovery = CrashRecovery(self)
         self.replication_faults = ReplicationFaults(self, self._on_replication_fault)
         self.semisync = SemiSync(self)
@@ -133,7 +134,8 @@ class MySqlServer(Transactions):
         A server promoted with a latent fault, such as configuration drift, rejects writes until
         the fault is repaired.
         """
-        return (self.is_master or self.attempted_per_s > 0.0) and self.acknowledges_writes
+        acts_as_master = self.is_master or self.attempted_per_s > 0.0
+        return acts_as_master and self.acknowledges_writes
 
     @property
     def acknowledges_writes(self) -> bool:
@@ -148,13 +150,15 @@ class MySqlServer(Transactions):
 
         On a stalled disk, even commits that are not synced blocked within 4 s (measured).
         """
-        return (self.semisync.blocks_commits or self.has_stalled_disk) and not self.read_only
+        commits_wait = self.semisync.blocks_commits or self.has_stalled_disk
+        return commits_wait and not self.read_only
 
     @property
     def blocking_disk(self) -> str:
         """The host of the stalled disk: its own, or that of a replica that it waits for."""
         if self.has_stalled_disk or not self.semisync.blocks_commits:
             return super().blocking_disk
+
         hosts = (server.process.host for server in self.group if server.master is self)
         return next((host.name for host in hosts if host.blocks_writes), "")
 
@@ -164,9 +168,14 @@ class MySqlServer(Transactions):
 
         Since 5.7, the InnoDB log is synced under that lock (``ordered_commit`` in ``binlog.cc``).
         """
-        if not (self.has_stalled_disk and self.process.alive) or self.spec.version == "5.6":
+        is_stalled = self.has_stalled_disk and self.process.alive
+        if not is_stalled or self.spec.version == "5.6":
             return False
-        is_committing = not self.read_only if self.is_master else self.sql_running
+
+        if self.is_master:
+            is_committing = not self.read_only
+        else:
+            is_committing = self.sql_running
         return is_committing and self.spec.innodb_flush_log_at_trx_commit == 1
 
     @property
@@ -210,7 +219,8 @@ class MySqlServer(Transactions):
         if self.master is not None:
             self.io_thread.stop()
             self.sql_thread.stop(self.received, self.kernel.now)
-            self.sql_running = self.has_sql_error = False
+            self.sql_running = False
+            self.has_sql_error = False
 
     def request_stop_slave(self) -> None:
         """Send STOP SLAVE without waiting. A stalled SQL thread stops after its commit."""
@@ -249,8 +259,11 @@ class MySqlServer(Transactions):
         """Stop the threads that a fault breaks, and start those that are repaired."""
         if not self.process.alive or self.recovery.running:
             return
+
         is_broken = self.replication_faults.applier > 0
-        if self.sql_running if is_broken else self.has_sql_error:
+        must_stop = is_broken and self.sql_running
+        may_resume = not is_broken and self.has_sql_error
+        if must_stop or may_resume:
             self._start_sql_thread()
             self.record("Slave_SQL_Running", value="Yes" if self.sql_running else "No")
         self.io_thread.on_fault_change()
@@ -263,26 +276,31 @@ class MySqlServer(Transactions):
         """
         if master is self:
             raise ValueError(f"{self.address} cannot be its own master")
+
         was_authoritative = self.acked_writes.authoritative is self
         if was_authoritative:
             self.acked_writes.make_authoritative(master._root_master() or self)
+
         self.stop_slave()
         self.purge_relay_log()
         was_master = self.master is None
         self.master = master
+
         if was_master:
             self.semisync.hand_over(master.semisync)
             self.sql_thread.stop(self.received, self.kernel.now)
             self.sql_running = False
             self._on_role_changed()
             return
+
         self.record("CHANGE MASTER", master=master.address)
         if was_authoritative:
             self.notify_role_listeners()
 
     def _root_master(self) -> MySqlServer | None:
         """Return the root of the server's replication chain, or None if the chain is a ring."""
-        seen, upstream = [self], self.master
+        seen = [self]
+        upstream = self.master
         while upstream is not None and upstream not in seen:
             seen.append(upstream)
             upstream = upstream.master
@@ -292,6 +310,7 @@ class MySqlServer(Transactions):
         """Handle STOP SLAVE and RESET SLAVE ALL: become a master with the applied data."""
         if self.master is None:
             return
+
         self.stop_slave()
         if self.semisync.has_left_backlog():
             text = (
@@ -301,6 +320,7 @@ class MySqlServer(Transactions):
             self.replication_faults.loss_cause = Cause(
                 text, (self.process.host.name,), key="relay-log-not-applied"
             )
+
         self.replication_faults.on_promotion()
         self.purge_relay_log()
         self.master = None
@@ -321,11 +341,14 @@ class MySqlServer(Transactions):
             return 0
         if not self.io_thread.is_receiving:
             return NEVER_NS
-        own_host, other_host = self.process.host.name, other.process.host.name
+
+        own_host = self.process.host.name
+        other_host = other.process.host.name
         takes_ns = (
             self.network.path(own_host, other_host).delay_ns
             + self.network.path(other_host, own_host).delay_ns
         )
+
         offered = other.offered_gtids_at(self.kernel.now)
         if offered.sources_ahead_of(before):
             takes_ns += self.sql_lag_ns()
@@ -340,6 +363,7 @@ class MySqlServer(Transactions):
             return None
         if self.is_sql_thread_blocked and (self.has_stalled_disk or not is_stalled):
             return NEVER_NS
+
         waits_ns = self.sql_thread.wait_ns(self.kernel.now)
         if self.receiving:
             waits_ns = max(waits_ns, self.sql_lag_ns())
@@ -357,25 +381,31 @@ class MySqlServer(Transactions):
         elsewhere = EMPTY
         for other in others:
             elsewhere = elsewhere.union(other.executed_gtids())
+
         sources = self.executed_gtids().sources_ahead_of(elsewhere)
-        return len(sources - {self.master.address} if self.master is not None else sources)
+        if self.master is not None:
+            sources -= {self.master.address}
+        return len(sources)
 
     def rebuild_from(self, master: MySqlServer) -> None:
         """Rebuild the server as a clone of ``master``, discarding any extra transactions."""
         self.stop_receiving()
         self.acked_writes.count_losses()
         discarded = self.received_gtids().sources_ahead_of(master.executed_gtids())
+
         self.restore_from(master)
         self.change_master(master)
         if self.is_fenced:
             self.set_read_only(self._configured_read_only)
+
         self.record("rebuilt", master=master.address, discarded_sources=len(discarded))
         self.start_slave()
 
     def set_read_only(self, read_only: bool, *, persist: bool = False) -> None:
         """Handle SET GLOBAL read_only. The value survives a restart only if ``persist``."""
         self.read_only = read_only
-        self.is_fenced = self.stays_fenced = False
+        self.is_fenced = False
+        self.stays_fenced = False
         if persist:
             self.persisted_read_only = read_only
         self.record("read_only", value="ON" if read_only else "OFF")
@@ -385,7 +415,9 @@ class MySqlServer(Transactions):
         if self.process.alive:
             self.set_read_only(True)
             self.kill_connections()
-        self.is_fenced, self.stays_fenced = True, persist
+
+        self.is_fenced = True
+        self.stays_fenced = persist
 
     def kill_connections(self) -> None:
         """Kill all client connections, as a hook script or an operator would."""
@@ -408,6 +440,7 @@ class MySqlServer(Transactions):
         self.own_count.set_rate(self.kernel.now, rate_per_s)
         if self.acked_writes.authoritative is self:
             return
+
         if rate_per_s > 0.0 and self._has_all_clients:
             self.acked_writes.revert_to(self)
             self.notify_role_listeners()
@@ -423,9 +456,9 @@ class MySqlServer(Transactions):
         authoritative = next(
             server for server in self.group if server is self.acked_writes.authoritative
         )
-        return (
-            authoritative.master is not None if self.is_master else not authoritative.accepts_writes
-        )
+        if self.is_master:
+            return authoritative.master is not None
+        return not authoritative.accepts_writes
 
     def record_truncation(self, *, binlog: float, tables: float) -> None:
         """Trace the transactions that a crash has removed from the tails of both logs."""
@@ -455,11 +488,12 @@ class MySqlServer(Transactions):
         The option is ignored at the first start, because an operator is assumed to have started the
         threads before the run.
         """
-        if self.spec.skip_slave_start and self.process.incarnation > 1:
-            if self.master is not None:
-                self.sql_running = self.has_sql_error = False
-            return
-        self._start_threads()
+        skips_start = self.spec.skip_slave_start and self.process.incarnation > 1
+        if not skips_start:
+            self._start_threads()
+        elif self.master is not None:
+            self.sql_running = False
+            self.has_sql_error = False
 
     def on_stop(self) -> None:
         """Handle the end of the process. Replicas keep what they have received."""
@@ -467,9 +501,11 @@ class MySqlServer(Transactions):
         for other in self.group:
             if other.master is self:
                 other.stop_receiving()
+
         self.set_write_rate(0.0)
         self.io_thread.stop()
         self.sql_thread.stop(self.received, self.kernel.now)
+
         self.recovery.on_stop()
         if self.recovery.crashed and waiting > 0.0:
             self._keep_unacked(waiting)
@@ -509,7 +545,8 @@ class WriteMeter:
 
     def _rates(self) -> Rates:
         attempted = self.attempted_per_s()
-        return Rates(attempted, attempted if self.server.acknowledges_writes else 0.0)
+        accepted = attempted if self.server.acknowledges_writes else 0.0
+        return Rates(attempted_per_s=attempted, accepted_per_s=accepted)
 
     def _set_rates(self, rates: Rates) -> None:
         self.server.attempted_per_s = rates.attempted_per_s
