@@ -37,17 +37,20 @@ class FailoverMonitors(ManagerOf[MySqlStore]):
         super().__init__(infra, store)
         self.network = infra.network
         consul: ConsulCluster | None = clusters.get("consul")
-        self.fencing = fencing = Fencing(infra, store)
+        self.fencing = Fencing(infra, store)
+
         tools = []
         for name, spec in sorted(infra.design.mysqlfailover.items()):
             if spec.of != store.name:
                 continue
+
             process = infra.table.make(name, spec.host, spec.restart)
             published = store.spec.published
             names = (consul.http(spec.host), published) if consul and published else None
-            hooks = _create_hooks(spec, fencing, names)
+            hooks = _create_hooks(spec, self.fencing, names)
             if MAKE_WRITABLE in spec.actions:
                 store.first_master.read_only = False
+
             tool = MysqlFailover(process, infra.network, spec, store.on_hosts, hooks)
             process.start()
             tool.settle()
@@ -58,15 +61,9 @@ class FailoverMonitors(ManagerOf[MySqlStore]):
 
     def would_promote(self, replica: Server, lost_host: str) -> bool:
         """Return whether operators, or a monitor on another host, would replace the master."""
-        return self.has_manual_failover or any(
-            tool.process.running
-            and tool.process.host.name != lost_host
-            and tool.mode != "fail"
-            and tool.has_usable_slave
-            and not any(slave.is_sql_thread_blocked for slave in tool.slaves)
-            and tool.master.process.host.name == lost_host
-            for tool in self.programs
-        )
+        if self.has_manual_failover:
+            return True
+        return any(_would_replace(tool, lost_host) for tool in self.programs)
 
     @property
     def stage(self) -> Stage:
@@ -87,10 +84,12 @@ class FailoverMonitors(ManagerOf[MySqlStore]):
         """The reason why no monitor can fail over, if there is one."""
         if any(tool.is_blocked for tool in self.programs):
             return describe_blocked_replica(self.store.servers.values())
+
         modes = {tool.mode for tool in self.programs if tool.process.alive}
         is_down = all(tool.phase in ("gone", "starting") for tool in self.programs)
         if is_down and self.fencing is not None and self.fencing.obstacle:
             return self.fencing.obstacle
+
         if not modes:
             hosts = tuple(tool.process.host.name for tool in self.programs)
             if all(tool.process.host.down for tool in self.programs):
@@ -100,6 +99,7 @@ class FailoverMonitors(ManagerOf[MySqlStore]):
                     key="mysqlfailover-host-down",
                 )
             return Cause("mysqlfailover on {} is not running", (hosts,), key="mysqlfailover-down")
+
         if modes == {"fail"}:
             return Cause(
                 "mysqlfailover is in mode fail, so it promotes no replica",
@@ -110,10 +110,10 @@ class FailoverMonitors(ManagerOf[MySqlStore]):
     @property
     def detection_gap(self) -> Cause:
         """The reason for slow detection of a silent master: queries have no timeout."""
-        if all(self._can_reach(tool, tool.master) for tool in self.programs) and all(
-            tool.master.process.host.running for tool in self.programs
-        ):
+        reaches_master = all(self._can_reach(tool, tool.master) for tool in self.programs)
+        if reaches_master and all(tool.master.process.host.running for tool in self.programs):
             return NO_CAUSE
+
         return Cause(
             "its query to an unresponsive host blocks until TCP times out",
             key="tcp-timeout",
@@ -138,23 +138,17 @@ class FailoverMonitors(ManagerOf[MySqlStore]):
 
     def programs_to_restart(self, master: Server) -> tuple[str, ...]:
         """Return the reachable monitors that would not fail over from this master."""
-        return tuple(
-            tool.process.path
-            for tool in self.programs
-            if self._can_reach(tool, master)
-            and not tool.process.held_down
-            and (
-                not tool.process.alive
-                or tool.is_blocked
-                or any(tool.link(slave).is_abandoned and slave.listening for slave in tool.slaves)
-                or tool.mode == "fail" != tool.spec.failover_mode
-                or (tool.phase in ("calm", "starting") and tool.master.address != master.address)
-            )
-        )
+        paths = []
+        for tool in self.programs:
+            can_restart = self._can_reach(tool, master) and not tool.process.held_down
+            if can_restart and _needs_restart(tool, master):
+                paths.append(tool.process.path)
+        return tuple(paths)
 
     def _can_reach(self, tool: MysqlFailover, master: Server) -> bool:
         """Return whether the monitor's host is up and can reach the master."""
-        own_host, master_host = tool.process.host, master.process.host
+        own_host = tool.process.host
+        master_host = master.process.host
         return own_host.running and self.network.route(own_host.name, master_host.name).open
 
     def restart(self, master: Server) -> None:
@@ -162,6 +156,7 @@ class FailoverMonitors(ManagerOf[MySqlStore]):
         if self.fencing is not None:
             self.fencing.has_aborted = False
             self.fencing.place_addresses(master)
+
         slaves = tuple(
             host for host, server in self.store.on_hosts.items() if server.master is master
         )
@@ -176,18 +171,46 @@ class FailoverMonitors(ManagerOf[MySqlStore]):
         one of the slaves are the same host and port" (``scripts/mysqlfailover.py`` of MySQL
         Utilities 1.5.3).
         """
-        new, others = master.process.host.name, sorted(self.store.on_hosts)
-        slaves = ",".join(host for host in others if host != new)
+        new = master.process.host.name
+        slaves = ",".join(host for host in sorted(self.store.on_hosts) if host != new)
         instruction = f"set --master={new} --slaves={slaves}, and remove {new} from --candidates"
-        return tuple(
-            f"ssh {'-t ' if 'edit' in action else ''}{tool.process.host.name} systemctl {action}"
-            for tool in self.programs
-            for action in (
-                "stop mysqlfailover",
-                f"edit --full mysqlfailover   # {instruction}",
-                "start mysqlfailover",
-            )
-        )
+
+        commands = []
+        for tool in self.programs:
+            host = tool.process.host.name
+            commands += [
+                f"ssh {host} systemctl stop mysqlfailover",
+                f"ssh -t {host} systemctl edit --full mysqlfailover   # {instruction}",
+                f"ssh {host} systemctl start mysqlfailover",
+            ]
+        return tuple(commands)
+
+
+def _would_replace(tool: MysqlFailover, lost_host: str) -> bool:
+    """Return whether this monitor would fail over if a host were lost."""
+    survives = tool.process.running and tool.process.host.name != lost_host
+    if not survives or tool.mode == "fail":
+        return False
+
+    can_promote = tool.has_usable_slave and not any(
+        slave.is_sql_thread_blocked for slave in tool.slaves
+    )
+    return can_promote and tool.master.process.host.name == lost_host
+
+
+def _needs_restart(tool: MysqlFailover, master: Server) -> bool:
+    if not tool.process.alive or tool.is_blocked:
+        return True
+
+    ignores_slave = any(tool.link(slave).is_abandoned and slave.listening for slave in tool.slaves)
+    if ignores_slave:
+        return True
+
+    has_fallen_back = tool.mode == "fail" and tool.spec.failover_mode != "fail"
+    if has_fallen_back:
+        return True
+
+    return tool.phase in ("calm", "starting") and tool.master.address != master.address
 
 
 def _can_fail_over(tool: MysqlFailover) -> bool:
@@ -203,21 +226,22 @@ def _create_hooks(
     spec: MonitorSpec, fencing: Fencing, consul: tuple[HttpApi, HooksSpec] | None
 ) -> Hooks:
     """Create the scripts that a design names."""
-    scripts = {
-        name: ActionScript(
-            actions, fencing, spec.fencing, consul, name == "exec_before" and spec.aborts_unfenced
-        )
-        for name, actions in spec.hooks.items()
-        if actions
-    }
-    return Hooks(MasterQuery(spec.fencing.timeout) if spec.exec_fail_check else None, **scripts)
+    scripts = {}
+    for name, actions in spec.hooks.items():
+        if actions:
+            aborts = name == "exec_before" and spec.aborts_unfenced
+            scripts[name] = ActionScript(actions, fencing, spec.fencing, consul, aborts=aborts)
+
+    fail_check = MasterQuery(spec.fencing.timeout) if spec.exec_fail_check else None
+    return Hooks(exec_fail_check=fail_check, **scripts)
 
 
 def start_mysqlfailover(
     infra: Infrastructure, stores: Mapping[str, MySqlStore], clusters: Clusters
 ) -> Iterator[FailoverMonitors]:
     """Start the monitors of each MySQL group that has any."""
-    for name in sorted({monitor.of for monitor in infra.design.mysqlfailover.values()}):
+    monitored = {monitor.of for monitor in infra.design.mysqlfailover.values()}
+    for name in sorted(monitored):
         yield FailoverMonitors(infra, stores[name], clusters)
 
 

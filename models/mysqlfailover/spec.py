@@ -95,6 +95,7 @@ class MysqlFailoverSpec(StrictModel):
     tunable: ClassVar[Mapping[str, tuple[str, str]]] = {
         "interval": ("5s", "1min"),
     }
+
     version: Version = "1.5.3"
     """The version of MySQL Utilities. 1.5.3 was current at the time of the talk."""
     daemon: YesNo = False
@@ -168,6 +169,7 @@ class MysqlFailoverSpec(StrictModel):
             raise FieldError(("failover_mode",), "elect needs candidates")
         if self.master in (*self.slaves, *self.candidates):
             raise FieldError(("master",), f"{self.master} is also among its slaves or candidates")
+
         if self.master_fail_retry is not None:
             if self.version != "1.6.5":
                 raise FieldError(
@@ -186,7 +188,8 @@ class MysqlFailoverSpec(StrictModel):
         It consists of the sleep, two rounds of retries, the wait after "Master may be down", and
         the ICMP ping.
         """
-        return self.interval + 2 * self.pings * self.ping_wait + 2 * PINGTIME_NS
+        retry_round_ns = self.pings * self.ping_wait
+        return self.interval + 2 * retry_round_ns + 2 * PINGTIME_NS
 
     @property
     def survives_scripts(self) -> bool:
@@ -218,6 +221,7 @@ class MonitorSpec(MysqlFailoverSpec):
     other_names: ClassVar[Mapping[str, str]] = dict.fromkeys(
         ("fence", "stonith"), "fencing is a hook action, as in exec-before: power-off-old-master"
     )
+
     host: Name = Field(examples=["c"])
     """The host that runs mysqlfailover."""
     of: Name
@@ -280,17 +284,26 @@ class MonitorSpec(MysqlFailoverSpec):
         if watched is None:
             known = listed(design.mysql)
             raise FieldError((*place, "of"), f"unknown mysql '{self.of}'; known groups: {known}")
+
         for key in ("slaves", "candidates"):
             for number, host in enumerate(getattr(self, key)):
                 require_server(host, watched.hosts, (*place, key, number))
         require_server(self.master, watched.hosts, (*place, "master"))
-        if self.actions & {*get_args(HookScript)} and watched.published is None:
+
+        self._check_scripts(design, place)
+        self._check_compatibility(design, place)
+
+    def _check_scripts(self, design: DesignSpec, place: Place) -> None:
+        updates_consul = any(script in self.actions for script in get_args(HookScript))
+        if updates_consul and design.mysql[self.of].published is None:
             problem = f"the scripts require the key 'published' in mysql '{self.of}'"
             remedy = f"resolver: consul-template (/etc/hosts) or consul (DNS) for {self.of}"
             raise FieldError(place, f"{problem}; it is derived if a client has {remedy}")
+
         for name, actions in self.hooks.items():
             check_actions(design, (*place, name), actions, self.of, (self.host,))
         check_abort(self.fencing, place, self.hooks["exec_before"], "exec-before")
+
         if self.exec_fail_check is not None and self.version == "1.5.3":
             raise FieldError(
                 (*place, "exec_fail_check"),
@@ -301,15 +314,20 @@ class MonitorSpec(MysqlFailoverSpec):
                 "mysqlfailover does not start with both exec-fail-check and master-fail-retry; "
                 "it is simulated as if it did"
             )
+
         monitors = (other for other in design.mysqlfailover.values() if other.of == self.of)
         all_actions = {action for monitor in monitors for action in monitor.actions}
         warn_if_unmoved(design, self.of, all_actions, "exec-after")
+
+    def _check_compatibility(self, design: DesignSpec, place: Place) -> None:
+        watched = design.mysql[self.of]
         if watched.version == "5.7" and self.version in ("1.5.3", "1.6.2"):
             raise FieldError(
                 (*place, "version"),
                 f"mysqlfailover {self.version} does not work with MySQL 5.7: BUG#22617526, "
                 "fixed in 1.6.3",
             )
+
         if watched.super_read_only and self.failover_mode != "fail":
             # FailoverConsole.unregister_slaves (failover_console.py): DROP TABLE on each slave.
             raise FieldError(
@@ -317,6 +335,7 @@ class MonitorSpec(MysqlFailoverSpec):
                 "mysqlfailover drops a table on each replica at start, which super-read-only in "
                 f"mysql '{self.of}' forbids; use read-only instead",
             )
+
         if not watched.gtid_mode:
             raise FieldError(
                 (*place, "of"), f"mysqlfailover needs gtid-mode: yes in mysql '{self.of}'"

@@ -26,31 +26,44 @@ def propose_master_name(
     """Propose an address that follows a MySQL master: a virtual IP, or a name across sites."""
     group = design.mysql[store]
     name = make_name(store, "master")
-    if len({design.hosts[host].site for host in group.hosts}) == 1:
+
+    sites = {design.hosts[host].site for host in group.hosts}
+    if len(sites) == 1:
         address = f"address.{name}={{hosts: {format_names(group.hosts)}}}"
+        clients = reroute_clients(design, store, "address", name)
         yield ProposedChange(
-            f"Connect the clients of {store} to a virtual IP that {hook.key} moves",
-            (address, *reroute_clients(design, store, "address", name), hook.prepend(MOVE_ADDRESS)),
+            text=f"Connect the clients of {store} to a virtual IP that {hook.key} moves",
+            settings=(address, *clients, hook.prepend(MOVE_ADDRESS)),
             labels=("a virtual IP",),
         )
         return
+
     datacenter = design.consul.datacenter if design.consul else "dc1"
-    is_registered = _REGISTER in list_actions(hook.value)
-    settings = (
+    settings = [
         f"consul.external-nodes.{name}={quote_name(group.master)}",
         f"mysql.{store}.published={{master-name: {name}, slave-name: {store}-slave}}",
         *reroute_clients(design, store, "consul", f"{name}.node.{datacenter}.consul"),
-        *([] if is_registered else [hook.prepend(_REGISTER)]),
+    ]
+    if _REGISTER not in list_actions(hook.value):
+        settings.append(hook.prepend(_REGISTER))
+
+    change = ProposedChange(
+        text=f"Connect the clients of {store} to a Consul name that {hook.key} updates",
+        settings=tuple(settings),
+        labels=("a name in Consul",),
     )
-    text = f"Connect the clients of {store} to a Consul name that {hook.key} updates"
-    yield from require_consul(design, ProposedChange(text, settings, labels=("a name in Consul",)))
+    yield from require_consul(design, change)
 
 
 def has_static_clients(design: DesignSpec, store: str) -> bool:
     """Return whether any client finds a store by a fixed address or a hand-written hosts file."""
-    static = design.hosts_file.entries if design.hosts_file else {}
-    return any(
-        use.resolver == "fixed" or (use.resolver == "system" and (use.lookup or store) in static)
-        for application in design.applications.values()
-        if (use := application.stores.get(store)) and use.haproxy is None
-    )
+    static_names = design.hosts_file.entries if design.hosts_file else {}
+    for application in design.applications.values():
+        use = application.stores.get(store)
+        if not use or use.haproxy is not None:
+            continue
+
+        uses_hosts_file = use.resolver == "system" and (use.lookup or store) in static_names
+        if use.resolver == "fixed" or uses_hosts_file:
+            return True
+    return False

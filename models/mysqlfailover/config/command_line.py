@@ -9,7 +9,6 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterator
-from itertools import takewhile
 from typing import Final, NamedTuple
 
 from sengu.models.base.files.errors import Mark
@@ -17,11 +16,38 @@ from sengu.models.base.files.formats.lines import numbered_lines, split_line
 
 _SWITCHES: Final = ("force", "pedantic", "no-keyboard", "verbose", "help", "license", "version")
 _WITH_VALUE: Final = (
-    *("master", "slaves", "candidates", "discover-slaves-login", "rpl-user", "failover-mode"),
-    *("interval", "ping", "timeout", "connection-timeout", "master-fail-retry"),
-    *("exec-before", "exec-after", "exec-fail-check", "exec-post-failover", "script-threshold"),
-    *("max-position", "seconds-behind", "daemon", "pidfile", "report-values", "log", "log-age"),
-    *("ssl", "ssl-ca", "ssl-cert", "ssl-key"),
+    # Servers and accounts
+    "master",
+    "slaves",
+    "candidates",
+    "discover-slaves-login",
+    "rpl-user",
+    # Detection and failover
+    "failover-mode",
+    "interval",
+    "ping",
+    "timeout",
+    "connection-timeout",
+    "master-fail-retry",
+    # Scripts
+    "exec-before",
+    "exec-after",
+    "exec-fail-check",
+    "exec-post-failover",
+    "script-threshold",
+    # Reports and the daemon
+    "max-position",
+    "seconds-behind",
+    "daemon",
+    "pidfile",
+    "report-values",
+    "log",
+    "log-age",
+    # TLS
+    "ssl",
+    "ssl-ca",
+    "ssl-cert",
+    "ssl-key",
 )
 _SHORT: Final = {"i": "interval", "f": "failover-mode", "p": "pedantic", "v": "verbose"}
 
@@ -40,37 +66,52 @@ class Argument(NamedTuple):
 def spellings(name: str) -> list[str]:
     """Return the flags that stand for an option, starting with its full name."""
     prefixes = (name[:end] for end in range(len(name), 0, -1))
-    short = [f"-{letter}" for letter, long in _SHORT.items() if long == name]
-    return [f"--{prefix}" for prefix in prefixes if _full_name(prefix) == name] + short
+    long_flags = [f"--{prefix}" for prefix in prefixes if _full_name(prefix) == name]
+    short_flags = [f"-{letter}" for letter, option in _SHORT.items() if option == name]
+    return long_flags + short_flags
 
 
 def find_commands(text: str, file: str) -> Iterator[list[Argument]]:
     """Yield the options of each mysqlfailover command in a script or systemd unit."""
     for lines in _logical_lines(text, file):
         command = " ".join(line.removesuffix("\\") for _, line in lines)
-        if (program := _PROGRAM.search(command)) is None:
+        program = _PROGRAM.search(command)
+        if program is None:
             continue
-        rest = command[program.end() :]
-        for quote in "'\"":  # as in sh -c 'mysqlfailover ...'
-            if command[: program.end()].count(quote) % 2:
-                rest = rest.partition(quote)[0]
-        words = split_line(rest, lines[0][0], comments=True)
-        arguments = takewhile(lambda word: not _SHELL_OPERATOR.match(word), words)
-        yield [
-            Argument(name, value, _locate(flag, lines))
-            for flag, name, value in _parse([word.removesuffix(";") for word in arguments])
-        ]
+
+        first_mark, _ = lines[0]
+        words = _split_arguments(command, program.end(), first_mark)
+        yield [Argument(name, value, _locate(flag, lines)) for flag, name, value in _parse(words)]
+
+
+def _split_arguments(command: str, start: int, mark: Mark) -> list[str]:
+    """Return the words from ``start`` up to a shell operator, or the end of an enclosing quote."""
+    rest = command[start:]
+    for quote in "'\"":
+        is_open = command[:start].count(quote) % 2 == 1  # as in sh -c 'mysqlfailover ...'
+        if is_open:
+            rest, _, _ = rest.partition(quote)
+
+    words = []
+    for word in split_line(rest, mark, comments=True):
+        if _SHELL_OPERATOR.match(word):
+            break
+        words.append(word.removesuffix(";"))
+    return words
 
 
 def _logical_lines(text: str, file: str) -> Iterator[list[tuple[Mark, str]]]:
     """Group the lines that a backslash joins. As in systemd, comments between them are skipped."""
     lines = []
     for mark, line in numbered_lines(text, file):
-        if line[0] not in "#;":
-            lines.append((mark, line))
-            if not line.endswith("\\"):
-                yield lines
-                lines = []
+        if line.startswith(("#", ";")):
+            continue
+
+        lines.append((mark, line))
+        if not line.endswith("\\"):
+            yield lines
+            lines = []
+
     if lines:
         yield lines
 
@@ -79,18 +120,26 @@ def _parse(words: list[str]) -> Iterator[tuple[str, str, str]]:
     """Yield each option's flag as written, its full name and its value."""
     while words:
         word = words.pop(0)
-        flag, equals, value = word.partition("=")
         if re.match(r"--\w", word):
-            name = _full_name(flag[2:])
+            flag, equals, value = word.partition("=")
+            name = _full_name(flag.removeprefix("--"))
+            has_value = bool(equals)
         elif re.match(r"-[a-z]", word, re.IGNORECASE):
-            flag, name, equals, value = word[:2], _SHORT.get(word[1], word[:2]), word[2:], word[2:]
-            if name in _SWITCHES and value:
+            flag = word[:2]
+            value = word[2:]
+            name = _SHORT.get(word[1], flag)
+            has_value = bool(value)
+            if name in _SWITCHES and has_value:
+                # The rest of the word is more short options, as in -pv.
                 words.insert(0, f"-{value}")
         else:
             continue
-        if name in _WITH_VALUE and not equals and words and not words[0].startswith("--"):
+
+        if name not in _WITH_VALUE:
+            value = ""
+        elif not has_value and words and not words[0].startswith("--"):
             value = words.pop(0)
-        yield flag, name, value if name in _WITH_VALUE else ""
+        yield flag, name, value
 
 
 def _full_name(prefix: str) -> str:
@@ -100,8 +149,14 @@ def _full_name(prefix: str) -> str:
 
 
 def _locate(flag: str, lines: list[tuple[Mark, str]]) -> Mark:
-    pattern = re.compile(rf"(?<![\w-]){re.escape(flag)}" + r"(?![\w-])" * flag.startswith("--"))
+    pattern = rf"(?<![\w-]){re.escape(flag)}"
+    if flag.startswith("--"):
+        # Only a short flag can be followed directly by its value.
+        pattern += r"(?![\w-])"
+
     for mark, line in lines:
-        if match := pattern.search(line):
+        if match := re.search(pattern, line):
             return Mark(mark.source, mark.line, mark.column + match.start())
-    return lines[0][0]
+
+    first_mark, _ = lines[0]
+    return first_mark

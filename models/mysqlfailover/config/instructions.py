@@ -55,14 +55,19 @@ class _MysqlFailoverRenderer(Renderer):
     def steps(self, change: BlockChange) -> Iterator[Step]:
         sysctls, others = change.split(*_SYSCTLS)
         if sysctls:
-            lines = (f"net.ipv4.{key.replace('-', '_')} = {n}" for (key,), n in sysctls.items())
+            lines = (
+                f"net.ipv4.{key.replace('-', '_')} = {count}" for (key,), count in sysctls.items()
+            )
             text = f"in /etc/sysctl.conf {change.where}; applies at the next boot"
-            yield Step(text, tuple(lines), "sysctl.conf")
+            yield Step(text, tuple(lines), file="sysctl.conf")
             yield warn("a sysctl affects all connections of its host")
-        values = {**others.split("fencing", "exec-fail-check", *_HOOKS)[1].values}
+
+        _, options = others.split("fencing", "exec-fail-check", *_HOOKS)
+        values = dict(options.values)
         on_failure = change.values.get(("fencing", "on-failure"))
         if on_failure and not change.new.survives_scripts:
-            values["script-threshold",] = 1 if on_failure == "abort" else None
+            values[("script-threshold",)] = 1 if on_failure == "abort" else None
+
         yield from super().steps(change._replace(values=values))
         yield from _describe_scripts(change)
         yield from describe_power_control(change, aborts=change.new.aborts_unfenced)
@@ -70,6 +75,7 @@ class _MysqlFailoverRenderer(Renderer):
     def write(self, change: BlockChange) -> Iterator[Step]:
         dropped = [path for path, value in change.values.items() if value is None or value is False]
         kept = {path: value for path, value in change.values.items() if path not in dropped}
+
         if dropped:
             names = " and ".join(map(self.name, dropped))
             yield Step(f"remove {names} from {self.file}; {self.activation}")
@@ -79,11 +85,13 @@ class _MysqlFailoverRenderer(Renderer):
             yield from super().write(change._replace(values=kept))
 
     def format_lines(self, change: BlockChange) -> tuple[str, ...]:
-        flags = (
-            self.name(path) if value is True else f"{self.name(path)}={self.value(path, value)}"
-            for path, switch in change.values.items()
-            for value in [_WITH_VALUE.get(path[-1], switch)]
-        )
+        flags = []
+        for path, setting in change.values.items():
+            value = _WITH_VALUE.get(path[-1], setting)
+            if value is True:
+                flags.append(self.name(path))
+            else:
+                flags.append(f"{self.name(path)}={self.value(path, value)}")
         return (shlex.join(flags),)
 
 
@@ -95,6 +103,7 @@ def _describe_scripts(change: BlockChange) -> Iterator[Step]:
         yield from describe_scripts(change, hook, f"--{hook}", link)
     if list_new_actions(change, "exec-before"):
         yield Step("the arguments of --exec-before are: old host, old port, new host, new port")
+
     if change.values.get(("exec-fail-check",)):
         yield warn(
             "until the first failover, the tool passes UNKNOWN as the master, and a check that "
@@ -106,13 +115,15 @@ def _describe_scripts(change: BlockChange) -> Iterator[Step]:
             f"with 1 without a reply in {spec.fencing.timeout / 1e9:g} s",
             f"{_SOURCE}/scripts/mysqlfailover.py",
         )
+
     is_fencing = POWER_OFF in list_new_actions(change, "exec-before")
-    if is_fencing or any(path[0] == "fencing" for path in change.values):
-        # Source: ``run_script``, whose error the failover of 1.6.5 catches and logs.
+    affects_fencing = is_fencing or any(path[0] == "fencing" for path in change.values)
+    # Source: ``run_script``, whose error the failover of 1.6.5 catches and logs.
+    ignores_exit_code = spec.survives_scripts or not spec.aborts_unfenced
+    if affects_fencing and ignores_exit_code:
         tool = "1.6.5" if spec.survives_scripts else "without --script-threshold, the tool"
         remedy = "the hook must kill the tool" if spec.aborts_unfenced else "it still promotes"
-        if spec.survives_scripts or not spec.aborts_unfenced:
-            yield Step(f"{tool} ignores the hook's exit code: if fencing fails, {remedy}")
+        yield Step(f"{tool} ignores the hook's exit code: if fencing fails, {remedy}")
 
 
 RENDERER: Final = _MysqlFailoverRenderer()

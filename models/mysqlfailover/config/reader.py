@@ -27,7 +27,7 @@ from sengu.models.base.files.sourced import ASSUMED, Sourced
 from sengu.models.base.spec.quantities import file_key
 from sengu.models.mysql.config.drafting import read_only_lines, release_origin
 from sengu.models.mysql.config.reader import MYSQL_FILES, STORE, mysql_servers
-from sengu.models.mysqlfailover.config.command_line import find_commands, spellings
+from sengu.models.mysqlfailover.config.command_line import Argument, find_commands, spellings
 from sengu.sim.clock import to_seconds
 
 if TYPE_CHECKING:
@@ -45,8 +45,13 @@ WATCHES_MYSQL_8: Final = "watches-mysql-8"
 MONITOR: Final = Options(
     "mysqlfailover.MysqlFailoverSpec",
     exclude=(
-        *("master", "ping_answered", "tcp_syn_retries", "tcp_retries2"),
-        *("connector_timeout", "pings", "ping_wait"),
+        "master",
+        "ping_answered",
+        "tcp_syn_retries",
+        "tcp_retries2",
+        "connector_timeout",
+        "pings",
+        "ping_wait",
     ),
     daemon=lambda _: "yes",
 )
@@ -54,17 +59,20 @@ MONITOR: Final = Options(
 
 def _server_lists(deployment: Deployment, store: str) -> Iterator[list[Server]]:
     """Yield the monitored servers. An unresolved login path matches any server with a file."""
-    for config in deployment.of(MYSQLFAILOVER_FILES)[:1] if store == "mysql" else ():
-        unresolved = _unresolved_login_paths(deployment, config.root)
-        yield [
-            Server(
-                host_aliases([] if word in unresolved else [word]),
-                [line],
-                first=line.words[0] == "master",
-            )
-            for line in (*config.root.each("master"), *config.root.each("slaves"))
-            for word in line.words[1:]
-        ]
+    monitors = deployment.of(MYSQLFAILOVER_FILES)
+    if store != "mysql" or not monitors:
+        return
+
+    command = monitors[0].root
+    unresolved = _unresolved_login_paths(deployment, command)
+
+    servers = []
+    for line in (*command.each("master"), *command.each("slaves")):
+        is_master = line.words[0] == "master"
+        for word in line.words[1:]:
+            addresses = [] if word in unresolved else [word]
+            servers.append(Server(host_aliases(addresses), [line], first=is_master))
+    yield servers
 
 
 def _unresolved_login_paths(deployment: Deployment, call: Directive) -> list[str]:
@@ -73,15 +81,17 @@ def _unresolved_login_paths(deployment: Deployment, call: Directive) -> list[str
     Without a MySQL option file there are no hosts to compare with, so they are assumed to be host
     names.
     """
-    words = (path.value for line in call.inside for path in line.each("login-path"))
-    return [
-        word
-        for word in words
-        if deployment.of(MYSQL_FILES)
-        and not is_address(host := host_of(word))
-        and not is_placeholder(host)
-        and not deployment.machines.find(host_aliases((), [host]))
-    ]
+    if not deployment.of(MYSQL_FILES):
+        return []
+
+    paths = (path.value for line in call.inside for path in line.each("login-path"))
+    return [path for path in paths if not _may_be_host(deployment, host_of(path))]
+
+
+def _may_be_host(deployment: Deployment, name: str) -> bool:
+    if is_address(name) or is_placeholder(name):
+        return True
+    return bool(deployment.machines.find(host_aliases((), [name])))
 
 
 class SharedServer(NamedTuple):
@@ -121,66 +131,85 @@ def _add(draft: Draft) -> None:
     if not monitors or "mysql" not in draft.blocks:
         return
     draft.placeable.add("mysqlfailover")  # also if it is left out below
-    if failures := draft.ledger.of_rule("monitor-needs-gtids"):
+
+    monitor = monitors[0]
+    command = monitor.root
+    failures = draft.ledger.of_rule("monitor-needs-gtids")
+    if failures:
         draft.start_failures.leave_out_manager("mysqlfailover", failures)
     if failures or len(draft.servers_of(STORE)) < 2:
-        draft.origin(*monitors[0].root.inside)
+        draft.origin(*command.inside)  # This marks the options as used.
         draft.add_operator(STORE, "a working mysqlfailover")
         return
-    command, group = monitors[0].root, draft.blocks["mysql"][STORE]
-    host = draft.find_host_for_file(monitors[0])
-    members = draft.members([host], draft.label(monitors[0].name)) if host else None
+
+    host = draft.find_host_for_file(monitor)
+    members = draft.members([host], draft.label(monitor.name)) if host else None
     draft.add(Group("mysqlfailover", members or draft.members(["admin1"]), "monitor"))
-    if paths := _unresolved_login_paths(draft.deployment, command):
+
+    paths = _unresolved_login_paths(draft.deployment, command)
+    if paths:
         draft.guesses.append(f"which servers the login paths {', '.join(paths)} refer to")
+
+    group = draft.blocks["mysql"][STORE]
     group["version"] = _choose_version(draft)
     if group.pop("read-only", None):
         # A design cannot express a script that turns read_only off, and the user may have one.
-        reason = (
-            "read-only (in reality, writes fail after a failover until an operator turns it off)"
-        )
-        for server in mysql_servers(draft.deployment):
-            for line in read_only_lines(server)[:1]:
-                draft.left_out.setdefault(line.mark.source, []).append(reason)
+        _report_dropped_read_only(draft)
     group.setdefault("gtid-mode", Sourced("yes", ASSUMED))
+
     draft.blocks["mysqlfailover"] = {"monitor": _build_monitor_block(draft, command, group)}
     draft.add_operator(STORE, "mysqlfailover")
+
+
+def _report_dropped_read_only(draft: Draft) -> None:
+    reason = "read-only (in reality, writes fail after a failover until an operator turns it off)"
+    for server in mysql_servers(draft.deployment):
+        lines = read_only_lines(server)
+        if lines:
+            draft.left_out.setdefault(lines[0].mark.source, []).append(reason)
 
 
 def _choose_version(draft: Draft) -> Sourced:
     """Return 5.6 if it is deployed, and otherwise 5.7, the last version that the tool supports."""
     if draft.deployment.older("mysql", "5.7"):
         return Sourced("5.6", release_origin(draft))
-    release, minimum = draft.deployment.release("mysql"), draft.deployment.needs.get("mysql")
+
+    release = draft.deployment.release("mysql")
+    minimum = draft.deployment.needs.get("mysql")
     deployed = release.number if release else None
     if deployed is None and minimum is not None:
         deployed = f"{minimum.release} or later ({draft.place(minimum.line)})"
-    nearest = (
-        f"{deployed} is simulated as the nearest version that mysqlfailover supports"
-        if deployed
-        else ASSUMED
-    )
-    return Sourced("5.7", nearest)
+    if not deployed:
+        return Sourced("5.7", ASSUMED)
+
+    origin = f"{deployed} is simulated as the nearest version that mysqlfailover supports"
+    return Sourced("5.7", origin)
 
 
 def _build_monitor_block(draft: Draft, call: Directive, group: dict[str, Any]) -> dict[str, Any]:
     options = draft.options(MONITOR, call.inside)
-    if {"daemon", "master-fail-retry"} <= {*options}:
+    if "daemon" in options and "master-fail-retry" in options:
         del options["master-fail-retry"]
         reason = "master-fail-retry (it has no effect in a daemon)"
         draft.left_out.setdefault(call.mark.source, []).append(reason)
-    candidates = [*call.each("candidates")]
-    hosts = [
-        draft.host(word) for line in candidates for word in host_aliases(line.words[1:]).addresses
-    ]
-    if hosts := [host for host in hosts if ("mysql", host) not in draft.start_failures.left_out]:
+
+    candidates = list(call.each("candidates"))
+    hosts = []
+    for line in candidates:
+        for address in host_aliases(line.words[1:]).addresses:
+            host = draft.host(address)
+            if ("mysql", host) not in draft.start_failures.left_out:
+                hosts.append(host)
+    if hosts:
         options["candidates"] = Sourced(hosts, draft.origin(*candidates))
+
     # MySQL 5.7 needs 1.6.3 or later (BUG#22617526), and this option 1.6.4.
     is_old = group["version"].value == "5.6" and "master-fail-retry" not in options
-    host, origin, _ = draft.groups["mysqlfailover", "monitor"].members[0]
+    member = draft.groups["mysqlfailover", "monitor"].members[0]
+
     return {
         "of": STORE,
-        "host": Sourced(host, origin),
+        "host": Sourced(member.host, member.evidence),
         "version": Sourced("1.5.3" if is_old else "1.6.5", ASSUMED),
         "master": group["master"],
         "slaves": group["slaves"],
@@ -191,16 +220,19 @@ def _build_monitor_block(draft: Draft, call: Directive, group: dict[str, Any]) -
 
 def _is_safe_to_keep(option: str) -> bool:
     """Return whether an option's value can be kept because it cannot contain a password."""
-    return option != "discover-slaves-login" and option in map(file_key, MONITOR.spec.model_fields)
+    if option == "discover-slaves-login":
+        return False
+    return any(option == file_key(field) for field in MONITOR.spec.model_fields)
 
 
 def _read(text: str, name: str) -> Directive:
     """Parse the options of the command that starts mysqlfailover, without credentials."""
-    commands = [arguments for arguments in find_commands(text, name) if arguments]
-    with_master = (call for call in commands if any(option.name == "master" for option in call))
-    login_paths = dict(_login_paths(re.sub(r"\\\r?\n", " ", text)))
+    arguments = _choose_command(text, name)
+    without_continuations = re.sub(r"\\\r?\n", " ", text)
+    login_paths = dict(_login_paths(without_continuations))
+
     options = []
-    for key, value, mark in next(with_master, commands[0] if commands else []):
+    for key, value, mark in arguments:
         option = Directive((key,), mark)
         if value.strip() and key in ("exec-before", "exec-after"):
             # Only the script is kept: its arguments may hold a password.
@@ -209,6 +241,15 @@ def _read(text: str, name: str) -> Directive:
             option = _format_option(option, value, login_paths)
         options.append(option)
     return Directive((), Mark(name, 1, 1), tuple(options))
+
+
+def _choose_command(text: str, file: str) -> list[Argument]:
+    """Return the first command that has ``--master``, or else the first that has any option."""
+    commands = [arguments for arguments in find_commands(text, file) if arguments]
+    for arguments in commands:
+        if any(argument.name == "master" for argument in arguments):
+            return arguments
+    return commands[0] if commands else []
 
 
 def _login_paths(script: str) -> Iterator[tuple[str, str]]:
@@ -230,72 +271,91 @@ def _format_option(option: Directive, value: str, login_paths: Mapping[str, str]
     # A password may contain a comma, so any part before the last @ could belong to a password.
     last_account = max((index for index, part in enumerate(parts) if "@" in part), default=-1)
     is_server_list = option.words[0] in ("master", "slaves", "candidates")
-    words, undefined = [], []
+    words = []
+    undefined = []
+
     for index, part in enumerate(parts):
         name, colon, port = part.partition(":")
         if "@" in part:
-            words.append(part.rpartition("@")[2])
+            _, _, address = part.rpartition("@")
+            words.append(address)
         elif is_server_list and name in login_paths:
             words.append(f"{login_paths[name]}{colon}{port}")
         elif index > last_account:
             words.append(part)
-            undefined += [Directive(("login-path", part), option.mark)] * is_server_list
+            if is_server_list:
+                undefined.append(Directive(("login-path", part), option.mark))
+
     return Directive((option.words[0], *words), option.mark, tuple(undefined))
 
 
 def _listen_addresses(deployment: Deployment) -> Iterator[Address]:
     for config in deployment.of(MYSQLFAILOVER_FILES):
         for name in ("master", "slaves"):
-            yield from (address_of(word, "3306") for word in config.root.values(name))
+            for word in config.root.values(name):
+                yield address_of(word, "3306")
 
 
 def _iter_edits(
     deployment: Deployment, path: Sequence[str], name: str, value: str
 ) -> Iterator[Edit]:
+    monitors = deployment.of(MYSQLFAILOVER_FILES)
+    if not monitors:
+        return
+
+    command = monitors[0].root
     key = path[-1]
-    for config in deployment.of(MYSQLFAILOVER_FILES)[:1]:
-        wanted = f"{name}={value}"
-        line = config.root.last(key)
-        if line is not None:
-            yield Edit(line.mark, _replace_option(key, line.value, value), wanted)
-        elif config.root.inside:
-            first = config.root.inside[0].mark
-            yield Edit(first, insert_after_word("mysqlfailover", wanted), wanted)
+    wanted = f"{name}={value}"
+
+    line = command.last(key)
+    if line is not None:
+        yield Edit(line.mark, _replace_option(key, line.value, value), wanted)
+    elif command.inside:
+        yield Edit(command.inside[0].mark, insert_after_word("mysqlfailover", wanted), wanted)
 
 
 def _replace_option(key: str, old: str, new: str) -> LineEdit:
     """Replace the value of an option, however its name is written."""
     edits = [replace_value((flag, old), new) for flag in spellings(key)]
-    return lambda line: next(filter(None, (edit(line) for edit in edits)), None)
+
+    def edit_line(line: str) -> str | None:
+        for edit in edits:
+            if changed := edit(line):
+                return changed
+        return None
+
+    return edit_line
 
 
 def _to_configs(writer: DesignFileBuilder, store: str) -> Iterator[Config]:
     """Yield the command line of each monitor of a store."""
     for name, monitor in writer.design.mysqlfailover.items():
-        if monitor.of == store:
-            path = ("mysqlfailover", name)
-            lines = [writer.line(path, "master", f"{writer.design.mysql[store].master}:3306")]
-            servers = writer.design.mysql[store]
-            if monitor.host in (servers.master, *servers.slaves):
-                lines.append(writer.line([*path, "host"], _ON_SERVER, monitor.host))
-            if any(MAKE_WRITABLE in actions for actions in monitor.hooks.values()):
-                lines.append(writer.line(path, "exec-after", MAKE_WRITABLE))
-            if monitor.exec_fail_check is not None and monitor.master_fail_retry is not None:
-                retry_s = f"{to_seconds(monitor.master_fail_retry):g}"
-                lines.append(writer.line(path, "exec-fail-check"))
-                lines.append(
-                    writer.line([*path, "master-fail-retry"], "master-fail-retry", retry_s)
-                )
-            if servers.version.startswith("8"):
-                lines.append(writer.line(path, WATCHES_MYSQL_8))
-            yield writer.config(MYSQLFAILOVER_FILES, path, lines)
-            yield writer.unit("mysqlfailover", monitor, path)
+        if monitor.of != store:
+            continue
+
+        path = ("mysqlfailover", name)
+        servers = writer.design.mysql[store]
+        lines = [writer.line(path, "master", f"{servers.master}:3306")]
+
+        if monitor.host in servers.hosts:
+            lines.append(writer.line([*path, "host"], _ON_SERVER, monitor.host))
+        if MAKE_WRITABLE in monitor.actions:
+            lines.append(writer.line(path, "exec-after", MAKE_WRITABLE))
+        if monitor.exec_fail_check is not None and monitor.master_fail_retry is not None:
+            retry_s = f"{to_seconds(monitor.master_fail_retry):g}"
+            lines.append(writer.line(path, "exec-fail-check"))
+            lines.append(writer.line([*path, "master-fail-retry"], "master-fail-retry", retry_s))
+        if servers.version.startswith("8"):
+            lines.append(writer.line(path, WATCHES_MYSQL_8))
+
+        yield writer.config(MYSQLFAILOVER_FILES, path, lines)
+        yield writer.unit("mysqlfailover", monitor, path)
 
 
 MYSQLFAILOVER_FILES: Final = ConfiguredProgram(
-    "mysqlfailover",
-    _read,
-    re.compile(
+    name="mysqlfailover",
+    read=_read,
+    signature=re.compile(
         r"^[^#\n]*\b(mysqlfailover)\b(?:.*\\\r?\n(?:[ \t]*[#;].*\n)*+)*.*--\w", re.MULTILINE
     ),
     in_yaml=True,

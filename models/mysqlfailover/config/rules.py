@@ -18,7 +18,8 @@ from sengu.models.mysqlfailover.config.reader import (
 if TYPE_CHECKING:
     from sengu.models.assembly.configs.deployment import Deployment
 
-_TOOL: Final = "https://github.com/mysql/mysql-utilities/blob/release-1.6.5/mysql/utilities"
+_RELEASE: Final = "https://github.com/mysql/mysql-utilities/blob/release-1.6.5"
+_TOOL: Final = f"{_RELEASE}/mysql/utilities"
 
 
 @rule(
@@ -62,22 +63,32 @@ def _unmet_requirements(server: Directive, deployment: Deployment) -> Iterator[B
     if line and is_on(line):
         instead = "read_only = ON: the tool must be able to write"
         yield Breach(line.mark, "super_read_only = ON", instead, warnings=(READ_ONLY_WARNING,))
+
     missing = [needed for needed in GTID_OPTIONS if not needed.is_set(server.last(needed.name))]
-    if missing:
-        first, line = missing[0], server.last(missing[0].name)
-        values = f"{first.option} {line.value if line else f'{first.default} (default)'}"
-        instead = ", ".join(f"{needed.option} = {needed.value}" for needed in missing)
-        if not server.last("log-bin") and not server.last("server-id"):
-            instead += ", server_id = 1 (unique for each server)"
-        warnings = (format_gtid_warning(deployment),) if first is GTID_OPTIONS[0] else ()
-        yield Breach((line or server).mark, values, instead, warnings=warnings)
+    if not missing:
+        return
+
+    instead = ", ".join(f"{needed.option} = {needed.value}" for needed in missing)
+    if not server.last("log-bin") and not server.last("server-id"):
+        instead += ", server_id = 1 (unique for each server)"
+
+    first = missing[0]
+    line = server.last(first.name)
+    value = line.value if line else f"{first.default} (default)"
+    lacks_gtids = first.name == "gtid-mode"
+    yield Breach(
+        (line or server).mark,
+        values=f"{first.option} {value}",
+        instead=instead,
+        warnings=(format_gtid_warning(deployment),) if lacks_gtids else (),
+    )
 
 
 @rule(
     "error",
     "mysqlfailover refuses these options together",
     happens="The monitor exits at once, so no replica is promoted when the master fails.",
-    source=f"{_TOOL.removesuffix('/mysql/utilities')}/scripts/mysqlfailover.py",
+    source=f"{_RELEASE}/scripts/mysqlfailover.py",
     prevents_start=True,
     effect="blocks failover",
 )
@@ -101,11 +112,13 @@ def fail_check_with_retry(deployment: Deployment) -> Iterator[Breach]:
 def promoted_slave_stays_read_only(deployment: Deployment) -> Iterator[Breach]:
     """Find ``read_only`` on a server that mysqlfailover may promote."""
     monitors = deployment.of(MYSQLFAILOVER_FILES)
+    if not monitors:
+        return
+
     hooks = ("exec-after", "exec-post-failover")
     if any(monitor.root.last(hook) for monitor in monitors for hook in hooks):
         return  # the script may turn read_only off
-    if not monitors:
-        return
+
     for server in mysql_servers(deployment):
         for name in ("read-only", "super-read-only"):
             line = server.last(name)
