@@ -96,8 +96,10 @@ class Agent(Entity):
         self.era = gossip.spec.simulated_era
         self.servers = servers
         self.forwarding = forwarding
+
         self.own_server = next((server for server in servers if server.process is process), None)
         self.server = self.own_server or self._pick_random_server(servers)
+
         self.switch_timer = Timer(kernel, f"{self.path}/give-up")
         self.decay_timer = Timer(kernel, f"{self.path}/list-decay")
         self.leave_timer = Timer(kernel, f"{self.path}/leave")
@@ -111,29 +113,36 @@ class Agent(Entity):
 
         def get_reported_leader() -> ReportedLeader | None:
             reported = reported_leader()
-            return reported if reported is not None and self.reaches(reported.leader) else None
+            if reported is None or not self.reaches(reported.leader):
+                return None
+            return reported
 
         self.anti_entropy = AntiEntropy(
             process,
             self.era,
             servers[0].catalogue,
-            len(gossip.members),
-            lambda: None if self.leaving else self.reachable_leader,
-            get_reported_leader,
-            self._find_hanging_connection,
+            members=len(gossip.members),
+            reachable_leader=lambda: None if self.leaving else self.reachable_leader,
+            reported_leader=get_reported_leader,
+            hanging_connection=self._find_hanging_connection,
         )
+
         process.program = self
         if self.own_server is None:
             self._watch_server()
 
     def _watch_server(self) -> None:
-        kernel, path = self.kernel, self.path
+        kernel = self.kernel
+        path = self.path
         steady: tuple[ServerState, Server | None] = "answered", None
         Watch(kernel, f"{path}/server", self._server_state, self._on_server_state, initial=steady)
+
         if self.era == "new":
-            low_ns, draw = _COORDINATE_NS + RPC_HOLD_NS, kernel.stream(path, "coordinate")
+            low_ns = _COORDINATE_NS + RPC_HOLD_NS
             high_ns = low_ns + _COORDINATE_NS
-            grid = Paired(draw.between(0, low_ns + high_ns), low_ns, high_ns, draw)
+            stream = kernel.stream(path, "coordinate")
+            phase_ns = stream.between(0, low_ns + high_ns)
+            grid = Paired(phase_ns, low_ns, high_ns, stream)
             Ticker(kernel, f"{path}/coordinate", grid, self._should_rotate, self._rotate)
 
     # Current state ---------------------------------------------------------------------------
@@ -181,6 +190,7 @@ class Agent(Entity):
             return False
         if server.has_seen_leader or self.reachability != "answered":
             return False
+
         return any(other.has_seen_leader for other in self.reachable_servers())
 
     def _find_hanging_connection(self) -> RpcConnection | None:
@@ -190,15 +200,20 @@ class Agent(Entity):
         """
         if self.connection.new_calls_hang:
             return self.connection
+
         if self.server is None or self.reachability != "answered":
             return None
         forwarding = self.forwarding.get(self.server.host)
-        return forwarding if forwarding is not None and forwarding.new_calls_hang else None
+        if forwarding is not None and forwarding.new_calls_hang:
+            return forwarding
+        return None
 
     # Server selection ------------------------------------------------------------------------
 
     def _pick_random_server(self, servers: tuple[Server, ...]) -> Server | None:
-        return self.kernel.stream(self.path, "server").choice(servers) if servers else None
+        if not servers:
+            return None
+        return self.kernel.stream(self.path, "server").choice(servers)
 
     def reachable_servers(self) -> tuple[Server, ...]:
         """Return the servers that answer a call from this agent."""
@@ -212,7 +227,9 @@ class Agent(Entity):
         """
         if self.era == "2015" or self.lists_lost_servers:
             return self.reachable_servers()
-        views, host = self.gossip.views, self.process.host.name
+
+        views = self.gossip.views
+        host = self.process.host.name
         reachable = self.reachable_servers()
         return tuple(server for server in reachable if views[server.host, host].status == "alive")
 
@@ -222,10 +239,15 @@ class Agent(Entity):
         if not self.process.running:
             return "idle", None
         if server is None:
-            return "available" if self._known_servers() else "none", None
+            if self._known_servers():
+                return "available", None
+            return "none", None
+
         if self.reachability == "silent" and self.era == "new":
-            answers_probes = self.gossip.can_probe(self.process.host.name, server)
-            return "silent" if answers_probes else "suspect", server
+            if self.gossip.can_probe(self.process.host.name, server):
+                return "silent", server
+            return "suspect", server
+
         fails_lookups = not self.gossip.spec.allows_stale and self._is_on_leaderless_server
         if self.are_reads_delayed or fails_lookups:
             return "held", server
@@ -234,17 +256,17 @@ class Agent(Entity):
     @property
     def _is_on_leaderless_server(self) -> bool:
         """Whether its server answers but has no leader, while another server has one."""
-        if (
-            self.era == "2015"
-            or self.reachable_leader is not None
-            or self.reachability != "answered"
-        ):
+        if self.era == "2015":
+            return False
+        if self.reachable_leader is not None or self.reachability != "answered":
             return False
         return any(other.reachable_leader is not None for other in self._known_servers())
 
     def _on_server_state(self, change: tuple[ServerState, Server | None]) -> None:
-        (server_state, server), now = change, self.kernel.now
+        server_state, server = change
+        now = self.kernel.now
         self.switch_timer.clear()
+
         if server_state in ("refused", "available"):
             self._select_server()
         elif server_state == "silent" and self.era == "2015":
@@ -264,7 +286,12 @@ class Agent(Entity):
         self.switch_timer.clear()
         self.server = self._pick_random_server(self._known_servers())
         self._drop_lost_servers()
-        if self.server is None and (decay_ns := self.gossip.list_decay_ns(self.process.host.name)):
+        if self.server is not None:
+            return
+
+        # An isolated client declares the servers failed one by one.
+        decay_ns = self.gossip.list_decay_ns(self.process.host.name)
+        if decay_ns:
             self.lists_lost_servers = True
             self.decay_timer.set(self.kernel.now + decay_ns, self._drop_lost_servers)
 
@@ -279,6 +306,8 @@ class Agent(Entity):
             return True
         if self.reachable_leader is not None or server is None or self.reachability != "answered":
             return False
+
+        # No server has a leader. The next one is worse if it has restarted and cannot answer.
         others = self._known_servers()
         return server.has_seen_leader and not all(other.has_seen_leader for other in others)
 
@@ -291,7 +320,8 @@ class Agent(Entity):
         """Move to the next server in the list (``cycleServer``)."""
         servers = self._known_servers()
         if self.server in servers:
-            self.server = servers[(servers.index(self.server) + 1) % len(servers)]
+            next_index = (servers.index(self.server) + 1) % len(servers)
+            self.server = servers[next_index]
         else:
             self._select_server()
 
@@ -307,6 +337,7 @@ class Agent(Entity):
             self.own_server.on_start()
         else:
             self.server = self._pick_random_server(self.reachable_servers())
+
         for check in self.checks:
             check.register()
         self.anti_entropy.on_start()
@@ -318,6 +349,7 @@ class Agent(Entity):
         for check in self.checks:
             check.stop()
         self.anti_entropy.on_stop()
+
         self.switch_timer.clear()
         self._drop_lost_servers()
         self.leave_timer.clear()
@@ -360,7 +392,8 @@ class Agent(Entity):
             self.process.stop()
         elif not self.leaving:
             self.process.record("leave")
-            self.leaving, self.process.enabled = True, False
+            self.leaving = True
+            self.process.enabled = False
             self.leave_timer.set(self.kernel.now + _LEAVE_NOTICED_NS, self._on_leave_noticed)
 
     def _announce_leave(self) -> None:

@@ -132,6 +132,7 @@ class AntiEntropy(Entity):
         self.catalogue = catalogue
         self.reachable_leader = reachable_leader
         self.hanging_connection = hanging_connection
+
         self.hold = Timer(kernel, f"{self.path}/hold")
         self.news_rank = kernel.claim_rank(f"{self.path}/new-leader")
         self.full = Ticker(
@@ -140,8 +141,9 @@ class AntiEntropy(Entity):
         self.retry = Ticker(
             kernel, f"{self.path}/retry", self._retry_grid(), self._should_retry, self.sync
         )
-        Watch(kernel, f"{self.path}/held", self._can_send_retry, self._send_retry, False)
-        Watch(kernel, f"{self.path}/hang", self._is_unblocked, self._on_unblocked, False)
+
+        Watch(kernel, f"{self.path}/held", self._can_send_retry, self._send_retry, initial=False)
+        Watch(kernel, f"{self.path}/hang", self._is_unblocked, self._on_unblocked, initial=False)
         Watch(kernel, f"{self.path}/leader", reported_leader, self._on_leader_event, initial=None)
 
     def _full_grid(self) -> Paired:
@@ -178,6 +180,7 @@ class AntiEntropy(Entity):
         leader = self.reachable_leader()
         if leader is None or not leader.commit(self._write):
             return False
+
         self.retrying = False
         return True
 
@@ -193,8 +196,13 @@ class AntiEntropy(Entity):
 
         After a failed full sync, the change waits for the retry of that sync.
         """
-        if self.failing or self._block("changes") or self.push():
+        if self.failing:
             return
+        if self._block("changes"):
+            return
+        if self.push():
+            return
+
         self.process.record("sync-failed")
         if self.era == "new":
             self._start_hold()
@@ -202,25 +210,37 @@ class AntiEntropy(Entity):
     def _block(self, kind: SyncKind) -> bool:
         """Make a sync wait if its call or an earlier one hangs; return whether it waits."""
         if self.blocked is not None:
-            self.queued = "full" if self.queued == "full" else kind
-        elif (connection := self.hanging_connection()) is not None:
-            self.blocked = BlockedCall(kind, connection, connection.new_call_hang_id)
-        return self.blocked is not None
+            # A queued full sync includes any later change.
+            if self.queued != "full":
+                self.queued = kind
+            return True
+
+        connection = self.hanging_connection()
+        if connection is None:
+            return False
+        self.blocked = BlockedCall(kind, connection, hang=connection.new_call_hang_id)
+        return True
 
     def _is_unblocked(self) -> bool:
         if self.blocked is None or not self.process.running:
             return False
+
         connection = self.blocked.connection
         return connection.silent_server is None and not connection.new_calls_hang
 
     def _on_unblocked(self, is_unblocked: bool) -> None:
-        blocked, queued = self.blocked, self.queued
+        blocked = self.blocked
+        queued = self.queued
         if not is_unblocked or blocked is None:
             return
-        self.blocked = self.queued = None
-        if self.era == "2015" or blocked.connection.last_failed_hang < blocked.hang:
+        self.blocked = None
+        self.queued = None
+
+        has_failed = blocked.connection.last_failed_hang >= blocked.hang
+        if self.era == "2015" or not has_failed:
             self.sync()
             return
+
         self.process.record("sync-failed")
         if blocked.kind == "full":
             self._fail_full_sync()
@@ -254,20 +274,23 @@ class AntiEntropy(Entity):
         """Run a full sync; after a failure, retry in 15 s + U(0, 15 s) or on a leader event."""
         if self._block("full"):
             return
-        if self.can_push and self.push():
-            if self.failing:
-                self.failing = False
-                self.full.reschedule_ticks(self._full_grid())
-        else:
+
+        is_committed = self.can_push and self.push()
+        if not is_committed:
             self._fail_full_sync()
+        elif self.failing:
+            self.failing = False
+            self.full.reschedule_ticks(self._full_grid())
 
     def _fail_full_sync(self) -> None:
-        if not self.failing:
-            self.failing = True
-            self.retry.reschedule_ticks(self._retry_grid())
-            if self.has_buffered_event:
-                self.has_buffered_event = False
-                self._sync_soon()
+        if self.failing:
+            return
+
+        self.failing = True
+        self.retry.reschedule_ticks(self._retry_grid())
+        if self.has_buffered_event:
+            self.has_buffered_event = False
+            self._sync_soon()
 
     def _should_retry(self) -> bool:
         return self.process.running and self.failing and self.blocked is None and self.can_push
@@ -275,8 +298,10 @@ class AntiEntropy(Entity):
     def _on_leader_event(self, reported: ReportedLeader | None) -> None:
         if reported is None or reported == self.last_reported_leader:
             return
-        previous, self.last_reported_leader = self.last_reported_leader, reported
-        if self.failing or (self.era == "new" and previous is not None):
+        is_first_event = self.last_reported_leader is None
+        self.last_reported_leader = reported
+
+        if self.failing or (self.era == "new" and not is_first_event):
             self._sync_soon()
         elif self.era == "2015":
             self.has_buffered_event = True
@@ -294,11 +319,14 @@ class AntiEntropy(Entity):
 
     def on_start(self) -> None:
         """Run a full sync and restart the timers. The servers have just joined the member list."""
-        self.failing, self.has_buffered_event = False, True
+        self.failing = False
+        self.has_buffered_event = True
         self.full.reschedule_ticks(self._full_grid())
         self.sync()
 
     def on_stop(self) -> None:
         """Drop all pending syncs."""
-        self.failing = self.retrying = False
-        self.blocked = self.queued = None
+        self.failing = False
+        self.retrying = False
+        self.blocked = None
+        self.queued = None

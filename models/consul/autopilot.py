@@ -52,6 +52,7 @@ class Autopilot(Entity):
         super().__init__(kernel, f"{server.path}/autopilot")
         self.server = server
         self.stable = Alarm(kernel, f"{self.path}/well")
+
         phase_ns = kernel.stream(self.path, "phase").between(0, AUTOPILOT_INTERVAL_NS)
         self.ticker = Ticker(
             kernel,
@@ -60,6 +61,7 @@ class Autopilot(Entity):
             self._should_reconcile,
             self._reconcile,
         )
+
         Watch(
             kernel,
             f"{self.path}/joined",
@@ -68,7 +70,9 @@ class Autopilot(Entity):
             initial=False,
         )
         if starts_with_leadership:
-            Watch(kernel, f"{self.path}/leads", self._is_elected, self._restart_timer, False)
+            Watch(
+                kernel, f"{self.path}/leads", self._is_elected, self._restart_timer, initial=False
+            )
 
     # As a non-voter --------------------------------------------------------------------------
 
@@ -92,9 +96,8 @@ class Autopilot(Entity):
     def _restart_timer(self, is_elected: bool) -> None:
         """Start the ticker with the leadership (``Autopilot.run`` in Consul 1.7.3)."""
         if is_elected:
-            self.ticker.reschedule_ticks(
-                Regular(self.kernel.now + AUTOPILOT_INTERVAL_NS, AUTOPILOT_INTERVAL_NS)
-            )
+            first_ns = self.kernel.now + AUTOPILOT_INTERVAL_NS
+            self.ticker.reschedule_ticks(Regular(first_ns, AUTOPILOT_INTERVAL_NS))
 
     def _servers_to_promote(self) -> list[Server]:
         """Return the servers to promote to voters (``CalculatePromotionsAndDemotions``)."""
@@ -106,7 +109,10 @@ class Autopilot(Entity):
         for other, view in zip(self.others, self.views, strict=True):
             if view.status == "failed":
                 failed[other.server.suffrage].append(view)
-        return failed["nonvoter"] + failed["voter"][: (self.server.voters - 1) // 2]
+
+        # One pass removes fewer than half of the voters.
+        max_removed_voters = (self.server.voters - 1) // 2
+        return failed["nonvoter"] + failed["voter"][:max_removed_voters]
 
     def _should_reconcile(self) -> bool:
         server = self.server

@@ -90,13 +90,20 @@ class ServiceRecord(Entity):
         for check in self.checks:
             if check.status is None:
                 continue
+
+            host = check.node.name
+            tags = check.tags
             healthy = check.status != "critical" and check.node.serf != "critical"
             passing = check.status == "passing" and check.node.serf == "passing"
-            previous = rows.get(check.node.name)
-            tags = check.tags if previous is None else tuple(sorted({*previous.tags, *check.tags}))
-            healthy = healthy and (previous is None or previous.healthy)
-            passing = passing and (previous is None or previous.passing)
-            rows[check.node.name] = Row(check.node.name, tags, healthy, passing)
+
+            # The checks of one node are merged into one row.
+            previous = rows.get(host)
+            if previous is not None:
+                tags = tuple(sorted({*previous.tags, *tags}))
+                healthy = healthy and previous.healthy
+                passing = passing and previous.passing
+            rows[host] = Row(host, tags, healthy, passing)
+
         return tuple(rows[host] for host in sorted(rows))
 
 
@@ -122,12 +129,15 @@ class Catalogue(Entity):
     ) -> None:
         super().__init__(kernel, "consul/catalogue")
         self.trace = trace
+
         # The dicts change only while the world is built; their values are observable.
         self._nodes = {name: NodeRecord(kernel, name) for name in sorted(hosts)}
         self._services = {}
         self.nodes = tuple(self._nodes.values())
+
         self._servers = {
-            host: self.make_check_record(host, SERVERS, SERVERS, ()) for host in servers
+            host: self.make_check_record(host, service=SERVERS, check=SERVERS, tags=())
+            for host in servers
         }
 
     # Reading ---------------------------------------------------------------------------------
@@ -184,10 +194,13 @@ class Catalogue(Entity):
         """Add a check that is not registered yet; called while the world is built."""
         record = self._services.get(service)
         if record is None:
-            record = self._services[service] = ServiceRecord(self.kernel, service)
+            record = ServiceRecord(self.kernel, service)
+            self._services[service] = record
             self.services = tuple(self._services[name] for name in sorted(self._services))
+
         check_record = CheckRecord(self.kernel, self._nodes[host], service, check, tags)
-        record.checks = tuple(sorted((*record.checks, check_record), key=lambda item: item.path))
+        checks = (*record.checks, check_record)
+        record.checks = tuple(sorted(checks, key=lambda item: item.path))
         return check_record
 
     def set_check(self, record: CheckRecord, status: Status | None) -> None:
@@ -198,13 +211,15 @@ class Catalogue(Entity):
 
     def set_serf(self, node: NodeRecord, status: Status) -> None:
         """Commit serfHealth, leaving the node's services and other checks unchanged."""
-        if node.serf != status:
-            if status == "passing":
-                self.join(node)
-            else:
-                node.serf = status
-            self.index += 1
-            self.trace.add(self.kernel.now, self.path, "serfHealth", node=node.name, status=status)
+        if node.serf == status:
+            return
+
+        if status == "passing":
+            self.join(node)
+        else:
+            node.serf = status
+        self.index += 1
+        self.trace.add(self.kernel.now, self.path, "serfHealth", node=node.name, status=status)
 
     def join(self, node: NodeRecord) -> None:
         """Register a live node, and its server if it has one."""
@@ -219,6 +234,7 @@ class Catalogue(Entity):
             for check in service.checks:
                 if check.node is node:
                     check.status = None
+
         self.index += 1
         self.trace.add(self.kernel.now, self.path, "deregister", node=node.name)
 
@@ -229,6 +245,7 @@ class Catalogue(Entity):
         """
         if name in self._nodes:
             raise ValueError(f"{name} is an agent's node; only that agent can register it")
+
         self.external = _set_pair(self.external, name, address)
         self._record("register-node", node=name, address=address)
 
@@ -236,6 +253,7 @@ class Catalogue(Entity):
         """Commit the removal of an external node. Raises ValueError as ``register_node`` does."""
         if name in self._nodes:
             raise ValueError(f"{name} is an agent's node; only that agent can register it")
+
         self.external = _remove_pair(self.external, name)
         self._record("deregister-node", node=name)
 
@@ -261,4 +279,5 @@ def _remove_pair(pairs: tuple[tuple[str, str], ...], name: str) -> tuple[tuple[s
 def _set_pair(
     pairs: tuple[tuple[str, str], ...], name: str, value: str
 ) -> tuple[tuple[str, str], ...]:
-    return tuple(sorted((*_remove_pair(pairs, name), (name, value))))
+    other_pairs = _remove_pair(pairs, name)
+    return tuple(sorted((*other_pairs, (name, value))))

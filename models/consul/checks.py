@@ -103,10 +103,16 @@ class Check(Entity):
         self.commit_ns = commit_ns
         self.listed = ("passing",) if only_passing else ("passing", "warning")
         self.status = spec.status
+
         is_damped = max(spec.success_before_passing, spec.failures_before_critical) > 1
         self.thresholds = Thresholds(kernel, f"{self.path}/counts", spec) if is_damped else None
-        after_ns, path = spec.deregister_critical_service_after, f"{self.path}/reaper"
-        self.reaper = Reaper(process, path, after_ns, self._deregister) if after_ns else None
+
+        reaper = None
+        reap_after_ns = spec.deregister_critical_service_after
+        if reap_after_ns:
+            reaper = Reaper(process, f"{self.path}/reaper", reap_after_ns, self._deregister)
+        self.reaper = reaper
+
         self.end_timer = Timer(kernel, f"{self.path}/end")
         self.ticker = Ticker(
             kernel, f"{self.path}/run", self._first_grid(), self._should_run, self._run
@@ -132,10 +138,15 @@ class Check(Entity):
     def _should_run(self) -> bool:
         if not self.process.running or self.status is None:
             return False
+
         outcome = self._outcome()
-        if outcome == "hung":
-            return not self.hanging or (self._counts_timeouts and self._would_change("critical"))
-        return self.hanging or self._would_change(outcome)
+        if outcome != "hung":
+            return self.hanging or self._would_change(outcome)
+        if not self.hanging:
+            return True
+
+        # A further timeout matters only if it counts towards a threshold.
+        return self._counts_timeouts and self._would_change("critical")
 
     @property
     def _counts_timeouts(self) -> bool:
@@ -160,13 +171,16 @@ class Check(Entity):
     def _run(self) -> None:
         if self.end_timer.is_pending:
             return
+
         now = self.kernel.now
         outcome = self._outcome()
         if self.hanging:
             self.hanging = False
             self.ticker.reschedule_ticks(Regular(now, self._period_ns))
+
         if outcome == "hung":
-            self.hanging, self.hanging_since_ns = True, now
+            self.hanging = True
+            self.hanging_since_ns = now
             self.ticker.reschedule_ticks(Regular(now, self._hanging_period_ns))
             self._end_at(now + self.timeout_ns + self.commit_ns, "hung")
         elif self._would_change(outcome):
@@ -179,15 +193,24 @@ class Check(Entity):
         """Finish the hung run once it is answered, and return to the normal period."""
         if not answered:
             return
-        now, cycle_ns = self.kernel.now, self._hanging_period_ns
+
+        now = self.kernel.now
+        cycle_ns = self._hanging_period_ns
         waited_ns = (now - self.hanging_since_ns) % cycle_ns
         self.hanging = False
+
         result = self.body.resumed_result()
         if self.removed_at_ns is not None and result == "passing":
-            self.false_removals += now - self.removed_at_ns <= FALSE_REMOVAL_NS
+            absent_ns = now - self.removed_at_ns
+            if absent_ns <= FALSE_REMOVAL_NS:
+                self.false_removals += 1
         self.removed_at_ns = None
-        if waited_ns >= self.timeout_ns:
-            next_ns = now - waited_ns + cycle_ns
+
+        # A run that has timed out gets no answer; the next one starts on schedule.
+        has_timed_out = waited_ns >= self.timeout_ns
+        if has_timed_out:
+            run_began_ns = now - waited_ns
+            next_ns = run_began_ns + cycle_ns
         else:
             next_ns = now + self._run_ns + self.spec.interval_ns
             self.end_timer.clear()
@@ -203,14 +226,19 @@ class Check(Entity):
             # A paused agent reads the result when it resumes.
             self.unread_result = outcome
             return
+
         result: Status = "critical" if outcome == "hung" else outcome
-        if self.thresholds is not None and (outcome != "hung" or self._counts_timeouts):
-            if (status := self.thresholds.count(result)) is None:
+        bypasses_thresholds = outcome == "hung" and not self._counts_timeouts
+        if self.thresholds is not None and not bypasses_thresholds:
+            status = self.thresholds.count(result)
+            if status is None:
                 return
             result = status
+
         is_removed = self.status in self.listed and result not in self.listed
         if outcome == "hung" and self.hanging and is_removed:
             self.removed_at_ns = self.kernel.now
+
         if self.reaper is not None:
             self.reaper.on_status(result)
         self._publish(result)
@@ -232,8 +260,10 @@ class Check(Entity):
         result = self.body.resumed_result()
         if self.thresholds is not None:
             self.thresholds.count(result)
+
         is_reaped = self.reaper is not None and result == "critical"
-        self.status = self.record.status = None if is_reaped else result
+        self.status = None if is_reaped else result
+        self.record.status = self.status
 
     def register(self) -> None:
         """Start with the initial status, because the agent has started."""
@@ -251,7 +281,10 @@ class Check(Entity):
     def stop(self) -> None:
         """Drop the run in progress, the counters and the reaper's timeout."""
         self.end_timer.clear()
-        self.hanging, self.unread_result, self.removed_at_ns = False, None, None
+        self.hanging = False
+        self.unread_result = None
+        self.removed_at_ns = None
+
         if self.thresholds is not None:
             self.thresholds.reset()
         if self.reaper is not None:
@@ -260,11 +293,14 @@ class Check(Entity):
     def on_resume(self, paused_ns: int) -> None:
         """Continue after a pause of the agent. An overdue run starts at once."""
         if self.unread_result is not None:
-            outcome, self.unread_result = self.unread_result, None
+            outcome = self.unread_result
+            self.unread_result = None
             self._end(outcome)
+
         now = self.kernel.now
-        due = self.ticker.grid.last_tick_at_or_before(now)
-        if not self.hanging and due is not None and due > now - paused_ns:
+        last_tick_ns = self.ticker.grid.last_tick_at_or_before(now)
+        missed_a_run = last_tick_ns is not None and last_tick_ns > now - paused_ns
+        if not self.hanging and missed_a_run:
             # Add a nanosecond, because the tick of this instant may have passed.
             self.ticker.reschedule_ticks(Regular(now + 1, self._period_ns))
 

@@ -73,21 +73,26 @@ class ConsulCluster(Entity):
         missing = sorted(set(spec.servers) - set(processes))
         if missing:
             raise ValueError(f"consul servers without a process: {', '.join(missing)}")
-        ordered = {host: processes[host] for host in sorted(processes)}
+
         self.spec = spec
         self.network = network
         self.trace = trace
-        self.catalogue = Catalogue(kernel, trace, tuple(ordered), tuple(sorted(set(spec.servers))))
+
+        members = {host: processes[host] for host in sorted(processes)}
+        server_hosts = tuple(sorted(set(spec.servers)))
+        self.catalogue = Catalogue(kernel, trace, tuple(members), server_hosts)
         self.servers = {
-            host: Server(ordered[host], network, self.catalogue, spec)
-            for host in sorted(set(spec.servers))
+            host: Server(members[host], network, self.catalogue, spec) for host in server_hosts
         }
         all_servers = tuple(self.servers.values())
         self._connect_servers(all_servers)
-        gossip = Gossip(kernel, network, spec, ordered)
+
+        gossip = Gossip(kernel, network, spec, members)
         self.views = gossip.views
-        forwarders = all_servers if spec.simulated_era == "new" else ()
-        forwarding = {server.host: forwarding_connection(server) for server in forwarders}
+
+        forwarding = {}
+        if spec.simulated_era == "new":
+            forwarding = {server.host: forwarding_connection(server) for server in all_servers}
         self.agents = {
             host: Agent(
                 process,
@@ -96,12 +101,14 @@ class ConsulCluster(Entity):
                 forwarding,
                 reported_leader=partial(self._reported_leader, host),
             )
-            for host, process in ordered.items()
+            for host, process in members.items()
         }
-        for host in ordered:
+
+        for host in members:
             self._watch_member(host, gossip)
         if AUTOPILOT.applies_to(spec.version):
             self._start_autopilots()
+
         self.dns = Dns(kernel, spec, self.servers, self.agents, self.catalogue, uncached_hosts)
         # Filled while the world is built. The answers depend on observable state only.
         self.name_servers = {}
@@ -110,20 +117,18 @@ class ConsulCluster(Entity):
 
     def _connect_servers(self, servers: tuple[Server, ...]) -> None:
         """Connect the servers to each other. Each pair of servers shares two connections."""
-        heartbeats = {
-            (first.host, second.host): Heartbeats(
-                self.kernel,
-                f"consul/heartbeats/{first.host}={second.host}",
-                self.network.route(first.host, second.host).loss,
-                self.spec.multiplier,
-            )
-            for first, second in combinations(servers, 2)
-        }
+        heartbeats: dict[tuple[str, str], Heartbeats] = {}
+        for first, second in combinations(servers, 2):
+            path = f"consul/heartbeats/{first.host}={second.host}"
+            loss = self.network.route(first.host, second.host).loss
+            shared = Heartbeats(self.kernel, path, loss, self.spec.multiplier)
+            heartbeats[first.host, second.host] = shared
+            heartbeats[second.host, first.host] = shared
+
         for server in servers:
             server.others = tuple(other for other in servers if other is not server)
             server.heartbeats = tuple(
-                heartbeats[min(server.host, other.host), max(server.host, other.host)]
-                for other in server.others
+                heartbeats[server.host, other.host] for other in server.others
             )
 
     def _start_autopilots(self) -> None:
@@ -132,6 +137,7 @@ class ConsulCluster(Entity):
             host: Autopilot(server, starts_with_leadership=leader_only)
             for host, server in self.servers.items()
         }
+
         for host, pilot in pilots.items():
             pilot.others = tuple(other for other in pilots.values() if other is not pilot)
             pilot.views = tuple(self.views[host, other] for other in pilots if other != host)
@@ -143,6 +149,7 @@ class ConsulCluster(Entity):
                 raise ValueError(f"external node {name} has the name of an agent's node")
             if address not in self.network.site_of:
                 raise ValueError(f"external node {name} points to {address}, which is not a host")
+
         self.catalogue.external = tuple(sorted(nodes.items()))
 
     def _watch_member(self, host: str, gossip: Gossip) -> None:
@@ -150,9 +157,12 @@ class ConsulCluster(Entity):
         member = gossip.members[host]
         views: dict[str, MemberView] = {}
         for server in self.servers.values():
-            views[server.host] = self.views[server.host, host] = MemberView(server, member, gossip)
+            view = MemberView(server, member, gossip)
+            views[server.host] = view
+            self.views[server.host, host] = view
         for view in views.values():
             view.other_views = tuple(other for other in views.values() if other is not view)
+
         node = self.catalogue.node(host)
         assert node is not None
         own_server = self.servers.get(host)
@@ -168,10 +178,13 @@ class ConsulCluster(Entity):
         leader = self.leader
         if leader is None:
             return None
+
         view = self.views[leader.host, host]
         if view.status != "alive":
             return None
-        return ReportedLeader(leader, leader.term, 0 if host in self.servers else view.rejoins)
+
+        rejoins = 0 if host in self.servers else view.rejoins
+        return ReportedLeader(leader, leader.term, rejoins)
 
     @computed
     def leader(self) -> Server | None:
@@ -220,8 +233,10 @@ class ConsulCluster(Entity):
         name = ".".join((*tags[:1], service, "service", self.spec.datacenter, "consul"))
 
         def resolve() -> DnsAnswer:
-            ask = self.name_servers.get(host)
-            return self.dns.answer(name, host) if ask is None else ask(name)
+            name_server = self.name_servers.get(host)
+            if name_server is None:
+                return self.dns.answer(name, host)
+            return name_server(name)
 
         body = RedisMasterCheck(spec, host, resolve, probe)
         return self._add_check(host, service, tags, spec, body)
@@ -245,12 +260,13 @@ class ConsulCluster(Entity):
         body: CheckBody,
     ) -> Check:
         agent = self.agents[host]
+        record = self.catalogue.make_check_record(host, service, spec.check_id, tags)
         check = Check(
             agent.process,
             spec,
             body,
-            self.catalogue.make_check_record(host, service, spec.check_id, tags),
-            agent.anti_entropy.push_change,
+            record,
+            on_change=agent.anti_entropy.push_change,
             era=self.spec.simulated_era,
             commit_ns=self.spec.commit_time,
             only_passing=self.spec.dns_config.only_passing,
@@ -283,8 +299,10 @@ class ConsulCluster(Entity):
             first.established = True
             for server in running:
                 server.known_leader = first
+
         for (_, host), view in self.views.items():
             view.status = "alive" if self.agents[host].process.running else "left"
+
         for host, agent in self.agents.items():
             node = self.catalogue.node(host)
             agent.anti_entropy.failing = False

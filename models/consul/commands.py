@@ -16,7 +16,8 @@ def _require_leader(api: HttpApi) -> HttpApi:
 
 
 def _kv_get(api: HttpApi, key: str) -> str | None:
-    return dict(_require_leader(api).catalogue.kv).get(key)
+    catalogue = _require_leader(api).catalogue
+    return dict(catalogue.kv).get(key)
 
 
 def _kv_put(api: HttpApi, key: str, value: str) -> bool:

@@ -59,16 +59,20 @@ class Question(NamedTuple):
 def parse(name: str, datacenter: str) -> Question:
     """Parse a DNS name, ignoring a final dot and the case of tags and nodes."""
     labels = name.rstrip(".").split(".")
-    if labels.pop().lower() != "consul":
+    domain = labels.pop().lower()
+    if domain != "consul":
         return Question("")
-    if labels[-1:] and labels[-1].lower() == datacenter.lower():
+
+    if labels and labels[-1].lower() == datacenter.lower():
         labels.pop()
     if len(labels) < 2:
         return Question("")
+
     kind = labels.pop().lower()
     if kind == "service":
         # Labels before the service's name are joined with "." as one tag (``dispatch``).
-        return Question("service", labels[-1], ".".join(labels[:-1]).lower())
+        service = labels.pop()
+        return Question("service", service, tag=".".join(labels).lower())
     if kind == "node":
         return Question("node", ".".join(labels).lower())
     return Question("")
@@ -93,23 +97,31 @@ class Dns:
         self.agents = agents
         self.catalogue = catalogue
         self._lookups: dict[tuple[str, str], Lookup | CacheEntry] = {}
+
         self._max_stale_ns = spec.max_stale_ns
         self._too_stale: dict[str, Alarm] = {}
-        for host, server in servers.items() if spec.allows_stale else ():
-            self._too_stale[host] = Alarm(kernel, f"{server.path}/too-stale")
-            on_change = partial(self._on_contact_change, self._too_stale[host])
-            Watch(kernel, f"{server.path}/ages", partial(_is_cut_off, server), on_change, False)
-        self._caches = {
-            host: {
-                question: self._cache(agent, question)
-                for question in _cached_questions(spec)
-                if host not in uncached_hosts
-            }
-            for host, agent in agents.items()
-        }
+        if spec.allows_stale:
+            for host, server in servers.items():
+                self._too_stale[host] = self._watch_staleness(server)
 
-    def _cache(self, agent: Agent, question: Question) -> CacheEntry:
-        name = ".".join(filter(None, (question.tag, question.name, question.kind)))
+        self._caches: dict[str, dict[Question, CacheEntry]] = {host: {} for host in agents}
+        for host, agent in agents.items():
+            if host in uncached_hosts:
+                continue
+            for question in _cached_questions(spec):
+                self._caches[host][question] = self._make_cache_entry(agent, question)
+
+    def _watch_staleness(self, server: Server) -> Alarm:
+        """Return an alarm that is due once the server's catalogue is older than ``max_stale``."""
+        too_stale = Alarm(self.kernel, f"{server.path}/too-stale")
+        is_cut_off = partial(_is_cut_off, server)
+        on_change = partial(self._on_contact_change, too_stale)
+        Watch(self.kernel, f"{server.path}/ages", is_cut_off, on_change, initial=False)
+        return too_stale
+
+    def _make_cache_entry(self, agent: Agent, question: Question) -> CacheEntry:
+        labels = (question.tag, question.name, question.kind)
+        name = ".".join(label for label in labels if label)
         lookup = Lookup(self, agent, f"{name}.consul")
         return CacheEntry(agent.process.host, f"{lookup.path}/cache", lambda: lookup.answer)
 
@@ -122,7 +134,8 @@ class Dns:
         """Return the answer for ``name`` on ``from_host``. Guards may call this."""
         lookup = self._lookups.get((from_host, name))
         if lookup is None:
-            entry = self._caches[from_host].get(parse(name, self.datacenter))
+            question = parse(name, self.datacenter)
+            entry = self._caches[from_host].get(question)
             lookup = entry or Lookup(self, self.agents[from_host], name)
             self._lookups[from_host, name] = lookup
         return lookup.answer
@@ -149,31 +162,41 @@ class Dns:
 
     def _read_catalogue(self, view: Catalogue | Snapshot, question: Question) -> DnsAnswer:
         config = self.spec.dns_config
-        missing = DnsAnswer("nxdomain", (), _whole_seconds(config.soa.min_ttl))
-        if question.kind == "node":
-            address = self._resolve_node(view, question.name)
-            ttl_ns = _whole_seconds(config.node_ttl)
-            return DnsAnswer("noerror", (address,), ttl_ns) if address else missing
+        missing = DnsAnswer("nxdomain", ttl_ns=_whole_seconds(config.soa.min_ttl))
         if question.kind == "":
             return missing
+
+        if question.kind == "node":
+            address = self._resolve_node(view, question.name)
+            if not address:
+                return missing
+            return DnsAnswer("noerror", (address,), _whole_seconds(config.node_ttl))
+
         rows = _rows(view, question.name)
         if question.tag:
             rows = tuple([row for row in rows if question.tag in row.tags])
-        hosts = [row.host for row in rows if (row.passing if config.only_passing else row.healthy)]
+        if config.only_passing:
+            hosts = [row.host for row in rows if row.passing]
+        else:
+            hosts = [row.host for row in rows if row.healthy]
+
         if hosts:
             ttl_ns = _whole_seconds(self.spec.service_ttl_ns(question.name))
             return DnsAnswer("noerror", tuple(hosts), ttl_ns)
-        return DnsAnswer("empty") if rows and self.era == "2015" else missing
+        if rows and self.era == "2015":
+            return DnsAnswer("empty")
+        return missing
 
     def _resolve_node(self, view: Catalogue | Snapshot, name: str) -> str:
         """Return the address of a node, healthy or not; "" if it is unknown."""
         for host in sorted(self.agents):
             if host.lower() == name:
-                is_registered = (
-                    view.has_node(host) if isinstance(view, Catalogue) else host in view.nodes
-                )
-                return host if is_registered else ""
-        return next((address for node, address in view.external if node.lower() == name), "")
+                return host if _has_node(view, host) else ""
+
+        for node, address in view.external:
+            if node.lower() == name:
+                return address
+        return ""
 
 
 class Lookup(Entity):
@@ -195,6 +218,7 @@ class Lookup(Entity):
         agent = self.agent
         if not agent.process.running:
             return DnsAnswer("refused" if agent.process.refuses_connections else "timeout")
+
         server = agent.server
         # A call to a killed server fails at once, and a call to a silent server hangs.
         if server is None or agent.reachability == "refused":
@@ -216,14 +240,23 @@ def _cached_questions(spec: ConsulSpec) -> Iterator[Question]:
     negative_ns = spec.dns_config.soa.min_ttl
     for name, service in sorted(spec.services.items()):
         if negative_ns or spec.service_ttl_ns(name):
-            for tag in sorted({"", *map(str.lower, service.tags)}):
+            tags = {tag.lower() for tag in service.tags}
+            for tag in sorted({"", *tags}):
                 yield Question("service", name, tag)
+
     if negative_ns or spec.dns_config.node_ttl:
-        yield from (Question("node", name.lower()) for name in sorted(spec.external_nodes))
+        for name in sorted(spec.external_nodes):
+            yield Question("node", name.lower())
 
 
 def _is_cut_off(server: Server) -> bool:
     return server.stale_view is not None
+
+
+def _has_node(view: Catalogue | Snapshot, host: str) -> bool:
+    if isinstance(view, Catalogue):
+        return view.has_node(host)
+    return host in view.nodes
 
 
 def _rows(view: Catalogue | Snapshot, service: str) -> tuple[Row, ...]:

@@ -33,6 +33,7 @@ class CacheEntry(Entity):
         super().__init__(kernel, path)
         self.host = host
         self.query = query
+
         self.expiry = Ticker(kernel, f"{path}/expiry", Regular(0, 1), self._is_stale, self._fetch)
         Watch(kernel, f"{path}/miss", self._can_fill, self._on_miss, initial=False)
         host.power_listeners = (*host.power_listeners, lambda _: self.flush())
@@ -58,11 +59,16 @@ class CacheEntry(Entity):
 
     def _fetch(self) -> None:
         answer = self.query()
-        self.cached = _as_cached(answer) if answer.ttl_ns else None
-        if left_ns := answer.ttl_ns:
-            if not self.kernel.now:  # a run begins at a random point of the TTL
-                left_ns = self.kernel.stream(self.path).between(1, left_ns)
-            self.expiry.reschedule_ticks(Regular(self.kernel.now + left_ns, answer.ttl_ns))
+        if not answer.ttl_ns:
+            self.cached = None
+            return
+        self.cached = _as_cached(answer)
+
+        remaining_ns = answer.ttl_ns
+        if self.kernel.now == 0:
+            # A run begins at a random point of the TTL.
+            remaining_ns = self.kernel.stream(self.path).between(1, answer.ttl_ns)
+        self.expiry.reschedule_ticks(Regular(self.kernel.now + remaining_ns, answer.ttl_ns))
 
 
 def _as_cached(answer: DnsAnswer) -> DnsAnswer:

@@ -57,6 +57,7 @@ def suspicion_s(members: int, spec: ConsulSpec) -> float:
         scale = max(1.0, math.log10(members))
     else:
         scale = math.ceil(math.log10(members + 1))
+
     interval_s: float = spec.gossip.probe_interval / NS_PER_S
     return spec.suspicion_multiplier * scale * interval_s
 
@@ -70,6 +71,7 @@ def lifeguard_factor(members: int, probers: int, spec: ConsulSpec) -> float:
     expected = spec.suspicion_multiplier - 2
     if expected < 1 or members - 2 < expected:
         return 1.0
+
     progress = math.log(probers) / math.log(expected + 1)
     return max(1.0, _SUSPICION_MAX_MULT - progress * (_SUSPICION_MAX_MULT - 1))
 
@@ -118,16 +120,19 @@ class Gossip:
 
     def _neighbours(self, observer_host: str) -> list[str]:
         """Return the running members that ``observer_host`` reaches directly, including itself."""
-        return [
-            host
-            for host, process in self.members.items()
-            if process.running
-            and (host == observer_host or self.network.route(observer_host, host).open)
-        ]
+        neighbours = []
+        for host, process in self.members.items():
+            if not process.running:
+                continue
+            if host == observer_host or self.network.route(observer_host, host).open:
+                neighbours.append(host)
+        return neighbours
 
     def can_probe(self, observer_host: str, server: Server) -> bool:
         """Return whether ``server`` answers a direct or indirect probe from the observer."""
-        return server.process.running and any(
+        if not server.process.running:
+            return False
+        return any(
             host == server.host or self.network.route(host, server.host).open
             for host in self._neighbours(observer_host)
         )
@@ -137,17 +142,27 @@ class Gossip:
 
         ``server`` supplies the member list, from which long-failed members have been dropped.
         """
-        spec, now, size = self.spec, self.kernel.now, len(self.members)
-        probers, factor = size - 1, 1.0
+        spec = self.spec
+        members = len(self.members)
         if spec.simulated_era == "new":
-            probers = len(self._neighbours(observer_host))
+            probers = max(1, len(self._neighbours(observer_host)))
             alive = sum(view.status == "alive" for view in self._member_list(server))
-            factor = lifeguard_factor(alive, max(1, probers), spec)
-        draw = self.kernel.stream("consul/gossip", member.path)
-        intervals = first_probe_intervals(size, max(1, probers), draw.uniform_at(2 * now)) + 1.0
-        probe_s = intervals * (spec.gossip.probe_interval / NS_PER_S)
-        spread_s = GOSSIP_INTERVAL_S * draw.uniform_at(2 * now + 1)
-        return from_seconds(probe_s + factor * suspicion_s(size, spec) + spread_s)
+            factor = lifeguard_factor(alive, probers, spec)
+        else:
+            probers = max(1, members - 1)
+            factor = 1.0
+
+        # The draws are keyed by member and instant, so simultaneous observers agree.
+        now = self.kernel.now
+        stream = self.kernel.stream("consul/gossip", member.path)
+        wait_intervals = first_probe_intervals(members, probers, stream.uniform_at(2 * now))
+        spread_s = GOSSIP_INTERVAL_S * stream.uniform_at(2 * now + 1)
+
+        # The failing probe itself takes one more interval.
+        interval_s = spec.gossip.probe_interval / NS_PER_S
+        probe_s = (wait_intervals + 1.0) * interval_s
+        timeout_s = factor * suspicion_s(members, spec)
+        return from_seconds(probe_s + timeout_s + spread_s)
 
     def list_decay_ns(self, observer_host: str) -> int:
         """Return how long an isolated client takes to mark all servers failed, after the first.
@@ -157,6 +172,7 @@ class Gossip:
         """
         if self.spec.simulated_era == "2015" or len(self._neighbours(observer_host)) > 1:
             return 0
+
         servers = len(self.spec.servers)
         probes = servers * len(self.members) / (servers + 1) - 1
         return round(probes * _AWARENESS_MAX_MULT * self.spec.gossip.probe_interval)
@@ -173,13 +189,18 @@ class Gossip:
         near = [view for view in heard if view.status == "alive"]
         far = [view for view in heard if view.status != "alive" and not view.has_restarted]
         dead = sum(view.status == "failed" and not view.answers_probe() for view in member_list)
-        sides = sorted((near, far), key=lambda side: (len(side), [v.member.path for v in side]))
-        draw, now = self.kernel.stream("consul/gossip", "re-merge"), self.kernel.now
-        return min(
-            _RECONNECT_S,
-            _first_reconnect_s(sides[0], sides[1], dead, draw.uniform_at(2 * now)),
-            _first_reconnect_s(sides[1], sides[0], dead, draw.uniform_at(2 * now + 1)),
-        )
+
+        smaller, larger = sorted((near, far), key=_side_sort_key)
+        now = self.kernel.now
+        stream = self.kernel.stream("consul/gossip", "re-merge")
+        from_smaller_s = _first_reconnect_s(smaller, larger, dead, stream.uniform_at(2 * now))
+        from_larger_s = _first_reconnect_s(larger, smaller, dead, stream.uniform_at(2 * now + 1))
+        return min(_RECONNECT_S, from_smaller_s, from_larger_s)
+
+
+def _side_sort_key(side: Sequence[MemberView]) -> tuple[int, list[str]]:
+    """Order the sides of a partition in the same way for all observers."""
+    return len(side), [view.member.path for view in side]
 
 
 def _first_reconnect_s(
@@ -193,8 +214,10 @@ def _first_reconnect_s(
     targets = sum(not view.has_left for view in others)
     if not (callers and targets):
         return math.inf
+
     p_hit = targets / max(targets + dead, len(callers))
-    return _RECONNECT_S * (1.0 - math.pow(1.0 - u, 1.0 / len(callers))) / p_hit
+    first_attempt_s = _RECONNECT_S * (1.0 - math.pow(1.0 - u, 1.0 / len(callers)))
+    return first_attempt_s / p_hit
 
 
 class MemberView(Entity):
@@ -223,9 +246,12 @@ class MemberView(Entity):
         super().__init__(kernel, f"{observer.path}/member/{member.host.name}")
         self.observer = observer
         self.member = member
-        source, target = observer.host, member.host.name
+
+        source = observer.host
+        target = member.host.name
         self.direct = gossip.network.route(source, target) if source != target else None
         self.gossip = gossip
+
         self.status_timer = Timer(kernel, f"{self.path}/verdict")
         unknown: Contact = "unknown"
         Watch(kernel, f"{self.path}/sight", self._contact_state, self._on_contact, initial=unknown)
@@ -246,12 +272,16 @@ class MemberView(Entity):
             return False
         if self.direct is None or self.direct.open:
             return True
-        route, target = self.gossip.network.route, self.member.host.name
-        return any(
-            route(self.observer.host, host).open and route(host, target).open and relay.running
-            for host, relay in self.gossip.members.items()
-            if host not in (self.observer.host, target)
-        )
+
+        route = self.gossip.network.route
+        source = self.observer.host
+        target = self.member.host.name
+        for host, relay in self.gossip.members.items():
+            if host in (source, target):
+                continue
+            if route(source, host).open and route(host, target).open and relay.running:
+                return True
+        return False
 
     def _contact_state(self) -> Contact:
         if not self.observer.process.running:
@@ -272,6 +302,7 @@ class MemberView(Entity):
         if self.has_restarted:
             self._set("alive")  # A restarted agent joins at once.
             return
+
         now = self.kernel.now
         if self._heals_by_gossip():
             draw = self.kernel.stream("consul/gossip", "re-merge")
@@ -282,19 +313,24 @@ class MemberView(Entity):
 
     def _heals_by_gossip(self) -> bool:
         now = self.kernel.now
-        if self.observer.era == "2015" or now - self.failed_at_ns >= _GOSSIP_TO_THE_DEAD_NS:
+        failed_for_ns = now - self.failed_at_ns
+        if self.observer.era == "2015" or failed_for_ns >= _GOSSIP_TO_THE_DEAD_NS:
             return False
-        return self.kernel.stream("consul/gossip", "left-to-say").uniform_at(now) < _P_GOSSIP_HEALS
+
+        stream = self.kernel.stream("consul/gossip", "left-to-say")
+        return stream.uniform_at(now) < _P_GOSSIP_HEALS
 
     def _detection_at_ns(self) -> int:
         """Return when the suspicion expires. If a reachable server has a deadline, use that one."""
         now = self.kernel.now
         for other in self.other_views:
-            if self.observer.reaches(other.observer):
-                if other.status == "failed":
-                    return now + from_seconds(GOSSIP_INTERVAL_S)
-                if other.deadline_ns >= 0:
-                    return other.deadline_ns
+            if not self.observer.reaches(other.observer):
+                continue
+            if other.status == "failed":
+                return now + from_seconds(GOSSIP_INTERVAL_S)
+            if other.deadline_ns >= 0:
+                return other.deadline_ns
+
         return now + self.gossip.detection_ns(self.observer.host, self.member, self.observer)
 
     def _schedule(self, status: MemberStatus, at_ns: int) -> None:

@@ -57,6 +57,7 @@ class HttpApi(Entity):
         self.catalogue = catalogue
         self.commit_ns = commit_ns
         self.rank = kernel.claim_rank(self.path)
+
         Watch(
             kernel,
             f"{self.path}/outlook",
@@ -106,7 +107,10 @@ class HttpApi(Entity):
 
     def _call(self, apply: Callable[[], object], done: Done) -> None:
         self.calls += 1
-        request = Request(self.calls, apply, done, 0, self.kernel.now)
+        request = Request(
+            number=self.calls, apply=apply, done=done, hang=0, since_ns=self.kernel.now
+        )
+
         wait_ns = self.commit_ns if self._call_state() == "good" else 0
         # Never respond synchronously.
         self._call_after(wait_ns, lambda: self._attempt(request))
@@ -116,16 +120,20 @@ class HttpApi(Entity):
 
     def _call_state(self) -> CallState:
         """Return the reason why a call cannot commit, or "good"."""
-        agent, process = self.agent, self.agent.process
+        agent = self.agent
+        process = agent.process
         if not process.running:
             if process.host.down:
                 return "off"
-            return "hung" if process.alive or process.host.paused else "gone"
+            is_paused = process.alive or process.host.paused
+            return "hung" if is_paused else "gone"
+
         server = agent.server
         if server is None:
             return "no-server"
         if not agent.reaches(server):
             return "no-server" if agent.is_refused_by(server) else "silent"
+
         leader = server.reachable_leader
         if leader is None:
             return "no-leader"
@@ -136,16 +144,19 @@ class HttpApi(Entity):
         state = self._call_state()
         if state == "off":
             return
+
+        connection = self.agent.connection
         if state == "gone":
             request.done(None)
         elif state in ("hung", "no-quorum"):
             self._wait(request)
-        elif request.hang and self.agent.connection.last_failed_hang >= request.hang:
+        elif request.hang and connection.last_failed_hang >= request.hang:
+            # The connection on which it was waiting has closed.
             request.done(500)
-        elif request.hang and self.agent.connection.silent_server is not None:
+        elif request.hang and connection.silent_server is not None:
             self._wait(request)
         elif state == "silent":
-            self._wait(request._replace(hang=self.agent.connection.new_call_hang_id))
+            self._wait(request._replace(hang=connection.new_call_hang_id))
         elif state == "good":
             leader = self.agent.reachable_leader
             written = leader is not None and leader.commit(request.apply)
@@ -162,6 +173,7 @@ class HttpApi(Entity):
 
     def _wait(self, request: Request) -> None:
         self.waiting = (*self.waiting, request)
+
         left_ns = request.since_ns + RPC_HOLD_NS - self.kernel.now
         if self.agent.era == "new" and left_ns > 0:
             self._call_after(left_ns, lambda: self._end_hold(request.number))
@@ -222,20 +234,25 @@ class AgentListing(Entity):
     @computed
     def _new_query_state(self) -> QueryState:
         """The state of a new query, shared by all callers of this agent."""
-        agent, process = self.agent, self.agent.process
+        agent = self.agent
+        process = agent.process
         if not process.alive:
             return "error"
         if not process.running:
             return "silent"
+
         if agent.reachability == "silent":
             return "silent"
         if agent.reachable_leader is not None:
             return "answered"
-        return "stale" if self.allow_stale and self._is_accepted_without_leader() else "error"
+        if self.allow_stale and self._is_accepted_without_leader():
+            return "stale"
+        return "error"
 
     def _is_accepted_without_leader(self) -> bool:
         """Return whether a server accepts a stale query (``canServeReadRequest``)."""
-        agent, server = self.agent, self.agent.server
+        agent = self.agent
+        server = agent.server
         if server is None or agent.reachability != "answered":
             return False
         return agent.era == "2015" or server.has_seen_leader or agent.are_reads_delayed

@@ -114,6 +114,7 @@ class Server(Entity):
         self.network = network
         self.catalogue = catalogue
         self.heartbeat_timeout_ns = from_seconds(HEARTBEAT_TIMEOUT_S * multiplier)
+
         self.heartbeat_timeout = Alarm(kernel, f"{self.path}/heartbeat-timeout")
         self.heartbeat_timeout.arm(0)
         self.establish_rank = kernel.claim_rank(f"{self.path}/establish")
@@ -121,6 +122,7 @@ class Server(Entity):
         self.lease = Lease(self, multiplier)
         self.final_call = Timer(kernel, f"{self.path}/final-call")
         self.vote_request = Timer(kernel, f"{self.path}/vote-request")
+
         # Followers and candidates both wait U(1, 2) times the same timeout (``randomTimeout``), so
         # they share one ticker.
         self.election_timer = Ticker(
@@ -130,6 +132,7 @@ class Server(Entity):
             self._should_start_election,
             self._start_election,
         )
+
         Watch(
             kernel,
             f"{self.path}/contact",
@@ -137,7 +140,13 @@ class Server(Entity):
             self._on_leader_change,
             initial=None,
         )
-        Watch(kernel, f"{self.path}/in-vain", self._cannot_win, self._on_cannot_win_change, False)
+        Watch(
+            kernel,
+            f"{self.path}/in-vain",
+            self._cannot_win,
+            self._on_cannot_win_change,
+            initial=False,
+        )
 
     # Current state ---------------------------------------------------------------------------
 
@@ -145,8 +154,12 @@ class Server(Entity):
         """Return whether ``other`` answers a call from this server."""
         if not (self.process.running and other.process.running):
             return False
+
         route = self.network.route(self.host, other.host)
-        return route.tcp and not self.heartbeats[self.others.index(other)].stalled
+        if not route.tcp:
+            return False
+        heartbeats = self.heartbeats[self.others.index(other)]
+        return not heartbeats.stalled
 
     @property
     def voters(self) -> int:
@@ -169,8 +182,12 @@ class Server(Entity):
     def reachable_leader(self) -> Server | None:
         """The leader to which the server forwards requests, possibly itself."""
         known_leader = self.known_leader
-        if known_leader is None or not (known_leader.role == "leader" and known_leader.established):
+        if known_leader is None:
             return None
+        is_serving = known_leader.role == "leader" and known_leader.established
+        if not is_serving:
+            return None
+
         if known_leader is self:
             return self if self.process.running else None
         return known_leader if self.reaches(known_leader) else None
@@ -183,21 +200,22 @@ class Server(Entity):
     # Followers and candidates ----------------------------------------------------------------
 
     def _election_grid(self, *key: str) -> Paired:
-        timeout_ns, incarnation = self.heartbeat_timeout_ns, self.process.incarnation
+        timeout_ns = self.heartbeat_timeout_ns
+        incarnation = self.process.incarnation
         stream = self.kernel.stream(self.path, "election-timer", str(incarnation), *key)
         first_ns = self.kernel.now + timeout_ns + stream.between(0, timeout_ns)
         return Paired(first_ns, timeout_ns, 2 * timeout_ns, stream)
 
     def _heartbeat_source(self) -> Server | None:
         """Return the leader whose heartbeats this server receives."""
-        heard = [
-            other
-            for other in self.others
-            if other.role == "leader"
-            and (self.suffrage != "none" or other is self.final_caller)
-            and other is not self.awaited_leader
-            and self.reaches(other)
-        ]
+        heard = []
+        for other in self.others:
+            if other.role != "leader":
+                continue
+            is_called = self.suffrage != "none" or other is self.final_caller
+            if is_called and other is not self.awaited_leader and self.reaches(other):
+                heard.append(other)
+
         return max(heard, key=lambda other: other.term, default=None)
 
     def _on_leader_change(self, leader: Server | None) -> None:
@@ -208,11 +226,18 @@ class Server(Entity):
         elif leader.term < self.term:
             self._depose(leader)
         else:
-            if self.role == "leader":
-                self.step_down("newer-term")
-            self.role, self.term, self.known_leader = "follower", leader.term, leader
-            self.has_seen_leader, self.stale_view = True, None
-            self.heartbeat_timeout.disarm()
+            self._follow(leader)
+
+    def _follow(self, leader: Server) -> None:
+        if self.role == "leader":
+            self.step_down("newer-term")
+
+        self.role = "follower"
+        self.term = leader.term
+        self.known_leader = leader
+        self.has_seen_leader = True
+        self.stale_view = None
+        self.heartbeat_timeout.disarm()
 
     def _depose(self, leader: Server) -> None:
         """Make the leader step down, by replying with the higher term reached in a partition.
@@ -223,12 +248,12 @@ class Server(Entity):
         """
         leader.step_down("newer-term")
         self.final_caller = None
+
         if self.suffrage == "voter":
             leader.term = self.term
         elif not self.vote_request.is_pending:
-            self.vote_request.set(
-                self.election_timer.grid.first_tick_after(self.kernel.now), self._share_term
-            )
+            next_election_ns = self.election_timer.grid.first_tick_after(self.kernel.now)
+            self.vote_request.set(next_election_ns, self._share_term)
 
     def _share_term(self) -> None:
         self._count_failed_elections()
@@ -242,6 +267,7 @@ class Server(Entity):
         heartbeat_gap = Uniform(timeout_s / 10, timeout_s / 5)
         age_ns = heartbeat_gap.first_residual_ns(self.kernel.stream(self.path, "last-contact"))
         self.heartbeat_timeout.arm(self.kernel.now - age_ns + self.heartbeat_timeout_ns)
+
         if self.stale_view is None:
             self.stale_index = self.catalogue.index
             self.stale_view = self.catalogue.snapshot()
@@ -261,12 +287,13 @@ class Server(Entity):
         return self.suffrage == "voter" and possible_votes + 1 >= self.majority
 
     def _should_start_election(self) -> bool:
-        return (
-            self.process.running
-            and self.role != "leader"
-            and self.heartbeat_timeout.due
-            and (self.known_leader is not None or self._may_win())
-        )
+        if not self.process.running or self.role == "leader":
+            return False
+        if not self.heartbeat_timeout.due:
+            return False
+
+        # The first timeout drops the known leader. Later hopeless elections are only counted.
+        return self.known_leader is not None or self._may_win()
 
     def _cannot_win(self) -> bool:
         """Return whether the server keeps starting elections but cannot get enough votes."""
@@ -283,12 +310,15 @@ class Server(Entity):
 
     def _count_failed_elections(self) -> None:
         """Raise the term by one for each failed election that is not counted yet."""
-        since_ns, now = self.cannot_win_since_ns, self.kernel.now
-        if since_ns >= 0:
-            grid = self.election_timer.grid
-            assert isinstance(grid, Paired)
-            self.term += grid.count_ticks_until(now) - grid.count_ticks_until(since_ns)
-            self.cannot_win_since_ns = now
+        since_ns = self.cannot_win_since_ns
+        if since_ns < 0:
+            return
+
+        now = self.kernel.now
+        grid = self.election_timer.grid
+        assert isinstance(grid, Paired)
+        self.term += grid.count_ticks_until(now) - grid.count_ticks_until(since_ns)
+        self.cannot_win_since_ns = now
 
     def _start_election(self) -> None:
         """Start an election. A server that rejects the request also ignores its term."""
@@ -297,20 +327,30 @@ class Server(Entity):
         self.known_leader = None
         if self.suffrage == "nonvoter":
             return
+
         self.role = "candidate"
         self.term += 1
-        votes, highest = 1, self.term
+        votes = 1  # its own
+        highest_term = self.term
+
         for other in self.others:
             if not self._may_get_vote_from(other):
                 continue
             other._count_failed_elections()
             if other.term >= self.term:
-                highest = max(highest, other.term)
+                highest_term = max(highest_term, other.term)
                 continue
-            other.term, other.role, other.known_leader = self.term, "follower", None
-            votes += self.index >= other.index
-        if highest > self.term:
-            self.term, self.role = highest, "follower"
+
+            # The voter adopts the term, but rejects a candidate whose log is behind its own.
+            other.term = self.term
+            other.role = "follower"
+            other.known_leader = None
+            if self.index >= other.index:
+                votes += 1
+
+        if highest_term > self.term:
+            self.term = highest_term
+            self.role = "follower"
         elif self.suffrage == "voter" and votes >= self.majority:
             self.lead()
 
@@ -321,14 +361,19 @@ class Server(Entity):
 
     def lead(self) -> None:
         """Become the leader, and serve the catalogue once the takeover is complete."""
-        self.role, self.known_leader, self.stale_view = "leader", self, None
+        self.role = "leader"
+        self.known_leader = self
+        self.stale_view = None
         self.has_seen_leader = True
+
         # Its first log entry. A server that misses it has an older log from now on.
         self.catalogue.index += 1
         self.heartbeat_timeout.disarm()
         self.record("leader-elected", term=self.term)
-        term, draw = self.term, self.kernel.stream(self.path, "establish")
-        at_ns = self.kernel.now + draw.between(ESTABLISH_LOW_NS, ESTABLISH_HIGH_NS)
+
+        term = self.term
+        stream = self.kernel.stream(self.path, "establish")
+        at_ns = self.kernel.now + stream.between(ESTABLISH_LOW_NS, ESTABLISH_HIGH_NS)
         self.kernel.call_at(at_ns, self.establish_rank, lambda: self._establish(term))
 
     def _establish(self, term: int) -> None:
@@ -344,22 +389,30 @@ class Server(Entity):
         ``replication.go``), so a slow disk alone only delays writes. But I/O starvation can stall
         the whole process, as in consul issue 1212.
         """
-        if not (self.role == "leader" and self.established and self.has_quorum):
+        can_commit = self.role == "leader" and self.established and self.has_quorum
+        if not can_commit:
             return False
         if self._is_disk_too_slow():
             self.step_down("slow-fsync")
             return False
+
         apply()
         return True
 
     def step_down(self, reason: str) -> None:
         """Step down, if this server is the leader."""
-        if self.role == "leader":
-            self.role, self.known_leader, self.established = "follower", None, False
-            self.record("leader-lost", reason=reason)
-            self._lose_contact()
-            # ``runFollower`` starts a new timer.
-            self.election_timer.reschedule_ticks(self._election_grid("deposed", str(self.term)))
+        if self.role != "leader":
+            return
+
+        self.role = "follower"
+        self.known_leader = None
+        self.established = False
+        self.record("leader-lost", reason=reason)
+        self._lose_contact()
+
+        # ``runFollower`` starts a new timer.
+        grid = self._election_grid("deposed", str(self.term))
+        self.election_timer.reschedule_ticks(grid)
 
     # Suffrage --------------------------------------------------------------------------------
 
@@ -412,10 +465,16 @@ class Server(Entity):
         waits at most half a heartbeat timeout.
         """
         self.awaited_leader = None
-        now, incarnation = self.kernel.now, self.process.incarnation
-        overdue_ns = now - self.stopped_at_ns - _FIRST_LATE_RETRY_NS
-        if self.stopped_at_ns < 0 or overdue_ns < 0 or self.era == "new":
+        is_first_start = self.stopped_at_ns < 0
+        if is_first_start or self.era == "new":
             return
+
+        now = self.kernel.now
+        overdue_ns = now - self.stopped_at_ns - _FIRST_LATE_RETRY_NS
+        if overdue_ns < 0:
+            return
+
+        incarnation = self.process.incarnation
         self.awaited_leader = next((peer for peer in self.others if peer.role == "leader"), None)
         next_try_ns = now + _LONGEST_BACKOFF_NS - overdue_ns % _LONGEST_BACKOFF_NS
         self.kernel.call_at(next_try_ns, self.call_rank, lambda: self._on_leader_call(incarnation))
@@ -429,7 +488,8 @@ class Server(Entity):
         self.stopped_at_ns = self.kernel.now
         self._count_failed_elections()
         self.step_down("stopped")
-        self.role, self.known_leader = "follower", None
+        self.role = "follower"
+        self.known_leader = None
 
     def on_resume(self, paused_ns: int) -> None:
         """Continue after the process was paused."""
@@ -474,8 +534,9 @@ class Heartbeats(LossyConnection):
     def stalls_per_s(self) -> float:
         """Return the rate at which both connections stall together, per second."""
         p_stall = p_silence(self.loss.p, RETRANSMIT_S, self.shortest_s)
-        stalls_per_s = HEARTBEATS_PER_S / self.multiplier * p_stall
-        return stalls_per_s * min(1.0, ENTRIES_PER_S * p_stall * self.shortest_s)
+        heartbeat_stalls_per_s = HEARTBEATS_PER_S / self.multiplier * p_stall
+        p_entries_stall_too = min(1.0, ENTRIES_PER_S * p_stall * self.shortest_s)
+        return heartbeat_stalls_per_s * p_entries_stall_too
 
     def draw_stall_length_s(self) -> float:
         """Return the length of a stall of both connections, in seconds."""
@@ -508,7 +569,9 @@ class Lease(Entity):
         self.server = server
         self.length_ns = from_seconds(LEADER_LEASE_S * multiplier)
         self.expiry_timer = Timer(kernel, self.path)
-        Watch(kernel, f"{self.path}/quorum", self._lacks_quorum, self._on_quorum_change, False)
+        Watch(
+            kernel, f"{self.path}/quorum", self._lacks_quorum, self._on_quorum_change, initial=False
+        )
 
     def _lacks_quorum(self) -> bool:
         return self.server.role == "leader" and not self.server.has_quorum

@@ -37,8 +37,10 @@ class Reaper(Entity):
         kernel = process.kernel
         super().__init__(kernel, path)
         self.timeout_ns = max(timeout_ns, _MIN_TIMEOUT_NS)
+
         self.overdue = Alarm(kernel, f"{path}/overdue")
-        grid = Regular(kernel.stream(path).between(0, _REAP_INTERVAL_NS), _REAP_INTERVAL_NS)
+        phase_ns = kernel.stream(path).between(0, _REAP_INTERVAL_NS)
+        grid = Regular(phase_ns, _REAP_INTERVAL_NS)
         self.ticker = Ticker(
             kernel, path, grid, lambda: self.overdue.due and process.running, deregister
         )
@@ -53,5 +55,6 @@ class Reaper(Entity):
 
     def on_start(self) -> None:
         """Restart the loop with the agent. A run begins at a random phase instead."""
-        if now := self.kernel.now:
+        now = self.kernel.now
+        if now > 0:
             self.ticker.reschedule_ticks(Regular(now + _REAP_INTERVAL_NS, _REAP_INTERVAL_NS))

@@ -86,6 +86,7 @@ class RpcConnection(Entity):
         self.current_server = current_server
         self.on_timeout = on_timeout
         self.timeout = Timer(process.kernel, path)
+
         no_server: LinkState = (None, "answered")
         Watch(
             process.kernel,
@@ -98,13 +99,17 @@ class RpcConnection(Entity):
     @property
     def new_calls_hang(self) -> bool:
         """Whether new calls go to an unresponsive server."""
-        server, host = self.current_server(), self.process.host.name
-        return server is not None and get_link_state(server, self.network, host) == "silent"
+        server = self.current_server()
+        if server is None:
+            return False
+        return get_link_state(server, self.network, self.process.host.name) == "silent"
 
     @property
     def new_call_hang_id(self) -> int:
         """The ID of the hang that would block a new call to an unresponsive server."""
-        return self.hangs_begun + (self.silent_server is None)
+        if self.silent_server is None:
+            return self.hangs_begun + 1
+        return self.hangs_begun
 
     def get_call_state(self, hangs_begun: int) -> Literal["", "silent", "error"]:
         """Return the state of a call, or "" if no hang affects it.
@@ -113,11 +118,14 @@ class RpcConnection(Entity):
         """
         if self.last_failed_hang > hangs_begun:
             return "error"
-        return "silent" if self.hangs_begun > hangs_begun and self.silent_server is not None else ""
+        if self.hangs_begun > hangs_begun and self.silent_server is not None:
+            return "silent"
+        return ""
 
     def _link_state(self) -> LinkState:
         if not self.process.running:
             return None, "idle"
+
         server = self.silent_server or self.current_server()
         if server is None:
             return None, "answered"
@@ -138,8 +146,9 @@ class RpcConnection(Entity):
     def _begin_hang(self, server: Server | None) -> None:
         self.silent_server = server
         self.hangs_begun += 1
-        wait_ns = self.kernel.stream(self.path).between(0, KEEPALIVE_NS) + self.ping_timeout_ns
-        self.timeout.set(self.kernel.now + wait_ns, self._give_up)
+
+        next_ping_ns = self.kernel.now + self.kernel.stream(self.path).between(0, KEEPALIVE_NS)
+        self.timeout.set(next_ping_ns + self.ping_timeout_ns, self._give_up)
 
     def _give_up(self) -> None:
         self.last_failed_hang = self.hangs_begun
@@ -159,5 +168,10 @@ def forwarding_connection(server: Server) -> RpcConnection:
 
     path = f"{server.path}/forwarding"
     return RpcConnection(
-        path, server.process, server.network, server.era, remote_leader, do_nothing
+        path,
+        server.process,
+        server.network,
+        server.era,
+        current_server=remote_leader,
+        on_timeout=do_nothing,
     )

@@ -54,7 +54,8 @@ class RedisMasterCheck:
         """Return the outcome of a run that does its DNS lookup and role check now."""
         role = self.probe()
         # The script queries DNS first, but the answer is irrelevant for a replica or a dead Redis.
-        if role not in (*self.passing_roles, "hung") or self._fails_dns_condition():
+        may_pass = role in self.passing_roles or role == "hung"
+        if not may_pass or self._fails_dns_condition():
             return self.failure
         return "hung" if role == "hung" else "passing"
 
@@ -69,6 +70,7 @@ class RedisMasterCheck:
     def _fails_dns_condition(self) -> bool:
         if self.script in ("role-only", "ping"):
             return False
+
         addresses = self.resolve().addresses
         if self.script == "yield":
             return any(address != self.host for address in addresses)
@@ -87,28 +89,27 @@ def deregister_master_db(api: HttpApi, spec: HooksSpec, done: Callable[[int], ob
 
     ``done`` is called with the exit code.
     """
-    _run(
-        (
-            lambda callback: api.deregister_node(spec.master_name, callback),
-            lambda callback: api.delete_kv(spec.master_name, callback),
-        ),
-        done,
+    steps: tuple[Step, ...] = (
+        lambda callback: api.deregister_node(spec.master_name, callback),
+        lambda callback: api.delete_kv(spec.master_name, callback),
     )
+    _run(steps, done)
 
 
 def register_master_db(
     api: HttpApi, spec: HooksSpec, address: str, done: Callable[[int], object]
 ) -> None:
     """Run ``register-master-db.sh``, which points the name at the new master on ``address``."""
-    node = spec.master_name + ("}" if spec.typo else "")
-    _run(
-        (
-            lambda callback: api.deregister_node(spec.slave_name, callback),
-            lambda callback: api.register_node(node, address, callback),
-            lambda callback: api.put_kv(spec.master_name, address, callback),
-        ),
-        done,
+    node = spec.master_name
+    if spec.typo:
+        node += "}"
+
+    steps: tuple[Step, ...] = (
+        lambda callback: api.deregister_node(spec.slave_name, callback),
+        lambda callback: api.register_node(node, address, callback),
+        lambda callback: api.put_kv(spec.master_name, address, callback),
     )
+    _run(steps, done)
 
 
 def _run(steps: tuple[Step, ...], done: Callable[[int], object]) -> None:

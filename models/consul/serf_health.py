@@ -26,6 +26,7 @@ _EVENTS: Final = {
     "failed": "EventMemberFailed",
     "left": "EventMemberLeave",
 }
+_SERF_HEALTH: Final = {"alive": "passing", "failed": "critical", "left": None}
 
 Desired = tuple[Server, MemberStatus] | None
 
@@ -57,6 +58,7 @@ class Reconciler(Entity):
         self.server = server
         self.catalogue = catalogue
         self.rank = kernel.claim_rank(self.path)
+
         Watch(
             kernel, f"{self.path}/wish", self._desired_state, self._on_desired_change, initial=None
         )
@@ -71,10 +73,14 @@ class Reconciler(Entity):
     def _is_reconciled(self, leader: Server, status: MemberStatus) -> bool:
         if status == "failed" and self.node.serf is None and leader.era == "new":
             return True  # There is no node to mark (``HandleFailedMember``).
-        if status == "alive" and self.server is not None and self.server.suffrage == "none":
+        if self._must_rejoin_raft(status):
             return False
-        serf = {"alive": "passing", "failed": "critical", "left": None}[status]
-        return self.node.serf == serf
+
+        return self.node.serf == _SERF_HEALTH[status]
+
+    def _must_rejoin_raft(self, status: MemberStatus) -> bool:
+        """Return whether the member is a live server that the Raft configuration lacks."""
+        return status == "alive" and self.server is not None and self.server.suffrage == "none"
 
     def _on_desired_change(self, desired: Desired) -> None:
         if desired is None:
@@ -82,19 +88,24 @@ class Reconciler(Entity):
         leader, status = desired
         if self._is_reconciled(leader, status):
             return
+
         leader.record(_EVENTS[status], node=self.node.name)
+
         # Adding a server to the Raft configuration is a commit of its own (``joinConsulServer``).
         # So clients that return at the same time are marked healthy before the server can depose
         # the leader.
-        rejoins = status == "alive" and self.server is not None and self.server.suffrage == "none"
-        at_ns = self.kernel.now + (1 + rejoins) * (COMMIT_NS + leader.process.host.fsync_ns)
-        self.kernel.call_at(at_ns, self.rank, self._write)
+        commits = 2 if self._must_rejoin_raft(status) else 1
+        commit_ns = COMMIT_NS + leader.process.host.fsync_ns
+        self.kernel.call_at(self.kernel.now + commits * commit_ns, self.rank, self._write)
 
     def _write(self) -> None:
         desired = self._desired_state()
+        if desired is None:
+            return
+
         # If the status has changed again, a later write is already scheduled.
-        if desired is not None and not self._is_reconciled(*desired):
-            leader, status = desired
+        leader, status = desired
+        if not self._is_reconciled(leader, status):
             leader.commit(lambda: self._apply(leader, status))
 
     def _apply(self, leader: Server, status: MemberStatus) -> None:
@@ -102,6 +113,7 @@ class Reconciler(Entity):
             self.server.remove(leader)
         elif self.server is not None and status == "alive":
             self.server.rejoin()
+
         if status == "left":
             self.catalogue.deregister(self.node)
         else:

@@ -29,25 +29,38 @@ def build_consul(
     """
     spec = infra.design.consul
     assert spec is not None
-    groups = infra.design.mysql.values()
-    nodes = {name: host for group in groups for name, host in group.published_nodes.items()}
-    nodes = {name: host for name, host in nodes.items() if name not in infra.hosts}
-    spec = spec.model_copy(update={"external_nodes": nodes | spec.external_nodes})
-    agents = {host: infra.table.make("consul", host, spec.restart) for host in infra.hosts}
-    names, uncached = infra.design.names, []
+    external_nodes = _collect_mysql_nodes(infra) | spec.external_nodes
+    spec = spec.model_copy(update={"external_nodes": external_nodes})
+
+    names = infra.design.names
+    uncached = []
     if names is not None and not names.dnsmasq.caches(is_recursive=spec.recursors):
-        uncached = [*(infra.hosts if names.hosts is None else names.hosts)]
+        uncached = list(infra.hosts if names.hosts is None else names.hosts)
+
+    agents = {host: infra.table.make("consul", host, spec.restart) for host in infra.hosts}
     cluster = ConsulCluster(infra.kernel, infra.trace, infra.network, spec, agents, uncached)
+
     for name in sorted(spec.services):
         service = spec.services[name]
         if service.check is not None:
             _register_store_checks(cluster, name, service, stores[service.of])
         else:
             _register_application_checks(cluster, name, service, applications[service.of])
+
     for process in agents.values():
         process.start()
     cluster.bootstrap()
     return cluster
+
+
+def _collect_mysql_nodes(infra: Infrastructure) -> dict[str, str]:
+    """Return the host of each external node that a MySQL group publishes."""
+    nodes = {}
+    for group in infra.design.mysql.values():
+        for name, host in group.published_nodes.items():
+            if name not in infra.hosts:
+                nodes[name] = host
+    return nodes
 
 
 def add_deregistration_alert(on_call: OnCall, cluster: ConsulCluster) -> None:

@@ -28,22 +28,25 @@ class SessionKeys(LeasedKeys):
     """The keys and sessions of a datacenter. Each session belongs to a node."""
 
     def __init__(self, cluster: ConsulCluster) -> None:
-        times = LeaseTimes(_MULTIPLIER * _SHORTEST_SESSION_NS, 0, 0)
+        times = LeaseTimes(
+            min_ttl_ns=_MULTIPLIER * _SHORTEST_SESSION_NS, after_election_ns=0, check_interval_ns=0
+        )
 
         def can_commit() -> bool:
             return cluster.leader is not None and cluster.leader.has_quorum
 
         super().__init__(cluster.kernel, "consul", cluster.trace, can_commit, times)
+
         for node in cluster.catalogue.nodes:
             revoke = partial(self._revoke_sessions, node.name)
             is_deregistered = partial(_is_deregistered, node)
             Watch(
                 self.kernel, f"{self.path}/node/{node.name}", is_deregistered, revoke, initial=True
             )
-        path = f"{self.path}/leader"
+
         Watch(
             self.kernel,
-            path,
+            f"{self.path}/leader",
             lambda: cluster.leader,
             self._on_leader_change,
             initial=cluster.leader,
@@ -54,9 +57,12 @@ class SessionKeys(LeasedKeys):
             self.on_new_leader()
 
     def _revoke_sessions(self, node: str, is_gone: bool) -> None:
-        if is_gone:
-            for number in [number for number, lease in self.leases.items() if lease.holder == node]:
-                self.revoke(number)
+        if not is_gone:
+            return
+
+        sessions = [number for number, lease in self.leases.items() if lease.holder == node]
+        for number in sessions:
+            self.revoke(number)
 
 
 def _is_deregistered(node: NodeRecord) -> bool:

@@ -59,6 +59,10 @@ TEMPLATE_HINT: Final = (
 _INTERVAL_HINT: Final = (
     "a service has check: {interval: 30s} for Redis, or http-check for an application"
 )
+_MYSQL_SERVICE_HINT: Final = (
+    "remove this service, and give clients the resolver consul-template "
+    "or consul: the failover's hooks then publish MySQL's master"
+)
 
 HookScript = Literal["deregister-master-db.sh", "register-master-db.sh"]
 DEREGISTER_SCRIPT, REGISTER_SCRIPT = get_args(HookScript)
@@ -73,9 +77,10 @@ _SCRIPT_TIMEOUT_NS = from_seconds(30)
 _HTTP_TIMEOUT_NS = from_seconds(10)
 
 
-def _default(block: StrictModel, name: str) -> object:
+def _is_changed(block: StrictModel, name: str) -> bool:
+    """Return whether the block has this option, with a value other than its default."""
     field = type(block).model_fields.get(name)
-    return field and field.default
+    return field is not None and getattr(block, name) != field.default
 
 
 class HooksSpec(StrictModel):
@@ -136,7 +141,8 @@ class AnyCheckSpec(StrictModel):
     @model_validator(mode="after")
     def _order_thresholds(self) -> AnyCheckSpec:
         """Refuse what ``CheckType.Validate`` in ``agent/structs/check_type.go`` refuses."""
-        if (self.failures_before_warning or 0) > self.failures_before_critical:
+        warns_after = self.failures_before_warning or 0
+        if warns_after > self.failures_before_critical:
             message = "Consul refuses a value above failures-before-critical"
             raise FieldError(("failures_before_warning",), message)
         return self
@@ -365,6 +371,7 @@ class ConsulSpec(StrictModel):
         fields_set = self.model_fields_set
         if "version" not in fields_set and self.era == "2015":
             object.__setattr__(self, "version", RELEASES.oldest)
+
         era = "2015" if self.version.startswith("0.") else "new"
         if "era" in fields_set and self.era != era:
             raise FieldError(("era",), f"conflicts with version {self.version}; remove era")
@@ -378,10 +385,12 @@ class ConsulSpec(StrictModel):
         for name, service in self.services.items():
             blocks["services", name, "check"] = service.check
             blocks["services", name, "http-check"] = service.http_check
+
         for place, block in blocks.items():
+            if block is None:
+                continue
             for name, first in _FIRST_RELEASE.items():
-                is_set = block is not None and getattr(block, name, None) != _default(block, name)
-                if is_set and not RELEASES.since(first).applies_to(self.version):
+                if _is_changed(block, name) and not RELEASES.since(first).applies_to(self.version):
                     problem = f"Consul {self.version} has no {name}"
                     raise FieldError((*place, name), f"{problem}; it needs {first} or later")
         return self
@@ -405,14 +414,18 @@ class ConsulSpec(StrictModel):
         Source: ``dns_config`` in ``command/agent/config.go`` (0.5.2) and
         ``agent/config/default.go`` (1.19.2).
         """
-        configured = self.dns_config.allow_stale
-        return self.simulated_era == "new" if configured is None else configured
+        if self.dns_config.allow_stale is not None:
+            return self.dns_config.allow_stale
+        return self.simulated_era == "new"
 
     @property
     def max_stale_ns(self) -> int:
         """The maximum age of a stale answer, in ns. See ``allows_stale`` for the source."""
-        default_s = 87600 * 3600 if _TEN_YEARS_MAX_STALE.applies_to(self.version) else 5
-        return self.dns_config.max_stale or from_seconds(default_s)
+        if self.dns_config.max_stale:
+            return self.dns_config.max_stale
+        if _TEN_YEARS_MAX_STALE.applies_to(self.version):
+            return from_seconds(87600 * 3600)
+        return from_seconds(5)
 
     @property
     def suspicion_multiplier(self) -> int:
@@ -423,8 +436,10 @@ class ConsulSpec(StrictModel):
 
     def service_ttl_ns(self, service: str) -> int:
         """Return the TTL of a service's addresses."""
-        own_ns = self.services[service].service_ttl if service in self.services else None
-        return self.dns_config.service_ttl if own_ns is None else own_ns
+        spec = self.services.get(service)
+        if spec is not None and spec.service_ttl is not None:
+            return spec.service_ttl
+        return self.dns_config.service_ttl
 
     def format_dns_name(self, service: str) -> str:
         """Return the DNS name of a service, under its first tag if it has one."""
@@ -446,23 +461,28 @@ class ConsulSpec(StrictModel):
                 choices = listed(design.hosts)
                 node_place = (*place, "external-nodes", node)
                 raise FieldError(node_place, f"unknown host '{host}'; the hosts are {choices}")
+
         redis_groups = design.groups_of(lambda system: system.has_role_check)
         service_of: dict[str, str] = {}
         for name, service in self.services.items():
-            of = (*place, "services", name, "of")
-            if service.of not in redis_groups and service.of not in design.applications:
-                choices = listed([*redis_groups, *design.applications])
-                problem = f"'{service.of}' is neither a redis group nor an application"
-                remedy = f"set 'of' to one of {choices}"
-                if service.of in design.mysql:
-                    remedy = "remove this service, and give clients the resolver consul-template "
-                    remedy += "or consul: the failover's hooks then publish MySQL's master"
-                raise FieldError(of, f"{problem}; {remedy}")
-            if (service.check is not None) != (service.of in redis_groups):
-                expected = "check (its script)" if service.of in redis_groups else "http-check"
-                raise FieldError(of, f"a service of '{service.of}' needs {expected}")
-            if service.of in service_of:
-                raise FieldError(
-                    of, f"'{service.of}' already has the service {service_of[service.of]}"
-                )
-            service_of[service.of] = name
+            target = service.of
+            target_place = (*place, "services", name, "of")
+            is_redis = target in redis_groups
+            if not is_redis and target not in design.applications:
+                problem = f"'{target}' is neither a redis group nor an application"
+                if target in design.mysql:
+                    remedy = _MYSQL_SERVICE_HINT
+                else:
+                    choices = listed([*redis_groups, *design.applications])
+                    remedy = f"set 'of' to one of {choices}"
+                raise FieldError(target_place, f"{problem}; {remedy}")
+
+            has_script = service.check is not None
+            if has_script != is_redis:
+                expected = "check (its script)" if is_redis else "http-check"
+                raise FieldError(target_place, f"a service of '{target}' needs {expected}")
+
+            if target in service_of:
+                problem = f"'{target}' already has the service {service_of[target]}"
+                raise FieldError(target_place, problem)
+            service_of[target] = name

@@ -29,7 +29,9 @@ class Thresholds(Entity):
         self.spec = spec
 
     def _counters_after(self, result: Status) -> tuple[int, int]:
-        successes, failures = self.successes_left, self.failures_left
+        """Return both counters after ``result``, which restarts the opposite counter."""
+        successes = self.successes_left
+        failures = self.failures_left
         if result == "critical":
             successes = self.spec.success_before_passing
         else:
@@ -46,11 +48,14 @@ class Thresholds(Entity):
         self.successes_left, self.failures_left = self._counters_after(result)
         if left == 0:
             return result
+
         warns_after = self.spec.failures_before_warning
+        if result != "critical" or warns_after is None:
+            return None
         failures = self.spec.failures_before_critical - left
-        warns = result == "critical" and warns_after is not None and failures >= warns_after
-        return "warning" if warns else None
+        return "warning" if failures >= warns_after else None
 
     def reset(self) -> None:
         """Let the next result apply at once."""
-        self.successes_left = self.failures_left = 0
+        self.successes_left = 0
+        self.failures_left = 0

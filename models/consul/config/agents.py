@@ -28,15 +28,21 @@ def answering_agents(configs: Sequence[Config]) -> list[AgentFiles]:
     """
     agents = group_by_agent(configs)
     clients = [files for files in agents if not is_enabled(last_option(files, "server"))]
-    beside_applications = [
-        files for files in clients if not any(r.find_role_check() for r in registrations(files))
-    ]
+    beside_applications = [files for files in clients if not _has_role_check(files)]
     return beside_applications or clients or agents
+
+
+def _has_role_check(files: AgentFiles) -> bool:
+    return any(registration.find_role_check() for registration in registrations(files))
 
 
 def last_option(files: AgentFiles, *path: str) -> Directive | None:
     """Return the line that sets an option of an agent; later files override earlier ones."""
-    return next(filter(None, (config.root.at(*path) for config in reversed(files))), None)
+    for config in reversed(files):
+        line = config.root.at(*path)
+        if line:
+            return line
+    return None
 
 
 def group_by_agent(configs: Sequence[Config]) -> list[AgentFiles]:
@@ -45,22 +51,42 @@ def group_by_agent(configs: Sequence[Config]) -> list[AgentFiles]:
     An agent is a declared host, or a file with ``node_name`` (failing that, ``data_dir``). Other
     files belong to the agents in whose directory they are, or else to all agents.
     """
+    agents = []
+    declared_hosts = dict.fromkeys(config.hosts for config in configs if config.hosts)
+    for hosts in declared_hosts:
+        agents.append([config for config in configs if config.hosts == hosts])
+
     unplaced = [config for config in configs if not config.hosts]
-    named = [config for config in unplaced if config.root.last("node_name")]
-    main = named + [
-        config
-        for config in unplaced
-        if config.root.last("data_dir")
-        and not any(_is_beside(config, other) or _is_beside(other, config) for other in named)
-    ]
-    hosts = dict.fromkeys(config.hosts for config in configs if config.hosts)
-    agents = [[config for config in configs if config.hosts == host] for host in hosts]
-    agents += [[config] for config in main]
-    for config in (config for config in unplaced if config not in main):
-        for files in [files for files in agents if _is_beside(config, files[0])] or agents:
+    main_files = _find_main_files(unplaced)
+    agents += [[config] for config in main_files]
+    if not agents:
+        return [list(configs)]
+
+    for config in unplaced:
+        if config in main_files:
+            continue
+        nearby_agents = [files for files in agents if _is_beside(config, files[0])]
+        for files in nearby_agents or agents:
             files.append(config)
-    return [[config for config in configs if config in files] for files in agents] or [[*configs]]
+
+    # Restore the order of the files, because later ones override earlier ones.
+    return [[config for config in configs if config in files] for files in agents]
+
+
+def _find_main_files(configs: Sequence[Config]) -> list[Config]:
+    """Return the files with ``node_name``, and those with ``data_dir`` in unrelated directories."""
+    named = [config for config in configs if config.root.last("node_name")]
+
+    unnamed = []
+    for config in configs:
+        if not config.root.last("data_dir"):
+            continue
+        if not any(_is_beside(config, other) or _is_beside(other, config) for other in named):
+            unnamed.append(config)
+    return named + unnamed
 
 
 def _is_beside(config: Config, main: Config) -> bool:
-    return PurePath(config.name).is_relative_to(PurePath(main.name).parent)
+    """Return whether ``config`` is in the directory of ``main``, or below it."""
+    directory = PurePath(main.name).parent
+    return PurePath(config.name).is_relative_to(directory)

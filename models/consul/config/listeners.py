@@ -54,6 +54,7 @@ def locate_file(inventory: Inventory, config: Config) -> str:
     """Return a key that the files of one host share: its name, or else their directory."""
     if host := inventory.find_host_for_file(config):
         return host
+
     directory = PurePath(config.name).parent
     while _PROGRAM_DIRECTORY.fullmatch(directory.name):
         directory = directory.parent
@@ -64,11 +65,19 @@ def list_listeners(inventory: Inventory) -> Iterator[DnsListener]:
     """Yield the listener of each agent whose main file was provided."""
     by_location: dict[str, AgentFiles] = {}
     for config in inventory.deployment.of(CONSUL_FILES):
-        by_location.setdefault(locate_file(inventory, config), []).append(config)
-    shared = [file for files in by_location.values() if not _has_main_file(files) for file in files]
+        location = locate_file(inventory, config)
+        by_location.setdefault(location, []).append(config)
+
+    # Files without a main file beside them apply to all agents.
+    shared: AgentFiles = []
+    for configs in by_location.values():
+        if not _has_main_file(configs):
+            shared += configs
+
     for location, configs in by_location.items():
-        for files in filter(_has_main_file, group_by_agent(configs)):
-            yield _read_listener(inventory, location, [*shared, *files])
+        for files in group_by_agent(configs):
+            if _has_main_file(files):
+                yield _read_listener(inventory, location, [*shared, *files])
 
 
 def _has_main_file(files: AgentFiles) -> bool:
@@ -77,39 +86,61 @@ def _has_main_file(files: AgentFiles) -> bool:
 
 def _read_listener(inventory: Inventory, location: str, files: AgentFiles) -> DnsListener:
     bound = _read_option(files, "addresses", "dns") or _read_option(files, "client_addr")
-    addresses = tuple(word.strip("[]") for word in bound.split() or ["127.0.0.1"])
-    own = (_read_option(files, name) for name in ("bind_addr", "advertise_addr"))
-    listener = DnsListener(location, (*own, *addresses, *inventory.machines.words(location)))
-    commands = (
-        unit.root.text("service", "execstart") for unit in inventory.deployment.units_of("consul")
+    words = bound.split() or ["127.0.0.1"]
+    addresses = tuple(word.strip("[]") for word in words)
+    host_addresses = (
+        _read_option(files, "bind_addr"),
+        _read_option(files, "advertise_addr"),
+        *addresses,
+        *inventory.machines.words(location),
     )
-    if any(map(_UNREAD_FLAGS.search, commands)) or not all(file.is_complete for file in files):
+    listener = DnsListener(location, host_addresses)
+    if _has_unread_flags(inventory) or not all(file.is_complete for file in files):
         return listener
-    names = _read_option(files, "domain") or "consul", _read_option(files, "alt_domain")
-    if not any(map(is_placeholder, names)):
-        domains = tuple(name.strip(".").lower() for name in names if name)
-        listener = listener._replace(
-            domains=domains, has_recursors=bool(last_option(files, "recursors"))
-        )
+
+    domain = _read_option(files, "domain") or "consul"
+    alt_domain = _read_option(files, "alt_domain")
+    if not is_placeholder(domain) and not is_placeholder(alt_domain):
+        domains = tuple(name.strip(".").lower() for name in (domain, alt_domain) if name)
+        has_recursors = bool(last_option(files, "recursors"))
+        listener = listener._replace(domains=domains, has_recursors=has_recursors)
+
+    # A container's port may be published under any address and number.
     if any(file.instance and file.instance.is_container for file in files):
-        return listener  # its port may be published under any address and number
+        return listener
+
     port = _read_option(files, "ports", "dns") or DNS_PORT
+    is_port_known = port.removeprefix("-").isdecimal()
     is_specific = all(is_address(word) and word not in ("0.0.0.0", "::") for word in addresses)
     return listener._replace(
         addresses=addresses if is_specific else (),
-        port=port if port.removeprefix("-").isdecimal() else "",
+        port=port if is_port_known else "",
     )
+
+
+def _has_unread_flags(inventory: Inventory) -> bool:
+    """Return whether a systemd unit passes options in a variable or with ``-hcl``."""
+    for unit in inventory.deployment.units_of("consul"):
+        command = unit.root.text("service", "execstart")
+        if _UNREAD_FLAGS.search(command):
+            return True
+    return False
 
 
 def _read_option(files: AgentFiles, *path: str) -> str:
     """Return an option's value; a placeholder if it depends on the order of two directories."""
     by_directory = {}
     for file in files:
-        sections = file.root.each(path[0]) if path[1:] else [file.root]
-        for line in (line for section in sections for line in section.each(path[-1])):
+        sections = file.root.each(path[0]) if len(path) > 1 else [file.root]
+        lines = [line for section in sections for line in section.each(path[-1])]
+        for line in lines:
             value = _UNKNOWN if line.mark.gap else line.value
-            if ".service" in PurePath(line.mark.source).suffixes:
-                return value
+            is_flag = ".service" in PurePath(line.mark.source).suffixes
+            if is_flag:
+                return value  # flags override files
             by_directory[PurePath(file.name).parent] = value
-    values = {*by_directory.values()}
-    return _UNKNOWN if len(values) > 1 else "".join(values)
+
+    values = set(by_directory.values())
+    if len(values) > 1:
+        return _UNKNOWN
+    return values.pop() if values else ""

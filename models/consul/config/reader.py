@@ -54,55 +54,81 @@ GOSSIP: Final = Options("consul.GossipSpec", separator="_")
 DNS: Final = Options("consul.DnsConfigSpec", separator="_", exclude=("service_ttl",))
 SOA: Final = Options("consul.SoaSpec", separator="_")
 
+_ASSUMED_SERVERS: Final = 3
+
 
 def _add(draft: Draft) -> None:
     """Add the cluster and its services."""
     if ("consul", "") not in draft.groups:
         return
+
     configs = draft.deployment.of(CONSUL_FILES)
-    agents, answering = [config.root for config in configs], answering_agents(configs)
+    answering = answering_agents(configs)
     dns_configs = [config for config in configs if any(config in files for files in answering)]
     ttls = _list_settings(draft, answering, "dns_config", "service_ttl")
     services = draft_services(draft, configs, ttls)
     _leave_out_failing_agents(draft)
+
     servers = draft.groups["consul", ""].listed
     block: dict[str, Any] = {**draft.version_option("consul", "1.19.2"), "servers": servers}
-    defaults, all_agents = partial(_list_defaults, block["version"]), group_by_agent(configs)
-    voters = [files for files in all_agents if is_enabled(last_option(files, "server"))]
-    block |= draft.merge_options(AGENT, _list_settings(draft, all_agents))
-    performance = _list_settings(draft, voters or all_agents, "performance")
-    block |= draft.merge_options(AGENT, performance, defaults=defaults)
-    gossip_lan = _list_settings(draft, all_agents, "gossip_lan")
-    if gossip := draft.merge_options(GOSSIP, gossip_lan, defaults=defaults):
-        block["gossip"] = gossip
-    if dns_config := _draft_dns_config(draft, answering, block["version"]):
+    block |= _draft_agent_options(draft, group_by_agent(configs), block["version"])
+
+    dns_config = _draft_dns_config(draft, answering, block["version"])
+    if dns_config:
         block["dns-config"] = dns_config
     for config in configs:
-        if config not in dns_configs and (line := config.root.last("dns_config")):
+        line = config.root.last("dns_config")
+        if line and config not in dns_configs:
             unused = f"dns_config at {draft.place(line)}"
             draft.guesses.append(f"that programs ask their local agent, which ignores {unused}")
-    bootstraps = [
-        line for agent in agents if (line := agent.last("bootstrap")) and is_enabled(line)
-    ]
+
+    bootstraps = [line for line in _find_lines(configs, "bootstrap") if is_enabled(line)]
     if len(bootstraps) == 1:  # several would each start a cluster, and are reported
         draft.origin(*bootstraps)
+
     if services:
-        draft.origin(*filter(None, (c.root.at("dns_config", "service_ttl") for c in dns_configs)))
+        ttl_lines = [config.root.at("dns_config", "service_ttl") for config in dns_configs]
+        draft.origin(*filter(None, ttl_lines))
         block["services"] = services
     draft.blocks["consul"] = {**block, **draft.restart_option("consul")}
 
 
+def _find_lines(configs: Sequence[Config], option: str) -> list[Directive]:
+    """Return the last line with which each file sets a top-level option."""
+    lines = (config.root.last(option) for config in configs)
+    return [line for line in lines if line]
+
+
+def _draft_agent_options(
+    draft: Draft, agents: Sequence[AgentFiles], version: Sourced
+) -> dict[str, Any]:
+    """Return the agents' top-level and gossip options, and the servers' ``performance``."""
+    defaults = partial(_list_defaults, version)
+    options: dict[str, Any] = {}
+    options |= draft.merge_options(AGENT, _list_settings(draft, agents))
+
+    servers = [files for files in agents if is_enabled(last_option(files, "server"))]
+    performance = _list_settings(draft, servers or agents, "performance")
+    options |= draft.merge_options(AGENT, performance, defaults=defaults)
+
+    gossip_lan = _list_settings(draft, agents, "gossip_lan")
+    gossip = draft.merge_options(GOSSIP, gossip_lan, defaults=defaults)
+    if gossip:
+        options["gossip"] = gossip
+    return options
+
+
 def _list_settings(draft: Draft, agents: Sequence[AgentFiles], *path: str) -> list[ServerSettings]:
     """Return each agent's lines in the section at ``path``."""
-    return [
-        draft.server_settings(
-            next((file for file in files if file.root.last("node_name")), files[0]),
-            (line for file in files for line in file.root.section(*path).inside),
-            is_main=all(file.is_complete for file in files),
-        )
-        for files in agents
-        if files
-    ]
+    settings = []
+    for files in agents:
+        if not files:
+            continue
+        main_file = next((file for file in files if file.root.last("node_name")), files[0])
+        lines = [line for file in files for line in file.root.section(*path).inside]
+        is_complete = all(file.is_complete for file in files)
+        settings.append(draft.server_settings(main_file, lines, is_main=is_complete))
+    return settings
 
 
 def _list_defaults(version: Sourced) -> dict[str, object]:
@@ -119,16 +145,18 @@ def _draft_dns_config(
     draft: Draft, agents: Sequence[AgentFiles], version: Sourced
 ) -> dict[str, Any]:
     """Return the DNS settings of the agents that answer; ``only_passing`` if all of them set it."""
-    settings = [
-        agent._replace(decides=["only-passing"])
-        if not any(line.words[0] == "only_passing" and is_enabled(line) for line in agent.lines)
-        else agent
-        for agent in _list_settings(draft, agents, "dns_config")
-    ]
-    options: dict[str, Any] = draft.merge_options(
-        DNS, settings, defaults=partial(_list_defaults, version)
-    )
-    if soa := draft.merge_options(SOA, _list_settings(draft, agents, "dns_config", "soa")):
+    settings = []
+    for agent in _list_settings(draft, agents, "dns_config"):
+        if any(line.words[0] == "only_passing" and is_enabled(line) for line in agent.lines):
+            settings.append(agent)
+        else:
+            settings.append(agent._replace(decides=["only-passing"]))
+
+    defaults = partial(_list_defaults, version)
+    options: dict[str, Any] = draft.merge_options(DNS, settings, defaults=defaults)
+
+    soa = draft.merge_options(SOA, _list_settings(draft, agents, "dns_config", "soa"))
+    if soa:
         options["soa"] = soa
     return options
 
@@ -139,18 +167,28 @@ def _leave_out_failing_agents(draft: Draft) -> None:
     The design needs a quorum, an instance of each service, and an agent beside each data store and
     client. If one of these would be lost, all agents stay.
     """
-    configs, group = draft.deployment.of(CONSUL_FILES), draft.groups["consul", ""]
+    configs = draft.deployment.of(CONSUL_FILES)
     files = [config for config in configs if draft.start_failures.in_file(config)]
-    machines = [agent_host(draft, file, configs) for file in files]
-    if not files or not {*machines} < {agent_host(draft, file, configs) for file in configs} - {""}:
+    if not files:
         return
-    failing = [*map(as_name, machines)]
-    instances = {
-        name: [host for host in hosts if host not in failing]
-        for name, hosts in draft.services.items()
-    }
-    needed = {*draft.client_hosts}.union(*map(draft.servers_of, draft.stores))
-    has_quorum = len({*group.hosts} - {*failing}) >= group.majority
+
+    # The host of each failing agent must be known, and another agent must remain.
+    machines = [agent_host(draft, file, configs) for file in files]
+    known_machines = {agent_host(draft, file, configs) for file in configs} - {""}
+    if not set(machines) < known_machines:
+        return
+
+    failing = [as_name(machine) for machine in machines]
+    instances = {}
+    for name, hosts in draft.services.items():
+        instances[name] = [host for host in hosts if host not in failing]
+
+    needed = set(draft.client_hosts)
+    for store in draft.stores:
+        needed.update(draft.servers_of(store))
+
+    group = draft.groups["consul", ""]
+    has_quorum = len(set(group.hosts) - set(failing)) >= group.majority
     if has_quorum and all(instances.values()) and needed.isdisjoint(failing):
         draft.services = instances
         for host, file in zip(failing, files, strict=True):
@@ -158,57 +196,105 @@ def _leave_out_failing_agents(draft: Draft) -> None:
 
 
 def _locate(inventory: Inventory) -> None:
-    """Add the Consul servers, from their own files and from the agents' join addresses.
-
-    Missing servers are assumed. A server whose file has a name but no address may be the same as
-    one that the others join by address.
-    """
+    """Add the Consul servers. Missing servers are assumed."""
     configs = inventory.deployment.of(CONSUL_FILES)
     if not configs:
         return
-    hosts: dict[str, Directive] = {}
-    name_only: dict[str, Directive] = {}
-    declared: dict[str, Directive] = {}
-    expected = files = 0
-    for config in configs:
-        agent = config.root
-        inventory.origin(*agent.each("server"), *agent.each("bootstrap_expect"))
-        for line in (*agent.each("retry_join"), *agent.each("start_join")):
-            # Cloud auto-join has values such as "provider=aws tag_key=..." here.
-            if (name := inventory.machine(host_aliases(line.words[1:]))) and "=" not in line.value:
-                hosts.setdefault(name, line)
-        expected = max(expected, read_int(agent.last("bootstrap_expect"), 0))
-        if is_enabled(agent.last("server")):
-            expected = max(expected, int(is_enabled(agent.last("bootstrap"))))
-            files += 1
-            aliases = next(own_aliases(config))
-            lines = map(agent.last, ("advertise_addr", "bind_addr", "node_name"))
-            if config.instance and config.hosts:
-                declared[config.hosts[0]] = Directive((), config.instance.mark)
-            elif name := inventory.machine(aliases):
-                target = name_only if all(map(is_placeholder, aliases.addresses)) else hosts
-                target.setdefault(name, next(filter(None, lines), agent))
-    for name in [name for name in name_only if name not in hosts][: max(0, files - len(hosts))]:
-        hosts[name] = name_only[name]
-    if len(declared) >= max(expected, 1):  # clients may be among those that an agent joins
-        hosts, expected, files = declared, len(declared), 0
+
+    hosts, count, size_line = _find_servers(inventory, configs)
     members = [
         Member(inventory.host(host, inventory.origin(line)), inventory.place(line))
         for host, line in hosts.items()
     ]
     voters = [member.host for member in members]
-    assumed = inventory.further("consul", voters, max(expected or 3, files) - len(hosts), first=1)
+    assumed = inventory.further("consul", voters, count - len(hosts), first=1)
+    members += [Member(host) for host in assumed]
+
     origin = inventory.origin(*hosts.values()) or ASSUMED
     if assumed and hosts:
         origin += f"; {len(assumed)} {ASSUMED}"
-    sizes = filter(None, (config.root.last("bootstrap_expect") for config in configs))
-    size = next(sizes if expected > 1 else iter(()), None) or next(iter(declared.values()), None)
-    members += map(Member, assumed)
-    inventory.add(Group("consul", members, "", size, [*voters, *assumed], "Consul", origin))
+
+    group = Group(
+        "consul", members, line=size_line, voters=[*voters, *assumed], title="Consul", origin=origin
+    )
+    inventory.add(group)
+
     if inventory.deployment.copies:
         for config in configs:
             for name in inventory.deployment.host_in(config.name):  # even with only a client
                 inventory.host(name, inventory.label(config.name))
+
+
+def _find_servers(
+    inventory: Inventory, configs: Sequence[Config]
+) -> tuple[dict[str, Directive], int, Directive | None]:
+    """Find the servers in their own files and in the agents' join addresses.
+
+    Return the line that names each server, the size of the cluster, and the line that sets it.
+    """
+    hosts: dict[str, Directive] = {}
+    name_only: dict[str, Directive] = {}
+    declared: dict[str, Directive] = {}
+    expected = 0
+    server_files = 0
+
+    for config in configs:
+        agent = config.root
+        inventory.origin(*agent.each("server"), *agent.each("bootstrap_expect"))
+        for name, line in _iter_joined_hosts(inventory, agent):
+            hosts.setdefault(name, line)
+        expected = max(expected, read_int(agent.last("bootstrap_expect"), 0))
+        if not is_enabled(agent.last("server")):
+            continue
+
+        server_files += 1
+        if is_enabled(agent.last("bootstrap")):
+            expected = max(expected, 1)
+
+        aliases = next(own_aliases(config))
+        if config.instance and config.hosts:
+            declared[config.hosts[0]] = Directive((), config.instance.mark)
+        elif name := inventory.machine(aliases):
+            if all(is_placeholder(address) for address in aliases.addresses):
+                name_only.setdefault(name, _find_identity(agent))
+            else:
+                hosts.setdefault(name, _find_identity(agent))
+
+    # A server with a name but no address may be one that the others join by address.
+    unmatched = [name for name in name_only if name not in hosts]
+    missing = max(0, server_files - len(hosts))
+    for name in unmatched[:missing]:
+        hosts[name] = name_only[name]
+
+    # Prefer declared servers, because clients may be among the hosts that an agent joins.
+    if len(declared) >= max(expected, 1):
+        hosts = declared
+        expected = len(declared)
+        count = expected
+    else:
+        count = max(expected or _ASSUMED_SERVERS, server_files)
+
+    size_lines = _find_lines(configs, "bootstrap_expect") if expected > 1 else []
+    size_lines += declared.values()
+    size_line = size_lines[0] if size_lines else None
+    return hosts, count, size_line
+
+
+def _iter_joined_hosts(inventory: Inventory, agent: Directive) -> Iterator[tuple[str, Directive]]:
+    """Yield each host that an agent joins, with the line that names it."""
+    for line in (*agent.each("retry_join"), *agent.each("start_join")):
+        name = inventory.machine(host_aliases(line.words[1:]))
+        # Cloud auto-join has values such as "provider=aws tag_key=..." here.
+        if name and "=" not in line.value:
+            yield name, line
+
+
+def _find_identity(agent: Directive) -> Directive:
+    """Return the line with an agent's address or name, or else its whole file."""
+    for option in ("advertise_addr", "bind_addr", "node_name"):
+        if line := agent.last(option):
+            return line
+    return agent
 
 
 def _iter_edits(
@@ -216,41 +302,56 @@ def _iter_edits(
 ) -> Iterator[Edit]:
     """Yield the edits that change an option of a service's check."""
     for registration in registrations(deployment.of(CONSUL_FILES)):
-        if registration.name != as_name(path[path.index("services") + 1]):
+        service = path[path.index("services") + 1]
+        if registration.name != as_name(service):
             continue
+
         for check in registration.checks:
-            if line := check.last(path[-1]):
-                # Consul refuses a duration without a unit (Go, ``time.ParseDuration``).
-                text = format_like(value, line.value, "s")
-                text = value if text.isdecimal() else text
-                change = manual_edit if line.value.isdecimal() else replace_value(line.words, text)
-                yield Edit(line.mark, change, f"{name} {text}")
+            line = check.last(path[-1])
+            if not line:
+                continue
+
+            # Consul refuses a duration without a unit (Go, ``time.ParseDuration``).
+            text = format_like(value, line.value, "s")
+            if text.isdecimal():
+                text = value
+            change = manual_edit if line.value.isdecimal() else replace_value(line.words, text)
+            yield Edit(line.mark, change, f"{name} {text}")
 
 
 def _to_configs(writer: DesignFileBuilder, store: str) -> Iterator[Config]:
     """Yield the file that all servers share, with the services that publish a Redis master."""
-    if not store and writer.design.consul is not None:
-        servers = writer.design.consul.servers
-        path = ["consul", "servers"]
-        lines = [writer.line(path, "bootstrap_expect", len(servers))]
-        lines += [writer.line(path, "retry_join", host) for host in servers]
-        dns_path = ["consul", "dns-config"]
-        dns_config = writer.options(writer.design.consul.dns_config, dns_path, DNS)
-        lines.append(writer.line(dns_path, "dns_config", inside=dns_config))
-        for name, service in writer.design.consul.services.items():
-            if service.check is not None and service.check.script != "ping":
-                lines.append(_write_service(writer, name, service.check))
-        yield writer.config(CONSUL_FILES, ["consul"], lines)
-        yield writer.unit("consul", writer.design.consul, ["consul"])
+    consul = writer.design.consul
+    if store or consul is None:
+        return
+
+    path = ["consul", "servers"]
+    lines = [writer.line(path, "bootstrap_expect", len(consul.servers))]
+    lines += [writer.line(path, "retry_join", host) for host in consul.servers]
+
+    dns_path = ["consul", "dns-config"]
+    dns_config = writer.options(consul.dns_config, dns_path, DNS)
+    lines.append(writer.line(dns_path, "dns_config", inside=dns_config))
+
+    for name, service in consul.services.items():
+        if service.check is not None and service.check.script != "ping":
+            lines.append(_write_service(writer, name, service.check))
+
+    yield writer.config(CONSUL_FILES, ["consul"], lines)
+    yield writer.unit("consul", consul, ["consul"])
 
 
 def _write_service(writer: DesignFileBuilder, name: str, check: CheckSpec) -> Directive:
     """Return the definition of a Redis master's service, with the settings that rules inspect."""
-    path, key = ["consul", "services", name, "check"], "deregister-critical-service-after"
+    path = ["consul", "services", name, "check"]
     script = f"redis-cli role | grep master || exit {check.exit_code}"
     lines = [writer.line([*path, "exit-code"], "script", script)]
-    if after_ns := check.deregister_critical_service_after:
-        lines.append(writer.line([*path, key], key.replace("-", "_"), format_duration(after_ns)))
+
+    if check.deregister_critical_service_after:
+        key = "deregister-critical-service-after"
+        duration = format_duration(check.deregister_critical_service_after)
+        lines.append(writer.line([*path, key], key.replace("-", "_"), duration))
+
     inside = [writer.line(path, "name", name), writer.line(path, "check", inside=lines)]
     return writer.line(path, "service", inside=inside)
 
@@ -262,16 +363,21 @@ _NODE: Final = re.compile(r"""Node\\?["']\s*:\s*\\?["']([\w.-]+}?)\\?["']""")
 
 def _read_script(text: str, name: str) -> Directive:
     """Parse a script's calls to Consul into ``kv KEY``, ``register NODE``, ``deregister NODE``."""
-    directives, command = [], ""
+    directives = []
+    command = ""
     for mark, line in numbered_lines(text, name):
         command += line
         if line.endswith("\\"):
             continue
+
         if key := _KV_CALL.match(command):
             directives.append(Directive(("kv", key[1]), mark))
-        elif (call := _CATALOG_CALL.match(command)) and (node := _NODE.search(command)):
-            directives.append(Directive((call[1], node[1]), mark))
+        elif call := _CATALOG_CALL.match(command):
+            node = _NODE.search(command)
+            if node:
+                directives.append(Directive((call[1], node[1]), mark))
         command = ""
+
     return Directive((), Mark(name, 1, 1), tuple(directives))
 
 
@@ -292,22 +398,34 @@ _FLAG: Final = re.compile(
 
 def _read_flag(name: str, value: str, mark: Mark) -> Directive:
     if name == "dns-port":
-        return Directive(("ports",), mark, (Directive(("dns", value), mark),))
-    return Directive((_FLAGS.get(name, name.replace("-", "_")), value or "true"), mark)
+        port = Directive(("dns", value), mark)
+        return Directive(("ports",), mark, inside=(port,))
+
+    option = _FLAGS.get(name, name.replace("-", "_"))
+    return Directive((option, value or "true"), mark)
 
 
 def _read_command(container: Container) -> Iterator[Directive]:
     """Yield ``CONSUL_LOCAL_CONFIG`` and the agent's flags; the image defaults to ``-dev``."""
     is_image = container.image.rpartition("/")[2] == "consul"
-    commands = [*container.find_commands("consul"), *(container.commands if is_image else ())]
+    commands = list(container.find_commands("consul"))
+    if is_image:
+        commands += container.commands
     texts = [" ".join(span.text for span in command.spans) for command in commands]
-    if not any(re.search(r"\bagent\b|-server", text) for text in texts) and (texts or not is_image):
+
+    starts_agent = any(re.search(r"\bagent\b|-server", text) for text in texts)
+    runs_default_command = is_image and not texts
+    if not starts_agent and not runs_default_command:
         return
+
     flags = _FLAG.findall(" ".join(texts) or "-dev")
     lines = [_read_flag(name, value, container.mark) for name, value in flags]
+
+    # The flags come last, because they override the configuration.
     with contextlib.suppress(SpecError, KeyError):
         local = container.variables["CONSUL_LOCAL_CONFIG"]
-        lines[:0] = with_mark(read_hcl(local.value, ""), local.mark).inside
+        local_config = with_mark(read_hcl(local.value, ""), local.mark)
+        lines = [*local_config.inside, *lines]
     yield Directive((), container.mark, tuple(lines))
 
 

@@ -42,9 +42,12 @@ _SAVED_CLUSTERS_WARNING: Final = (
 def duration_without_unit(deployment: Deployment) -> Iterator[Breach]:
     """Find checks whose ``interval`` or ``timeout`` is a bare number other than 0."""
     for registration in registrations(deployment.of(CONSUL_FILES)):
-        for line in (line for check in registration.checks for line in check.inside):
+        lines = [line for check in registration.checks for line in check.inside]
+        for line in lines:
             name = line.words[0]
-            if name in ("interval", "timeout") and line.value.isdecimal() and line.value != "0":
+            if name not in ("interval", "timeout"):
+                continue
+            if line.value.isdecimal() and line.value != "0":
                 yield Breach(line.mark, f"{name} {line.value}", f'{name} = "{line.value}s"')
 
 
@@ -59,17 +62,23 @@ def duration_without_unit(deployment: Deployment) -> Iterator[Breach]:
 def role_check_only_warns(deployment: Deployment) -> Iterator[Breach]:
     """Find role checks that exit with 1, unless each agent that answers has ``only_passing``."""
     configs = deployment.of(CONSUL_FILES)
-    options = (
-        last_option(files, "dns_config", "only_passing") for files in answering_agents(configs)
-    )
+    agents = answering_agents(configs)
+    options = (last_option(files, "dns_config", "only_passing") for files in agents)
     if all(is_enabled(line) or not is_filled_in(line) for line in options):
         return
+
     for registration in registrations(configs):
-        _, script = registration.find_role_check() or (None, None)
-        if script is not None and script.exit_code == 1:
+        role_check = registration.find_role_check()
+        if role_check is None:
+            continue
+
+        _, script = role_check
+        if script.exit_code == 1:
             values = f"{registration.name}: {script.file or 'the script'} fails with exit code 1"
-            instead = "exit 2 in the script, or only_passing = true in dns_config"
-            instead += " of every agent that answers DNS queries"
+            instead = (
+                "exit 2 in the script, or only_passing = true in dns_config "
+                "of every agent that answers DNS queries"
+            )
             yield Breach(script.command.mark, values, instead)
 
 
@@ -84,13 +93,19 @@ def role_check_only_warns(deployment: Deployment) -> Iterator[Breach]:
 def replica_deregistered(deployment: Deployment) -> Iterator[Breach]:
     """Find ``deregister_critical_service_after`` in a role check that can be critical."""
     for registration in registrations(deployment.of(CONSUL_FILES)):
-        if found := registration.find_role_check():
-            check, script = found
-            line = check.last("deregister_critical_service_after")
-            is_set = line is not None and is_filled_in(line) and read_time(line.value, "s") != 0
-            if line and is_set and script.exit_code != 1:
-                values = f"{registration.name}: {' '.join(line.words)}"
-                yield Breach(line.mark, values, "no deregister_critical_service_after here")
+        role_check = registration.find_role_check()
+        if role_check is None:
+            continue
+
+        check, script = role_check
+        line = check.last("deregister_critical_service_after")
+        if line is None or not is_filled_in(line) or read_time(line.value, "s") == 0:
+            continue
+
+        # Exit code 1 is only a warning, which never deregisters a service.
+        if script.exit_code != 1:
+            values = f"{registration.name}: {' '.join(line.words)}"
+            yield Breach(line.mark, values, "no deregister_critical_service_after here")
 
 
 @rule(
@@ -116,8 +131,8 @@ def several_servers_bootstrap(deployment: Deployment) -> Iterator[Breach]:
     for servers in by_datacenter.values():
         if len(servers) > 1:
             lines = list(servers.values())
-            settings = " or ".join(dict.fromkeys(" ".join(line.words) for line in lines))
-            values = f"{settings} on {', '.join(servers)}"
+            settings = dict.fromkeys(" ".join(line.words) for line in lines)
+            values = f"{' or '.join(settings)} on {', '.join(servers)}"
             instead = "the number of servers in bootstrap_expect on each, and no bootstrap"
             yield Breach(lines[0].mark, values, instead, warnings=(_SAVED_CLUSTERS_WARNING,))
 
@@ -126,9 +141,11 @@ def _find_bootstrap(files: AgentFiles) -> Directive | None:
     """Return the line with which a server elects itself."""
     if not is_enabled(last_option(files, "server")):
         return None
+
     bootstrap = last_option(files, "bootstrap")
     if is_enabled(bootstrap):
         return bootstrap
+
     expected = last_option(files, "bootstrap_expect")
     return expected if expected and expected.value == "1" else None
 
@@ -147,10 +164,18 @@ def _name_server(deployment: Deployment, files: AgentFiles) -> str:
     for file in files:
         aliases = next(own_aliases(file))
         names += (*aliases.names, *aliases.addresses)
-    names += (host for file in files for host in deployment.host_in(file.name))
+    for file in files:
+        names += deployment.host_in(file.name)
 
     # Heuristic: paths that differ only in a number belong to different hosts.
     paths = {config.name for config in deployment.of(CONSUL_FILES)}
-    copies = Counter(re.sub(r"\d+", "", path) for path in paths)
-    names += (file.name for file in files if copies[re.sub(r"\d+", "", file.name)] > 1)
+    copies = Counter(_remove_numbers(path) for path in paths)
+    for file in files:
+        if copies[_remove_numbers(file.name)] > 1:
+            names.append(file.name)
+
     return next((name for name in names if not is_placeholder(name)), "")
+
+
+def _remove_numbers(path: str) -> str:
+    return re.sub(r"\d+", "", path)

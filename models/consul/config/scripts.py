@@ -60,28 +60,47 @@ class CheckScript(NamedTuple):
     @property
     def kind(self) -> str:
         """The simulated script that tests the Redis role like this one; empty if none does."""
-        if self.is_ping or not all(
-            pattern.search(self.hints) for pattern in (_CLIENT, _ROLE, MASTER)
-        ):
+        if self.is_ping:
+            return ""
+
+        tests_role = all(pattern.search(self.hints) for pattern in (_CLIENT, _ROLE, MASTER))
+        if not tests_role:
             return ""
         return "three-conditions" if _COUNTS_MASTERS.search(self.text) else "role-only"
 
     @property
     def is_ping(self) -> bool:
         """Whether the script only tests that a server answers."""
-        return bool(_PING.search(self.text)) and not _ROLE_HINT.search(_LABEL.sub("", self.text))
+        if not _PING.search(self.text):
+            return False
+        without_labels = _LABEL.sub("", self.text)
+        return not _ROLE_HINT.search(without_labels)
 
     @property
     def exit_code(self) -> int | None:
         """The exit code on failure; None if it is unknown, or is 1 for only some failures."""
-        codes = {1} if _ENDS_WITH_TEST.search(self.text) else set()
-        for word in _EXIT.findall(self.text):
-            assignment = rf"\b{word.lstrip('${')}=[\"']?(\d{{1,3}})\b"
-            values = [word] if word.isdecimal() else re.findall(assignment, self.text)
+        codes = set()
+        if _ENDS_WITH_TEST.search(self.text):
+            codes.add(1)
+
+        for argument in _EXIT.findall(self.text):
+            values = self._list_values(argument)
             if not values:
                 return None
-            codes |= {int(value) % 256 for value in values} - {0}
-        return min(codes) if codes == {1} or (codes and 1 not in codes) else None
+            codes.update(int(value) % 256 for value in values)
+        codes.discard(0)
+
+        is_mixed = 1 in codes and len(codes) > 1
+        if not codes or is_mixed:
+            return None
+        return min(codes)
+
+    def _list_values(self, argument: str) -> list[str]:
+        """Return the numbers that an argument of ``exit``, a number or a variable, can be."""
+        if argument.isdecimal():
+            return [argument]
+        variable = argument.lstrip("${")
+        return re.findall(rf"\b{variable}=[\"']?(\d{{1,3}})\b", self.text)
 
 
 def read_script(command: Directive, supplied: Sequence[str]) -> CheckScript:
@@ -89,5 +108,6 @@ def read_script(command: Directive, supplied: Sequence[str]) -> CheckScript:
     path, text = read_local_script(command, supplied)
     line = " ".join(command.words[1:])
     if path:
-        line = re.sub(rf"[\w./-]*{re.escape(script_name(path))}", "", line, count=1)
-    return CheckScript(command, PurePath(path).name, f"{line}\n{text}")
+        script_path = rf"[\w./-]*{re.escape(script_name(path))}"
+        line = re.sub(script_path, "", line, count=1)
+    return CheckScript(command, file=PurePath(path).name, text=f"{line}\n{text}")
