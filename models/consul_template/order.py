@@ -11,7 +11,7 @@ from collections.abc import Mapping, Sequence
 from types import MappingProxyType
 
 from sengu.models.consul_template.spec import Order
-from sengu.models.consul_template.template import Services
+from sengu.models.consul_template.template import Entries, Services
 from sengu.sim.engine import Kernel
 
 Ranking = Mapping[str, Sequence[str]]
@@ -31,18 +31,23 @@ def rank_nodes(order: Order, listed: Ranking, kernel: Kernel, host: str) -> Rank
     def draw(node: str) -> float:
         return kernel.stream(f"consul-template@{host}", "order", node).uniform_at(0)
 
-    return MappingProxyType(
-        {service: tuple(sorted(nodes, key=draw)) for service, nodes in listed.items()}
-    )
+    shuffled = {service: tuple(sorted(nodes, key=draw)) for service, nodes in listed.items()}
+    return MappingProxyType(shuffled)
 
 
 def reorder(services: Services, ranking: Ranking) -> Services:
     """Sort each service's instances by rank. Services without a ranking stay sorted by name."""
     if not ranking:
         return services
-    return tuple(
-        (name, tuple(sorted(instances, key=lambda entry: ranking[name].index(entry[0]))))
-        if name in ranking
-        else (name, instances)
-        for name, instances in services
-    )
+
+    reordered = []
+    for name, instances in services:
+        if name in ranking:
+            reordered.append((name, _sort_by_node(instances, ranking[name])))
+        else:
+            reordered.append((name, instances))
+    return tuple(reordered)
+
+
+def _sort_by_node(instances: Entries, nodes: Sequence[str]) -> Entries:
+    return tuple(sorted(instances, key=lambda entry: nodes.index(entry[0])))

@@ -65,7 +65,8 @@ def _query_results(nodes: Entries, services: Services) -> Mapping[str, Entries]:
         NODES: nodes,
         SERVICES: tuple((name, "") for name, _ in services),
     }
-    results |= {f"service/{name}": instances for name, instances in services}
+    for name, instances in services:
+        results[f"service/{name}"] = instances
     return MappingProxyType(results)
 
 
@@ -130,11 +131,14 @@ class ConsulTemplate(Entity):
         self.write = write
         self.command = command
         self.ranking = ranking or MappingProxyType({})
+
         self.quiescence = Quiescence(spec.wait, spec.version) if spec.wait is not None else None
         self.rendering = Timer(kernel, self.path)
         self.timeout = Timer(kernel, self.path)
+
         process.program = self
         self.token = view.start_query()
+
         self.retry = Ticker(
             kernel,
             f"{self.path}/retry",
@@ -160,6 +164,7 @@ class ConsulTemplate(Entity):
     def _queries(self) -> Queries:
         if not self.process.running or self.phase != "asking":
             return Queries("off")
+
         query_state = self.view.query_state(self.token)
         if query_state != "answered":
             return Queries(query_state)
@@ -167,8 +172,11 @@ class ConsulTemplate(Entity):
 
     def _on_queries_change(self, queries: Queries) -> None:
         if queries.query_state == "answered":
-            self.attempts, self.token = 0, self.view.start_query()
-            results, in_flight = self.results, self.in_flight
+            self.attempts = 0
+            self.token = self.view.start_query()
+
+            results = self.results
+            in_flight = self.in_flight
             changed = [
                 name
                 for name, value in queries.current.items()
@@ -192,9 +200,12 @@ class ConsulTemplate(Entity):
         """Schedule the answers of some queries, which arrive in sequence after a common delay."""
         self.in_flight = self.in_flight.union(names)
         query_round = self.query_round
+
         stream = self.kernel.stream(self.path, "fetch")
         drawn_ns = self.spec.fetch_delay.sample_ns(stream)
         arrival_ns = self.kernel.now + round(drawn_ns * self.process.host.slow_factor)
+
+        # v0.39.1 leaves a minimum time between two fetches of the same query.
         last_ns = self.fetched_ns
         by_arrival: dict[int, list[str]] = {}
         for name in names:
@@ -203,6 +214,7 @@ class ConsulTemplate(Entity):
                 gap_ns = _REFETCH_NS + stream.between(0, _REFETCH_SPREAD_NS)
                 at_ns = max(at_ns, last_ns[name] + gap_ns)
             by_arrival.setdefault(at_ns, []).append(name)
+
         for at_ns, group in by_arrival.items():
             receive = partial(self._receive_all, tuple(group), query_round)
             self._schedule(Timer(self.kernel, self.path), at_ns, receive)
@@ -219,11 +231,13 @@ class ConsulTemplate(Entity):
         self.in_flight = self.in_flight.difference((name,))
         if self.view.query_state(self.token) != "answered":
             return
+
         # The next query starts as soon as the answer arrives.
         self.token = self.view.start_query()
         current = self._current_results
         if self.spec.version != "0.10":
             self.fetched_ns = {**self.fetched_ns, name: self.kernel.now}
+
         results = self.results
         if name in current and results.get(name) != current[name]:
             for removed in results.keys() - current.keys():
@@ -257,7 +271,8 @@ class ConsulTemplate(Entity):
         return self.view.query_state(self.view.start_query())
 
     def _restart_queries(self) -> None:
-        self.phase, self.token = "asking", self.view.start_query()
+        self.phase = "asking"
+        self.token = self.view.start_query()
 
     def _back_off(self) -> None:
         if self.phase != "retrying":
@@ -272,8 +287,9 @@ class ConsulTemplate(Entity):
     def _on_data(self) -> None:
         if self.quiescence is None:
             self._render()
-            return
-        self._schedule(self.rendering, self.quiescence.due_ns(self.kernel.now), self._render)
+        else:
+            due_ns = self.quiescence.due_ns(self.kernel.now)
+            self._schedule(self.rendering, due_ns, self._render)
 
     def _render(self) -> None:
         """Write the file if it has changed, and run the command. Defer while a command runs."""
@@ -281,12 +297,15 @@ class ConsulTemplate(Entity):
         if self.command_running:
             self.render_pending = True
             return
+
         lines = self._render_lines()
         if lines is None:
             return
+
         if self.quiescence is not None:
             self.quiescence.mark_rendered(self.kernel.now)
-        if self.write(lines):
+        has_changed = self.write(lines)
+        if has_changed:
             self.rewrites += 1
             self.process.record("rendered")
             self._run_command()
@@ -294,16 +313,20 @@ class ConsulTemplate(Entity):
     def _render_lines(self) -> tuple[Line, ...] | None:
         """Render the last results; return None until every query has one."""
         results = self.results
-        nodes, listed = results.get(NODES), results.get(SERVICES)
+        nodes = results.get(NODES)
+        listed = results.get(SERVICES)
         if nodes is None or listed is None:
             return None
+
         services = []
         for name, query in _list_queries(listed):
             instances = results.get(query)
             if instances is None:
                 return None
             services.append((name, instances))
-        return render(nodes, reorder(tuple(services), self.ranking), self.datacenter)
+
+        ranked = reorder(tuple(services), self.ranking)
+        return render(nodes, ranked, self.datacenter)
 
     def current_lines(self) -> tuple[Line, ...]:
         """Render the current catalogue."""
@@ -312,7 +335,8 @@ class ConsulTemplate(Entity):
 
     def _run_command(self) -> None:
         self.command_running = True
-        incarnation, number = self.process.incarnation, self.rewrites
+        incarnation = self.process.incarnation
+        number = self.rewrites
 
         def on_exit(code: int) -> None:
             if self._is_awaiting_command(incarnation, number):
@@ -356,9 +380,12 @@ class ConsulTemplate(Entity):
         """Draw a shuffled order again, and skip the command; return whether the file changed."""
         if self.spec.order != "shuffled":
             return False
+
         self.ranking = rank_nodes("shuffled", self.ranking, self.kernel, self.process.host.name)
         lines = self._render_lines()
-        return lines is not None and self.write(lines)
+        if lines is None:
+            return False
+        return self.write(lines)
 
     def on_start(self) -> None:
         """Start all queries. Nothing is rendered until each has been answered."""
@@ -372,7 +399,8 @@ class ConsulTemplate(Entity):
 
     def on_resume(self, paused_ns: int) -> None:
         """Run the calls that were deferred during a pause."""
-        deferred, self.deferred = self.deferred, ()
+        deferred = self.deferred
+        self.deferred = ()
         for call in deferred:
             call()
 
@@ -380,9 +408,14 @@ class ConsulTemplate(Entity):
         self.rendering.clear()
         self.timeout.clear()
         self._restart_queries()
-        self.results, self.in_flight = {}, frozenset()
-        self.command_running, self.render_pending, self.attempts = False, False, 0
-        self.fetched_ns, self.deferred = _NOTHING_FETCHED, ()
+
+        self.results = {}
+        self.in_flight = frozenset()
+        self.command_running = False
+        self.render_pending = False
+        self.attempts = 0
+        self.fetched_ns = _NOTHING_FETCHED
+        self.deferred = ()
 
     def _schedule(self, timer: Timer, at_ns: int, call: Callable[[], Any]) -> None:
         """Schedule a call, which is deferred by a pause and cancelled by the end of the process."""

@@ -51,9 +51,11 @@ def render(nodes: Entries, services: Services, datacenter: str) -> tuple[Line, .
     for name, address in nodes:
         lines.append(_make_line(address, name))
         lines.append(_make_line(address, f"{name}.node.{datacenter}.consul"))
+
     for service, instances in services:
-        full = f"{service}.service.{datacenter}.consul"
-        lines += [_make_line(address, full) for _, address in instances]
+        dns_name = f"{service}.service.{datacenter}.consul"
+        for _, address in instances:
+            lines.append(_make_line(address, dns_name))
     return tuple(lines)
 
 

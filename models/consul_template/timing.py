@@ -44,9 +44,13 @@ class Quiescence:
         """Return when to render, given that new data has just arrived."""
         if self.first_ns < 0:
             self.first_ns = now_ns
+
         since_ns = self.rendered_ns if self.version == "0.10" else self.first_ns
-        return max(now_ns, min(now_ns + self.spec.min, since_ns + self.spec.max_ns))
+        deadline_ns = since_ns + self.spec.max_ns
+        settled_ns = now_ns + self.spec.min
+        return max(now_ns, min(settled_ns, deadline_ns))
 
     def mark_rendered(self, now_ns: int) -> None:
         """Reset the timers after a render, or at the start of the program."""
-        self.rendered_ns, self.first_ns = now_ns, -1
+        self.rendered_ns = now_ns
+        self.first_ns = -1

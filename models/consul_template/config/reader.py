@@ -71,11 +71,12 @@ def find_agent_address(
     The flag overrides the files (``cli.go`` of 0.42.1), and these override the variable
     (``Finalize`` in ``config/consul.go``). Old versions write ``consul = "ADDRESS"``.
     """
-    settings = [*_search_units(units, "environment", _ADDRESS_VARIABLE)]
-    for block in (block for root in roots for block in root.each("consul")):
-        line = block.last("address") or block
-        if line.value:
-            settings.append((line.value, line))
+    settings = list(_search_units(units, "environment", _ADDRESS_VARIABLE))
+    for root in roots:
+        for block in root.each("consul"):
+            line = block.last("address") or block
+            if line.value:
+                settings.append((line.value, line))
     settings += _search_units(units, "execstart", _ADDRESS_FLAG)
     if not settings:
         return None
@@ -99,10 +100,14 @@ def _search_units(
 def list_inline_loops(root: Directive) -> Iterator[Directive]:
     """Yield the loops of the hosts templates that a configuration has in ``contents``."""
     for template in root.each("template"):
-        if contents := template.last("contents"):
-            text = contents.value.replace('\\"', '"').replace("\\n", "\n")
-            for loop in _read_template(text, contents.mark.source).each("service"):
-                yield with_mark(loop, contents.mark)
+        contents = template.last("contents")
+        if contents is None:
+            continue
+
+        unescaped = contents.value.replace('\\"', '"').replace("\\n", "\n")
+        parsed = _read_template(unescaped, contents.mark.source)
+        for loop in parsed.each("service"):
+            yield with_mark(loop, contents.mark)
 
 
 def _read_template(text: str, name: str) -> Directive:
@@ -111,17 +116,23 @@ def _read_template(text: str, name: str) -> Directive:
     The name ``*`` means a loop over all services or nodes. A loop has its ``filter`` inside,
     unless each instance gets a name of its own.
     """
-    lines = [
-        Directive(("key", match[1], line.rpartition("}}")[2].split()[0]), mark)
-        for mark, line in numbered_lines(text, name)
-        if (match := _KEY.match(line))
-    ]
+    lines = []
+    for mark, line in numbered_lines(text, name):
+        if match := _KEY.match(line):
+            _, _, after_address = line.rpartition("}}")
+            host_name = after_address.split()[0]
+            lines.append(Directive(("key", match[1], host_name), mark))
+
     for match in _LOOP.finditer(text):
-        mark = Mark(name, text.count("\n", 0, match.start()) + 1, 1)
-        words = ("node" if match[1] else "service", match[2] or "*")
+        line_number = text.count("\n", 0, match.start()) + 1
+        mark = Mark(name, line_number, 1)
+        nodes, service = match.groups()
+        kind = "node" if nodes else "service"
+
         statuses = _read_filter(match)
         inside = (Directive(("filter", statuses), mark),) if statuses else ()
-        lines.append(Directive(words, mark, inside))
+        lines.append(Directive((kind, service or "*"), mark, inside))
+
     return Directive((), Mark(name, 1, 1), tuple(lines))
 
 
@@ -134,11 +145,16 @@ def _read_filter(loop: re.Match[str]) -> str:
     if arguments is None:
         return ""
 
-    host_names = _HOST_NAME.findall(_LINE_END.split(loop.string[loop.end() - 1 :], maxsplit=1)[0])
-    if all(map(_OWN_NAME.search, host_names)):
+    # The match ends with the first character of the host names.
+    after_address = loop.string[loop.end() - 1 :]
+    rest_of_line = _LINE_END.split(after_address, maxsplit=1)[0]
+    host_names = _HOST_NAME.findall(rest_of_line)
+    if all(_OWN_NAME.search(name) for name in host_names):
         return ""
 
-    statuses = arguments[2] or (arguments[1] or "").partition("|")[2]
+    service, statuses = arguments.groups(default="")
+    if not statuses:
+        _, _, statuses = service.partition("|")
     return "".join(statuses.split())
 
 
