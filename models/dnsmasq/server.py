@@ -14,11 +14,7 @@ from typing import Final, Literal, NamedTuple, Protocol
 
 from sengu.models.base.hosts.hosts_file import HostsFile
 from sengu.models.base.hosts.process import Process
-from sengu.models.dnsmasq.spec import (
-    GAPS,
-    STOP_TIMEOUT_NS,
-    DnsmasqSpec,
-)
+from sengu.models.dnsmasq.spec import GAPS, STOP_TIMEOUT_NS, DnsmasqSpec
 from sengu.sim.engine import do_nothing
 from sengu.sim.state import Entity, hidden, state
 from sengu.sim.timer import Timer
@@ -93,6 +89,7 @@ class Dnsmasq(Entity):
         self.upstream = upstream
         self.limit = limit
         self.flush = flush
+
         self.next_step = Timer(kernel, self.path)
         process.program = self
         process.host.power_listeners = (*process.host.power_listeners, self._on_power)
@@ -103,17 +100,22 @@ class Dnsmasq(Entity):
         """Return the reply to a local query. Guards may call this."""
         if not self.process.running:
             return Reply("refused" if self.process.refuses_connections else "timeout")
+
         normalised = name.lower().rstrip(".")
-        addresses = (self.loaded or {}).get(normalised)
+        local_names = self.loaded or {}
+        addresses = local_names.get(normalised)
         if addresses:
             return Reply("noerror", addresses)
         if not normalised.endswith(".consul"):
             return Reply("nxdomain")
+
         answer = self.upstream(normalised)
         # dnsmasq's socket is not connected, so it does not notice a closed port, and its client
         # times out.
         status: Status = "timeout" if answer.status == "refused" else answer.status
-        return Reply(status, answer.addresses, "shuffled", self.limit, answer.ttl_ns)
+        return Reply(
+            status, answer.addresses, order="shuffled", limit=self.limit, ttl_ns=answer.ttl_ns
+        )
 
     # Restarts --------------------------------------------------------------------------------
 
@@ -130,7 +132,10 @@ class Dnsmasq(Entity):
         self._cancel_restart()
         self.restarts += 1
         self.on_exit = on_exit
-        if self.process.alive and not self.process.running:
+
+        # A paused process does not react to SIGTERM, so the init system kills it later.
+        is_paused = self.process.alive and not self.process.running
+        if is_paused:
             self.stopping = True
             self._call_after(STOP_TIMEOUT_NS[self.spec.init], self._stop)
         else:
@@ -143,20 +148,24 @@ class Dnsmasq(Entity):
             self.process.stop()
             # Stopped manually, but still enabled for the next boot.
             self.process.enabled = True
+
         if self.spec.init == "systemd" and not self.process.may_start:
             self.process.give_up()
-            self._finish_restart(1)
+            self._finish_restart(code=1)
             return
+
         gap = GAPS[self.spec.init]
         drawn_ns = gap.sample_ns(self.kernel.stream(self.path, "restart"))
-        self._call_after(round(drawn_ns * self.process.host.slow_factor), self._start)
+        gap_ns = round(drawn_ns * self.process.host.slow_factor)
+        self._call_after(gap_ns, self._start)
 
     def _start(self) -> None:
         self.process.start()
-        self._finish_restart(0)
+        self._finish_restart(code=0)
 
     def _finish_restart(self, code: int) -> None:
-        on_exit, self.on_exit = self.on_exit, None
+        on_exit = self.on_exit
+        self.on_exit = None
         if on_exit is not None:
             on_exit(code)
 
@@ -164,7 +173,8 @@ class Dnsmasq(Entity):
         self.next_step.set(self.kernel.now + wait_ns, call)
 
     def _cancel_restart(self) -> None:
-        self.on_exit, self.stopping = None, False
+        self.on_exit = None
+        self.stopping = False
         self.next_step.clear()
 
     def _on_power(self, on: bool) -> None:

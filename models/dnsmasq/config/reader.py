@@ -39,12 +39,17 @@ class Record(NamedTuple):
 def list_forwarders(root: Directive) -> Iterator[Forwarder]:
     """Parse each ``server=/DOMAIN/.../ADDRESS#PORT@SOURCE`` (dnsmasq(8) of 2.90, ``--server``)."""
     for line in root.inside:
-        if line.words[0] not in ("server", "local", "address") or not line.value:
+        option = line.words[0]
+        if option not in ("server", "local", "address") or not line.value:
             continue
+
         domains, target = _split_domains(line)
-        if line.words[0] == "address" and target:
+        is_fixed_address = option == "address" and target
+        if is_fixed_address:
             continue
-        address, _, port = target.partition("@")[0].partition("#")
+
+        endpoint, _, _source = target.partition("@")
+        address, _, port = endpoint.partition("#")
         for domain in domains:
             yield Forwarder(domain, address or target, port or "53", line)
 
@@ -53,25 +58,33 @@ def list_domain_addresses(root: Directive) -> Iterator[Record]:
     """Parse each ``address=/DOMAIN/.../ADDRESS`` (dnsmasq(8) of 2.90, ``--address``)."""
     for line in root.each("address"):
         domains, address = _split_domains(line)
-        if address:
-            for domain in domains:
-                yield Record(domain, "0.0.0.0" if address == "#" else address, line)
+        if not address:
+            continue
+
+        if address == "#":
+            address = "0.0.0.0"
+        for domain in domains:
+            yield Record(domain, address, line)
 
 
 def list_host_records(root: Directive) -> Iterator[Record]:
     """Parse each ``host-record=NAME,...,IPV4,IPV6,TTL``, and keep its first address."""
     for line in root.each("host-record"):
-        text = "".join(line.words[1:]).partition("#")[0]
+        text, _, _comment = "".join(line.words[1:]).partition("#")
         words = [word for word in text.split(",") if word and not word.isdecimal()]
         addresses = [word for word in words[1:] if is_address(word) or is_placeholder(word)]
+        if not addresses:
+            continue
+
         for name in words:
-            if addresses and name not in addresses:
+            if name not in addresses:
                 yield Record(dns_name(name), addresses[0], line)
 
 
 def _split_domains(line: Directive) -> tuple[list[str], str]:
     """Split ``/DOMAIN/.../TARGET``; the empty domain stands for all names."""
-    *domains, target = "".join(line.words[1:2]).split("/")
+    value = line.words[1] if len(line.words) > 1 else ""
+    *domains, target = value.split("/")
     if not domains:
         return [""], target
     return [domain.strip(".#").lower() for domain in domains[1:] if domain], target
@@ -85,7 +98,8 @@ def select_domain(name: str, domains: Iterable[str]) -> str | None:
         return domain in ("", name) or name.endswith(suffix)
 
     def rank(domain: str) -> tuple[int, bool]:
-        return len(domain.removeprefix("*")), not domain.startswith("*")
+        is_exact = not domain.startswith("*")
+        return len(domain.removeprefix("*")), is_exact
 
     return max(filter(matches, domains), key=rank, default=None)
 
