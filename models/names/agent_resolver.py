@@ -25,7 +25,7 @@ class AgentResolver(SystemResolver):
     ) -> None:
         def query(name: str) -> Reply:
             answer = dns.answer(name, host.name)
-            return Reply(answer.status, answer.addresses, "shuffled", UDP_ANSWER_LIMIT)
+            return Reply(answer.status, answer.addresses, order="shuffled", limit=UDP_ANSWER_LIMIT)
 
         unused = HostsFile(host.kernel, f"{host.name}/agent")
         super().__init__(host.kernel, host, _DNS_ONLY, unused, query, address_of)

@@ -54,8 +54,11 @@ class NameCorrections(Entity):
         """
         resolver, name = local
         pinned = resolver.pinned_addresses(name)
-        if self._leads_to_master(pinned or local.published) or not (pinned or self.board.active):
+        if self._leads_to_master(pinned or local.published):
             return
+        if not pinned and not self.board.active:
+            return
+
         operator.record("corrects-name", name=name, host=resolver.host.name, to=master_host)
         self._unpin([local])
         if not self._leads_to_master(local.published):
@@ -64,7 +67,9 @@ class NameCorrections(Entity):
 
     def awaits_publishing(self) -> bool:
         """Return whether a pin hides a registration that no program will correct."""
-        return bool(self.pins) and not self.runbook.planned and self.runbook.is_name_stale()
+        if not self.pins or self.runbook.planned:
+            return False
+        return self.runbook.is_name_stale()
 
     def publish(self, operator: Operator) -> bool:
         """Publish the master's name, which makes the pins obsolete. Return True to check again."""
@@ -74,17 +79,19 @@ class NameCorrections(Entity):
         return True
 
     def _leads_to_master(self, hosts: tuple[str, ...]) -> bool:
-        servers = map(self.runbook.store.server_on, hosts)
-        return bool(hosts) and all(server and server.accepts_writes for server in servers)
+        if not hosts:
+            return False
+        servers = (self.runbook.store.server_on(host) for host in hosts)
+        return all(server and server.accepts_writes for server in servers)
 
     def _find_obsolete(self) -> tuple[LocalName, ...]:
         """Return the names that work again; a frozen answer may be right only by chance."""
-        return tuple(
-            local
-            for local, replaced in self.pins
-            if local.published != replaced or not self.board.active
-            if self._leads_to_master(local.published)
-        )
+        obsolete = []
+        for local, replaced in self.pins:
+            may_be_frozen = local.published == replaced and self.board.active
+            if not may_be_frozen and self._leads_to_master(local.published):
+                obsolete.append(local)
+        return tuple(obsolete)
 
     def _unpin(self, names: Iterable[LocalName]) -> None:
         for local in names:

@@ -23,10 +23,14 @@ def build_local_resolvers(
     address_of: Callable[[str], IPv4Interface | None],
 ) -> Names:
     """Return a name service in which each host has a hosts file, but no name server."""
-    names, options = Names(), ResolverSpec(multi=spec.multi)
+    names = Names()
+    options = ResolverSpec(multi=spec.multi)
     for name, host in sorted(hosts.items()):
-        file = names.files[name] = HostsFile(host.kernel, name)
-        names.resolvers[name] = SystemResolver(host.kernel, host, options, file, None, address_of)
+        file = HostsFile(host.kernel, name)
+        names.files[name] = file
+        names.resolvers[name] = SystemResolver(
+            host.kernel, host, options, file, dns=None, address_of=address_of
+        )
     return names
 
 
@@ -41,12 +45,19 @@ def write_manual_entries(
         render = partial(_render, spec, masters, host)
         file.write_manual(render())
         Watch(file.kernel, f"{file.path}/manual", render, file.write_manual, initial=render())
+
     names.settle()
 
 
 def _render(spec: HostsFileSpec, masters: Mapping[str, StaticAddress], host: str) -> _Lines:
+    """Return the lines of one host. A data store's configured master comes first."""
     lines: list[tuple[str, tuple[str, ...]]] = []
     for name, addresses in spec.entries.items():
-        first = [masters[name].read(host).process.host.name] if name in masters else []
-        lines += [(address, (name,)) for address in dict.fromkeys([*first, *addresses])]
+        ordered = list(addresses)
+        if name in masters:
+            master = masters[name].read(host)
+            ordered.insert(0, master.process.host.name)
+
+        for address in dict.fromkeys(ordered):
+            lines.append((address, (name,)))
     return tuple(lines)

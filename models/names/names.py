@@ -98,21 +98,26 @@ def build_names(
     the spec is unknown or has no Consul agent.
     """
     selected = set(hosts) if spec.hosts is None else set(spec.hosts)
-    unknown = sorted(selected - set(hosts) | selected - set(consul.agents))
+    hosts_with_agent = set(hosts) & set(consul.agents)
+    unknown = sorted(selected - hosts_with_agent)
     if unknown:
         raise ValueError(f"names on hosts without a Consul agent: {', '.join(unknown)}")
+
     names = Names()
     for host in sorted(hosts):
-        file = names.files[host] = HostsFile(kernel, host)
+        file = HostsFile(kernel, host)
+        names.files[host] = file
         if host in selected:
             ranking = rank_nodes(spec.consul_template.order, listed or {}, kernel, host)
             _install(host, names, spec, table, consul, ranking)
+
         dnsmasq = names.dnsmasqs.get(host)
         dns = None if dnsmasq is None else dnsmasq.answer
         names.resolvers[host] = SystemResolver(
             kernel, hosts[host], spec.resolver, file, dns, address_of
         )
         consul.name_servers[host] = _make_name_server(hosts[host], dnsmasq)
+
     for host in names.templates:
         names.dnsmasqs[host].process.start()
         names.templates[host].process.start()
@@ -127,6 +132,7 @@ def _make_name_server(host: Host, dnsmasq: Dnsmasq | None) -> Callable[[str], Dn
         if dnsmasq is None or host.resolv_conf_lost:
             # The cloud's name servers know none of the design's names.
             return DnsAnswer("nxdomain")
+
         reply = dnsmasq.answer(name)
         return DnsAnswer(reply.status, reply.addresses)
 
@@ -151,12 +157,13 @@ def _install(
     flush = partial(consul.dns.flush, host)
     dnsmasq = Dnsmasq(process, spec.dnsmasq, file, ask_agent, UDP_ANSWER_LIMIT, flush)
     names.dnsmasqs[host] = dnsmasq
+
     names.templates[host] = ConsulTemplate(
-        table.make("consul-template", host, spec.consul_template.restart),
-        spec.consul_template,
-        consul.spec.datacenter,
-        consul.listing(host, allow_stale=spec.consul_template.allows_stale),
-        file.write,
-        dnsmasq.restart,
-        ranking,
+        process=table.make("consul-template", host, spec.consul_template.restart),
+        spec=spec.consul_template,
+        datacenter=consul.spec.datacenter,
+        view=consul.listing(host, allow_stale=spec.consul_template.allows_stale),
+        write=file.write,
+        command=dnsmasq.restart,
+        ranking=ranking,
     )

@@ -5,11 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator
 from typing import TYPE_CHECKING, ClassVar
 
-from sengu.models.base.spec.base import (
-    FieldError,
-    Name,
-    StrictModel,
-)
+from sengu.models.base.spec.base import FieldError, Name, StrictModel
 from sengu.models.base.spec.blocks import Place
 from sengu.models.base.system import PlacedProgram
 from sengu.models.consul_template.spec import ConsulTemplateSpec
@@ -40,7 +36,8 @@ class NamesSpec(StrictModel):
 
     def programs(self, name: str, hosts: Iterable[str]) -> Iterator[PlacedProgram]:
         """Yield the consul-template and dnsmasq processes of each host."""
-        for number, host in enumerate(hosts if self.hosts is None else self.hosts):
+        selected = hosts if self.hosts is None else self.hosts
+        for number, host in enumerate(selected):
             place = ("hosts", number)
             yield PlacedProgram(CONSUL_TEMPLATE, place, "consul-template", host)
             yield PlacedProgram(DNSMASQ, place, "dnsmasq", host)

@@ -32,32 +32,53 @@ class MovingNames:
     """
 
     def __init__(self, deployment: Deployment) -> None:
-        agents = (config.root for config in deployment.of(CONSUL_FILES))
-        domains = {dns_name(root.text(key)) for root in agents for key in ("domain", "alt_domain")}
-        self.domains = sorted({"consul", *domains} - {""})
-        self.nodes = sorted({*map(dns_name, _list_published_nodes(deployment))})
-        suffix = "|".join(map(re.escape, self.domains))
+        domains = {"consul"}
+        for config in deployment.of(CONSUL_FILES):
+            domains.add(dns_name(config.root.text("domain")))
+            domains.add(dns_name(config.root.text("alt_domain")))
+        self.domains = sorted(domains - {""})
+        self.nodes = sorted({dns_name(node) for node in _list_published_nodes(deployment)})
+
+        suffix = "|".join(re.escape(domain) for domain in self.domains)
         self._pattern = re.compile(rf"([\w.-]+)\.(service|query|node)(?:\.[\w-]+)?\.(?:{suffix})")
 
     def __contains__(self, name: str) -> bool:
-        if match := self._pattern.fullmatch(name):
-            return match[2] != "node" or match[1] in self.nodes
-        return name in self.nodes
+        match = self._pattern.fullmatch(name)
+        if match is None:
+            return name in self.nodes
+
+        label, kind = match.groups()
+        return kind != "node" or label in self.nodes
 
     def service_of(self, name: str) -> str:
         """Return the Consul service in a name; empty for any other name."""
         match = self._pattern.fullmatch(name)
-        return match[1].rpartition(".")[2] if match and match[2] == "service" else ""
+        if match is None:
+            return ""
+
+        labels, kind = match.groups()
+        _tag, _, service = labels.rpartition(".")
+        return service if kind == "service" else ""
 
 
 def _list_published_nodes(deployment: Deployment) -> Iterator[str]:
     for template in deployment.of(HOSTS_TEMPLATES):
-        yield from (line.value for line in template.root.each("key"))
+        for line in template.root.each("key"):
+            yield line.value
+
     for script in deployment.of(CONSUL_SCRIPTS):
-        programs = (config for config in deployment.configs if config.program.block)
-        lines = (line for config in programs for line in config.root.everywhere())
-        if any(PurePath(script.name).name in line.value for line in lines):
-            yield from (line.value for line in script.root.each("register"))
+        if _is_hook(deployment, script):
+            for line in script.root.each("register"):
+                yield line.value
+
+
+def _is_hook(deployment: Deployment, script: Config) -> bool:
+    """Return whether the configuration of a simulated program mentions a script."""
+    name = PurePath(script.name).name
+    for config in deployment.configs:
+        if config.program.block and any(name in line.value for line in config.root.everywhere()):
+            return True
+    return False
 
 
 def list_generators(deployment: Deployment, hosts_file: Config) -> list[Config]:
@@ -65,9 +86,10 @@ def list_generators(deployment: Deployment, hosts_file: Config) -> list[Config]:
 
     If no file states a destination, a template is matched by its name, as in ``hosts.ctmpl``.
     """
-    destinations = [*_list_destinations(deployment)]
+    destinations = list(_list_destinations(deployment))
     if destinations:
         return [config for config, path in destinations if _is_copy_of(hosts_file.name, path)]
+
     name = PurePath(hosts_file.name).name
     return [file for file in deployment.of(HOSTS_TEMPLATES) if PurePath(file.name).stem == name]
 
@@ -76,8 +98,10 @@ def _list_destinations(deployment: Deployment) -> Iterator[tuple[Config, str]]:
     for config in deployment.of(CONSUL_TEMPLATE_FILES):
         for template in config.root.each("template"):
             yield config, template.text("destination")
+
     for unit in deployment.units_of("consul-template"):
-        for path in _TEMPLATE_FLAG.findall(unit.root.text("service", "execstart")):
+        command = unit.root.text("service", "execstart")
+        for path in _TEMPLATE_FLAG.findall(command):
             yield unit, path
 
 
@@ -96,7 +120,9 @@ def list_machine_aliases(deployment: Deployment) -> Iterator[HostAliases]:
         generated: set[str] = set()
         if list_generators(deployment, config):
             generated = {name for client in deployment.writers for name in client.names}
+
         for line in config.root.inside:
             address, *names = line.words
-            fixed = (name for name in names if dns_name(name) not in moving)
-            yield host_aliases((address, *(n for n in fixed if dns_name(n) not in generated)))
+            names = [name for name in names if dns_name(name) not in moving]
+            names = [name for name in names if dns_name(name) not in generated]
+            yield host_aliases((address, *names))

@@ -5,11 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import ClassVar, Final
 
-from sengu.models.base.instructions import (
-    BlockChange,
-    Step,
-    format_with_suffix,
-)
+from sengu.models.base.instructions import BlockChange, Step, format_with_suffix
 from sengu.models.resolver.config.instructions import ResolverRenderer
 
 
@@ -26,8 +22,7 @@ class _NamesRenderer(ResolverRenderer):
         waits, others = change.split("wait")
         if waits:
             wait = change.new.consul_template.wait
-            limits = (format_with_suffix(limit_ns) for limit_ns in (wait.min, wait.max_ns))
-            line = 'wait = "{}:{}"'.format(*limits)
+            line = f'wait = "{format_with_suffix(wait.min)}:{format_with_suffix(wait.max_ns)}"'
             text = "in the file of consul-template on every host; applies at the next start"
             yield Step(text, (line,), "consul-template.hcl")
         yield from super().write(others)

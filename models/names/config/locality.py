@@ -35,7 +35,8 @@ class Locality:
 
     def __init__(self, inventory: Inventory) -> None:
         self._inventory = inventory
-        self.listeners = [*list_listeners(inventory)]
+        self.listeners = list(list_listeners(inventory))
+
         self._files: dict[str, list[Config]] = {}
         self.ansible_hosts: set[str] = set()
         for config in inventory.deployment.configs:
@@ -48,7 +49,9 @@ class Locality:
         self.hosts = {*inventory.deployment.lookups.hosts, *self.ansible_hosts, *machines}
 
         self._aliases = {location: self._list_aliases(location) for location in self._files}
-        self._crowded = {*filter(self._has_several_machines, self._files)}
+        self._crowded = {
+            location for location in self._files if self._has_several_machines(location)
+        }
         groups = inventory.groups_of("consul")
         self._consul_servers = {host for group in groups for host in group.hosts}
 
@@ -100,8 +103,11 @@ class Locality:
             if listener.location == location:
                 aliases.update(listener.host_addresses)
 
-        specific = (alias for alias in aliases if not is_generic_host(alias))
-        return {word for alias in specific for word in self._inventory.machines.words(alias)}
+        words: set[str] = set()
+        for alias in aliases:
+            if not is_generic_host(alias):
+                words.update(self._inventory.machines.words(alias))
+        return words
 
     def is_own(self, location: str, address: str) -> bool:
         """Return whether an address or a name belongs to the host at a location."""
@@ -117,10 +123,11 @@ class Locality:
         """Return the location of the files of the host at an address; empty if it has none."""
         if self.is_own(location, address):
             return location
-        locations = (
-            other for other in (location, *self._files) if self._has_files_of(other, address)
-        )
-        return next(locations, "")
+
+        for candidate in (location, *self._files):
+            if self._has_files_of(candidate, address):
+                return candidate
+        return ""
 
     def runs_agent(self, location: str, address: str) -> bool:
         """Return whether the host at an address is known to run a Consul agent."""
@@ -150,15 +157,18 @@ class Locality:
         return host
 
     def _name(self, address: str) -> str:
-        return as_name(self._inventory.machine(HostAliases((address,))) or address)
+        machine = self._inventory.machine(HostAliases((address,)))
+        return as_name(machine or address)
 
     def _may_be_any_server(self, location: str) -> bool:
         """Return whether a location has the files of a server whose address is unknown."""
-        if any(map(is_address, self._aliases.get(location, ()))):
+        if any(is_address(alias) for alias in self._aliases.get(location, ())):
             return False
-        return any(
-            config.program.store
-            or config.program.manages
-            or (config.program.block == "consul" and is_enabled(config.root.last("server")))
-            for config in self._files.get(location, ())
-        )
+        return any(_is_server_file(config) for config in self._files.get(location, ()))
+
+
+def _is_server_file(config: Config) -> bool:
+    """Return whether a file configures a data store, its manager or a Consul server."""
+    if config.program.store or config.program.manages:
+        return True
+    return config.program.block == "consul" and is_enabled(config.root.last("server"))

@@ -67,12 +67,16 @@ class HostResolver:
 
     def find_records(self, name: str) -> list[Record]:
         """Return the fixed answers for a name. A hosts file overrides ``address`` (dnsmasq(8))."""
-        if entries := [entry for entry in self.hosts if entry.name == name]:
+        entries = [entry for entry in self.hosts if entry.name == name]
+        if entries:
             return entries
         if name in self.generated:
             return []
-        if records := [record for record in self.records if record.name == name]:
+
+        records = [record for record in self.records if record.name == name]
+        if records:
             return records
+
         domain = self._select_domain(name)
         return [record for record in self.addresses if record.name == domain]
 
@@ -80,6 +84,7 @@ class HostResolver:
         """Return the servers that dnsmasq asks for a name; none if the host has the answer."""
         if name in self.generated or self.find_records(name):
             return []
+
         domain = self._select_domain(name)
         return [forwarder for forwarder in self.forwarders if forwarder.domain == domain]
 
@@ -102,20 +107,24 @@ class Lookups:
         self._pins: dict[tuple[Mark, str], list[NamePin]] = {}
         self.moving = MovingNames(inventory.deployment)
         self.resolvers: dict[str, HostResolver] = {}
+
         for config in inventory.deployment.of(HOSTS):
             self._add_hosts_file(config)
+
         for config in inventory.deployment.of(DNSMASQ_FILES):
-            resolver = self.resolvers.setdefault(locate_file(inventory, config), HostResolver())
+            location = locate_file(inventory, config)
+            resolver = self.resolvers.setdefault(location, HostResolver())
             resolver.add_dnsmasq_file(config.root)
 
     def _add_hosts_file(self, config: Config) -> None:
         location = locate_file(self._inventory, config)
         resolver = self.resolvers.setdefault(location, HostResolver())
-        entries = [
-            Record(dns_name(name), line.words[0], line)
-            for line in config.root.inside
-            for name in line.words[1:]
-        ]
+
+        entries = []
+        for line in config.root.inside:
+            for name in line.words[1:]:
+                entries.append(Record(dns_name(name), address=line.words[0], line=line))
+
         generators = list_generators(self._inventory.deployment, config)
         locations = (locate_file(self._inventory, generator) for generator in generators)
         if any(self._may_be_same_host(location, other) for other in locations):
@@ -131,9 +140,10 @@ class Lookups:
         for config in self._inventory.deployment.configs:
             if config.program.block != "applications":
                 continue
+
             hosts = [locate_file(self._inventory, config)]
             if placed and not self._inventory.find_host_for_file(config):
-                hosts = [*map(self._inventory.machines.name, placed)]
+                hosts = [self._inventory.machines.name(host) for host in placed]
             for line in config.root.inside:
                 locations.setdefault(line.mark, []).extend(hosts)
         return locations
@@ -149,23 +159,34 @@ class Lookups:
         deployment = self._inventory.deployment
         copies = (config for config in deployment.configs if deployment.host_in(config.name))
         copied_hosts = {locate_file(self._inventory, config) for config in copies}
-        several = (hosts for hosts in (copied_hosts, self.client_hosts) if len(hosts) > 1)
-        return {*self._inventory.hosts}.union(*several)
+
+        hosts = set(self._inventory.hosts)
+        if len(copied_hosts) > 1:
+            hosts |= copied_hosts
+        if len(self.client_hosts) > 1:
+            hosts |= self.client_hosts
+        return hosts
 
     def _may_be_same_host(self, first: str, other: str) -> bool:
-        return first == other or not {first, other} <= self.hosts
+        return first == other or first not in self.hosts or other not in self.hosts
 
     def resolve(self, client: Mark, name: str) -> list[NamePin]:
         """Return the pins that may answer the connection at ``client``; none if Consul does."""
         if not self.resolvers or is_address(name):
             return []
-        if (client, name) not in self._pins:
-            results = [self._resolve_at(host, name) for host in self.client_locations[client]]
-            pins = [pin for result in results for pin in result]
-            if not all(results) or len({pin.address for pin in pins}) > 1:
-                pins = [pin._replace(is_certain=False) for pin in pins]
-            self._pins[client, name] = pins
-        return self._pins[client, name]
+        if (client, name) in self._pins:
+            return self._pins[client, name]
+
+        pins_by_host = [self._resolve_at(host, name) for host in self.client_locations[client]]
+        pins = [pin for host_pins in pins_by_host for pin in host_pins]
+
+        is_pinned_everywhere = all(pins_by_host)
+        addresses = {pin.address for pin in pins}
+        if not is_pinned_everywhere or len(addresses) > 1:
+            pins = [pin._replace(is_certain=False) for pin in pins]
+
+        self._pins[client, name] = pins
+        return pins
 
     def find_certain_pin(self, client: Mark, name: str) -> NamePin | None:
         """Return the pin that always answers the connection at ``client``."""
@@ -177,10 +198,13 @@ class Lookups:
         if records or name in own.generated:
             # Beside a fixed IPv6 address, dnsmasq 2.90 still asks Consul for the IPv4 address.
             is_certain = not any(":" in record.address for record in records)
-            return [NamePin(name, each.address, each.line, is_certain) for each in records]
-        others = self._list_other_resolvers(location, own.find_forwarders(name))
-        records = [record for resolver in others for record in resolver.find_records(name)]
-        return [NamePin(name, each.address, each.line, is_certain=False) for each in records]
+            return [NamePin(name, record.address, record.line, is_certain) for record in records]
+
+        pins = []
+        for resolver in self._list_other_resolvers(location, own.find_forwarders(name)):
+            for record in resolver.find_records(name):
+                pins.append(NamePin(name, record.address, record.line, is_certain=False))
+        return pins
 
     def _list_other_resolvers(
         self, client: str, forwarders: Sequence[Forwarder]
@@ -188,6 +212,7 @@ class Lookups:
         """Yield what else may answer a client: shared files, and a central or upstream dnsmasq."""
         machines = self._inventory.machines
         upstream = {machines.name(server.address) for server in forwarders if server.port == "53"}
+
         for location, resolver in self.resolvers.items():
             has_dnsmasq = resolver.records or resolver.addresses or resolver.forwarders
             may_be_central = has_dnsmasq and not forwarders and location not in self.client_hosts

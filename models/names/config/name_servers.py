@@ -75,7 +75,9 @@ class NameServers:
         self.hosts: set[str] = set()
         self.sole_servers: list[SoleServer] = []
         self.shared_lists: list[SharedList] = []
-        has_files = any(map(deployment.of, (*RESOLVER_FILES, CONSUL_TEMPLATE_FILES)))
+
+        programs = (*RESOLVER_FILES, CONSUL_TEMPLATE_FILES)
+        has_files = any(deployment.of(program) for program in programs)
         if not has_files and not deployment.units_of("consul-template"):
             return
 
@@ -84,6 +86,7 @@ class NameServers:
         self._locality = Locality(inventory)
         self.hosts = self._locality.hosts
         self.sole_servers += self._list_template_agents()
+
         for client, name in dict.fromkeys(self._list_lookups()):
             if not self._is_in_hosts_file(client, name):
                 self.sole_servers += self._check_lookup(client, name)
@@ -92,7 +95,8 @@ class NameServers:
         """Yield the agent of each consul-template, unless it is local."""
         units: dict[str, list[Directive]] = {}
         for unit in self._inventory.deployment.units_of("consul-template"):
-            units.setdefault(self._locality.locate_file(unit), []).append(unit.root)
+            location = self._locality.locate_file(unit)
+            units.setdefault(location, []).append(unit.root)
 
         locations = self._locality.list_locations(CONSUL_TEMPLATE_FILES)
         for location in dict.fromkeys((*locations, *units)):
@@ -101,6 +105,7 @@ class NameServers:
             if agent is None or dns_name(agent.host) in self._lookups.moving:
                 continue
 
+            # Files that belong to no single host apply to the hosts of all clients.
             clients = []
             if location not in self.hosts:
                 clients = sorted(self._lookups.client_hosts & self.hosts)
@@ -112,10 +117,14 @@ class NameServers:
     ) -> Iterator[SoleServer]:
         """Yield the server in a file at ``location``, unless it is local to the file or client."""
         places = (client, location)
-        if is_placeholder(address) or any(self._locality.is_own(at, address) for at in places):
+        if is_placeholder(address):
             return
-        hosts = [self._locality.find_other_host(at, address) for at in places]
-        yield SoleServer(client, asker, line, address, host=hosts[0] if all(hosts) else "")
+        if any(self._locality.is_own(place, address) for place in places):
+            return
+
+        hosts = [self._locality.find_other_host(place, address) for place in places]
+        certain_host = hosts[0] if all(hosts) else ""
+        yield SoleServer(client, asker, line, address, host=certain_host)
 
     def _list_lookups(self) -> Iterator[tuple[str, str]]:
         """Yield each client's location with the Consul name that it looks up.
@@ -127,7 +136,8 @@ class NameServers:
         for writer in writers:
             for name in map(dns_name, writer.names):
                 if select_domain(name, moving.domains) or name in moving:
-                    yield from ((client, name) for client in self._list_clients(writer.mark))
+                    for client in self._list_clients(writer.mark):
+                        yield client, name
         if writers:
             return
 
@@ -171,7 +181,8 @@ class NameServers:
 
         lists = ServerLists(name, self._locality)
         servers = self._follow(client, lists, lists.find_first(location), visited=())
-        return sorted(servers, key=lambda server: not server.host)[:1]
+        certain = [server for server in servers if server.host]
+        return certain[:1] or servers[:1]
 
     def _follow(
         self, client: str, lists: ServerLists, asked: ServerList, visited: tuple[ServerList, ...]
@@ -181,11 +192,12 @@ class NameServers:
             return []
 
         others = lists.list_other_resolvers(asked)
-        if others and (consul := lists.find_consul(asked)):
+        consul = lists.find_consul(asked) if others else None
+        if consul:
             domain = select_domain(lists.name, self._lookups.moving.domains) or "consul"
-            self.shared_lists.append(
-                SharedList(asked.asker, domain, consul, others[0], lists.read_order(asked))
-            )
+            order = lists.read_order(asked)
+            shared = SharedList(asked.asker, domain, consul, other=others[0], order=order)
+            self.shared_lists.append(shared)
 
         paths = []
         for server in asked.servers:
@@ -195,6 +207,7 @@ class NameServers:
             if upstream := lists.find_next(asked, server):
                 path += self._follow(client, lists, upstream, (*visited, asked))
             paths.append(path)
+
         return _intersect(paths)
 
     def _find_files(self, client: str, *programs: ConfiguredProgram) -> str:

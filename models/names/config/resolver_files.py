@@ -37,7 +37,9 @@ _RESOLVE_SECTION: Final = re.compile(
 def _read_resolv_conf(text: str, name: str) -> Directive:
     lines = []
     for mark, line in numbered_lines(text, name):
-        if words := re.split("[#;]", line)[0].split():
+        without_comment = re.split("[#;]", line)[0]
+        words = without_comment.split()
+        if words:
             lines.append(Directive(tuple(words), mark))
     return Directive((), Mark(name, 1, 1), tuple(lines))
 
@@ -61,7 +63,9 @@ def detect_resolver_file(text: str, name: str) -> ConfiguredProgram | None:
 def list_name_servers(root: Directive, limit: int | None = _MAX_NAME_SERVERS) -> list[Forwarder]:
     """Return the servers of ``resolv.conf`` that glibc asks."""
     lines = [line for line in root.each("nameserver") if line.value]
-    return [Forwarder("", line.words[1], "53", line) for line in lines[:limit]]
+    return [
+        Forwarder(domain="", address=line.words[1], port="53", line=line) for line in lines[:limit]
+    ]
 
 
 def list_resolved_servers(configs: Sequence[Config]) -> list[Forwarder]:
@@ -73,8 +77,11 @@ def list_resolved_servers(configs: Sequence[Config]) -> list[Forwarder]:
     for word, line in _collect_list(configs, "dns"):
         endpoint = re.split("[%#]", word)[0]
         address = host_of(endpoint)
-        port = endpoint.partition(address)[2].lstrip("]:") if address else ""
-        servers.append(Forwarder("", address, port or "53", line))
+        port = ""
+        if address:
+            _, _, after_address = endpoint.partition(address)
+            port = after_address.lstrip("]:")
+        servers.append(Forwarder(domain="", address=address, port=port or "53", line=line))
     return servers
 
 
@@ -101,10 +108,13 @@ def _collect_list(configs: Sequence[Config], option: str) -> list[tuple[str, Dir
 def _order_files(configs: Sequence[Config]) -> Iterator[Config]:
     """Yield the main file, then drop-ins by name; ``/etc`` masks ``/usr`` (resolved.conf(5))."""
     drop_ins: dict[str, Config] = {}
-    for config in sorted(configs, key=lambda config: "etc" in PurePath(config.name).parts):
+    etc_last = sorted(configs, key=lambda config: "etc" in PurePath(config.name).parts)
+    for config in etc_last:
         path = PurePath(config.name)
         if path.parent.suffix != ".d":
             yield config
         elif ".conf" in path.suffixes and path.suffix in (".conf", ".j2", ".erb"):
             drop_ins[path.name] = config
-    yield from (drop_ins[name] for name in sorted(drop_ins))
+
+    for name in sorted(drop_ins):
+        yield drop_ins[name]

@@ -66,8 +66,9 @@ class ServerLists:
             upstream = self._read_resolved(asked.location)
         else:
             target = self._locality.locate(asked.location, server.address)
-            port = self._find_dnsmasq_option(target, "port")
-            if server.port != (port.value if port else "53"):
+            port_line = self._find_dnsmasq_option(target, "port")
+            dnsmasq_port = port_line.value if port_line else "53"
+            if server.port != dnsmasq_port:
                 return None
             upstream = self._read_dnsmasq(target)
         return upstream if upstream.servers else None
@@ -122,18 +123,18 @@ class ServerLists:
         if self.find_consul(asked) is None:
             return []
 
-        others = [
-            server
-            for server in asked.servers
-            if server.port == "53"
-            and is_address(server.address)
-            and not self.is_consul(asked, server)
-            and not self._locality.is_own(asked.location, server.address)
-            and not self._locality.runs_agent(asked.location, server.address)
-        ]
+        others = [server for server in asked.servers if self._is_ordinary_resolver(asked, server)]
         if self.read_order(asked) == "as listed":
             return list(takewhile(lambda server: server in others, asked.servers))
         return others
+
+    def _is_ordinary_resolver(self, asked: ServerList, server: Forwarder) -> bool:
+        """Return whether a server is on another host, and has no known path to Consul."""
+        if server.port != "53" or not is_address(server.address):
+            return False
+        if self.is_consul(asked, server) or self._locality.is_own(asked.location, server.address):
+            return False
+        return not self._locality.runs_agent(asked.location, server.address)
 
     def _read_resolv_conf(self, location: str) -> list[Forwarder]:
         files = self._locality.get_files(location, RESOLV_CONF)
@@ -165,6 +166,8 @@ class ServerLists:
         return ServerList(location, "dnsmasq", standard)
 
     def _find_dnsmasq_option(self, location: str, *names: str) -> Directive | None:
-        files = self._locality.get_files(location, DNSMASQ_FILES)
-        lines = (config.root.last(name) for config in files for name in names)
-        return next(filter(None, lines), None)
+        for config in self._locality.get_files(location, DNSMASQ_FILES):
+            for name in names:
+                if line := config.root.last(name):
+                    return line
+        return None
