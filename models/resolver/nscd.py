@@ -40,14 +40,17 @@ class Nscd(Entity):
     cached: NameAnswer | None = state(None)
 
     def __init__(self, resolver: SystemResolver, name: str) -> None:
-        kernel, daemon = resolver.kernel, f"nscd/{resolver.host.name}"
+        kernel = resolver.kernel
+        daemon = f"nscd/{resolver.host.name}"
         super().__init__(kernel, f"{daemon}/{name}")
         self.resolver = resolver
         self.name = name
+
         self.prune_phase_ns = round(kernel.stream(daemon).uniform_at(0) * PRUNE_INTERVAL_NS)
         grid = Regular(self.prune_phase_ns, PRUNE_INTERVAL_NS)
         self.expiry = Ticker(kernel, f"{self.path}/expiry", grid, self._is_stale, self._drop)
         self.slow_lookup = Timer(kernel, f"{self.path}/lookup")
+
         Watch(kernel, f"{self.path}/missing", self._miss_duration_ns, self._on_miss, initial=None)
         Watch(kernel, f"{self.path}/flush", self._read_file, self._drop, initial=self._read_file())
 
@@ -56,7 +59,8 @@ class Nscd(Entity):
 
     def _entry(self) -> tuple[NameAnswer, int]:
         """Return the entry that a lookup would add now, and its TTL; 0 if it is not cached."""
-        answer, spec = self.resolver.resolve_uncached(self.name), self.resolver.spec
+        spec = self.resolver.spec
+        answer = self.resolver.resolve_uncached(self.name)
         if answer.status == "found":
             return answer, self.resolver.dns_ttl_ns(self.name)
         if answer.status == "try-again" and spec.call == "gethostbyname":
@@ -66,7 +70,11 @@ class Nscd(Entity):
     def _miss_duration_ns(self) -> int | None:
         """Return how long a lookup takes that fills the entry, or None if there is none."""
         is_asked = self.cached is None and any(client.running for client in self.clients)
-        if not (is_asked and self._entry()[1]):
+        if not is_asked:
+            return None
+
+        _, ttl_ns = self._entry()
+        if not ttl_ns:
             return None
         return self.resolver.resolve_uncached(self.name).wait_ns
 
@@ -82,10 +90,13 @@ class Nscd(Entity):
         if not ttl_ns:
             return
         self.cached = answer
+
         # A run begins at a random point of the TTL.
-        is_initial = not self.kernel.now and answer.status == "found"
+        is_initial = self.kernel.now == 0 and answer.status == "found"
         age_ns = self.kernel.stream(self.path).between(0, ttl_ns) if is_initial else 0
         expired_ns = self.kernel.now - age_ns + ttl_ns
+
+        # An expired entry stays until the next pruning.
         since_pruning_ns = (expired_ns - self.prune_phase_ns) % PRUNE_INTERVAL_NS
         first_ns = expired_ns - since_pruning_ns + PRUNE_INTERVAL_NS
         period_ns = (ttl_ns // PRUNE_INTERVAL_NS + 1) * PRUNE_INTERVAL_NS
@@ -94,8 +105,13 @@ class Nscd(Entity):
     def _is_stale(self) -> bool:
         if self.cached is None:
             return False
+
         answer, _ = self._entry()
-        return answer != self.cached and (answer.status != "try-again" or self.cached == NOT_FOUND)
+        if answer == self.cached:
+            return False
+
+        # A temporary failure leaves a cached address in place.
+        return answer.status != "try-again" or self.cached == NOT_FOUND
 
     def _drop(self, _: object = None) -> None:
         self.cached = None
@@ -103,7 +119,9 @@ class Nscd(Entity):
 
 def enable_nscd(resolver: SystemResolver, name: str, client: Process) -> None:
     """Cache the client's lookups of ``name`` in nscd, if nscd is enabled."""
-    if resolver.spec.nscd:
-        if name not in resolver.nscd:
-            resolver.nscd[name] = Nscd(resolver, name)
-        resolver.nscd[name].clients += (client,)
+    if not resolver.spec.nscd:
+        return
+
+    if name not in resolver.nscd:
+        resolver.nscd[name] = Nscd(resolver, name)
+    resolver.nscd[name].clients += (client,)

@@ -24,7 +24,9 @@ def common_prefix(client: IPv4Interface | None, target: IPv4Interface | None) ->
     """
     if client is None or target is None or target.ip not in client.network:
         return 0
-    return _ADDRESS_BITS - (int(client.ip) ^ int(target.ip)).bit_length()
+
+    differing_bits = int(client.ip) ^ int(target.ip)
+    return _ADDRESS_BITS - differing_bits.bit_length()
 
 
 def sort_by_prefix_length(addresses: Sequence[str], prefixes: Sequence[int]) -> tuple[str, ...]:
@@ -39,12 +41,16 @@ def rotation_shares(prefixes: tuple[int, ...]) -> tuple[float, ...]:
 
     ``prefixes`` follows the unrotated order. If all are equal, each address gets 1/k.
     """
-    count, best = len(prefixes), max(prefixes, default=0)
-    firsts = [0] * count
+    count = len(prefixes)
+    longest = max(prefixes, default=0)
+
+    # The sort is stable, so the first address with the longest prefix wins each rotation.
+    wins = [0] * count
     for offset in range(count):
-        rotation = (index % count for index in range(offset, offset + count))
-        firsts[next(index for index in rotation if prefixes[index] == best)] += 1
-    return tuple(first / count for first in firsts)
+        rotation = [*range(offset, count), *range(offset)]
+        winner = next(index for index in rotation if prefixes[index] == longest)
+        wins[winner] += 1
+    return tuple(won / count for won in wins)
 
 
 @lru_cache(maxsize=4096)
@@ -63,6 +69,7 @@ def shuffle_shares(prefixes: tuple[int, ...], limit: int) -> tuple[float, ...]:
     def share(prefix: int) -> float:
         better = sum(other > prefix for other in prefixes)
         equal = sum(other == prefix for other in prefixes)
-        return (p_none_chosen(better) - p_none_chosen(better + equal)) / equal
+        p_longest_in_answer = p_none_chosen(better) - p_none_chosen(better + equal)
+        return p_longest_in_answer / equal
 
     return tuple(share(prefix) for prefix in prefixes)

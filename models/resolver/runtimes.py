@@ -115,9 +115,8 @@ class JvmName(CachedName):
 
     def _refresh(self, _: int = 0) -> None:
         self.cached = self._look_up()
-        self.ticker.reschedule_ticks(
-            Regular(self.kernel.now + self._lifetime_ns, self._lifetime_ns)
-        )
+        lifetime_ns = self._lifetime_ns
+        self.ticker.reschedule_ticks(Regular(self.kernel.now + lifetime_ns, lifetime_ns))
 
 
 class NginxName(CachedName):
@@ -138,8 +137,7 @@ class NginxName(CachedName):
     def reload(self) -> None:
         """Look the name up again, as a start or ``nginx -s reload`` does."""
         answer = self.resolver.answer(self.name)
-        count = len(answer.addresses)
-        shares = (1.0 / count,) * count if count else ()
+        shares = tuple(1.0 / len(answer.addresses) for _ in answer.addresses)
         self.cached = answer._replace(shares=shares, wait_ns=0, is_ordered=False)
 
 

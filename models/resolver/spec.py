@@ -85,21 +85,26 @@ class HostsFileSpec(StrictModel):
         """Raise FieldError unless each line points at a host that runs the named service."""
         if self.multi and design.names is not None:
             raise FieldError((*place, "multi"), "with a names block, set names.resolver.multi")
+
+        known = (*design.applications, *design.stores)
         for name, hosts in self.entries.items():
             entry = (*place, "entries", name)
-            if name not in (known := (*design.applications, *design.stores)):
+            if name not in known:
                 message = f"unknown application or data store '{name}'; choose from {listed(known)}"
                 raise FieldError(entry, message)
+
             servers = [
                 program.host
                 for program in design.programs()
                 if program.group == name
                 if program.system.stores_data or program.place[0] == "applications"
             ]
+
             for index, host in enumerate(hosts):
                 if host not in servers:
                     message = f"'{name}' does not run on '{host}'; it runs on {listed(servers)}"
                     raise FieldError((*entry, index), message)
+
             if name not in design.applications and hosts[0] != servers[0]:
                 message = f"the first line of '{name}' must be its master, {servers[0]}"
                 raise FieldError((*entry, 0), message)

@@ -119,17 +119,19 @@ class SystemResolver(Entity):
     def answer(self, name: str) -> NameAnswer:
         """Return the current result of a lookup. It has no side effects, so guards may call it."""
         cache = self.nscd.get(name)
-        return (cache and cache.cached) or self.resolve_uncached(name)
+        cached = None if cache is None else cache.cached
+        return cached or self.resolve_uncached(name)
 
     def dns_ttl_ns(self, name: str) -> int:
         """Return the TTL of the name's addresses; 0 unless they come from the name server."""
-        return 0 if self.dns is None or self._addresses_in_file(name) else self.dns(name).ttl_ns
+        if self.dns is None or self._addresses_in_file(name):
+            return 0
+        return self.dns(name).ttl_ns
 
     def resolve_uncached(self, name: str) -> NameAnswer:
         """Return the result of a lookup that bypasses nscd."""
-        return self.merge_answers(
-            name, self._addresses_in_file(name), apply_rule_9=self._should_sort
-        )
+        from_file = self._addresses_in_file(name)
+        return self.merge_answers(name, from_file, apply_rule_9=self._should_sort)
 
     def merge_answers(
         self, name: str, from_file: tuple[str, ...], *, apply_rule_9: bool
@@ -140,24 +142,31 @@ class SystemResolver(Entity):
         """
         if from_file:
             ordered = self._sort_addresses(from_file) if apply_rule_9 else from_file
+            # The file's order is fixed, so its first address gets all requests.
             shares = (1.0,) + (0.0,) * (len(ordered) - 1)
             return NameAnswer("found", ordered, shares, is_ordered=True)
+
         if self.dns is None or self.resolv_conf_faults:
             return NOT_FOUND
+
         reply = self.dns(name)
         if reply.status == "noerror":
-            prefixes = (
-                self._prefixes(reply.addresses) if apply_rule_9 else (0,) * len(reply.addresses)
-            )
+            if apply_rule_9:
+                prefixes = self._prefixes(reply.addresses)
+            else:
+                prefixes = (0,) * len(reply.addresses)
+
             if reply.order == "rotated":
                 shares = rotation_shares(prefixes)
             else:
                 shares = shuffle_shares(prefixes, reply.limit)
             return NameAnswer("found", reply.addresses, shares)
+
         if reply.status in ("empty", "nxdomain"):
             return NOT_FOUND
-        silent = reply.status == "timeout"
-        return NameAnswer("try-again", wait_ns=self.silence_ns if silent else 0)
+        if reply.status == "timeout":
+            return NameAnswer("try-again", wait_ns=self.silence_ns)
+        return NameAnswer("try-again")
 
     # Pins --------------------------------------------------------------------------------------
 

@@ -5,13 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import ClassVar, Final
 
-from sengu.models.base.instructions import (
-    BlockChange,
-    MissingTextError,
-    Renderer,
-    Step,
-    require,
-)
+from sengu.models.base.instructions import BlockChange, MissingTextError, Renderer, Step, require
 
 _LINES: Final = {
     "hosts": ("/etc/nsswitch.conf", "hosts: {}"),
@@ -43,11 +37,13 @@ class ResolverRenderer(Renderer):
 
     def write(self, change: BlockChange) -> Iterator[Step]:
         for path, value in change.values.items():
-            if path[-1] not in _LINES:
-                raise MissingTextError(path[-1])
-            file, line = _LINES[path[-1]]
-            text = f"in {file} on every host; {self.activation}"
-            yield Step(text, (line.format(self.value(path, value)),), file)
+            option = path[-1]
+            if option not in _LINES:
+                raise MissingTextError(option)
+
+            file, template = _LINES[option]
+            line = template.format(self.value(path, value))
+            yield Step(f"in {file} on every host; {self.activation}", (line,), file)
 
 
 RENDERER: Final = ResolverRenderer()
