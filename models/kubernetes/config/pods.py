@@ -6,7 +6,7 @@ Source: "Assigning Pods to Nodes" and "Pod Topology Spread Constraints" in the K
 from __future__ import annotations
 
 import re
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field
 from typing import Final, Literal
 
@@ -16,6 +16,7 @@ from sengu.models.base.files.errors import Mark
 ZONE: Final = "topology.kubernetes.io/zone"
 NODE: Final = "kubernetes.io/hostname"
 _ZONES: Final = (ZONE, "failure-domain.beta.kubernetes.io/zone", "topology.gke.io/zone")
+_DISABLED_VALUES: Final = ("", "false", "no", "off", "0", "null", "any")
 
 Strictness = Literal["required", "preferred"]
 Spread = tuple[tuple[str, Strictness], ...]
@@ -103,62 +104,94 @@ def pod_names(name: str, count: int, first: int = 0) -> tuple[str, ...]:
 
 def read_spread(section: Directive | None) -> Spread:
     """Return the anti-affinity and spread constraints anywhere in a section."""
-    return tuple(_read_constraints(section.everywhere())) if section is not None else ()
+    if section is None:
+        return ()
+
+    constraints: list[tuple[str, Strictness]] = []
+    for line in section.everywhere():
+        name = _get_key(line)
+        if name == "topologySpreadConstraints":
+            constraints += _read_topology_spread(line)
+        elif name.lower().endswith("podantiaffinity"):
+            constraints += _read_anti_affinity(line)
+    return tuple(constraints)
 
 
-def _read_constraints(lines: Iterable[Directive]) -> Iterator[tuple[str, Strictness]]:
-    for line in lines:
-        name = "".join(line.words[:1])
-        if name == "topologySpreadConstraints" and (key := line.last("topologyKey")):
-            is_required = line.values("whenUnsatisfiable") != ("ScheduleAnyway",)
-            yield key.value, "required" if is_required else "preferred"
-        for term in line.inside if name.lower().endswith("podantiaffinity") else ():
-            is_required = term.words[0].startswith("required")
-            for key in (inner for inner in term.everywhere() if inner.words[0] == "topologyKey"):
-                yield key.value, "required" if is_required else "preferred"
+def _get_key(line: Directive) -> str:
+    """Return the YAML key of a directive; empty for the root of a document."""
+    return line.words[0] if line.words else ""
+
+
+def _read_topology_spread(constraint: Directive) -> Iterator[tuple[str, Strictness]]:
+    key = constraint.last("topologyKey")
+    if key is not None:
+        is_required = constraint.values("whenUnsatisfiable") != ("ScheduleAnyway",)
+        yield key.value, "required" if is_required else "preferred"
+
+
+def _read_anti_affinity(section: Directive) -> Iterator[tuple[str, Strictness]]:
+    for term in section.inside:
+        is_required = term.words[0].startswith("required")
+        for line in term.everywhere():
+            if line.words[0] == "topologyKey":
+                yield line.value, "required" if is_required else "preferred"
 
 
 def read_allowed_zones(section: Directive) -> tuple[Directive, ...]:
     """Return the zones that a ``nodeSelector`` or a required ``nodeAffinity`` allows."""
-    zones: dict[str, Directive] = {}
+    labels = []
     for line in section.everywhere():
-        if line.words[:1] == ("nodeSelector",):
-            zones |= {label.value: label for label in line.inside if label.words[0] in _ZONES}
-        for term in (
-            line.each("matchExpressions") if line.words[:1] == ("nodeSelectorTerms",) else ()
-        ):
-            if {*term.values("key")} & {*_ZONES} and term.values("operator") == ("In",):
-                zones |= {label.value: label for label in term.each("values")}
-    return tuple(label for zone, label in zones.items() if zone)
+        name = _get_key(line)
+        if name == "nodeSelector":
+            labels += [label for label in line.inside if label.words[0] in _ZONES]
+        elif name == "nodeSelectorTerms":
+            for expression in line.each("matchExpressions"):
+                if _selects_zones(expression):
+                    labels += expression.each("values")
+
+    by_zone = {label.value: label for label in labels if label.value}
+    return tuple(by_zone.values())
+
+
+def _selects_zones(expression: Directive) -> bool:
+    has_zone_key = any(key in _ZONES for key in expression.values("key"))
+    return has_zone_key and expression.values("operator") == ("In",)
 
 
 def enabled_paths(section: Directive, *paths: str) -> tuple[str, ...]:
     """Return the paths, such as ``spec.replica.enabled``, whose value is enabled."""
-    values = ((path, section.at(*path.split("."))) for path in paths)
-    off = ("", "false", "no", "off", "0", "null", "any")
-    return tuple(
-        path.removeprefix("spec.")
-        for path, value in values
-        if value is not None and (value.inside or value.value.lower() not in off)
-    )
+    enabled = []
+    for path in paths:
+        line = section.at(*path.split("."))
+        if line is None:
+            continue
+        if line.inside or line.value.lower() not in _DISABLED_VALUES:
+            enabled.append(path.removeprefix("spec."))
+    return tuple(enabled)
 
 
 def unknown_keys(section: Directive, known: str) -> tuple[str, ...]:
     """Return the keys of a section that are set, and match neither ``known`` nor a common key."""
-    prefix = "" if section.words in ((), ("spec",)) else f"{section.words[0]}."
-    return tuple(
-        dict.fromkeys(
-            prefix + line.words[0]
-            for line in section.inside
-            if not re.fullmatch(f"{known}|{_COMMON_KEYS}", line.words[0])
-            and line.value not in ("false", "null")
-            and (line.value or line.inside)
-            and line.text("enabled") != "false"
-        )
-    )
+    is_top_level = section.words in ((), ("spec",))
+    prefix = "" if is_top_level else f"{section.words[0]}."
+
+    unknown = []
+    for line in section.inside:
+        key = line.words[0]
+        is_known = re.fullmatch(f"{known}|{_COMMON_KEYS}", key)
+        if not is_known and _is_set(line):
+            unknown.append(prefix + key)
+    return tuple(dict.fromkeys(unknown))
+
+
+def _is_set(line: Directive) -> bool:
+    """Return whether a key has a value or children, and is not switched off."""
+    if line.value in ("false", "null") or line.text("enabled") == "false":
+        return False
+    return bool(line.value or line.inside)
 
 
 def get_labels(resource: Directive, *keys: str) -> dict[str, str]:
     """Return the labels at a path of keys."""
-    section = resource.at(*keys)
-    return {label.words[0]: label.value for label in section.inside} if section is not None else {}
+    section = resource.section(*keys)
+    return {label.words[0]: label.value for label in section.inside}

@@ -25,6 +25,15 @@ if TYPE_CHECKING:
 _DOCS: Final = "https://kubernetes.io/docs"
 _SCHEDULING: Final = f"{_DOCS}/concepts/scheduling-eviction/assign-pod-node/"
 
+_SYNCHRONOUS: Final = "cluster.postgresql.synchronous: {method: any, number: 1}"
+_CHART_ALTERNATIVES: Final = {
+    "smartShutdownTimeout": "cluster.stopDelay: 180, which leaves no time for a smart shutdown",
+    "minSyncReplicas": _SYNCHRONOUS,
+    "maxSyncReplicas": _SYNCHRONOUS,
+    "topologySpreadConstraints": "cluster.affinity.topologyKey",
+}
+"""What to set instead of a value that CloudNativePG's chart ignores."""
+
 
 @rule(
     "warning",
@@ -38,9 +47,8 @@ def single_instance(deployment: Deployment) -> Iterator[Breach]:
     """Find resources and charts that create a single data pod."""
     for pod_set in pod_sets(deployment):
         if len(pod_set.pods) == 1 and pod_set.scale_up_setting:
-            yield Breach(
-                pod_set.mark, f"{pod_set.pods[0]} is the only one", pod_set.scale_up_setting
-            )
+            values = f"{pod_set.pods[0]} is the only one"
+            yield Breach(pod_set.mark, values, instead=pod_set.scale_up_setting)
 
 
 @rule(
@@ -52,21 +60,11 @@ def single_instance(deployment: Deployment) -> Iterator[Breach]:
 )
 def chart_drops_value(deployment: Deployment) -> Iterator[Breach]:
     """Find keys under ``cluster`` that CloudNativePG's chart 0.8.1 ignores."""
-    for pods in pod_sets(deployment):
-        for line in pods.dropped:
+    for pod_set in pod_sets(deployment):
+        for line in pod_set.dropped:
             key = line.words[0]
             instead = _CHART_ALTERNATIVES.get(key, f"a post-renderer that sets spec.{key}")
             yield Breach(line.mark, f"cluster.{key}", instead)
-
-
-_CHART_ALTERNATIVES: Final = {
-    "smartShutdownTimeout": "cluster.stopDelay: 180, which leaves no time for a smart shutdown",
-    **dict.fromkeys(
-        ("minSyncReplicas", "maxSyncReplicas"),
-        "cluster.postgresql.synchronous: {method: any, number: 1}",
-    ),
-    "topologySpreadConstraints": "cluster.affinity.topologyKey",
-}
 
 
 @rule(
@@ -79,11 +77,11 @@ _CHART_ALTERNATIVES: Final = {
 )
 def pods_start_as_masters(deployment: Deployment) -> Iterator[Breach]:
     """Find Bitnami's chart with parallel pod starts and Sentinels without a volume."""
-    for pods in _replicated_sets(deployment):
-        if pods.parallel_start is not None:
+    for pod_set in _replicated_sets(deployment):
+        if pod_set.parallel_start is not None:
             values = "podManagementPolicy: Parallel, and sentinel.persistence is off"
             instead = "sentinel.persistence.enabled: true, and podManagementPolicy: OrderedReady"
-            yield Breach(pods.parallel_start.mark, values, instead)
+            yield Breach(pod_set.parallel_start.mark, values, instead)
 
 
 def _replicated_sets(deployment: Deployment) -> Iterator[PodSet]:
@@ -98,11 +96,10 @@ def _replicated_sets(deployment: Deployment) -> Iterator[PodSet]:
 )
 def pods_may_share_a_node(deployment: Deployment) -> Iterator[Breach]:
     """Find pods with neither anti-affinity nor a topology spread constraint."""
-    for pods in _replicated_sets(deployment):
-        if not pods.spread:
-            yield Breach(
-                pods.mark, f"nothing keeps {pods.pods[0]} and the others apart", pods.remedy
-            )
+    for pod_set in _replicated_sets(deployment):
+        if not pod_set.spread:
+            values = f"nothing keeps {pod_set.pods[0]} and the others apart"
+            yield Breach(pod_set.mark, values, instead=pod_set.remedy)
 
 
 @rule(
@@ -114,9 +111,11 @@ def pods_may_share_a_node(deployment: Deployment) -> Iterator[Breach]:
 )
 def pods_apart_if_possible(deployment: Deployment) -> Iterator[Breach]:
     """Find pods whose spread constraints are all ``preferred`` or ``ScheduleAnyway``."""
-    for pods in _replicated_sets(deployment):
-        if {strictness for _, strictness in pods.spread} == {"preferred"}:
-            yield Breach(pods.mark, f"preferred, for {pods.pods[0]} and the others", pods.remedy)
+    for pod_set in _replicated_sets(deployment):
+        levels = {strictness for _, strictness in pod_set.spread}
+        if levels == {"preferred"}:
+            values = f"preferred, for {pod_set.pods[0]} and the others"
+            yield Breach(pod_set.mark, values, instead=pod_set.remedy)
 
 
 @rule(
@@ -130,8 +129,9 @@ def pods_in_one_zone(deployment: Deployment) -> Iterator[Breach]:
     """Find a ``nodeSelector`` or a required ``nodeAffinity`` that allows a single zone."""
     for pod_set in _replicated_sets(deployment):
         if len(pod_set.zones) == 1:
+            zone = pod_set.zones[0]
             instead = f"three zones, and topologySpreadConstraints with topologyKey: {ZONE}"
-            yield Breach(pod_set.zones[0].mark, f"only {pod_set.zones[0].value}", instead)
+            yield Breach(zone.mark, f"only {zone.value}", instead)
 
 
 @rule(
@@ -146,7 +146,8 @@ def single_pooler(deployment: Deployment) -> Iterator[Breach]:
     for pooler in manifests_of_kind(deployment, "Pooler"):
         count = pooler.at("spec", "instances")
         if count is None or count.value == "1":
-            yield Breach((count or pooler).mark, "1 PgBouncer pod", "2 pods, on different nodes")
+            line = count or pooler
+            yield Breach(line.mark, "1 PgBouncer pod", instead="2 pods, on different nodes")
 
 
 @rule(
@@ -160,13 +161,21 @@ def pods_on_one_node(deployment: Deployment) -> Iterator[Breach]:
     """Find two pods of one set on the same node in ``kubectl get pods -o wide``."""
     sets = {pod: pod_set for pod_set in pod_sets(deployment) for pod in pod_set.pods}
     first_pods: dict[tuple[object, str], ListedPod] = {}
+
     for pod in running_pods(deployment):
-        owner, numbered = sets.get(pod.name), re.fullmatch(r"(.+)-\d{1,3}", pod.name)
-        cluster = owner or (numbered[1] if numbered and not sets else pod.name)
+        owner = sets.get(pod.name)
+        cluster: PodSet | str = owner or pod.name
+
+        # Without manifests, pods whose names differ only in a final number form a cluster.
+        numbered = re.fullmatch(r"(.+)-\d{1,3}", pod.name)
+        if numbered and not sets:
+            cluster = numbered[1]
+
         first = first_pods.setdefault((cluster, pod.node), pod)
         if first.name != pod.name:
             values = f"{first.name} and {pod.name} on {pod.node}"
-            yield Breach(pod.mark, values, owner.remedy if owner else PodSet.remedy)
+            instead = owner.remedy if owner else PodSet.remedy
+            yield Breach(pod.mark, values, instead)
 
 
 @rule(
@@ -180,35 +189,38 @@ def pods_on_one_node(deployment: Deployment) -> Iterator[Breach]:
 def no_eviction_allowed(deployment: Deployment) -> Iterator[Breach]:
     """Find a ``minAvailable`` that equals the number of pods, or a ``maxUnavailable`` of 0."""
     for budget, count in _iter_budgets(deployment):
-        min_available, max_unavailable = budget.last("minAvailable"), budget.last("maxUnavailable")
+        min_available = budget.last("minAvailable")
+        max_unavailable = budget.last("maxUnavailable")
+
         if max_unavailable is not None and max_unavailable.value in ("0", "0%"):
-            yield Breach(
-                max_unavailable.mark,
-                f"maxUnavailable: {max_unavailable.value}",
-                "maxUnavailable: 1",
-            )
+            values = f"maxUnavailable: {max_unavailable.value}"
+            yield Breach(max_unavailable.mark, values, instead="maxUnavailable: 1")
         elif min_available is not None and 0 < count <= _pod_count(min_available.value, count):
-            instead = f"minAvailable: {count - 1}"
-            yield Breach(
-                min_available.mark,
-                f"minAvailable: {min_available.value}, replicas: {count}",
-                instead,
-            )
+            values = f"minAvailable: {min_available.value}, replicas: {count}"
+            yield Breach(min_available.mark, values, instead=f"minAvailable: {count - 1}")
 
 
 def _iter_budgets(deployment: Deployment) -> Iterator[tuple[Directive, int]]:
     """Yield each budget with the number of pods that it selects; 0 if the number is unknown."""
     sets = pod_sets(deployment)
-    yield from ((entry.budget, len(entry.pods)) for entry in sets if entry.budget is not None)
-    roots = [config.root for config in deployment.of(MANIFESTS)]
+    for pod_set in sets:
+        if pod_set.budget is not None:
+            yield pod_set.budget, len(pod_set.pods)
+
+    # A separate budget selects pods by their labels.
     counts = [(pod_set.labels, len(pod_set.pods)) for pod_set in sets if pod_set.labels]
-    for entry in roots:
-        labels = get_labels(entry, "spec", "template", "metadata", "labels")
-        counts.append((labels, read_int(entry.at("spec", "replicas"), 1)))
-    for entry in manifests_of_kind(deployment, "PodDisruptionBudget"):
-        selector = get_labels(entry, "spec", "selector", "matchLabels").items()
-        selected = (count for labels, count in counts if selector and selector <= labels.items())
-        yield entry.last("spec") or entry, sum(selected)
+    for config in deployment.of(MANIFESTS):
+        labels = get_labels(config.root, "spec", "template", "metadata", "labels")
+        replicas = read_int(config.root.at("spec", "replicas"), 1)
+        counts.append((labels, replicas))
+
+    for manifest in manifests_of_kind(deployment, "PodDisruptionBudget"):
+        selector = get_labels(manifest, "spec", "selector", "matchLabels")
+        selected = 0
+        for labels, count in counts:
+            if selector and selector.items() <= labels.items():
+                selected += count
+        yield manifest.last("spec") or manifest, selected
 
 
 def _pod_count(value: str, count: int) -> int:
@@ -216,4 +228,8 @@ def _pod_count(value: str, count: int) -> int:
     match = re.fullmatch(r"(\d{1,9})(%?)", value)
     if match is None:
         return 0
-    return math.ceil(int(match[1]) * count / 100) if match[2] else int(match[1])
+
+    number, percent_sign = match.groups()
+    if percent_sign:
+        return math.ceil(int(number) * count / 100)
+    return int(number)
