@@ -5,14 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping
 from typing import Final
 
-from sengu.models.base.instructions import (
-    BlockChange,
-    Path,
-    Renderer,
-    Step,
-    format_yaml,
-    nest,
-)
+from sengu.models.base.instructions import BlockChange, Path, Renderer, Step, format_yaml, nest
 from sengu.models.cloudnative_pg.config.reader import NESTED_OPTIONS
 from sengu.models.postgresql.config.instructions import PostgresqlRenderer
 
@@ -27,10 +20,15 @@ class _ClusterRenderer(Renderer):
     joining = "the operator's Deployment has replicas: 2, with anti-affinity between nodes"
 
     def name(self, path: Path, version: str = "") -> str:
-        first, *others = path[-1].split("-")
-        parents = ("postgresql", "synchronous") if path[0] == "synchronous" else ()
-        own = (*parents, first + "".join(map(str.title, others)))
-        return ".".join(NESTED_OPTIONS.get(path[-1], own))
+        option = path[-1]
+        if option in NESTED_OPTIONS:
+            return ".".join(NESTED_OPTIONS[option])
+
+        first, *others = option.split("-")
+        camel_case = first + "".join(word.title() for word in others)
+        if path[0] == "synchronous":
+            return f"postgresql.synchronous.{camel_case}"
+        return camel_case
 
     def apply(self, change: BlockChange) -> Iterator[Step]:
         fields = self.spell(change)

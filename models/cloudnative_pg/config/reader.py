@@ -63,7 +63,10 @@ _OPERATOR_NAME: Final = re.compile(r"cnpg-controller-manager|(?:.+-)?cloudnative
 
 def iter_dashed_children(section: Directive | None) -> Iterator[Directive]:
     """Yield a section's children with kebab-case names, such as ``failover-delay``."""
-    for line in section.inside if section is not None else ():
+    if section is None:
+        return
+
+    for line in section.inside:
         name = re.sub(r"(?<!^)([A-Z])", r"-\1", line.words[0]).lower()
         yield Directive((name, *line.words[1:]), line.mark, line.inside)
 
@@ -72,48 +75,66 @@ def _locate(inventory: Inventory) -> None:
     """Add the pods of each cluster."""
     for config in inventory.deployment.of(CLOUDNATIVE_PG_FILES):
         assert config.pod_set is not None
-        spec, pods = config.root.last("spec") or config.root, config.pod_set
-        members = inventory.members(pods.pods, inventory.origin(spec.last("instances") or spec))
-        inventory.add(Group("postgresql", members, pods.group, title="CloudNativePG"))
+        spec = config.root.last("spec") or config.root
+        origin = inventory.origin(spec.last("instances") or spec)
+        members = inventory.members(config.pod_set.pods, origin)
+        inventory.add(
+            Group("postgresql", members, name=config.pod_set.group, title="CloudNativePG")
+        )
 
 
 def _add(draft: Draft) -> None:
     """Add the cluster, its control plane, and the Service of its primary."""
     for config in draft.deployment.of(CLOUDNATIVE_PG_FILES):
         assert config.pod_set is not None
-        spec, name = config.root.last("spec") or config.root, config.pod_set.group
-        pods, origin = draft.servers_of(name), draft.groups["postgresql", name].listed.origin
+        spec = config.root.last("spec") or config.root
+        name = config.pod_set.group
+        pods = draft.servers_of(name)
+        origin = draft.groups["postgresql", name].listed.origin
+
         server = draft.role_options(pods, "primary", "replicas")
-        server |= {
-            f"wal-{side}-timeout": Sourced("5s", _SET_BY_OPERATOR)
-            for side in ("sender", "receiver")
-        }
-        parameters = spec.at("postgresql", "parameters")
-        server |= draft.options(SERVER, parameters.inside if parameters else ())
+        server["wal-sender-timeout"] = Sourced("5s", _SET_BY_OPERATOR)
+        server["wal-receiver-timeout"] = Sourced("5s", _SET_BY_OPERATOR)
+        parameters = spec.section("postgresql", "parameters")
+        server |= draft.options(SERVER, parameters.inside)
         draft.blocks["postgresql"] = {name: server}
-        nested = ((key, spec.at(*path)) for key, path in NESTED_OPTIONS.items())
-        others = [Directive((key, line.value), line.mark) for key, line in nested if line]
+
         cluster: dict[str, Any] = {
             **draft.version_option("cloudnative-pg"),
-            **draft.options(OPTIONS, [*iter_dashed_children(spec), *others]),
+            **draft.options(OPTIONS, _list_cluster_options(spec)),
             **_build_synchronous_block(draft, config.root, spec),
             **_find_operator_hosts(draft, name, pods),
             "restart": Sourced(RESTART, ASSUMED),
         }
         draft.blocks["cloudnative-pg"] = {name: cluster}
+
         if _lacks_readiness_guard(draft):
             draft.omitted.append(
                 "that this version of CloudNativePG fails over when a status call to a ready "
                 "primary fails (fixed in 1.28.3 and 1.29.1)"
             )
+
         add_control_plane(draft, origin)
         add_service(draft, name, origin)
+
+
+def _list_cluster_options(spec: Directive) -> list[Directive]:
+    """Return the fields of a ``Cluster``, under their names in a design."""
+    options = list(iter_dashed_children(spec))
+    for key, path in NESTED_OPTIONS.items():
+        if line := spec.at(*path):
+            options.append(Directive((key, line.value), line.mark))
+    return options
 
 
 def _lacks_readiness_guard(draft: Draft) -> bool:
     """Return whether the stated version predates ``IsPodReadyAndNotReporting``."""
     older = partial(draft.deployment.older, "cloudnative-pg")
-    return bool(older("1.28.3") or (older("1.29.1") and not older("1.29")))
+    if older("1.28.3"):
+        return True
+
+    # The 1.29 series got the fix in 1.29.1.
+    return bool(older("1.29.1")) and not older("1.29")
 
 
 def _build_synchronous_block(draft: Draft, root: Directive, spec: Directive) -> dict[str, Any]:
@@ -121,20 +142,20 @@ def _build_synchronous_block(draft: Draft, root: Directive, spec: Directive) -> 
 
     Source: ``getSyncReplicasData`` in ``pkg/postgres/replication/legacy.go``.
     """
-    section, maximum = spec.at("postgresql", "synchronous"), spec.last("maxSyncReplicas")
+    section = spec.at("postgresql", "synchronous")
     if section is not None and section.inside:
+        lines = list(iter_dashed_children(section))
+
         # In 1.27, this option was an annotation.
         annotation = root.at("metadata", "annotations", "alpha.cnpg.io/failoverQuorum")
-        quorum = (
-            [Directive(("failover-quorum", annotation.value), annotation.mark)]
-            if annotation
-            else []
-        )
-        return {
-            "synchronous": draft.options(SYNCHRONOUS, [*quorum, *iter_dashed_children(section)])
-        }
+        if annotation:
+            lines.insert(0, Directive(("failover-quorum", annotation.value), annotation.mark))
+        return {"synchronous": draft.options(SYNCHRONOUS, lines)}
+
+    maximum = spec.last("maxSyncReplicas")
     if maximum is None or read_int(maximum, 0) < 1:
         return {}
+
     minimum = read_int(spec.last("minSyncReplicas"), 0)
     options = {
         "number": read_int(maximum, 0),
@@ -151,30 +172,45 @@ def _find_operator_hosts(draft: Draft, name: str, pods: list[str]) -> dict[str, 
     """
     listed = running_pods(draft.deployment)
     database_on_node = {pod.node: pod.name for pod in reversed(listed) if pod.name in pods}
-    operator_pods = [
-        server for server in listed if _OPERATOR_NAME.fullmatch(server.name.rsplit("-", 2)[0])
-    ]
-    if operator_pods and database_on_node:
-        origin = draft.origin(*(Directive((), pod.mark) for pod in operator_pods))
-        hosts = [
-            *dict.fromkeys(
-                draft.host(database_on_node.get(pod.node, pod.name), origin)
-                for pod in operator_pods
-            )
-        ]
-        draft.pods |= {host: "" for host in hosts if host not in pods}
-        return {"operator": Sourced(hosts, origin)}
-    roots = (config.root for config in draft.deployment.of(MANIFESTS))
-    sets = [root for root in roots if _OPERATOR_NAME.fullmatch(root.text("metadata", "name"))]
-    if len(pods) > 1 and not any(
-        read_int(pod_set.at("spec", "replicas"), 1) > 1 for pod_set in sets
-    ):
+    operator_pods = [pod for pod in listed if _is_operator_pod(pod.name)]
+    if not operator_pods or not database_on_node:
+        _report_unsimulated_operator(draft, name, pods)
+        return {}
+
+    rows = [Directive((), pod.mark) for pod in operator_pods]
+    origin = draft.origin(*rows)
+
+    hosts = []
+    for pod in operator_pods:
+        host = draft.host(database_on_node.get(pod.node, pod.name), origin)
+        if host not in hosts:
+            hosts.append(host)
+
+    draft.pods |= {host: "" for host in hosts if host not in pods}
+    return {"operator": Sourced(hosts, origin)}
+
+
+def _is_operator_pod(name: str) -> bool:
+    deployment_name, *_suffixes = name.rsplit("-", 2)
+    return bool(_OPERATOR_NAME.fullmatch(deployment_name))
+
+
+def _has_replicated_operator(draft: Draft) -> bool:
+    for config in draft.deployment.of(MANIFESTS):
+        is_operator = _OPERATOR_NAME.fullmatch(config.root.text("metadata", "name"))
+        if is_operator and read_int(config.root.at("spec", "replicas"), 1) > 1:
+            return True
+    return False
+
+
+def _report_unsimulated_operator(draft: Draft, name: str, pods: list[str]) -> None:
+    """Report that a failover depends on a single operator pod, whose node is unknown."""
+    if len(pods) > 1 and not _has_replicated_operator(draft):
         draft.omitted.append(
             "the operator's pod, which never fails in the simulation. If that pod fails together "
             "with the primary, there is no failover for 6 min with the default tolerations. To "
             f"simulate this: --set cloudnative-pg.{name}.operator=[{pods[0]}]"
         )
-    return {}
 
 
 CLOUDNATIVE_PG_FILES: Final = ConfiguredProgram(

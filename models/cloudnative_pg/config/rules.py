@@ -13,6 +13,7 @@ if TYPE_CHECKING:
     from sengu.models.assembly.configs.deployment import Deployment
 
 _DOCS: Final = "https://cloudnative-pg.io/docs/1.30"
+_LONG_DELAY_S: Final = 120
 
 
 @rule(
@@ -28,8 +29,12 @@ def no_replica_to_spare(deployment: Deployment) -> Iterator[Breach]:
         synchronous = config.root.at("spec", "postgresql", "synchronous")
         if synchronous is None or not synchronous.inside or config.pod_set is None:
             continue
-        count, needed = len(config.pod_set.pods), read_int(synchronous.last("number"), 1)
-        if needed >= count - 1 and synchronous.values("dataDurability") != ("preferred",):
+
+        count = len(config.pod_set.pods)
+        replicas = count - 1
+        needed = read_int(synchronous.last("number"), 1)
+        is_required = synchronous.values("dataDurability") != ("preferred",)
+        if is_required and needed >= replicas:
             instead = (
                 f"instances: {needed + 2}; or dataDurability: preferred, which may lose writes"
             )
@@ -46,7 +51,7 @@ def failover_delayed(deployment: Deployment) -> Iterator[Breach]:
     """Find a ``failoverDelay`` of two minutes or more."""
     for config in deployment.of(CLOUDNATIVE_PG_FILES):
         line = config.root.at("spec", "failoverDelay")
-        if line is not None and read_int(line, 0) >= 120:
+        if line is not None and read_int(line, 0) >= _LONG_DELAY_S:
             yield Breach(line.mark, f"failoverDelay: {line.value}", "failoverDelay: 0")
 
 
@@ -61,7 +66,11 @@ def instance_fenced(deployment: Deployment) -> Iterator[Breach]:
     """Find an instance in the annotation ``cnpg.io/fencedInstances``."""
     for config in deployment.of(CLOUDNATIVE_PG_FILES):
         line = config.root.at("metadata", "annotations", "cnpg.io/fencedInstances")
-        if line is not None and line.value.strip("[] ") and config.pod_set is not None:
+        if line is None or config.pod_set is None:
+            continue
+
+        fenced_instances = line.value.strip("[] ")
+        if fenced_instances:
             instead = f'kubectl cnpg fencing off {config.pod_set.group} "*"'
             yield Breach(line.mark, f"cnpg.io/fencedInstances: {line.value}", instead)
 
@@ -94,11 +103,22 @@ def reconciliation_disabled(deployment: Deployment) -> Iterator[Breach]:
 def update_without_switchover(deployment: Deployment) -> Iterator[Breach]:
     """Find unsupervised updates of several instances with ``primaryUpdateMethod: restart``."""
     for config in deployment.of(CLOUDNATIVE_PG_FILES):
-        spec, pods = config.root.section("spec"), config.pod_set
-        if pods is None or len(pods.pods) < 2 or spec.text("primaryUpdateStrategy") == "supervised":
+        pod_set = config.pod_set
+        if pod_set is None or len(pod_set.pods) < 2:
             continue
+        spec = config.root.section("spec")
+        if spec.text("primaryUpdateStrategy") == "supervised":
+            continue
+
         method = spec.last("primaryUpdateMethod")
-        if method is None or method.value == "restart":
-            values = f"primaryUpdateMethod: restart{'' if method else ' (default)'}"
-            instead = "primaryUpdateMethod: switchover; then change image and parameters separately"
-            yield Breach(method.mark if method else pods.mark, values, instead)
+        if method is None:
+            mark = pod_set.mark
+            values = "primaryUpdateMethod: restart (default)"
+        elif method.value == "restart":
+            mark = method.mark
+            values = "primaryUpdateMethod: restart"
+        else:
+            continue
+
+        instead = "primaryUpdateMethod: switchover; then change image and parameters separately"
+        yield Breach(mark, values, instead)
