@@ -217,8 +217,8 @@ def _iter_budgets(deployment: Deployment) -> Iterator[tuple[Directive, int]]:
     for manifest in manifests_of_kind(deployment, "PodDisruptionBudget"):
         selector = get_labels(manifest, "spec", "selector", "matchLabels")
         selected = 0
-        for labels, count in counts:
-            if selector and selector.items() <= labels.items():
+        for pod_labels, count in counts:
+            if selector and selector.items() <= pod_labels.items():
                 selected += count
         yield manifest.last("spec") or manifest, selected
 
