@@ -53,9 +53,11 @@ class ClientView(Entity):
     def record(self, event: str, subject: RedisView | PeerView | None, **details: object) -> None:
         """Trace an event under its name in the real log."""
         sentinel = self.sentinel
-        trace, kernel = sentinel.process.host.trace, sentinel.kernel
+        kernel = sentinel.kernel
+        trace = sentinel.process.host.trace
         if not trace.enabled:
             return
+
         fields: dict[str, object] = {}
         if subject is not None:
             fields = {"role": subject.role, "name": subject.address}

@@ -45,14 +45,17 @@ class EventLoop(Entity):
         """Write the configuration; the thread is busy until the last fsync has returned."""
         host = self.process.host
         start_ns = max(self.kernel.now + host.stall_left_ns, self.busy_until_ns)
-        self.busy_until_ns = start_ns + self.fsyncs * (host.base_fsync_ns + host.added_fsync_ns)
+        fsync_ns = host.base_fsync_ns + host.added_fsync_ns
+        self.busy_until_ns = start_ns + self.fsyncs * fsync_ns
         self.on_blocked(self.busy_until_ns)
+
         if host.disk_stalls and not self.waits_for_disk:
             self.waits_for_disk = True
             self._call_when_idle(self._end_disk_wait)
 
     def _end_disk_wait(self) -> None:
-        self.waits_for_disk, self.unread = False, frozenset()
+        self.waits_for_disk = False
+        self.unread = frozenset()
 
     def send(self, target_host: str, rank: int, deliver: Callable[[], object]) -> None:
         """Send a message as soon as the thread is free."""

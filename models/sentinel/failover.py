@@ -65,6 +65,7 @@ class Failover(Entity):
         kernel = sentinel.kernel
         super().__init__(kernel, f"{sentinel.name}/failover")
         self.sentinel = sentinel
+
         self.next_attempt = Alarm(kernel, f"{self.path}/may-try")
         self.election_timeout = Alarm(kernel, f"{self.path}/election-over")
         self.step_timeout = Alarm(kernel, f"{self.path}/step-over")
@@ -85,7 +86,8 @@ class Failover(Entity):
             self._arm_election_timeout()
 
     def _delay_next_attempt(self) -> None:
-        desync_ms = self.kernel.stream(self.path, "desync").between(0, MAX_DESYNC_NS // NS_PER_MS)
+        stream = self.kernel.stream(self.path, "desync")
+        desync_ms = stream.between(0, MAX_DESYNC_NS // NS_PER_MS)
         self.start_ns = self.kernel.now + desync_ms * NS_PER_MS
         self.next_attempt.arm(self.start_ns + 2 * self.sentinel.spec.failover_timeout)
 
@@ -95,6 +97,7 @@ class Failover(Entity):
         sentinel.current_epoch += 1
         self.epoch = sentinel.current_epoch
         sentinel.record("+new-epoch", epoch=self.epoch)
+
         sentinel.record("+try-failover", sentinel.master_view)
         self.stage = "wait-start"
         self._delay_next_attempt()
@@ -108,6 +111,7 @@ class Failover(Entity):
         """
         if self.stage != "none" or self.best_replica() is None:
             return False
+
         self.forced = True
         self.start()
         return True
@@ -161,7 +165,9 @@ class Failover(Entity):
     def _elect(self) -> None:
         sentinel = self.sentinel
         sentinel.election.cast_own_vote(self.epoch)
-        if self.forced or sentinel.election.winner(self.epoch) == sentinel.name:
+
+        is_leader = self.forced or sentinel.election.winner(self.epoch) == sentinel.name
+        if is_leader:
             sentinel.record("+elected-leader", sentinel.master_view)
             self.election_timeout.disarm()
             self.stage = "select-slave"
@@ -174,6 +180,7 @@ class Failover(Entity):
         if self.chosen is None:
             self._abort("-failover-abort-no-good-slave")
             return
+
         self.sentinel.record("+selected-slave", self.chosen)
         self.sentinel.record("+failover-state-send-slaveof-noone", self.chosen)
         self.stage = "send-slaveof-noone"
@@ -185,6 +192,7 @@ class Failover(Entity):
             if self.step_timeout.due:
                 self._abort("-failover-abort-slave-timeout")
             return
+
         self.sentinel.record("+failover-state-wait-promotion", self.chosen)
         self.chosen.send_replicaof_no_one()
         self.stage = "wait-promotion"
@@ -196,9 +204,11 @@ class Failover(Entity):
         assert self.chosen is not None
         sentinel.config_epoch = self.epoch
         sentinel.event_loop.flush_config()
+
         self.stage = "reconf-slaves"
         self.step_timeout.arm(self.kernel.now + sentinel.spec.failover_timeout)
         sentinel.record("+promoted-slave", self.chosen)
+
         sentinel.group.reconfig_script(sentinel.process.host.name, self.chosen.address)
         sentinel.publish_hellos_soon()
 
@@ -247,22 +257,28 @@ class Failover(Entity):
         (``dictNext`` and ``dictAddRaw`` in ``src/dict.c``).
         """
         sentinel = self.sentinel
-        buckets = max(MIN_BUCKETS, 1 << (len(sentinel.views) - 2).bit_length())
+        replicas = len(sentinel.views) - 1
+        next_power_of_two = 1 << (replicas - 1).bit_length()
+        buckets = max(MIN_BUCKETS, next_power_of_two)
+
         stream = self.kernel.stream(self.path, "table", view.address)
         bucket = int(stream.uniform_at(sentinel.process.incarnation) * buckets)
         return bucket, -sentinel.views.index(view)
 
     def _reconfigure_replicas(self) -> None:
         assert self.chosen is not None
+
         # As in the real loop, stalled replicas time out only while parallel-syncs allows more.
         if self._replica_timed_out:
             self._expire_stalled_replicas()
+
         newly_sent = []
         while (view := self._next_to_reconfigure()) is not None:
             self.sentinel.record("+slave-reconf-sent", view)
             newly_sent.append(view)
             view.reconf = "sent"
             view.reconf_sent_ns = self.kernel.now
+
         if self._all_reconfigured or self._failover_timed_out:
             if not self._all_reconfigured:
                 self.sentinel.record("+failover-end-for-timeout", self.sentinel.master_view)
@@ -272,6 +288,7 @@ class Failover(Entity):
             # shows the wrong master.
             self.stage = "update-config"
             return
+
         for view in newly_sent:
             view.send_replicaof(self.chosen.address)
         if newly_sent:
@@ -280,9 +297,11 @@ class Failover(Entity):
     def _expire_stalled_replicas(self) -> None:
         """Mark replicas as done if they have made no progress within 10 s of SLAVEOF."""
         for view in self._other_replicas():
-            if view.reconf == "sent" and self.kernel.now - view.reconf_sent_ns >= RECONF_TIMEOUT_NS:
+            waited_ns = self.kernel.now - view.reconf_sent_ns
+            if view.reconf == "sent" and waited_ns >= RECONF_TIMEOUT_NS:
                 self.sentinel.record("-slave-reconf-sent-timeout", view)
                 view.reconf = "done"
+
         self._arm_reconf_timeout()
 
     def _arm_reconf_timeout(self) -> None:
@@ -297,6 +316,7 @@ class Failover(Entity):
         """Advance a replica from SENT to INPROG to DONE, according to its INFO."""
         if self.stage != "reconf-slaves" or self.chosen is None or view.seen is None:
             return
+
         if view.reconf == "sent" and view.seen.master == self.chosen.address:
             self.sentinel.record("+slave-reconf-inprog", view)
             view.reconf = "inprog"
@@ -309,15 +329,11 @@ class Failover(Entity):
     def best_replica(self) -> RedisView | None:
         """Return the replica that a failover would promote now, if any is suitable."""
         candidates = [view for view in self.sentinel.views if self._is_promotable(view)]
-        return min(
-            candidates,
-            key=lambda view: (
-                view.instance.priority(),
-                -self._offset(view),
-                self._runid(view),
-            ),
-            default=None,
-        )
+        return min(candidates, key=self._promotion_order, default=None)
+
+    def _promotion_order(self, view: RedisView) -> tuple[int, float, str]:
+        """Return a replica's sort key: lowest priority, then highest offset, then lowest run ID."""
+        return view.instance.priority(), -self._offset(view), self._runid(view)
 
     def _offset(self, view: RedisView) -> float:
         """Return the replication offset by which replicas are ranked.
@@ -333,20 +349,28 @@ class Failover(Entity):
 
     def _runid(self, view: RedisView) -> str:
         """Return the run ID that breaks ties between replicas. It is random for each start."""
-        return self.kernel.stream(view.address, "runid").digest_at(view.link.peer.incarnation).hex()
+        stream = self.kernel.stream(view.address, "runid")
+        return stream.digest_at(view.link.peer.incarnation).hex()
 
     def _is_promotable(self, view: RedisView) -> bool:
+        """Return whether a server passes the filters of ``sentinelSelectSlave``."""
         sentinel = self.sentinel
-        if view.is_master or view.sdown or not view.link.connected or view.seen is None:
+        if view.is_master:
+            return False
+        if view.sdown or not view.link.connected or view.seen is None:
             return False
         if view.instance.priority() == 0:
             return False
+
+        # Its last PONG and its last INFO must be recent.
         master = sentinel.master_view
         info_limit_ns = FRESH_NS if master.sdown else FRESH_SLOW_INFO_NS
         if view.link.pong_age_ns() > FRESH_NS or not view.has_info_within(info_limit_ns):
             return False
-        down_ns = self.kernel.now - master.down_since_ns if master.sdown else 0
-        limit_ns = down_ns + 10 * sentinel.spec.down_after_milliseconds
+
+        # It must not have stopped replicating long before the master went down.
+        master_down_ns = self.kernel.now - master.down_since_ns if master.sdown else 0
+        limit_ns = master_down_ns + 10 * sentinel.spec.down_after_milliseconds
         return view.master_link_down_time() <= limit_ns
 
     def _abort(self, event: str) -> None:
@@ -357,6 +381,7 @@ class Failover(Entity):
         self.stage = "none"
         self.forced = False
         self.chosen = None
+
         for alarm in (self.election_timeout, self.step_timeout, self.reconf_timeout):
             alarm.disarm()
         for view in self.sentinel.views:
@@ -369,15 +394,15 @@ class Failover(Entity):
             self.next_attempt.arm(self.kernel.now)
 
 
-# Leader election: each Sentinel has one vote per epoch, and gives it to the first candidate.
-#
-# Source: Redis 7.0.15, ``src/sentinel.c``: ``sentinelVoteLeader`` and ``sentinelGetLeader``. The
-# winner needs a majority of all known Sentinels, including dead ones, and at least ``quorum``
-# votes. A Sentinel votes even if it does not consider the master down, and even in TILT mode.
-
-
 class Election(Entity):
-    """A Sentinel's latest vote, for ``leader`` in ``leader_epoch``. It survives restarts."""
+    """A Sentinel's latest vote, for ``leader`` in ``leader_epoch``. It survives restarts.
+
+    Each Sentinel has one vote per epoch, and gives it to the first candidate. It votes even if it
+    does not consider the master down, and even in TILT mode. The winner needs a majority of all
+    known Sentinels, including dead ones, and at least ``quorum`` votes.
+
+    Source: Redis 7.0.15, ``src/sentinel.c``: ``sentinelVoteLeader`` and ``sentinelGetLeader``.
+    """
 
     sentinel: Final[Sentinel]
     leader: str = state("")
@@ -392,12 +417,15 @@ class Election(Entity):
         sentinel = self.sentinel
         if epoch > sentinel.current_epoch:
             sentinel.adopt_epoch(epoch)
+
         if self.may_vote(epoch):
-            self.leader, self.leader_epoch = candidate, epoch
+            self.leader = candidate
+            self.leader_epoch = epoch
             sentinel.event_loop.flush_config()
             sentinel.record("+vote-for-leader", leader=candidate, epoch=epoch)
             if candidate != sentinel.name:
                 sentinel.failover.postpone()
+
         return self.leader, self.leader_epoch
 
     def may_vote(self, epoch: int) -> bool:
@@ -421,14 +449,18 @@ class Election(Entity):
             votes[self.leader] += 1
         if not votes:
             return ""
-        front_runner, count = min(votes.items(), key=lambda item: (-item[1], item[0]))
+
+        front_runner = min(votes, key=lambda name: (-votes[name], name))
         voters = len(sentinel.peers) + 1
-        return front_runner if count >= voters // 2 + 1 and count >= sentinel.spec.quorum else ""
+        has_majority = votes[front_runner] > voters // 2
+        has_quorum = votes[front_runner] >= sentinel.spec.quorum
+        return front_runner if has_majority and has_quorum else ""
 
     def cast_own_vote(self, epoch: int) -> None:
         """Vote for the Sentinel with the most votes so far, or for this one if nobody has voted."""
         if not self.may_vote(epoch):
             return
+
         votes = self._votes_of_others()
         candidate = min(votes, key=lambda name: (-votes[name], name), default=self.sentinel.name)
         self.vote(epoch, candidate)

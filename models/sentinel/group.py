@@ -50,8 +50,9 @@ class SentinelGroup(Entity):
     def add(self, process: Process, spec: SentinelSpec, network: Network, master: str) -> Sentinel:
         """Add a Sentinel that knows only the master's address."""
         stream = self.kernel.stream(process.path, "phases")
-        phases = draw_phases(stream, self.kernel.now, spec, len(self.all_members))
+        phases = draw_phases(stream, self.kernel.now, spec, index=len(self.all_members))
         sentinel = Sentinel(process, spec, network, self, master, phases)
+
         self.members = (*self.members, sentinel)
         self.all_members = (*self.all_members, sentinel)
         return sentinel
@@ -72,9 +73,12 @@ class SentinelGroup(Entity):
             master = self.instances[sentinel.master]
             for replica in master.info.replicas:
                 known_instances.discover_replica(sentinel, replica)
+
             for other in self.members:
                 if other is not sentinel:
-                    known_instances.add_sentinel(sentinel, other).link.settle()
+                    peer = known_instances.add_sentinel(sentinel, other)
+                    peer.link.settle()
+
             for view in sentinel.views:
                 view.settle()
             for channel in sentinel.channels:

@@ -41,6 +41,7 @@ class HelloChannel(Entity):
         self.link = link
         self.target = target
         self.rank = kernel.claim_rank(f"{path}/message")
+
         self._start_period(kernel.now)
         self.publish = Ticker(
             kernel,
@@ -57,11 +58,9 @@ class HelloChannel(Entity):
     def _has_update(self) -> bool:
         # Test the cheapest condition first: the peers are almost always up to date.
         outdated_peers = self.sentinel.outdated_peers
-        return (
-            bool(outdated_peers)
-            and self.link.is_responsive
-            and any(map(self._reaches, outdated_peers))
-        )
+        if not outdated_peers:
+            return False
+        return self.link.is_responsive and any(map(self._reaches, outdated_peers))
 
     def _publish(self) -> None:
         sender = self.sentinel
@@ -81,22 +80,24 @@ class HelloChannel(Entity):
         def relay() -> None:
             self.sentinel.network.send(via_host, listener.process.host.name, self.rank, deliver)
 
-        direct = listener.name == self.target
-        self.sentinel.event_loop.send(via_host, self.rank, deliver if direct else relay)
+        is_direct = listener.name == self.target
+        on_arrival = deliver if is_direct else relay
+        self.sentinel.event_loop.send(via_host, self.rank, on_arrival)
 
     # Scheduling --------------------------------------------------------------------------------
 
     def last_published_ns(self) -> int:
         """Return the arrival time of the last hello, in ns. A silent link delivers no hellos."""
-        return (
-            self._last_publish_ns(self.kernel.now)
-            if self.link.was_answering
-            else self._last_publish_before_silence()
-        )
+        if self.link.was_answering:
+            return self._last_publish_ns(self.kernel.now)
+        return self._last_publish_before_silence()
 
     def _last_publish_before_silence(self) -> int:
-        last_silence = self.link.last_silence
-        return self.published_ns if last_silence is None else self._last_publish_ns(last_silence[1])
+        if self.link.last_silence is None:
+            return self.published_ns
+
+        _, silent_since_ns = self.link.last_silence
+        return self._last_publish_ns(silent_since_ns)
 
     def _last_publish_ns(self, at_or_before_ns: int) -> int:
         """Return the time of the last hello up to the given time, in ns."""
@@ -109,10 +110,13 @@ class HelloChannel(Entity):
     def catch_up(self) -> None:
         """Publish now if a hello became due while the link was silent."""
         tick = self.publish.grid.last_tick_at_or_before(self.kernel.now)
-        if tick is not None and tick > self._last_publish_before_silence():
-            if self._has_update():
-                self._publish()
-            self.restart_schedule(self.kernel.now)
+        has_missed_hello = tick is not None and tick > self._last_publish_before_silence()
+        if not has_missed_hello:
+            return
+
+        if self._has_update():
+            self._publish()
+        self.restart_schedule(self.kernel.now)
 
     def restart_schedule(self, published_ns: int) -> None:
         """Restart the periodic schedule, with the next hello one period after ``published_ns``."""

@@ -27,6 +27,7 @@ def add_redis(sentinel: Sentinel, instance: Instance) -> RedisView:
     prefix = f"{sentinel.name}>{instance.address}"
     link = _create_link(sentinel, prefix, instance.process)
     view = RedisView(sentinel.kernel, f"{prefix}/view", sentinel, instance, link)
+
     sentinel.views = (*sentinel.views, view)
     _open_channel(sentinel, prefix, link, instance.address)
     return view
@@ -37,6 +38,7 @@ def add_sentinel(sentinel: Sentinel, other: Sentinel) -> PeerView:
     prefix = f"{sentinel.name}>{other.name}"
     link = _create_link(sentinel, prefix, other.process)
     peer = PeerView(sentinel.kernel, f"{prefix}/view", sentinel, other, link)
+
     sentinel.peers = (*sentinel.peers, peer)
     _open_channel(sentinel, prefix, link, other.name)
     sentinel.record("+sentinel", name=other.name)
@@ -47,6 +49,7 @@ def discover_replica(sentinel: Sentinel, replica: str) -> bool:
     """Add a record of a replica that the master lists, and return whether it was new."""
     if any(view.address == replica for view in sentinel.views):
         return False
+
     sentinel.record("+slave", name=replica)
     add_redis(sentinel, sentinel.group.instances[replica])
     return True
@@ -57,9 +60,11 @@ def forget_all(sentinel: Sentinel) -> None:
     replicas = tuple(view for view in sentinel.views if not view.is_master)
     forgotten = {peer.address for peer in sentinel.peers} | {view.address for view in replicas}
     closed = tuple(channel for channel in sentinel.channels if channel.target in forgotten)
+
     records: tuple[PeerView | RedisView | HelloChannel, ...] = (*sentinel.peers, *replicas, *closed)
     for record in records:
         record.retire()
+
     sentinel.channels = tuple(channel for channel in sentinel.channels if channel not in closed)
     sentinel.peers = ()
     sentinel.views = (sentinel.master_view,)
@@ -70,10 +75,10 @@ def _create_link(sentinel: Sentinel, prefix: str, peer: Process) -> Link:
     return Link(
         sentinel.kernel,
         f"{prefix}/link",
-        (sentinel.process, peer, route),
-        sentinel.ticks,
-        _ping_phase_ns(sentinel, prefix, peer),
-        sentinel.spec.down_after_milliseconds,
+        ends=(sentinel.process, peer, route),
+        ticks=sentinel.ticks,
+        ping_phase_ns=_ping_phase_ns(sentinel, prefix, peer),
+        down_after_ns=sentinel.spec.down_after_milliseconds,
         every_tick=not RECONNECTS_EACH_SECOND.applies_to(sentinel.spec.version),
     )
 
@@ -86,8 +91,10 @@ def _ping_phase_ns(sentinel: Sentinel, prefix: str, peer: Process) -> int:
     """
     if peer.path == sentinel.group.first_master:
         return sentinel.phases.ping_ns
+
     cycle_ns = ping_cycle_ns(sentinel.spec.down_after_milliseconds)
-    return sentinel.kernel.now + sentinel.kernel.stream(prefix, "ping").between(0, cycle_ns)
+    stream = sentinel.kernel.stream(prefix, "ping")
+    return sentinel.kernel.now + stream.between(0, cycle_ns)
 
 
 def _open_channel(sentinel: Sentinel, prefix: str, link: Link, target: str) -> None:

@@ -110,15 +110,18 @@ class Link(Entity):
     ) -> None:
         super().__init__(kernel, path)
         self.own_process, self.peer, route = ends
+
         self.tcp = TcpConnection(kernel, f"{path}/carrier", route, self.peer, self._current_ticks)
         self.tcp.waiting_since = self._oldest_unanswered_ns
         self.tcp.first_reopening = self._first_attempt_ns
         self.tcp.on_resumed = self._on_tcp_resumed
+
         self.down_after_ns = down_after_ns
         self.ping_period_ns = ping_period_ns(down_after_ns)
         self.every_tick = every_tick
         self.ticks = ticks
         self.ping_phase_ns = ping_phase_ns
+
         self.tcp_timeout = Timer(kernel, f"{path}/gives-up")
         self._reset_reconnect_phase()
         self.overdue = Alarm(kernel, f"{path}/overdue")
@@ -132,10 +135,11 @@ class Link(Entity):
             self._should_reconnect,
             self._reconnect,
         )
-        initial: Condition = "closed"
         self.late_answers = LateAnswers(
             kernel, f"{path}/late-answers", route, down_after_ns, self.ping
         )
+
+        initial: Condition = "closed"
         self.changes = Watch(
             kernel, f"{path}/turns", lambda: self.condition, self._on_change, initial
         )
@@ -148,10 +152,16 @@ class Link(Entity):
         """The outcome of sending a message now. It is cached because several loops read it."""
         if not self.connected:
             return "closed"
-        if not (self.own_process.running and self.tcp.is_delivering) or self.late_answers.stalled:
+
+        can_send = self.own_process.running and self.tcp.is_delivering
+        if not can_send or self.late_answers.stalled:
             return "silent"
-        if self.peer.alive and self.peer.incarnation == self.incarnation:
+
+        is_same_process = self.peer.alive and self.peer.incarnation == self.incarnation
+        if is_same_process:
             return "answering" if self.peer.running else "silent"
+
+        # Only a running host resets the connections of a dead process.
         return "reset" if self.peer.host.running else "silent"
 
     @property
@@ -172,21 +182,34 @@ class Link(Entity):
             return 0
         if self.last_silence is None:
             return self.kernel.now
+
         # Computed on demand, because it is rarely needed during a silence.
-        pings, until_ns = self.last_silence
-        last_ns = pings.last_tick_at_or_before(until_ns)
-        return self.kernel.now - (until_ns if last_ns is None else last_ns)
+        pings, silent_since_ns = self.last_silence
+        last_pong_ns = pings.last_tick_at_or_before(silent_since_ns)
+        if last_pong_ns is None:
+            last_pong_ns = silent_since_ns
+        return self.kernel.now - last_pong_ns
 
     # Lifecycle -------------------------------------------------------------------------------
 
     def next_attempt_ns(self) -> int:
         """Return the earliest time of a new connection: since 3.2, 1 s after the last attempt."""
-        now, last_ns = self.kernel.now, None
+        now = self.kernel.now
+        last_ns = self._last_attempt_ns()
+        if self.every_tick or last_ns is None:
+            return now
+        return max(now, last_ns + RECONNECT_NS)
+
+    def _last_attempt_ns(self) -> int | None:
+        """Return the start of the last connection attempt of this outage, or None."""
+        now = self.kernel.now
         if not self.connected:
-            last_ns = self.reconnect.grid.last_tick_at_or_before(now)
-        elif (first_ns := self._first_attempt_ns(now)) is not None and first_ns <= now:
-            last_ns = now - (now - first_ns) % REOPENED_EVERY_NS
-        return now if self.every_tick or last_ns is None else max(now, last_ns + RECONNECT_NS)
+            return self.reconnect.grid.last_tick_at_or_before(now)
+
+        first_ns = self._first_attempt_ns(now)
+        if first_ns is None or first_ns > now:
+            return None
+        return now - (now - first_ns) % REOPENED_EVERY_NS
 
     def reset(self, wait_ns: int = 0) -> None:
         """Reset the link for a new instance record. It connects at the next tick after ``wait_ns``.
@@ -194,15 +217,17 @@ class Link(Entity):
         A PING counts as pending from the start (``createInstanceLink`` and
         ``sentinelResetMaster``), in case the connection never succeeds.
         """
-        self.connected = self.was_answering = False
+        self.connected = False
+        self.was_answering = False
         self.last_silence = None
+
         self._stop_repeating_info()
         self._mark_ping_pending()
         self._restart_reconnect_timer(wait_ns)
 
     def settle(self) -> None:
         """Initialise the steady state: connected, with no pending PING."""
-        self.connected, self.incarnation = True, self.peer.incarnation
+        self._connect()
         self._clear_pending_ping()
         self.changes.last = "answering"
         self.was_answering = True
@@ -211,6 +236,7 @@ class Link(Entity):
         """Close the link permanently, because its record was dropped."""
         super().retire()
         self.info_first = self.on_up = self.on_silent = do_nothing
+
         for part in (self.ping, self.reconnect, self.changes, self.tcp, self.late_answers):
             part.retire()
         self.overdue.disarm()
@@ -229,9 +255,9 @@ class Link(Entity):
         # 7.0.15 tries at most once a second; 2.8.19 and 3.0.0 at every tick.
         if self.every_tick:
             return ticks
-        return periodic_ticks(
-            RECONNECT_NS + self.reconnect_drift_ns, self.reconnect_phase_ns, ticks
-        )
+
+        period_ns = RECONNECT_NS + self.reconnect_drift_ns
+        return periodic_ticks(period_ns, self.reconnect_phase_ns, ticks)
 
     def _current_ticks(self) -> Ticks:
         assert self.ticks is not None
@@ -245,25 +271,25 @@ class Link(Entity):
     def _first_attempt_ns(self, cut_ns: int) -> int | None:
         """Return the start of the first connection attempt after a partition began, or None."""
         if not self.connected:
-            return self.reconnect.grid.first_tick_after(max(cut_ns, self.reconnect_phase_ns) - 1)
+            earliest_ns = max(cut_ns, self.reconnect_phase_ns)
+            return self.reconnect.grid.first_tick_after(earliest_ns - 1)
         if self.pending_ns < 0:
             return None
+
+        # A silent connection is closed at one tick, and reopened at the next.
         ticks = self._current_ticks()
-        return ticks.first_tick_after(
-            ticks.first_tick_after(self.pending_ns + self.down_after_ns // 2)
-        )
+        closed_ns = ticks.first_tick_after(self.pending_ns + self.down_after_ns // 2)
+        return ticks.first_tick_after(closed_ns)
 
     # Loops -----------------------------------------------------------------------------------
 
     def _ping_would_hang(self) -> bool:
         # Test the rare condition first: links seldom break.
-        is_broken = self.condition in ("silent", "reset")
-        return (
-            is_broken
-            and self.pending_ns < 0
-            and self.info_since_ns < 0
-            and self.own_process.running
-        )
+        if self.condition not in ("silent", "reset"):
+            return False
+
+        awaits_reply = self.pending_ns >= 0 or self.info_since_ns >= 0
+        return not awaits_reply and self.own_process.running
 
     def _ping(self) -> None:
         if self.info_first():
@@ -284,11 +310,12 @@ class Link(Entity):
         self.tcp_timeout.clear()
 
     def _should_reconnect(self) -> bool:
-        return (
-            not self.connected
-            and self.own_process.running
-            and (self.pending_ns < 0 or (self.tcp.is_delivering and self.peer.listening))
-        )
+        """Return whether an attempt would send the first pending PING, or would succeed."""
+        if self.connected or not self.own_process.running:
+            return False
+        if self.pending_ns < 0:
+            return True
+        return self.tcp.is_delivering and self.peer.listening
 
     def _reconnect(self) -> None:
         if self.pending_ns < 0:
@@ -297,15 +324,18 @@ class Link(Entity):
             self._connect()
 
     def _connect(self) -> None:
-        self.connected, self.incarnation = True, self.peer.incarnation
+        self.connected = True
+        self.incarnation = self.peer.incarnation
 
     def _on_tcp_resumed(self) -> None:
         """Complete a connection attempt that began during the outage, or retry if it is refused."""
-        if not self.connected and self.own_process.running:
-            if self.peer.listening:
-                self._connect()
-            else:
-                self._restart_reconnect_timer()
+        if self.connected or not self.own_process.running:
+            return
+
+        if self.peer.listening:
+            self._connect()
+        else:
+            self._restart_reconnect_timer()
 
     def _mark_ping_pending(self) -> None:
         self.pending_ns = self.kernel.now
@@ -320,7 +350,8 @@ class Link(Entity):
     def _on_change(self, condition: Condition) -> None:
         if condition == "answering":
             self.was_answering = True
-            if self.pending_ns >= 0 or self.info_since_ns >= 0:
+            awaited_reply = self.pending_ns >= 0 or self.info_since_ns >= 0
+            if awaited_reply:
                 self._schedule_next_ping()
             self._stop_repeating_info()
             self._clear_pending_ping()
@@ -329,6 +360,7 @@ class Link(Entity):
             self.was_answering = False
             self.last_silence = self.ping.grid, self.kernel.now
             self.on_silent()
+
         if condition == "reset":
             self._stop_repeating_info()
             # Reconnect at the next tick. In reality, one Sentinel in a few dozen has made an
@@ -401,6 +433,7 @@ class TcpConnection(Entity):
         self.route = route
         self.peer = peer
         self.ticks = ticks
+
         self.resume_timer = Timer(kernel, f"{path}/return")
         self.silence = Watch(
             kernel, f"{path}/silence", lambda: self._is_silent, self._on_change, initial=False
@@ -423,6 +456,7 @@ class TcpConnection(Entity):
                 self.cut_ns = self.kernel.now
             self.is_delivering = False
             return
+
         next_ns = self._next_try_ns()
         if next_ns == self.kernel.now:
             self._resume()
@@ -434,13 +468,16 @@ class TcpConnection(Entity):
         opened_ns = self.first_reopening(self.cut_ns)
         if opened_ns is None or opened_ns > now:
             self.is_fresh = False
-            return compute_resume_time(now, self.waiting_since(self.cut_ns), opened_ns)
+            waiting_since_ns = self.waiting_since(self.cut_ns)
+            return compute_resume_time(now, waiting_since_ns, opened_ns)
+
         # A long outage spans many attempts. Skip all but the last few.
         skipped = (now - opened_ns) // REOPENED_EVERY_NS - 3
         opened_ns += max(0, skipped) * REOPENED_EVERY_NS
         try_ns, begun_ns = compute_connect_time(
             now, opened_ns, self._next_attempt_ns, self.route.syns_ns
         )
+
         # If no hello has become due since it was opened, none is queued.
         self.is_fresh = try_ns - begun_ns < HELLO_NS
         return try_ns
@@ -448,7 +485,8 @@ class TcpConnection(Entity):
     def _next_attempt_ns(self, opened_ns: int) -> int:
         """Return the start of the next attempt: the second tick after ``opened_ns`` + 15 s."""
         ticks = self.ticks()
-        return ticks.first_tick_after(ticks.first_tick_after(opened_ns + MIN_RECONNECT_NS))
+        closed_ns = ticks.first_tick_after(opened_ns + MIN_RECONNECT_NS)
+        return ticks.first_tick_after(closed_ns)
 
     def _resume(self) -> None:
         self.is_delivering = True
@@ -505,6 +543,7 @@ class LateAnswers(LossyConnection):
         answered_s = super().draw_stall_length_s()
         age_s = to_seconds(self.kernel.now - self.opened_ns)
         opened_s = max(self.shortest_s, _CLOSED_AFTER_S - age_s) + _REOPENING_S
+
         # With near-total loss this could loop forever, but TCP gives up after 15 min.
         while opened_s < min(answered_s, TCP_TIMEOUT_S):
             answered_s = opened_s + self._first_answer_s()
@@ -514,13 +553,21 @@ class LateAnswers(LossyConnection):
 
     def _first_answer_s(self) -> float:
         """Draw the time in seconds until a new connection's first reply; inf if none comes."""
-        p_loss, peer_got_syn = self.loss.p, False
+        p_loss = self.loss.p
+        peer_got_syn = False
         for syn_ns in self.route.syns_ns:
-            # The peer retransmits its SYN-ACK about as often.
-            peer_repeats, peer_got_syn = peer_got_syn, peer_got_syn or self.uniform() > p_loss
-            chances = peer_repeats + peer_got_syn
-            if chances and self.uniform() > p_loss**chances:
+            if peer_got_syn:
+                # The peer also retransmits its SYN-ACK, about as often.
+                syn_acks = 2
+            elif self.uniform() > p_loss:
+                peer_got_syn = True
+                syn_acks = 1
+            else:
+                continue
+
+            if self.uniform() > p_loss**syn_acks:
                 return to_seconds(syn_ns) + self._first_ping_delay_s()
+
         return float("inf")
 
     def _first_ping_delay_s(self) -> float:

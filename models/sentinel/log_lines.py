@@ -8,21 +8,29 @@ from typing import Final
 from sengu.models.base.log_lines import LogContext, LogLine, ProgramLog
 
 
+def _run_id(member: str, context: LogContext) -> str:
+    padding = "a" * 24
+    return f"{context.member_id(member)}{padding}"
+
+
 def _extract_fields(event_fields: Mapping[str, str], context: LogContext) -> Mapping[str, str]:
     """Return the fields of a line. ``name`` is its subject; ``old`` and ``new`` are masters."""
     subject = event_fields.get("name", context.leader)
+    if "new" in event_fields:
+        leader = context.address_of(event_fields["new"])
+    else:
+        leader = _run_id(event_fields.get("leader", subject), context)
+
     return {
         "master": context.group,
         "address": context.address_of(subject),
         "port": "6379",
-        "id": f"{context.member_id(subject)}{'a' * 24}",
-        "own": f"{context.member_id(context.host)}{'a' * 24}",
+        "id": _run_id(subject, context),
+        "own": _run_id(context.host, context),
         "replica": f"{context.address_of(subject)}:6379",
         "now": context.address_of(context.leader),
         "old": context.address_of(event_fields.get("old", subject)),
-        "leader": context.address_of(event_fields["new"])
-        if "new" in event_fields
-        else f"{context.member_id(event_fields.get('leader', subject))}{'a' * 24}",
+        "leader": leader,
     }
 
 

@@ -58,6 +58,7 @@ class SentinelMover(Entity):
         self.group = group
         self.network = infra.network
         self.table = infra.table
+
         self.operator = Operator(kernel, f"sentinel-mover/{store.name}", infra.trace)
         Watch(
             kernel, f"{self.path}/sees", self._crowded_master_host, self._schedule_move, initial=""
@@ -76,10 +77,12 @@ class SentinelMover(Entity):
         masters = {sentinel.reported_master for sentinel in running}
         if len(masters) != 1:
             return ""
-        host = masters.pop().partition("@")[2]
+
+        _, _, host = masters.pop().partition("@")
         hosts = [sentinel.process.host.name for sentinel in self.group.members]
         can_move = any(sentinel.process.host.name == host for sentinel in running)
-        return host if can_move and 2 * hosts.count(host) > len(hosts) else ""
+        has_majority = 2 * hosts.count(host) > len(hosts)
+        return host if can_move and has_majority else ""
 
     def _schedule_move(self, host: str) -> None:
         if host:
@@ -87,42 +90,50 @@ class SentinelMover(Entity):
 
     def _move(self) -> bool:
         host = self._crowded_master_host()
-        others = [name for name in self.store.spec.hosts if name != host]
-        targets = [name for name in others if not self.table.hosts[name].down]
         if not host:
             return False
+
+        others = [name for name in self.store.spec.hosts if name != host]
+        targets = [name for name in others if not self.table.hosts[name].down]
         if not targets:
             # All other hosts are down, so try again after another delay.
             self.operator.do_after(self.spec.after, self._move)
             return False
+
         self._relocate(host, targets[0])
         return True
 
     def _relocate(self, host: str, target: str) -> None:
-        leaving = next(
-            sentinel for sentinel in self._running_sentinels() if sentinel.process.host.name == host
-        )
+        running = self._running_sentinels()
+        leaving = next(sentinel for sentinel in running if sentinel.process.host.name == host)
         master = leaving.reported_master
         self.group.remove(leaving)
+
         self.moved += 1
         program = f"{self.store.name}-moved{self.moved}"
         process = self.table.make(program, target, self.sentinel_spec.restart)
         process.start()
         added = self.group.add(process, self.sentinel_spec, self.network, master)
         self.operator.record("sentinel-moved", stopped=leaving.name, started=added.name)
+
         self.reset_wanted = self.spec.reset
         if self._crowded_master_host() == host:
             self.operator.do_after(self.spec.after, self._move)
 
     def _may_reset(self) -> bool:
-        return (
-            self.reset_wanted
-            and all(
-                link.is_up or (link.server.role == "master" and not link.server.master)
-                for link in self.store.links.values()
-            )
-            and sum(server.role == "master" for server in self.store.servers.values()) == 1
-        )
+        """Return whether a RESET is pending, and all replicas follow a single master."""
+        if not self.reset_wanted:
+            return False
+
+        for link in self.store.links.values():
+            if link.is_up:
+                continue
+            is_master = link.server.role == "master" and not link.server.master
+            if not is_master:
+                return False
+
+        masters = sum(server.role == "master" for server in self.store.servers.values())
+        return masters == 1
 
     def _reset(self, may_reset: bool) -> None:
         if may_reset:
@@ -149,6 +160,7 @@ def rejoin_second_master(on_call: OnCall, store: RedisStore, group: SentinelGrou
         if len(answers) != 1:
             operator.record("cannot-rejoin", reason="the Sentinels disagree")
             return True
+
         master = store.servers[answers.pop()]
         for server in masters():
             if server is not master:

@@ -52,6 +52,7 @@ class PeerView(Entity):
         self.sentinel = sentinel
         self.peer = peer
         self.link = link
+
         self.ask_rank = kernel.claim_rank(f"{path}/ask-message")
         self.stale = Alarm(kernel, f"{path}/stale")
         self.ask = Ticker(
@@ -113,6 +114,8 @@ class PeerView(Entity):
             return False
         if self.peer.reports_down(self.sentinel.master) != self.reported_down:
             return True
+
+        # A candidate keeps asking until it has this peer's vote in the current epoch.
         return self.sentinel.is_failing_over and self.vote_epoch < self.sentinel.current_epoch
 
     def _is_request_due(self) -> bool:
@@ -136,9 +139,13 @@ class PeerView(Entity):
         """
         if not self._is_request_due():
             return
-        ticks, due_ns = self.sentinel.ticks, self.ask_phase_ns
-        while (tick_ns := ticks.first_tick_after(due_ns - 1)) < self.kernel.now:
+
+        ticks = self.sentinel.ticks
+        tick_ns = ticks.first_tick_after(self.ask_phase_ns - 1)
+        while tick_ns < self.kernel.now:
             due_ns = tick_ns + self._answer_lag_ns() + ASK_NS
+            tick_ns = ticks.first_tick_after(due_ns - 1)
+
         if tick_ns == self.kernel.now:
             self.send_down_query()
 
@@ -151,23 +158,32 @@ class PeerView(Entity):
 
     def send_down_query(self) -> None:
         """Send is-master-down-by-addr. During a failover, it also requests a vote."""
-        self.awaiting_reply, self.sent_ns = True, self.kernel.now
-        sender, peer = self.sentinel, self.peer
-        own_host, peer_host = sender.process.host.name, peer.process.host.name
-        own_loop, peer_loop = sender.event_loop, peer.event_loop
+        self.awaiting_reply = True
+        self.sent_ns = self.kernel.now
+
+        sender = self.sentinel
+        peer = self.peer
+        own_host = sender.process.host.name
+        peer_host = peer.process.host.name
+        own_loop = sender.event_loop
+        peer_loop = peer.event_loop
+
+        # The request carries these values, even if they change before it arrives.
         candidate = sender.name if sender.is_failing_over else ""
-        master, epoch = sender.master, sender.current_epoch
+        master = sender.master
+        epoch = sender.current_epoch
 
         def handle_request() -> None:
             is_down = peer.reports_down(master)
-            leader, leader_epoch = "", 0
+            leader = ""
+            leader_epoch = 0
             if candidate and peer.master == master:
                 leader, leader_epoch = peer.election.vote(epoch, candidate)
-            peer_loop.send(
-                own_host,
-                self.ask_rank,
-                lambda: own_loop.receive(lambda: self._on_reply(is_down, leader, leader_epoch)),
-            )
+
+            def handle_reply() -> None:
+                self._on_reply(is_down, leader, leader_epoch)
+
+            peer_loop.send(own_host, self.ask_rank, lambda: own_loop.receive(handle_reply))
 
         own_loop.send(peer_host, self.ask_rank, lambda: peer_loop.receive(handle_request))
 
@@ -175,9 +191,12 @@ class PeerView(Entity):
         self.answer_ns = self.kernel.now
         self.awaiting_reply = False
         self._restart_request_period()
+
         self.reported_down = is_down
         if leader:
-            self.vote, self.vote_epoch = leader, leader_epoch
+            self.vote = leader
+            self.vote_epoch = leader_epoch
+
         if not self._is_polling:
             self.stale.arm(self.kernel.now + ANSWER_VALID_NS)
 
@@ -190,6 +209,7 @@ class PeerView(Entity):
         if is_polling:
             self.stale.disarm()
             return
+
         tick = self.ask.grid.last_tick_at_or_before(self.kernel.now)
         last_ns = self.answer_ns if tick is None else max(tick, self.answer_ns)
         if self.reported_down or self.vote:
@@ -231,5 +251,6 @@ class PeerView(Entity):
         """Reset the record: disconnected, and without a reply."""
         self.link.reset()
         self.sentinel.get_channel(self).restart_schedule(self.kernel.now)
-        self.sdown = self.awaiting_reply = False
+        self.sdown = False
+        self.awaiting_reply = False
         self.forget_answer()

@@ -83,17 +83,20 @@ class RedisView(Entity):
         self.instance = instance
         self.address = instance.address
         self.link = link
+
         route = link.tcp.route
         self.subscription = TcpConnection(
             kernel, f"{path}/subscription", route, link.peer, lambda: sentinel.ticks
         )
         self.subscription.waiting_since = lambda cut_ns: cut_ns
         self.subscription.first_reopening = self._resubscribes_at_ns
+
         self.info_rank = kernel.claim_rank(f"{path}/info-message")
         self.info_phase_ns = sentinel.phases.info_ns
         self.wrong_role = Alarm(kernel, f"{path}/wrong-role")
         limit_ns = sentinel.spec.master_reboot_down_after_period
         self.reboot = Reboot(kernel, f"{path}/reboot", instance, limit_ns)
+
         self.info = Ticker(
             kernel,
             f"{path}/info",
@@ -108,6 +111,7 @@ class RedisView(Entity):
             self._on_period_changed,
             initial=False,
         )
+
         if not PINGS_BESIDE_INFO.applies_to(sentinel.spec.version):
             link.info_first = lambda: self._is_info_overdue
         link.on_up = self._on_link_up
@@ -132,9 +136,11 @@ class RedisView(Entity):
         Either a PONG is overdue, or a master has reported the wrong role or been loading its data
         for too long.
         """
-        return self.link.is_ping_overdue or (
-            self.is_master and (self.wrong_role.due or self.reboot.is_loading_overdue)
-        )
+        if self.link.is_ping_overdue:
+            return True
+        if not self.is_master:
+            return False
+        return self.wrong_role.due or self.reboot.is_loading_overdue
 
     @computed
     def sdown_would_change(self) -> bool:
@@ -150,6 +156,7 @@ class RedisView(Entity):
         """
         if self.is_master:
             return False
+
         link_down = self.seen is not None and self.seen.role == "slave" and not self.seen.link_up
         fast_by_link = link_down and POLLS_FAST_IF_UNLINKED.applies_to(self.sentinel.spec.version)
         return self.sentinel.odown or self.sentinel.is_failing_over or fast_by_link
@@ -181,29 +188,30 @@ class RedisView(Entity):
     def _resubscribes_at_ns(self, cut_ns: int) -> int | None:
         """Return when the subscription reopens: on reconnection, or after 6 s of silence."""
         if not self.link.connected:
-            return self.link.reconnect.grid.first_tick_after(
-                max(cut_ns, self.link.reconnect_phase_ns) - 1
-            )
-        others = range(max(1, len(self.sentinel.peers)))
+            earliest_ns = max(cut_ns, self.link.reconnect_phase_ns)
+            return self.link.reconnect.grid.first_tick_after(earliest_ns - 1)
+
+        # The silence began with the last hello of any peer.
+        publishers = max(1, len(self.sentinel.peers))
         stream = self.kernel.stream(self.path, "last-heard")
-        last_heard_ns = cut_ns - round(min(stream.uniform() for _ in others) * HELLO_NS)
+        age_in_periods = min(stream.uniform() for _ in range(publishers))
+        last_heard_ns = cut_ns - round(age_in_periods * HELLO_NS)
+
         ticks = self.sentinel.ticks
-        return ticks.first_tick_after(
-            ticks.first_tick_after(last_heard_ns + SILENT_SUBSCRIPTION_NS)
-        )
+        closed_ns = ticks.first_tick_after(last_heard_ns + SILENT_SUBSCRIPTION_NS)
+        return ticks.first_tick_after(closed_ns)
 
     # INFO ------------------------------------------------------------------------------------
 
     def _build_grid(self, ticks: Ticks) -> Grid:
-        return periodic_ticks(
-            FAST_INFO_NS if self.is_fast_polling else INFO_NS, self.info_phase_ns, ticks
-        )
+        period_ns = FAST_INFO_NS if self.is_fast_polling else INFO_NS
+        return periodic_ticks(period_ns, self.info_phase_ns, ticks)
 
     def _has_update(self) -> bool:
         """Return whether an INFO reply would report a change or could trigger a reconfiguration."""
-        return self.link.is_responsive and (
-            self.instance.info != self.seen or self.is_misconfigured
-        )
+        if not self.link.is_responsive:
+            return False
+        return self.instance.info != self.seen or self.is_misconfigured
 
     @property
     def is_misconfigured(self) -> bool:
@@ -214,20 +222,20 @@ class RedisView(Entity):
 
     def ask_info(self) -> None:
         """Send INFO; the reply describes the server as it is when the request arrives."""
-        own_host, server_host = self.sentinel.process.host.name, self.link.peer.host.name
+        own_host = self.sentinel.process.host.name
+        server_host = self.link.peer.host.name
         network = self.sentinel.network
         self.info_ns = self.kernel.now
 
         def reply() -> None:
             info_reply = self.instance.info
-            replication = self._replication_state(info_reply)
-            event_loop = self.sentinel.event_loop
-            network.send(
-                server_host,
-                own_host,
-                self.info_rank,
-                lambda: event_loop.receive(lambda: self._on_info_reply(info_reply, *replication)),
-            )
+            offset, link_down_ns = self._replication_state(info_reply)
+            loop = self.sentinel.event_loop
+
+            def handle_reply() -> None:
+                self._on_info_reply(info_reply, offset, link_down_ns)
+
+            network.send(server_host, own_host, self.info_rank, lambda: loop.receive(handle_reply))
 
         network.send(own_host, server_host, self.info_rank, lambda: self.link.peer.deliver(reply))
 
@@ -239,27 +247,32 @@ class RedisView(Entity):
         """
         if info_reply.role != "slave":
             return 0.0, None
+
         down_ns = self.instance.link_down_ns()
-        return self.instance.offset(), self.kernel.now - down_ns if down_ns else None
+        down_since_ns = self.kernel.now - down_ns if down_ns else None
+        return self.instance.offset(), down_since_ns
 
     def _last_info_ns(self) -> int:
-        answered_polls = (
-            (self.info.grid, self.kernel.now) if self.link.is_responsive else self.last_silence
-        )
-        return self._last_poll_ns(answered_polls)
+        if self.link.is_responsive:
+            return self._last_poll_ns((self.info.grid, self.kernel.now))
+        return self._last_poll_ns(self.last_silence)
 
     def _last_poll_ns(self, answered_polls: tuple[Grid, int] | None) -> int:
         if answered_polls is None:
             return self.info_ns
+
         grid, until_ns = answered_polls
         tick = grid.last_tick_at_or_before(until_ns)
         return self.info_ns if tick is None else max(tick, self.info_ns)
 
     def master_link_down_time(self) -> int:
         """Return how long the replication link had been down at the last INFO, in ns."""
-        since_ns = self.link_down_ns
-        down_ns = 0 if since_ns is None else self._last_info_ns() - since_ns
-        return max(0, down_ns // NS_PER_S * NS_PER_S)
+        if self.link_down_ns is None:
+            return 0
+
+        down_ns = self._last_info_ns() - self.link_down_ns
+        whole_seconds = max(0, down_ns // NS_PER_S)
+        return whole_seconds * NS_PER_S
 
     def last_answer_ns(self) -> int | None:
         """Return the time of the last INFO reply in ns, or None if there was none."""
@@ -277,13 +290,16 @@ class RedisView(Entity):
         """Switch the INFO period, counting from the last INFO, and send any overdue INFO."""
         period_ns = FAST_INFO_NS if fast else INFO_NS
         self.info_ns = self._last_info_ns()
-        if self.link.is_responsive and self.kernel.now - self.info_ns > period_ns:
+
+        is_overdue = self.kernel.now - self.info_ns > period_ns
+        if self.link.is_responsive and is_overdue:
             if self.sentinel.failover.forced:
                 # SENTINEL FAILOVER arrived between two ticks, so the next tick sends the INFO.
                 self.reschedule_info(self.kernel.now)
                 return
             # Send INFO even if nothing has changed, to get the offset, which a master's INFO lacks.
             self.ask_info()
+
         self.reschedule_info(self.info_ns + period_ns + TURNAROUND_NS)
 
     def _on_link_up(self) -> None:
@@ -294,6 +310,7 @@ class RedisView(Entity):
             self.info_ns = self.kernel.now
             period_ns = FAST_INFO_NS if self.is_fast_polling else INFO_NS
             self.reschedule_info(self.kernel.now + period_ns + TURNAROUND_NS)
+
         if not self.link.tcp.is_fresh:
             self.sentinel.get_channel(self).catch_up()
 
@@ -304,9 +321,9 @@ class RedisView(Entity):
         For a new record it is due immediately.
         """
         tick = self.info.grid.last_tick_at_or_before(self.kernel.now)
-        return not self.has_info or (
-            tick is not None and tick > self._last_poll_ns(self.last_silence)
-        )
+        if not self.has_info:
+            return True
+        return tick is not None and tick > self._last_poll_ns(self.last_silence)
 
     def _on_link_silent(self) -> None:
         self.last_silence = self.info.grid, self.kernel.now
@@ -327,23 +344,30 @@ class RedisView(Entity):
         previous = self.seen
         self._store_info(info_reply, offset, link_down_ns)
         now = self.kernel.now
-        if previous is not None and previous.incarnation != info_reply.incarnation:
+
+        has_restarted = previous is not None and previous.incarnation != info_reply.incarnation
+        if has_restarted:
             self.sentinel.record("+reboot", self)
             self.reboot.start(info_reply.incarnation)
-        if info_reply.role != (self.role if previous is None else previous.role):
+
+        previous_role = self.role if previous is None else previous.role
+        if info_reply.role != previous_role:
             self.role_ns = now
             as_configured = info_reply.role == self.role
             self.sentinel.record("+role-change" if as_configured else "-role-change", self)
+
         if previous is None or previous.master != info_reply.master:
             self.master_ns = now
         self._check_master_role(info_reply)
+
         if self.is_master and info_reply.role == "master":
             self.sentinel.discover_replicas(info_reply.replicas)
         if not self.sentinel.tilt:
             self.sentinel.act_on_info(self)
 
     def _store_info(self, info_reply: Info, offset: float, link_down_ns: int | None) -> None:
-        self.seen, self.has_info = info_reply, True
+        self.seen = info_reply
+        self.has_info = True
         self.link_down_ns = link_down_ns
         if info_reply.role == "slave":
             self.slave_offset = offset
@@ -388,14 +412,15 @@ class RedisView(Entity):
         and both commands share one connection. The INFO reply therefore already reflects the
         command.
         """
-        own_host, server_host = self.sentinel.process.host.name, self.link.peer.host.name
+        own_host = self.sentinel.process.host.name
+        server_host = self.link.peer.host.name
         self.sentinel.network.send(
             own_host, server_host, self.info_rank, lambda: self.link.peer.deliver(command)
         )
-        if (
-            self.link.is_responsive
-            and self.info.grid.last_tick_at_or_before(self.kernel.now) == self.kernel.now
-        ):
+
+        now = self.kernel.now
+        is_info_due = self.link.is_responsive and self.info.grid.last_tick_at_or_before(now) == now
+        if is_info_due:
             self.ask_info()
 
     # Lifecycle -------------------------------------------------------------------------------
@@ -405,13 +430,18 @@ class RedisView(Entity):
         self.link.reset(wait_ns)
         self.sentinel.get_channel(self).restart_schedule(self.kernel.now)
         self.wrong_role.disarm()
+
         self.seen = None
         self.has_info = False
         self.last_silence = None
         self.sdown = False
         self.reconf = "none"
-        self.slave_offset, self.link_down_ns = 0.0, None
-        self.info_ns = self.role_ns = self.master_ns = self.kernel.now
+        self.slave_offset = 0.0
+        self.link_down_ns = None
+
+        self.info_ns = self.kernel.now
+        self.role_ns = self.kernel.now
+        self.master_ns = self.kernel.now
         self.down_since_ns = -1
 
     def retire(self) -> None:
@@ -425,7 +455,8 @@ class RedisView(Entity):
         """Initialise the steady state, in which the server's current state is known."""
         self.link.settle()
         info_reply = self.instance.info
-        self._store_info(info_reply, *self._replication_state(info_reply))
+        offset, link_down_ns = self._replication_state(info_reply)
+        self._store_info(info_reply, offset, link_down_ns)
 
 
 # A restarted master answers PING with LOADING while it loads its data, and Sentinel accepts that as

@@ -81,16 +81,21 @@ class Sentinel(Entity):
         self.network = network
         self.group = group
         self.phases = phases
+
         fsyncs = 3 if SYNCS_DIRECTORY.applies_to(spec.version) else 1
-        fsyncs -= SYNCS_FILE_ONCE.applies_to(spec.version)
+        if SYNCS_FILE_ONCE.applies_to(spec.version):
+            fsyncs -= 1
         self.event_loop = EventLoop(process, network, fsyncs, self._on_blocked)
-        phase_ns = kernel.now + kernel.stream(self.path, "timer").between(0, max(TICK_GAPS_NS))
-        self.ticks = self._new_ticks(phase_ns)
+
+        first_gap_ns = kernel.stream(self.path, "timer").between(0, max(TICK_GAPS_NS))
+        self.ticks = self._new_ticks(kernel.now + first_gap_ns)
+
         self.election = Election(self)
         self.failover = Failover(self)
         self.tilt_timeout = Alarm(kernel, f"{self.path}/tilt-over")
         self.master_view = known_instances.add_redis(self, group.instances[master])
         self.client_view = ClientView(self)
+
         self.timer = Ticker(
             kernel,
             f"{self.path}/timer",
@@ -123,7 +128,9 @@ class Sentinel(Entity):
         """Whether ODOWN applies: the master is SDOWN here, and a quorum agrees."""
         if not self.master_view.sdown:
             return False
-        return 1 + sum([peer.reported_down for peer in self.peers]) >= self.spec.quorum
+
+        agreeing_peers = sum([peer.reported_down for peer in self.peers])
+        return 1 + agreeing_peers >= self.spec.quorum
 
     @property
     def reported_master(self) -> str:
@@ -153,9 +160,11 @@ class Sentinel(Entity):
         for view in self.views:
             if view.sdown_would_change:
                 return True
+
         for peer in self.peers:
             if peer.sdown_would_change or peer.has_expired or peer.is_unanswered:
                 return True
+
         if self.meets_odown_condition != self.odown:
             return True
         return self.failover.is_start_due or self.failover.is_step_due
@@ -164,36 +173,45 @@ class Sentinel(Entity):
         """Run one tick of ``sentinelTimer``: first the master, then replicas, then peers."""
         if not self.process.running:
             return
-        should_ask = self.tilt
-        if self.tilt:
+
+        # In TILT mode, a Sentinel does not act.
+        was_in_tilt = self.tilt
+        if was_in_tilt:
             if not self.tilt_timeout.due:
                 return
             self.tilt = False
             self.record("-tilt")
-        should_ask |= self._check_sdown(self.master_view)
-        should_ask &= self.master_sdown
+
+        sdown_changed = self._check_sdown(self.master_view)
+        needs_opinions = self.master_sdown and (sdown_changed or was_in_tilt)
         self._check_odown()
-        if self.failover.is_start_due:
+
+        needs_votes = self.failover.is_start_due
+        if needs_votes:
             self.failover.start()
-            should_ask = True
         self.failover.step()
+
         self._expire_answers()
         for peer in self.peers:
-            if should_ask:
+            if needs_opinions or needs_votes:
                 peer.ask_now()
             else:
                 peer.repeat_request()
+
         records: tuple[RedisView | PeerView, ...] = (*self.views, *self.peers)
         for record in records:
             self._check_sdown(record)
+
         if self.failover.stage == "update-config" and self.failover.chosen is not None:
             for peer in self.peers:
                 peer.ask_before_switch()
             self.switch_master(self.failover.chosen.address)
 
     def _check_sdown(self, view: RedisView | PeerView) -> bool:
+        """Begin or end an instance's SDOWN, and return whether it changed."""
         if not view.sdown_would_change:
             return False
+
         view.sdown = not view.sdown
         if view.sdown:
             view.down_since_ns = self.kernel.now
@@ -222,16 +240,22 @@ class Sentinel(Entity):
         """Advance the failover or reconfigure a replica after its INFO. Not called in TILT."""
         if view.is_master or view.seen is None:
             return
+
         self.failover.track_reconfiguration(view)
-        if view.seen.role == "master":
-            if view is self.failover.chosen:
-                if self.failover.stage == "wait-promotion":
-                    self.failover.on_promoted()
-            elif view.may_convert():
-                self.record("+convert-to-slave", view)
+
+        if view.seen.role != "master":
+            follows_wrong_master = view.seen.master != self.master
+            if follows_wrong_master and view.may_repoint():
+                self.record("+fix-slave-config", view)
                 view.send_replicaof(self.master)
-        elif view.seen.master != self.master and view.may_repoint():
-            self.record("+fix-slave-config", view)
+            return
+
+        # A replica that claims to be a master was either just promoted, or must be demoted.
+        if view is self.failover.chosen:
+            if self.failover.stage == "wait-promotion":
+                self.failover.on_promoted()
+        elif view.may_convert():
+            self.record("+convert-to-slave", view)
             view.send_replicaof(self.master)
 
     def hello(self) -> tuple[str, int, str, int]:
@@ -274,8 +298,10 @@ class Sentinel(Entity):
         if name not in self.peer_names:
             known_instances.add_sentinel(self, self.group.member(name))
             self.event_loop.flush_config()
+
         if epoch > self.current_epoch:
             self.adopt_epoch(epoch)
+
         if config_epoch > self.config_epoch:
             self.config_epoch = config_epoch
             if master != self.master:
@@ -301,20 +327,25 @@ class Sentinel(Entity):
         replies about the old master remain valid for their 5 s, so a ``down-after-milliseconds``
         that ends before the connection is made starts a second failover (redis issue 8607).
         """
-        old, info_ns = self.master, self.master_view.last_answer_ns()
+        old_address = self.master
+        info_ns = self.master_view.last_answer_ns()
         last_published_ns = self.get_channel(self.master_view).last_published_ns()
         wait_ns = self.master_view.link.next_attempt_ns() - self.kernel.now
+
         view = next((view for view in self.views if view.address == address), None)
         if view is None:
             view = known_instances.add_redis(self, self.group.instances[address])
-        self.record("+switch-master", old=old, new=address)
+
+        self.record("+switch-master", old=old_address, new=address)
         self.failover.clear(allow_retry=True)
         self.master_view = view
         self.odown = False
+
         for record in self.views:
             # At least a nanosecond, because the leader switches at the end of a tick.
             record.reset(max(1, wait_ns) if record is view else 1)
         view.inherit_schedules(info_ns, last_published_ns)
+
         self.event_loop.flush_config()
         self.client_view.publish_switch(address)
 
@@ -334,7 +365,7 @@ class Sentinel(Entity):
     def _on_blocked(self, until_ns: int) -> None:
         """Delay the next tick if it falls within a configuration write."""
         if self.ticks.first_tick_after(self.kernel.now) < until_ns:
-            self._restart_timer(until_ns, until_ns - self.kernel.now)
+            self._restart_timer(until_ns, gap_ns=until_ns - self.kernel.now)
 
     def _restart_timer(self, phase_ns: int, gap_ns: int) -> None:
         """Restart the timer at ``phase_ns``, and enter TILT if ``gap_ns`` exceeds 2 s.
@@ -346,6 +377,7 @@ class Sentinel(Entity):
         self.timer.reschedule_ticks(self.ticks)
         for record in self._records():
             record.reschedule_ticks(self.ticks)
+
         if gap_ns > TILT_TRIGGER_NS:
             self.tilt = True
             self.tilt_timeout.arm(phase_ns + TILT_NS)
@@ -366,6 +398,7 @@ class Sentinel(Entity):
         self.tilt_timeout.disarm()
         self.odown = False
         self.failover.clear(allow_retry=True)
+
         for view in self.views:
             view.reset()
         for peer in self.peers:
@@ -373,7 +406,7 @@ class Sentinel(Entity):
 
     def on_start(self) -> None:
         """Start from the configuration file: epochs, vote, master and known instances."""
-        self._restart_timer(self.kernel.now, 0)
+        self._restart_timer(self.kernel.now, gap_ns=0)
         for view in self.views:
             view.reset()
         for peer in self.peers:
@@ -389,9 +422,11 @@ class Sentinel(Entity):
         """
         info_ns = self.master_view.last_answer_ns()
         last_published_ns = self.get_channel(self.master_view).last_published_ns()
+
         self.record("+reset-master")
         self.failover.clear(allow_retry=True)
         self.odown = False
+
         known_instances.forget_all(self)
         self.master_view.reset()
         self.master_view.inherit_schedules(info_ns, last_published_ns)

@@ -29,7 +29,8 @@ def _label_master_event(event: str, fields: Fields) -> str:
 def propose_majority_quorum(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
     """Propose lowering the quorum to a majority, the minimum that a failover needs anyway."""
     for name, group in design.sentinel.items():
-        if group.quorum > (majority := len(group.processes) // 2 + 1):
+        majority = len(group.processes) // 2 + 1
+        if group.quorum > majority:
             text = f"Set the quorum of the Sentinels of {name} to {majority}"
             yield ProposedChange(text, (f"sentinel.{name}.quorum={majority}",))
 
@@ -78,7 +79,8 @@ def propose_third_sentinel(design: DesignSpec, system: System) -> Iterator[Propo
     """Propose three Sentinels with a quorum of two, so that one alone cannot start a failover."""
     for change in propose_more_voters(design, system):
         path = change.overrides[-1].parent.removesuffix(".processes")
-        if design.sentinel[path.partition(".")[2]].quorum == 1:
+        _, _, name = path.partition(".")
+        if design.sentinel[name].quorum == 1:
             settings = (*change.settings, f"{path}.quorum=2")
             yield change._replace(text=f"{change.text}, and set quorum to 2", settings=settings)
         else:

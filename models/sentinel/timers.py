@@ -118,12 +118,19 @@ def draw_phases(stream: Stream, now_ns: int, spec: SentinelSpec, index: int) -> 
     sooner.
     """
     cycle_ns = ping_cycle_ns(spec.down_after_milliseconds)
-    ping_u, info_u, hello_u = stream.uniform(), stream.uniform(), stream.uniform()
+    ping_u = stream.uniform()
+    info_u = stream.uniform()
+    hello_u = stream.uniform()
+
     if spec.started_apart is None:
         ping_ns = round(ping_u * cycle_ns)
     else:
         cycles = spec.started_ago / cycle_ns
         drift_s = NormalDist().inv_cdf(ping_u) * WAIT_SD_S * sqrt(cycles)
         ping_ns = round(index * spec.started_apart + drift_s * NS_PER_S) % cycle_ns
-    info_ns, hello_ns = round(info_u * INFO_NS), round(hello_u * HELLO_NS)
-    return Phases(now_ns + ping_ns, now_ns + info_ns, now_ns + hello_ns)
+
+    return Phases(
+        ping_ns=now_ns + ping_ns,
+        info_ns=now_ns + round(info_u * INFO_NS),
+        hello_ns=now_ns + round(hello_u * HELLO_NS),
+    )
