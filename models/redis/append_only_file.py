@@ -39,23 +39,29 @@ class AppendOnlyFile(Entity):
 
     def __init__(self, process: Process, appendfsync: str) -> None:
         super().__init__(process.kernel, f"{process.path}/aof")
-        self.process, self.appendfsync = process, appendfsync
+        self.process = process
+        self.appendfsync = appendfsync
         self.blocks = Timer(self.kernel, f"{self.path}/blocks")
         Watch(self.kernel, f"{self.path}/stall", self._stalled_incarnation, self._on_stall, 0)
 
     def _stalled_incarnation(self) -> int:
         process = self.process
-        return process.incarnation if process.host.disk_stalls and process.alive else 0
+        is_stalled = process.host.disk_stalls and process.alive
+        return process.incarnation if is_stalled else 0
 
     def _on_stall(self, incarnation: int) -> None:
         self.blocks.clear()
-        if self.process.alive and self.blocked == self.process.incarnation:
+        was_blocked = self.process.alive and self.blocked == self.process.incarnation
+        if was_blocked:
             self.process.end_hang()
         self.blocked = 0
+
         if incarnation:
-            now, (low_ns, high_ns) = self.kernel.now, _BLOCKS_AFTER_NS[self.appendfsync]
+            now = self.kernel.now
+            low_ns, high_ns = _BLOCKS_AFTER_NS[self.appendfsync]
             share = self.kernel.stream(self.path, "blocks").uniform_at(now)
-            self.blocks.set(now + low_ns + round(share * (high_ns - low_ns)), self._block)
+            delay_ns = low_ns + round(share * (high_ns - low_ns))
+            self.blocks.set(now + delay_ns, self._block)
 
     def _block(self) -> None:
         if self._stalled_incarnation():

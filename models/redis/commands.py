@@ -24,11 +24,13 @@ def _ping(target: RedisTarget) -> str:
 
 
 def _info(target: RedisTarget) -> dict[str, object]:
-    server, store = target.server, target.runbook.store
+    server = target.server
+    store = target.runbook.store
     if server.master is None:
         links = store.links.values()
         replicas = sum(link.is_up and link.server.master is server for link in links)
         return {"role": "master", "connected_slaves": replicas}
+
     link_status = "up" if store.links[server.address].is_up else "down"
     master = server.master.process.host.name
     return {"role": "slave", "master_host": master, "master_link_status": link_status}
@@ -40,9 +42,9 @@ def _promote(target: RedisTarget) -> str:
 
 
 def _follow(target: RedisTarget, host: str, port: str) -> str:
-    _require_loaded(target).replicaof(
-        target.require_other_server(target.runbook.store.server_on(host), host)
-    )
+    server = _require_loaded(target)
+    master = target.require_other_server(target.runbook.store.server_on(host), host)
+    server.replicaof(master)
     return "OK"
 
 

@@ -39,6 +39,7 @@ class Acknowledgements(Entity):
         self.link = link
         self.route = master.network.route(master.process.host.name, replica.process.host.name)
         self.lag = Alarm(kernel, f"{self.path}/lag")
+
         Watch(
             kernel,
             f"{self.path}/flows",
@@ -78,7 +79,9 @@ class Acknowledgements(Entity):
             self.connected = True
             self.lag.disarm()
             return
-        self.lag.arm(self.kernel.now + self.master.spec.min_replicas_max_lag + self._extra_lag_ns())
+
+        lag_ns = self.master.spec.min_replicas_max_lag + self._extra_lag_ns()
+        self.lag.arm(self.kernel.now + lag_ns)
 
     def _extra_lag_ns(self) -> int:
         """Draw how long a replica still counts after ``min-replicas-max-lag``: 0 to 2 s, in ns.
@@ -90,6 +93,7 @@ class Acknowledgements(Entity):
         fraction = self.kernel.stream(self.master.path, "second").uniform_at(now)
         cron = self.kernel.stream(self.master.path, "cron").uniform_at(now)
         age = self.kernel.stream(self.path, "last-ack").uniform_at(now)
+
         this_second = 1.0 if age < fraction else 0.0
         return round((this_second - fraction + cron) * NS_PER_S)
 
@@ -107,6 +111,7 @@ def count_good_replicas(master: RedisServer, links: tuple[Replication, ...]) -> 
     """Keep ``master.good_replicas`` up to date, if ``min-replicas-to-write`` is set."""
     if master.spec.min_replicas_to_write == 0:
         return
+
     replicas = tuple(Acknowledgements(master, link) for link in links if link.server is not master)
 
     def count() -> int:

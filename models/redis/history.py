@@ -29,7 +29,8 @@ class History(Branches):
         the replication offset restarts at 0.
         """
         self._backlog_from.append(backlog_from)
-        self._origin.append(self._origin[head.branch] if keeps_offset else head.offset)
+        origin = self._origin[head.branch] if keeps_offset else head.offset
+        self._origin.append(origin)
         return super().fork(head)
 
     def replication_offset(self, head: Head) -> float:
@@ -45,5 +46,9 @@ class History(Branches):
         """
         if replica.branch == master.branch:
             return replica.offset <= master.offset
-        fork, backlog_from = self._fork_of[master.branch], self._backlog_from[master.branch]
-        return replica.branch == fork.branch and backlog_from <= replica.offset <= fork.offset
+
+        fork = self._fork_of[master.branch]
+        backlog_from = self._backlog_from[master.branch]
+        has_previous_id = replica.branch == fork.branch
+        is_in_backlog = backlog_from <= replica.offset <= fork.offset
+        return has_previous_id and is_in_backlog

@@ -56,8 +56,13 @@ class Instance(Entity):
             for address, other in self.group.items()
             if other.server.master is server and other.link.phase in ("syncing", "streaming")
         )
-        master = server.master.address if server.master is not None else ""
-        return Info(server.role, master, self.link.is_up, self.process.incarnation, replicas)
+        return Info(
+            master=server.master.address if server.master is not None else "",
+            role=server.role,
+            link_up=self.link.is_up,
+            incarnation=self.process.incarnation,
+            replicas=replicas,
+        )
 
     @property
     def loading(self) -> bool:
@@ -76,23 +81,22 @@ class Instance(Entity):
         therefore ranks below any replica that has synchronised, however stale.
         """
         server = self.server
-        return (
-            server.history.replication_offset(server.current_head()) if server.has_offset else -1.0
-        )
+        if not server.has_offset:
+            return -1.0
+        return server.history.replication_offset(server.current_head())
 
     def link_down_ns(self) -> int:
         """Return INFO's ``master_link_down_since_seconds`` in ns, or 0 if the link is up.
 
         A master also returns 0. Before 6.2.2, a replica that has never connected counts from 1970.
         """
-        since_ns = self.link.since_ns if self.server.role == "slave" else -1
-        if since_ns < 0:
+        if self.server.role != "slave" or self.link.since_ns < 0:
             return 0
-        if not self.link.was_linked:
-            return (
-                0 if REPORTS_NEVER_LINKED.applies_to(self.server.spec.version) else _SINCE_1970_NS
-            )
-        return self.kernel.now - since_ns
+        if self.link.was_linked:
+            return self.kernel.now - self.link.since_ns
+        if REPORTS_NEVER_LINKED.applies_to(self.server.spec.version):
+            return 0
+        return _SINCE_1970_NS
 
     def replicaof_no_one(self) -> None:
         """Handle REPLICAOF NO ONE, which is rejected while the server is loading."""
@@ -112,5 +116,6 @@ class Instance(Entity):
 def create_instances(links: Mapping[str, Replication]) -> dict[str, Instance]:
     """Create the instances of a group from their replication links, keyed by address."""
     group: dict[str, Instance] = {}
-    group.update((address, Instance(link, group)) for address, link in links.items())
+    for address, link in links.items():
+        group[address] = Instance(link, group)
     return group

@@ -12,8 +12,12 @@ from sengu.models.base.log_lines import LogContext, LogLine, ProgramLog
 
 
 def _extract_fields(event_fields: Mapping[str, str], context: LogContext) -> Mapping[str, str]:
-    master = f"{context.address_of(event_fields.get('master', context.leader))}:6379"
-    return {"master": master, "id": f"{context.member_id(context.leader)}{'0' * 24}:5312"}
+    master = event_fields.get("master", context.leader)
+    padding = "0" * 24
+    return {
+        "master": f"{context.address_of(master)}:6379",
+        "id": f"{context.member_id(context.leader)}{padding}:5312",
+    }
 
 
 REDIS_LOG: Final = ProgramLog(

@@ -59,16 +59,17 @@ class Replication(Entity):
         self.server = server
         self.silence = Alarm(kernel, f"{self.path}/repl-timeout")
         self.syncing = Timer(kernel, f"{self.path}/sync")
+
         phase_ns = kernel.stream(self.path, "cron").between(0, REPLICATION_CRON_NS)
         grid = Regular(phase_ns, REPLICATION_CRON_NS)
         self.cron = Ticker(kernel, f"{self.path}/cron", grid, self._should_connect, self._connect)
+
         writes = Traffic(self._writes_per_s, self._missing_writes)
-        self.data = self._create_direction(
-            "data", Sender(self._is_data_blocked, self._next_data_ns, lambda _: None, writes)
-        )
-        self.acks = self._create_direction(
-            "acks", Sender(self._are_acks_blocked, self._next_ack_ns, self._drop_time_ns)
-        )
+        data_sender = Sender(self._is_data_blocked, self._next_data_ns, lambda _: None, writes)
+        ack_sender = Sender(self._are_acks_blocked, self._next_ack_ns, self._drop_time_ns)
+        self.data = self._create_direction("data", data_sender)
+        self.acks = self._create_direction("acks", ack_sender)
+
         Watch(kernel, f"{self.path}/broken", lambda: self.is_broken, self._on_broken, initial=False)
         Watch(
             kernel,
@@ -78,15 +79,16 @@ class Replication(Entity):
             initial=False,
         )
         server.socket.fill_while(lambda: self._is_connected and self.data.carries)
+
         server.role_listeners = (*server.role_listeners, self._on_role_changed)
         Watch(
             kernel,
             f"{self.path}/alive",
             lambda: server.process.alive,
             self._on_alive_changed,
-            False,
+            initial=False,
         )
-        Watch(kernel, f"{self.path}/begins", lambda: self._is_ready, self._on_ready, False)
+        Watch(kernel, f"{self.path}/begins", lambda: self._is_ready, self._on_ready, initial=False)
 
     def _create_direction(self, name: str, sender: Sender) -> TcpDirection:
         return TcpDirection(self.kernel, f"{self.path}/{name}", lambda: self._route, sender)
@@ -108,15 +110,13 @@ class Replication(Entity):
     @property
     def is_master_reachable(self) -> bool:
         """Whether a new connection to the master would succeed now."""
-        master, route = self.server.master, self._route
-        return (
-            master is not None
-            and route is not None
-            and self.server.process.running
-            and master.process.running
-            and route.open
-            and not self.server.replication_faults.receiver
-        )
+        master = self.server.master
+        route = self._route
+        if master is None or route is None:
+            return False
+
+        both_running = self.server.process.running and master.process.running
+        return both_running and route.open and not self.server.replication_faults.receiver
 
     @property
     def _is_same_stream(self) -> bool:
@@ -144,9 +144,11 @@ class Replication(Entity):
     @property
     def _is_connected(self) -> bool:
         """Whether the master is running, and the stream between the two hosts is intact."""
-        master, route = self.server.master, self._route
+        master = self.server.master
+        route = self._route
         if self.phase != "streaming" or master is None or route is None:
             return False
+
         is_open = route.open and not route.connection.stalled
         return is_open and master.process.running and self._is_same_stream
 
@@ -157,10 +159,13 @@ class Replication(Entity):
             return False
         if self.silence.due or self.server.replication_faults.receiver:
             return True
+
         master = self.server.master
         if master is None or not self.server.process.running:
             return False
-        return self._can_detect_close and not (master.process.alive and self._is_same_stream)
+        if not self._can_detect_close:
+            return False
+        return not (master.process.alive and self._is_same_stream)
 
     @property
     def _can_detect_close(self) -> bool:
@@ -169,22 +174,24 @@ class Replication(Entity):
         A restarted master sends nothing by itself. It resets the connection when the replica's next
         ACK arrives.
         """
-        master, route = self.server.master, self._route
-        if master is None or route is None or not (route.open and master.process.host.running):
+        master = self.server.master
+        route = self._route
+        if master is None or route is None:
             return False
+        if not route.open or not master.process.host.running:
+            return False
+
         same_run = master.process.incarnation == self.incarnation
         return self.acks.carries or (same_run and self.data.carries)
 
     @property
     def _can_connect(self) -> bool:
         master = self.server.master
-        return (
-            self.is_master_reachable
-            and master is not None
-            and not master.loading
-            and not self.server.loading
-            and (master.role == "master" or self._get_link(master)._is_linked)
-        )
+        if not self.is_master_reachable or master is None:
+            return False
+        if master.loading or self.server.loading:
+            return False
+        return master.role == "master" or self._get_link(master)._is_linked
 
     @property
     def _is_linked(self) -> bool:
@@ -194,14 +201,20 @@ class Replication(Entity):
     def settle(self) -> None:
         """Initialise the steady state, in sync with the master."""
         master = self.server.master
-        self.server.resumable = self.server.has_offset = True
-        if master is not None:
-            self._disconnect("connecting")
-            self.incarnation, self.resets_seen = master.process.incarnation, master.resets
-            self.server.head = master.current_head()
-            self.server.store_resync_dump()
-            self.phase = "streaming"
-            self.since_ns, self.was_linked = -1, True
+        self.server.resumable = True
+        self.server.has_offset = True
+        if master is None:
+            return
+
+        self._disconnect("connecting")
+        self.incarnation = master.process.incarnation
+        self.resets_seen = master.resets
+        self.server.head = master.current_head()
+        self.server.store_resync_dump()
+
+        self.phase = "streaming"
+        self.since_ns = -1
+        self.was_linked = True
 
     # Connecting ------------------------------------------------------------------------------
 
@@ -214,9 +227,11 @@ class Replication(Entity):
         self.incarnation = master.process.incarnation
         self.resets_seen = master.resets
         self._renew_connection()
+
         if self._can_resync_partially(master):
             self._start_streaming("partial-resync")
             return
+
         self.phase = "syncing"
         self.server.record("full-resync-started", master=master.address)
         done_ns = self._transfer_end_ns(master) + self._load_ns + SYNC_HANDSHAKE_NS
@@ -232,9 +247,11 @@ class Replication(Entity):
         """
         if not self.server.resumable:
             return False
-        resyncs = RESYNCS_AFTER_FAILOVER.applies_to(self.server.spec.version)
-        if not resyncs and self.server.head.branch != master.head.branch:
+
+        knows_previous_id = RESYNCS_AFTER_FAILOVER.applies_to(self.server.spec.version)
+        if not knows_previous_id and self.server.head.branch != master.head.branch:
             return False
+
         own_head = self.server.current_head()
         shares_history = self.server.history.allows_partial_resync(master.current_head(), own_head)
         return shares_history and master.backlog_covers(own_head, self.server.in_sync_ns)
@@ -254,21 +271,30 @@ class Replication(Entity):
         configured delay of 5 s, the measured wait was 4.1 to 5.8 s
         (``tests/fidelity/data/redis-real``).
         """
-        now, transfer_ns = self.kernel.now, master.spec.dataset.transfer_time
+        now = self.kernel.now
+        transfer_ns = master.spec.dataset.transfer_time
         if not master.spec.diskless:
             return now + transfer_ns
+
         self.snapshots = master.snapshots
-        return self.snapshots.join(self.path, now, self._snapshot_due_ns(master), transfer_ns)
+        due_ns = self._snapshot_due_ns(master)
+        return self.snapshots.join(self.path, now, due_ns, transfer_ns)
 
     def _snapshot_due_ns(self, master: RedisServer) -> int:
-        now, delay_ns = self.kernel.now, master.spec.repl_diskless_sync_delay
+        now = self.kernel.now
+        delay_ns = master.spec.repl_diskless_sync_delay
         if delay_ns == 0:
             return now
+
+        # The master counts whole seconds on its own clock, which is a fraction of a second ahead.
         fraction = self.kernel.stream(master.path, "clock").uniform_at(0)
         ahead_ns = round(fraction * NS_PER_S)
         asked_s = (now + ahead_ns) // NS_PER_S
-        elapsed_ns = (asked_s - delay_ns // -NS_PER_S) * NS_PER_S - ahead_ns
-        return self._get_link(master).cron.grid.first_tick_after(elapsed_ns - 1)
+        delay_s = (delay_ns + NS_PER_S - 1) // NS_PER_S
+        due_ns = (asked_s + delay_s) * NS_PER_S - ahead_ns
+
+        master_cron = self._get_link(master).cron
+        return master_cron.grid.first_tick_after(due_ns - 1)
 
     def _on_sync_done(self) -> None:
         master = self.server.master
@@ -276,15 +302,19 @@ class Replication(Entity):
         if master is None or not arrives:
             self._disconnect("connecting")
             return
+
         self.server.discard(master.current_head(), master.rolled_back_ns)
         self.server.store_resync_dump()
         self._start_streaming("full-resync")
 
     def _start_streaming(self, resync: str) -> None:
         self.phase = "streaming"
-        self.since_ns, self.was_linked = -1, True
-        self.server.resumable = self.server.has_offset = True
+        self.since_ns = -1
+        self.was_linked = True
+        self.server.resumable = True
+        self.server.has_offset = True
         self.server.record("link-up", how=resync)
+
         # The watch on `flows` does not fire if writes from another master were arriving until now.
         if self.is_receiving:
             self.server.start_receiving()
@@ -304,10 +334,13 @@ class Replication(Entity):
             self.snapshots = None
         self.silence.disarm()
         self._renew_connection()
-        if self.since_ns < 0:
+
+        was_up = self.since_ns < 0
+        if was_up:
             self.since_ns = self.kernel.now
             if phase != "off":
                 self.server.record("link-down")
+
         self.server.stop_receiving()
         self.phase = phase
 
@@ -316,6 +349,7 @@ class Replication(Entity):
             self.silence.disarm()
             self.server.start_receiving()
             return
+
         self.server.receive_in_flight()
         if self.phase == "streaming":
             self.silence.arm(self._timeout_at_ns())
@@ -328,15 +362,16 @@ class Replication(Entity):
         """
         into_second = self.kernel.stream(self.path, "silent").uniform_at(self.kernel.now)
         beyond_ns = round((1 - into_second) * NS_PER_S)
-        return self.cron.grid.first_tick_after(
-            self.kernel.now + self.server.spec.repl_timeout + beyond_ns
-        )
+        exceeded_ns = self.kernel.now + self.server.spec.repl_timeout + beyond_ns
+        return self.cron.grid.first_tick_after(exceeded_ns)
 
     def _on_role_changed(self) -> None:
         """Drop the old link after SLAVEOF. Since 6.2, connect to the new master immediately."""
-        self._disconnect("connecting" if self.server.role == "slave" else "off")
         if self.server.role == "slave":
+            self._disconnect("connecting")
             self._connect_immediately()
+        else:
+            self._disconnect("off")
 
     def _connect_immediately(self) -> None:
         if CONNECTS_AT_ONCE.applies_to(self.server.spec.version) and self._can_connect:
@@ -359,6 +394,7 @@ class Replication(Entity):
         """
         if not is_ready or self.server.process.incarnation == 1:
             return
+
         self.cron.reschedule_ticks(Regular(self.kernel.now + FIRST_CRON_NS, REPLICATION_CRON_NS))
         if self._should_connect():
             self._connect()
@@ -371,9 +407,11 @@ class Replication(Entity):
 
     def _is_blocked(self, receiver: RedisServer | None) -> bool:
         """Return whether a connection exists but data cannot reach the receiver's host."""
-        master, route = self.server.master, self._route
+        master = self.server.master
+        route = self._route
         if receiver is None or master is None or route is None:
             return False
+
         both_on = not (master.process.host.down or self.server.process.host.down)
         is_open = route.open and both_on and receiver.process.host.running
         return self.phase in ("syncing", "streaming") and not is_open
@@ -386,10 +424,13 @@ class Replication(Entity):
 
     def _next_data_ns(self) -> int:
         """Draw the time of the master's next send: a write, a Sentinel's hello or a PING."""
-        now, master = self.kernel.now, self.server.master
+        now = self.kernel.now
+        master = self.server.master
         written_per_s = master.write_rate_per_s if master is not None else 0.0
         period_s = 1.0 / (written_per_s + self.server.hellos_per_s + PINGS_PER_S)
-        return now + from_seconds(period_s * self.kernel.stream(self.path, "data").uniform_at(now))
+
+        share = self.kernel.stream(self.path, "data").uniform_at(now)
+        return now + from_seconds(period_s * share)
 
     def _writes_per_s(self) -> float:
         master = self.server.master

@@ -53,11 +53,14 @@ class Snapshots:
         ``due_ns`` is when a snapshot would start if no other were scheduled or in progress.
         """
         self._drop_finished_snapshots(now_ns)
+
         last = self._snapshots[-1] if self._snapshots else None
         if last is None or last.begins_ns <= now_ns:
-            begins_ns = max(now_ns, due_ns, last.ends_ns if last is not None else 0)
-            last = _Snapshot(begins_ns, begins_ns + transfer_ns, set())
+            busy_until_ns = 0 if last is None else last.ends_ns
+            begins_ns = max(now_ns, due_ns, busy_until_ns)
+            last = _Snapshot(begins_ns=begins_ns, ends_ns=begins_ns + transfer_ns, readers=set())
             self._snapshots.append(last)
+
         last.readers.add(reader)
         return last.ends_ns
 

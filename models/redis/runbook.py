@@ -34,13 +34,14 @@ class RedisRunbook(RunbookOf[RedisStore]):
         """Create the runbook of a group."""
         super().__init__(store, manager, clusters)
         self.consul = clusters.get("consul")
+
         no_servers: tuple[str, ...] = ()
         Watch(
             store.kernel,
             f"{self.path}/demoted",
             self._fenced_replicas,
             self._unfence_all,
-            no_servers,
+            initial=no_servers,
         )
 
     def _fenced_replicas(self) -> tuple[str, ...]:
@@ -55,9 +56,13 @@ class RedisRunbook(RunbookOf[RedisStore]):
             self._unfence(self.store.servers[address])
 
     def _unfence(self, server: RedisServer) -> None:
-        ended = self._uses_failover_command and server.role == "slave"
-        unfence = [] if ended else [self._unfence_command(server)]
-        self.execute(partial(server.fence, False), *unfence, f"{_cli(server)} CONFIG REWRITE")
+        commands = []
+        has_handed_over = self._uses_failover_command and server.role == "slave"
+        if not has_handed_over:
+            commands.append(self._unfence_command(server))
+        commands.append(f"{_cli(server)} CONFIG REWRITE")
+
+        self.execute(partial(server.fence, False), *commands)
 
     def _unfence_command(self, server: RedisServer) -> str:
         if self._uses_failover_command:
@@ -68,9 +73,9 @@ class RedisRunbook(RunbookOf[RedisStore]):
     @property
     def _uses_failover_command(self) -> bool:
         """Whether to switch over with FAILOVER, which is safe only without a manager."""
-        return not self.manager.programs and HANDS_OVER.applies_to(
-            self.store.first_master.spec.version
-        )
+        if self.manager.programs:
+            return False
+        return HANDS_OVER.applies_to(self.store.first_master.spec.version)
 
     def translate_command(self, command: str) -> str:
         """Translate a command into the syntax of the servers' version."""
@@ -97,12 +102,13 @@ class RedisRunbook(RunbookOf[RedisStore]):
     @property
     def is_resynchronising(self) -> bool:
         """Whether a healthy, unfenced master is resynchronising a replica, or is about to."""
-        masters = (
-            link.server.master
-            for link in self.store.links.values()
-            if link.is_master_reachable and not link.is_up
-        )
-        return any(master and master.is_healthy_master and not master.fenced for master in masters)
+        for link in self.store.links.values():
+            if not link.is_master_reachable or link.is_up:
+                continue
+            master = link.server.master
+            if master and master.is_healthy_master and not master.fenced:
+                return True
+        return False
 
     def has_caught_up(self, server: Server) -> bool:
         """Return whether a replica is still receiving the master's stream."""
@@ -115,15 +121,16 @@ class RedisRunbook(RunbookOf[RedisStore]):
         block its monitors too. FAILOVER stops writes by itself.
         """
         successor = self.candidate() if self._uses_failover_command else None
+        if successor is None:
+            command = "CONFIG SET min-replicas-to-write 100"
+        else:
+            address = _ADDRESS.format(successor.process.host.name)
+            command = f"FAILOVER TO {address} 6379"
+
         for server in self.store.servers.values():
             if server.accepts_writes:
-                command = "CONFIG SET min-replicas-to-write 100"
-                if successor is not None:
-                    command = f"FAILOVER TO {_ADDRESS.format(successor.process.host.name)} 6379"
-                fence_command = f"{_cli(server)} {command}"
-                self.execute(
-                    partial(server.fence, True), fence_command, undo=self._unfence_command(server)
-                )
+                undo = self._unfence_command(server)
+                self.execute(partial(server.fence, True), f"{_cli(server)} {command}", undo=undo)
 
     def resume_writes(self) -> None:
         """Make every fenced server accept writes again."""
@@ -143,6 +150,7 @@ class RedisRunbook(RunbookOf[RedisStore]):
         """Force a failover. If the manager cannot, promote manually and point it to the master."""
         if promoted := self.manager.force_failover(server):
             return promoted
+
         self._promote_manually(server)
         self.manager.restart(server)
         self.restore_service()
@@ -150,21 +158,24 @@ class RedisRunbook(RunbookOf[RedisStore]):
 
     def _promote_manually(self, server: Server) -> None:
         master = self.store.servers[server.address]
-        promote_command = f"{_cli(master)} REPLICAOF NO ONE"
-        if self._uses_failover_command and any(
-            other.fenced for other in self.store.servers.values()
-        ):
-            promote_command = f"{_cli(master)} ROLE | head -1   # until it prints master"
-        self.execute(
-            partial(self.make_master, master), promote_command, f"{_cli(master)} CONFIG REWRITE"
-        )
-        for other in self.store.servers.values():
+        servers = self.store.servers.values()
+        cli = _cli(master)
+
+        is_handing_over = self._uses_failover_command and any(other.fenced for other in servers)
+        if is_handing_over:
+            command = f"{cli} ROLE | head -1   # until it prints master"
+        else:
+            command = f"{cli} REPLICAOF NO ONE"
+        self.execute(partial(self.make_master, master), command, f"{cli} CONFIG REWRITE")
+
+        for other in servers:
             if other is not master and other.process.running:
                 self._repoint(other, master)
 
     def demote_now(self, old: Server, new: Server) -> None:
         """Send SLAVEOF and CLIENT KILL now; Sentinel would wait for 10 s after its failover."""
-        old_master, master = self.store.servers[old.address], self.store.servers[new.address]
+        old_master = self.store.servers[old.address]
+        master = self.store.servers[new.address]
         if old_master.process.running and old_master.role == "master":
             self._repoint(old_master, master)
 
@@ -175,17 +186,27 @@ class RedisRunbook(RunbookOf[RedisStore]):
 
     def _repoint(self, server: RedisServer, master: RedisServer) -> None:
         """Send REPLICAOF. Ask the manager for the address, as it may have chosen another master."""
-        cli, query = _cli(server), self.manager.master_query_command
-        address = f"$({query})" if query else f"{master.process.host.name} 6379"
-        condition = f"until it prints an address other than that of {server.process.host.name}"
-        wait = [f"{query}   # {condition}"] if query else []
-        follow = (
-            [] if server.fenced and self._uses_failover_command else [f"{cli} REPLICAOF {address}"]
-        )
-        commands = [*wait, *follow, f"{cli} CLIENT KILL TYPE normal"]
+        cli = _cli(server)
+        commands = []
+
+        query = self.manager.master_query_command
+        if query:
+            condition = f"until it prints an address other than that of {server.process.host.name}"
+            commands.append(f"{query}   # {condition}")
+            address = f"$({query})"
+        else:
+            address = f"{master.process.host.name} 6379"
+
+        demotes_itself = server.fenced and self._uses_failover_command
+        if not demotes_itself:
+            commands.append(f"{cli} REPLICAOF {address}")
+        commands.append(f"{cli} CLIENT KILL TYPE normal")
+
         # A fenced server's configuration is saved when it is unfenced.
-        save = [] if server.fenced else [f"{cli} CONFIG REWRITE"]
-        self.execute(partial(server.replicaof, master), *commands, *save)
+        if not server.fenced:
+            commands.append(f"{cli} CONFIG REWRITE")
+
+        self.execute(partial(server.replicaof, master), *commands)
 
     def make_master(self, server: RedisServer) -> None:
         """Send SLAVEOF NO ONE to this server only."""
@@ -212,18 +233,22 @@ class RedisRunbook(RunbookOf[RedisStore]):
         """Repoint all servers and monitors. If no master is left, promote the newest replica."""
         running = [server for server in self.store.servers.values() if server.process.running]
         known = self.authoritative_server()
+
         # A replica that is cut off is still better than a master that restarts empty.
+        candidates = self.manager.access.select(running) or running
         master = max(
-            self.manager.access.select(running) or running,
+            candidates,
             key=lambda server: (server is known, server.is_master, server.current_head().offset),
             default=None,
         )
         if master is None:
             return
+
         self.make_master(master)
         for server in running:
             if server is not master and server.master is not master:
                 self._repoint(server, master)
+
         self.manager.restart(master)
         self.restore_service()
 
@@ -232,10 +257,13 @@ class RedisRunbook(RunbookOf[RedisStore]):
 
         Each Sentinel runs its script once, and the script fails if Consul has no leader.
         """
-        name, masters = self.store.spec.published, self.store.writable_masters
+        name = self.store.spec.published
+        masters = self.store.writable_masters
         if name is None or self.consul is None or len(masters) != 1:
             return False
-        return dict(self.consul.catalogue.external).get(name) != masters[0].process.host.name
+
+        published_host = dict(self.consul.catalogue.external).get(name)
+        return published_host != masters[0].process.host.name
 
     def restore_service(self) -> None:
         """Correct the master's name."""
@@ -250,12 +278,11 @@ class RedisRunbook(RunbookOf[RedisStore]):
         Nothing is returned while the chosen master is not running, because another master may then
         be the only one.
         """
-        if (
-            self.manager.demotes_second_master
-            or self.chosen is None
-            or not self.chosen.process.running
-        ):
+        if self.manager.demotes_second_master:
             return ()
+        if self.chosen is None or not self.chosen.process.running:
+            return ()
+
         return tuple(
             server.address
             for server in self.store.servers.values()

@@ -83,6 +83,7 @@ class RedisServer(ReplicatedData):
         super().__init__(process, network)
         self.spec = spec
         self.history = history
+
         self.snapshots = Snapshots()
         self.replication_faults = ReplicationFaults(self)
         self.socket = ReceiveBuffer(self, spec.dataset.write_size)
@@ -157,7 +158,8 @@ class RedisServer(ReplicatedData):
 
     def answer(self, question: str) -> bool | None:
         """Answer a health check. While loading, INFO reports the role but PING fails."""
-        return super().answer(question) and (question != "" or not self.loading)
+        is_ping = question == ""
+        return super().answer(question) and not (is_ping and self.loading)
 
     def replication_source(self) -> RedisServer | None:
         """Return the server's master."""
@@ -172,30 +174,41 @@ class RedisServer(ReplicatedData):
 
     def replicaof_no_one(self) -> None:
         """Handle SLAVEOF NO ONE, CONFIG REWRITE and CLIENT KILL, as Sentinel sends them."""
-        if self.role == "slave":
-            self.stop_receiving()
-            self.head = self.history.fork(self.head, keeps_offset=self.has_offset)
-            self.role, self.master, self.has_offset = "master", None, True
-            self.replication_faults.on_promotion()
-            self.process.reveal_latent_faults()
-            self._on_role_changed()
+        if self.role != "slave":
+            return
+
+        self.stop_receiving()
+        self.head = self.history.fork(self.head, keeps_offset=self.has_offset)
+        self.role = "master"
+        self.master = None
+        self.has_offset = True
+
+        self.replication_faults.on_promotion()
+        self.process.reveal_latent_faults()
+        self._on_role_changed()
 
     def replicaof(self, master: RedisServer) -> None:
         """Handle SLAVEOF, CONFIG REWRITE and CLIENT KILL, as Sentinel sends them."""
         if self.role == "slave" and self.master is master:
             return
+
         self.stop_receiving()
-        self.role, self.master = "slave", master
+        self.role = "slave"
+        self.master = master
+
         # Before 4.0 it drops its cached master (``replicationSetMaster`` in 3.2.13).
-        self.has_offset &= RESYNCS_AFTER_FAILOVER.applies_to(self.spec.version)
+        if not RESYNCS_AFTER_FAILOVER.applies_to(self.spec.version):
+            self.has_offset = False
         self._on_role_changed()
 
     def _on_role_changed(self) -> None:
         self.assigned_role = self.role
         if not self.forgets_role:
-            self.saved_role, self.saved_master = self.role, self.master
+            self.saved_role = self.role
+            self.saved_master = self.master
 
-        self.disconnections += self.drops_clients
+        if self.drops_clients:
+            self.disconnections += 1
         self.resets += 1
         self.notify_role_listeners()
 
@@ -214,24 +227,30 @@ class RedisServer(ReplicatedData):
         """Stop following the master, keeping the data received so far."""
         if self.follows or self.is_master:
             self.in_sync_ns = self.kernel.now
+
         if self.follows:
-            self.head, self.head_since_ns = self.current_head(), self.kernel.now
+            self.head = self.current_head()
+            self.head_since_ns = self.kernel.now
             self.follows = False
         else:
             self.snapshot_position()
 
     def receive_in_flight(self) -> None:
         """Stop following a master that has gone silent, after receiving the writes in flight."""
-        if self.follows:
-            received = self.current_head()
-            self.head = Head(received.branch, received.offset + self.in_flight_writes())
-            self.head_since_ns = self.in_sync_ns = self.kernel.now
-            self.follows = False
+        if not self.follows:
+            return
+
+        received = self.current_head()
+        self.head = Head(received.branch, received.offset + self.in_flight_writes())
+        self.head_since_ns = self.kernel.now
+        self.in_sync_ns = self.kernel.now
+        self.follows = False
 
     def start_receiving(self) -> None:
         """Follow the master's position from now on, minus the writes in flight."""
         assert self.master is not None
-        self.head, self.head_since_ns = self.master.current_head(), self.kernel.now
+        self.head = self.master.current_head()
+        self.head_since_ns = self.kernel.now
         self.rolled_back_ns = self.master.rolled_back_ns
         self.follows = True
 
@@ -242,9 +261,12 @@ class RedisServer(ReplicatedData):
         """
         previous_ns = self.rolled_back_ns
         self.rolled_back_ns = rolled_back_ns
+
         own_head = self.current_head()
         self.follows = False
-        self.head, self.head_since_ns = new_head, self.kernel.now
+        self.head = new_head
+        self.head_since_ns = self.kernel.now
+
         others = [other.recoverable_head() for other in self.group if other is not self]
         lost = self.history.discard(own_head, [*others, new_head])
         if lost >= 0.5:
@@ -272,7 +294,10 @@ class RedisServer(ReplicatedData):
         elapsed_s = to_seconds(self.kernel.now - since_ns)
         size = self.spec.dataset.write_size
         behind_bytes = bytes_since(writes, size, elapsed_s, self.hellos_per_s)
-        return self.backlog_from <= own_head.offset and behind_bytes <= self.spec.repl_backlog_size
+
+        is_after_start = self.backlog_from <= own_head.offset
+        fits_in_backlog = behind_bytes <= self.spec.repl_backlog_size
+        return is_after_start and fits_in_backlog
 
     def store_resync_dump(self) -> None:
         """Record the dump of a full resync as the data on disk and the start of the backlog.
@@ -283,7 +308,8 @@ class RedisServer(ReplicatedData):
         own_head = self.current_head()
         self.backlog_from = own_head.offset
         if not self.spec.appendonly:
-            self.saved_head, self.saved_at_ns = own_head, self.kernel.now
+            self.saved_head = own_head
+            self.saved_at_ns = self.kernel.now
 
     def _dump_has_id(self, *, graceful: bool) -> bool:
         """Return whether the dump has a replication ID that allows a partial resync.
@@ -303,20 +329,26 @@ class RedisServer(ReplicatedData):
         self.saved_id = self._dump_has_id(graceful=graceful)
         if self.spec.is_volatile:
             return
+
         rate_per_s = self._incoming_writes_per_s()
         age_s = 0.0 if graceful else self._age_on_disk_s(rate_per_s)
         written = own_head.offset - rate_per_s * age_s
+
         # A dump that was loaded or received remains until a newer one is written.
         if written >= self.history.count_shared_writes(self.saved_head, own_head):
             self.saved_head = Head(own_head.branch, written)
-            self.saved_at_ns = max(self.saved_at_ns, self.kernel.now - from_seconds(age_s), 0)
+            written_ns = self.kernel.now - from_seconds(age_s)
+            self.saved_at_ns = max(self.saved_at_ns, written_ns, 0)
 
     def _age_on_disk_s(self, rate_per_s: float) -> float:
         """Draw the age of the data on disk after a crash, in seconds."""
-        if self.spec.appendonly:
-            unsynced_s = _UNSYNCED_S[self.spec.appendfsync]
-            return unsynced_s * self._draw_uniform("aof") if self.process.host.down else 0.0
-        return self._snapshot_interval_s(rate_per_s) * self._draw_uniform("rdb")
+        if not self.spec.appendonly:
+            return self._snapshot_interval_s(rate_per_s) * self._draw_uniform("rdb")
+
+        # Unsynced writes are lost only with the host.
+        if self.process.host.down:
+            return _UNSYNCED_S[self.spec.appendfsync] * self._draw_uniform("aof")
+        return 0.0
 
     def _snapshot_interval_s(self, rate_per_s: float) -> float:
         """Return the time between dumps.
@@ -337,20 +369,28 @@ class RedisServer(ReplicatedData):
 
     def on_start(self) -> None:
         """Start with the role in the configuration file and the data on disk."""
-        self.role, self.master = self.saved_role, self.saved_master
-        self.resumable, self.fenced = self.saved_id, False
+        self.role = self.saved_role
+        self.master = self.saved_master
+        self.resumable = self.saved_id
+        self.fenced = False
+
         self.has_offset = self.saved_id or self.role == "master"
-        self.head, self.head_since_ns = self.saved_head, self.kernel.now
-        self.in_sync_ns, self.backlog_from = self.saved_at_ns, self.saved_head.offset
+        self.head = self.saved_head
+        self.head_since_ns = self.kernel.now
+        self.in_sync_ns = self.saved_at_ns
+        self.backlog_from = self.saved_head.offset
+
         if self.role == "master":
             # It gets a new replication ID. After a graceful shutdown, the dump has the old one.
             known_from = self.head.offset if self.saved_id else NO_BACKLOG
             self.head = self.history.fork(self.head, known_from, keeps_offset=self.saved_id)
+
         load_ns = self.spec.dataset.load_time if self.saved_head.offset > 0 else 0
         load_ns = round(load_ns * self.process.host.slow_factor)
         if load_ns:
             self.loading = True
             self.load_timer.set(self.kernel.now + load_ns, self._on_loaded)
+
         self.notify_role_listeners()
 
     def _on_loaded(self) -> None:
@@ -369,9 +409,11 @@ class RedisServer(ReplicatedData):
         replicas = [
             server.address for server in self.group if server.follows and server.master is self
         ]
-        if self.stopping or not (replicas and WAITS_FOR_REPLICAS.applies_to(self.spec.version)):
+        must_wait = bool(replicas) and WAITS_FOR_REPLICAS.applies_to(self.spec.version)
+        if self.stopping or not must_wait:
             self.process.finished()
             return
+
         self.stopping = True
         stream = self.kernel.stream(self.path, "last-ack")
         last_s = max(stream.uniform() for _ in replicas)
@@ -383,14 +425,18 @@ class RedisServer(ReplicatedData):
         graceful = self.stopping or not self.process.enabled
         self.stopping = False
         self.stop_timer.clear()
+
         self.stop_receiving()
         own_head = self.head
         self._detach_replicas(own_head, graceful=graceful)
         self._save(own_head, graceful=graceful)
+
         # Reset the rates only now, after the accepted writes have been counted.
-        self.write_rate_per_s = self.rate_before_per_s = 0.0
+        self.write_rate_per_s = 0.0
+        self.rate_before_per_s = 0.0
         self.loading = False
         self.load_timer.clear()
+
         self.socket.drain()
         rolled_back_ns = self.kernel.now if self.spec.is_volatile else self.rolled_back_ns
         self.discard(self.saved_head, rolled_back_ns)

@@ -122,8 +122,11 @@ class RedisSpec(StrictModel):
         """``save`` as pairs (seconds, changes); empty when snapshots are off."""
         default = _DEFAULT_SAVE if SAVES_HOURLY.applies_to(self.version) else _DEFAULT_SAVE_BEFORE
         rules = default if self.save is None else self.save
-        words = [int(word) for word in rules.split()]
-        return tuple(zip(words[::2], words[1::2], strict=True))
+
+        numbers = [int(word) for word in rules.split()]
+        seconds = numbers[::2]
+        changes = numbers[1::2]
+        return tuple(zip(seconds, changes, strict=True))
 
 
 class RedisGroupSpec(RedisSpec):
@@ -176,7 +179,8 @@ class RedisGroupSpec(RedisSpec):
 
     def forgets(self, *, is_master: bool) -> bool:
         """Return whether the initial master, or else an initial replica, forgets its role."""
-        return self.forgets_role in ("all", "master" if is_master else "replicas")
+        initial_role = "master" if is_master else "replicas"
+        return self.forgets_role in ("all", initial_role)
 
     def server_on(self, host: str) -> RedisSpec:
         """Return the options of the server on this host."""
@@ -202,10 +206,12 @@ class RedisGroupSpec(RedisSpec):
                 f"{len(self.replicas)}: no write could ever be accepted",
             )
         require_distinct_hosts(self.replicas, (*place, "replicas"))
+
         known = design.consul.external_nodes if design.consul is not None else {}
         if self.published is not None and self.published not in known:
             message = f"'{self.published}' is not among the external-nodes of consul"
             raise FieldError((*place, "published"), message)
+
         for host in self.replica_priorities:
             if host not in self.hosts:
                 location = (*place, "replica-priorities", host)

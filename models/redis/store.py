@@ -30,25 +30,27 @@ class RedisStore(BranchingStore[RedisServer]):
 
     def __init__(self, infra: Infrastructure, name: str) -> None:
         """Build the group in its steady state, with all replicas in sync."""
-        kernel, network = infra.kernel, infra.network
-        spec, history = self.spec_of(infra, name), History()
-        first, *others = spec.programs(name, ())
+        spec = self.spec_of(infra, name)
+        history = History()
+        programs = list(spec.programs(name, ()))
+
         servers: dict[str, RedisServer] = {}
-        for program in sorted(
-            (first, *others), key=lambda program: (program.host, program.process)
-        ):
+        for program in sorted(programs, key=lambda program: (program.host, program.process)):
             process = infra.server_process(
                 program.process, program.host, name, spec.restart, program.system.process
             )
             server_spec = spec.server_on(program.host)
-            server = self.server_class(process, server_spec, history, network)
+            server = self.server_class(process, server_spec, history, infra.network)
             servers[server.address] = server
+
+        first = programs[0]
         master = servers[f"{first.process}@{first.host}"]
-        super().__init__(kernel, name, servers, master, history)
+        super().__init__(infra.kernel, name, servers, master, history)
         self.spec = spec
         self.history = history
         links = {address: Replication(server) for address, server in servers.items()}
         self.links = MappingProxyType(links)
+
         self._connect_servers()
         for server in servers.values():
             server.process.start()
@@ -79,9 +81,11 @@ class RedisStore(BranchingStore[RedisServer]):
             is_master = server is self.first_master
             server.forgets_role = self.spec.forgets(is_master=is_master)
             if not is_master:
-                server.saved_role, server.saved_master = "slave", self.first_master
+                server.saved_role = "slave"
+                server.saved_master = self.first_master
             server.group = tuple(self.servers.values())
             self.track_good_replicas(server, links)
+
         for link in links:
             link.links = links
 

@@ -56,10 +56,9 @@ def propose_fsync(design: DesignSpec, system: System) -> Iterator[ProposedChange
     """Propose syncing the append-only file on each write, where no failover hides a power loss."""
     for name, group in design.redis.items():
         if group.appendonly and group.appendfsync == "everysec" and not group.replicas:
-            text, path = f"Set appendfsync to always in Redis {name}", f"redis.{name}.appendfsync"
-            yield ProposedChange(
-                text, (f"{path}=always",), "writes_lost", price="writes wait for the disk"
-            )
+            text = f"Set appendfsync to always in Redis {name}"
+            setting = f"redis.{name}.appendfsync=always"
+            yield ProposedChange(text, (setting,), "writes_lost", price="writes wait for the disk")
 
 
 def propose_sentinels(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
@@ -70,17 +69,24 @@ def propose_sentinels(design: DesignSpec, system: System) -> Iterator[ProposedCh
     hosts, added = choose_voters(design)
     processes = format_name_table({f"s{number}": host for number, host in enumerate(hosts, 1)})
     block = f"{{processes: {processes}, quorum: 2, down-after-milliseconds: 5s, restart: 100ms}}"
+
     for name, group in design.redis.items():
-        if group.replicas and name not in {*design.sentinel, *design.endpoint}:
-            clients = tuple(reroute_clients(design, name, "sentinel"))
-            yield ProposedChange(
-                f"Monitor {name} with three Sentinels ({', '.join(hosts)})"
-                + (", and make the clients ask them for the master" if clients else ""),
-                (*added, f"sentinel.{name}={block}", *clients),
-                labels=("three Sentinels",),
-                changes_topology=True,
-                new_hosts=list_new_hosts(design, hosts),
-            )
+        is_managed = name in design.sentinel or name in design.endpoint
+        if is_managed or not group.replicas:
+            continue
+
+        text = f"Monitor {name} with three Sentinels ({', '.join(hosts)})"
+        clients = tuple(reroute_clients(design, name, "sentinel"))
+        if clients:
+            text += ", and make the clients ask them for the master"
+
+        yield ProposedChange(
+            text,
+            (*added, f"sentinel.{name}={block}", *clients),
+            labels=("three Sentinels",),
+            changes_topology=True,
+            new_hosts=list_new_hosts(design, hosts),
+        )
 
 
 def propose_promotable_replicas(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
@@ -99,55 +105,93 @@ def propose_shard_spread(design: DesignSpec, system: System) -> Iterator[Propose
     for name, cluster in design.redis_cluster.items():
         sites = {host: design.hosts[host].site for shard in cluster.shards for host in shard}
         for shard in cluster.shards:
-            if len({*shard}) > 1 and len(own := {sites[host] for host in shard}) == 1:
-                for other in [site for site in design.sites if site not in own][:1]:
-                    setting = move_host(shard[-1], other)
-                    yield ProposedChange(
-                        f"Put {shard[-1]} at {other}",
-                        (setting,),
-                        struck=(*own,),
-                        labels=("spread shards",),
-                        changes_topology=True,
-                    )
-        layouts: dict[tuple[str, ...], dict[str, str]] = {(): sites}
-        if len(used := {*sites.values()}) == 2 or len(sites) < 3:
-            free = (*(site for site in design.sites if site not in used), unused_site_name(design))
-            site = free[0] if len(design.sites) > 1 else design.sites[0]
+            yield from _propose_host_move(design, shard)
+        yield from _propose_layout(design, name, sites)
+
+        used_sites = set(sites.values())
+        if len(used_sites) == 2 or len(sites) < 3:
+            site = _choose_site(design, used_sites)
             host, setting = new_host(site)
-            layouts[setting,] = sites | {host: site}
-        for added, hosts in layouts.items():
-            if (shards := _spread_shards(cluster.shards, hosts)) != cluster.shards:
-                listed = ", ".join(map(format_names, shards))
-                yield ProposedChange(
-                    f"Spread the masters and replicas of {name} (master first): {listed}",
-                    (*added, f"redis-cluster.{name}.shards=[{listed}]"),
-                    note="Redis Cluster does not fail back, so restore this after each failover",
-                    labels=("spread shards",),
-                    changes_topology=True,
-                    new_hosts=list_new_hosts(design, hosts),
-                    adds_site=not {*hosts.values()} <= {*design.sites},
-                )
+            yield from _propose_layout(design, name, sites | {host: site}, added=(setting,))
+
+
+def _propose_host_move(design: DesignSpec, shard: Sequence[str]) -> Iterator[ProposedChange]:
+    """Propose another site for the last host of a shard whose hosts all share one."""
+    own_sites = {design.hosts[host].site for host in shard}
+    other_sites = [site for site in design.sites if site not in own_sites]
+    shares_site = len(set(shard)) > 1 and len(own_sites) == 1
+    if not shares_site or not other_sites:
+        return
+
+    host = shard[-1]
+    site = other_sites[0]
+    yield ProposedChange(
+        f"Put {host} at {site}",
+        (move_host(host, site),),
+        struck=tuple(own_sites),
+        labels=("spread shards",),
+        changes_topology=True,
+    )
+
+
+def _choose_site(design: DesignSpec, used_sites: set[str]) -> str:
+    """Return the site for a new host: the design's only site, or else an unused one."""
+    if len(design.sites) == 1:
+        return design.sites[0]
+
+    free_sites = [site for site in design.sites if site not in used_sites]
+    return free_sites[0] if free_sites else unused_site_name(design)
+
+
+def _propose_layout(
+    design: DesignSpec, name: str, sites: dict[str, str], added: tuple[str, ...] = ()
+) -> Iterator[ProposedChange]:
+    """Propose spreading the nodes over the hosts in ``sites``. ``added`` defines any new host."""
+    current = design.redis_cluster[name].shards
+    shards = _spread_shards(current, sites)
+    if shards == current:
+        return
+
+    listed = ", ".join(map(format_names, shards))
+    yield ProposedChange(
+        f"Spread the masters and replicas of {name} (master first): {listed}",
+        (*added, f"redis-cluster.{name}.shards=[{listed}]"),
+        note="Redis Cluster does not fail back, so restore this after each failover",
+        labels=("spread shards",),
+        changes_topology=True,
+        new_hosts=list_new_hosts(design, sites),
+        adds_site=any(site not in design.sites for site in sites.values()),
+    )
 
 
 def _spread_shards(shards: Shards, sites: Mapping[str, str]) -> Shards:
     """Return shards with their masters apart, and each with a replica apart from its master."""
 
     def crowding(host: str, others: Sequence[str]) -> tuple[int, int]:
-        return sum(sites[other] == sites[host] for other in others), others.count(host)
+        at_same_site = sum(sites[other] == sites[host] for other in others)
+        return at_same_site, others.count(host)
+
+    # The first master at each site stays, so it chooses first.
+    current = [shard[0] for shard in shards]
+    order = sorted(range(len(shards)), key=lambda index: crowding(current[index], current[:index]))
 
     spread: dict[int, tuple[str, ...]] = {}
-    current = [shard[0] for shard in shards]
-    # The first master at each site stays, so it chooses first.
-    for index in sorted(range(len(shards)), key=lambda at: crowding(current[at], current[:at])):
-        shard, masters = shards[index], [nodes[0] for nodes in spread.values()]
+    for index in order:
+        shard = shards[index]
+        masters = [nodes[0] for nodes in spread.values()]
         master = min((*shard, *sites), key=partial(crowding, others=masters))
         replicas = [*shard]
         replicas.remove(master if master in shard else shard[0])
+
+        # Among equally distant hosts, prefer a current replica, then the least loaded host.
         placed = [host for nodes in spread.values() for host in nodes[1:]]
         load = {host: (placed.count(host), host in current, host in masters) for host in sites}
-        others = (*replicas, *sorted(sites, key=load.__getitem__))
-        apart = min(others, key=partial(crowding, others=[master]))
-        spread[index] = master, *(replicas if apart in replicas else (*replicas[:-1], apart))
+        candidates = (*replicas, *sorted(sites, key=load.__getitem__))
+        farthest = min(candidates, key=partial(crowding, others=[master]))
+        if farthest not in replicas:
+            replicas = [*replicas[:-1], farthest]
+        spread[index] = (master, *replicas)
+
     return tuple(spread[index] for index in range(len(shards)))
 
 

@@ -23,7 +23,8 @@ class _Redis(Releases):
     def read(self, value: object) -> str:
         text = str(value).strip().lower()
         if text.startswith("valkey"):
-            return _VALKEY + VALKEY.read(text.removeprefix("valkey").lstrip("-: "))
+            number = text.removeprefix("valkey").lstrip("-: ")
+            return _VALKEY + VALKEY.read(number)
         return super().read(value)
 
 
