@@ -55,33 +55,42 @@ class Sentinels(ManagerOf[RedisStore]):
     def __init__(self, infra: Infrastructure, store: RedisStore, clusters: Clusters) -> None:
         """Start the Sentinels in the steady state, knowing the servers and each other."""
         super().__init__(infra, store)
-        self.spec = spec = infra.design.sentinel[store.name]
+        spec = infra.design.sentinel[store.name]
+        self.spec = spec
         self.network = infra.network
         self.retyping = Timer(self.kernel, f"{self.path}/retypes")
+
         master = store.first_master.address
         instances = create_instances(store.links)
         scripts = _reconfig_scripts(infra, store, clusters)
         self.group = SentinelGroup(self.kernel, store.name, instances, master, *scripts)
+
         for program in sorted(spec.processes):
             host = spec.processes[program]
             process = infra.table.make(program, host, spec.restart, group=store.name)
             process.start()
             self.group.add(process, spec, infra.network, master)
         self.group.settle()
+
         for server in store.servers.values():
             server.hellos_per_s = len(self.group.members) * NS_PER_S / HELLO_NS
+
+    def _iter_running(self) -> Iterator[Sentinel]:
+        """Iterate lazily, so that a watch depends only on the Sentinels that it has examined."""
+        return (sentinel for sentinel in self.group.members if sentinel.process.running)
 
     # Measurement -------------------------------------------------------------------------------
 
     def would_promote(self, replica: Server, lost_host: str) -> bool:
         """Return whether the Sentinels on other hosts form both a quorum and a majority."""
-        survivors = [
-            sentinel
-            for sentinel in self.group.members
-            if sentinel.process.running and sentinel.process.host.name != lost_host
-        ]
-        voters = max((len(sentinel.peers) + 1 for sentinel in survivors), default=0)
-        return bool(survivors) and len(survivors) >= max(voters // 2 + 1, survivors[0].spec.quorum)
+        running = self._iter_running()
+        survivors = [sentinel for sentinel in running if sentinel.process.host.name != lost_host]
+        if not survivors:
+            return False
+
+        voters = max(len(sentinel.peers) + 1 for sentinel in survivors)
+        majority = voters // 2 + 1
+        return len(survivors) >= max(majority, survivors[0].spec.quorum)
 
     @property
     def stage(self) -> Stage:
@@ -92,17 +101,20 @@ class Sentinels(ManagerOf[RedisStore]):
         """
         alive = [sentinel for sentinel in self.group.members if sentinel.process.alive]
         stages = {sentinel.failover.stage for sentinel in alive}
-        if stages - {"none", "wait-start"}:
+        has_leader = bool(stages - {"none", "wait-start"})
+        if has_leader:
             return "promote"
-        if not any(_could_win(sentinel) for sentinel in alive) or self._rejected_replicas:
+
+        can_elect = any(_could_win(sentinel) for sentinel in alive)
+        if not can_elect or self._rejected_replicas:
             return "repair"
         if "wait-start" in stages or any(sentinel.odown for sentinel in alive):
             return "elect"
         if any(sentinel.master_sdown for sentinel in alive):
             return "agree"
-        has_master = any(
-            server.process.running and server.is_master for server in self.store.servers.values()
-        )
+
+        servers = self.store.servers.values()
+        has_master = any(server.process.running and server.is_master for server in servers)
         return "repair" if has_master else "detect"
 
     @property
@@ -120,15 +132,22 @@ class Sentinels(ManagerOf[RedisStore]):
         alive = [sentinel for sentinel in self.group.members if sentinel.process.alive]
         if not alive:
             return Cause("no Sentinel is running", key="sentinels-down")
+
         if hosts := self._rejected_replicas:
             text = "Sentinel does not promote {}, whose replication has been down for too long"
             return Cause(text, (hosts,), key="sentinel-rejects-replica")
         if any(map(_could_win, alive)):
             return NO_CAUSE
+
         best = max(alive, key=_reachable_votes)
-        reachable, voters = _reachable_votes(best), len(best.peers) + 1
+        reachable = _reachable_votes(best)
+        voters = len(best.peers) + 1
         shortfall = describe_shortfall(reachable, voters, "Sentinels", _votes_needed(best))
-        return shortfall.suspecting("quorum") if best.spec.quorum > voters // 2 + 1 else shortfall
+
+        majority = voters // 2 + 1
+        if best.spec.quorum > majority:
+            return shortfall.suspecting("quorum")
+        return shortfall
 
     @property
     def stall_option(self) -> str:
@@ -138,23 +157,23 @@ class Sentinels(ManagerOf[RedisStore]):
     @property
     def fencing_gap(self) -> Cause:
         """The reason why ``min-replicas-to-write`` does not fence the old master."""
-        store, needed = self.store, self.store.spec.min_replicas_to_write
-        if needed and all(
-            len(store.in_sync_replicas(master)) >= needed for master in store.writable_masters
-        ):
+        store = self.store
+        needed = store.spec.min_replicas_to_write
+        if not needed:
+            gap = Cause("nothing stops the old master", key="no-min-replicas")
+            return gap.suspecting("min-replicas-to-write", "min-replicas-to-write is 0")
+
+        if all(len(store.in_sync_replicas(master)) >= needed for master in store.writable_masters):
             return Cause(
                 "each master keeps enough replicas for min-replicas-to-write {}",
                 (needed,),
                 key="min-replicas-met",
             )
-        if needed:
-            return Cause(
-                "the old master accepts writes until its replicas exceed min-replicas-max-lag",
-                key="min-replicas-lag",
-                kind="partitioned-master",
-            )
-        gap = Cause("nothing stops the old master", key="no-min-replicas")
-        return gap.suspecting("min-replicas-to-write", "min-replicas-to-write is 0")
+        return Cause(
+            "the old master accepts writes until its replicas exceed min-replicas-max-lag",
+            key="min-replicas-lag",
+            kind="partitioned-master",
+        )
 
     @property
     def failback_cause(self) -> Cause:
@@ -173,9 +192,7 @@ class Sentinels(ManagerOf[RedisStore]):
 
     def is_superseded(self, server: Server) -> bool:
         """Return whether most running Sentinels report another master."""
-        reported = [
-            sentinel.reported_master for sentinel in self.group.members if sentinel.process.running
-        ]
+        reported = [sentinel.reported_master for sentinel in self._iter_running()]
         return 2 * reported.count(server.address) < len(reported)
 
     @property
@@ -185,8 +202,9 @@ class Sentinels(ManagerOf[RedisStore]):
             sentinel.process.path: None for sentinel in self.group.all_members
         }
         for sentinel in self.group.members:
-            host, running = sentinel.process.host.name, sentinel.process.running
-            states[sentinel.process.path] = host, running, len(sentinel.peers), sentinel.master
+            process = sentinel.process
+            host = process.host.name
+            states[process.path] = (host, process.running, len(sentinel.peers), sentinel.master)
         return states
 
     @property
@@ -201,7 +219,9 @@ class Sentinels(ManagerOf[RedisStore]):
         sentinel = self.find_answering(host, preferred)
         if sentinel is None:
             return Resolution(checks_role=True)
-        return Resolution((self.store.servers[sentinel.reported_master],), checks_role=True)
+
+        master = self.store.servers[sentinel.reported_master]
+        return Resolution((master,), checks_role=True)
 
     def find_answering(self, host: str, preferred: Sentinel | None) -> Sentinel | None:
         """Return the first Sentinel that answers a client on ``host``, trying one of them first."""
@@ -241,7 +261,7 @@ class Sentinels(ManagerOf[RedisStore]):
         A failover would leave a replica that is down attached to the old master for
         ``failover-timeout``.
         """
-        running = (sentinel for sentinel in self.group.members if sentinel.process.running)
+        running = self._iter_running()
         return not any(view.sdown for sentinel in running for view in sentinel.views)
 
     def reports_as_master(self, master: Server) -> bool:
@@ -249,31 +269,30 @@ class Sentinels(ManagerOf[RedisStore]):
 
         The first does so about 1 s after the promotion.
         """
-        answers = (
-            sentinel.reported_master for sentinel in self.group.members if sentinel.process.running
-        )
-        return master.address in answers
+        return any(sentinel.reported_master == master.address for sentinel in self._iter_running())
 
     def request_switchover(self, replica: Server) -> bool:
         """Send SENTINEL FAILOVER. Sentinel chooses the replica itself.
 
         The result is always True, because Sentinel would undo a manual switchover.
         """
-        for sentinel in self.group.members:
-            if sentinel.process.running and sentinel.failover.force():
+        for sentinel in self._iter_running():
+            if sentinel.failover.force():
                 break
         return True
 
     def force_failover(self, replica: Server | None = None) -> Server | None:
         """Send SENTINEL FAILOVER to the Sentinel that would promote the most up-to-date replica."""
-        choices = [
-            (sentinel, view)
-            for sentinel in self.group.members
-            if sentinel.process.running and (view := sentinel.failover.best_replica())
-        ]
-        choices.sort(key=lambda pair: (-pair[1].instance.offset(), -_reachable_votes(pair[0])))
-        for sentinel, view in choices:
-            server = self.store.servers[view.address]
+        candidates = {}
+        for sentinel in self._iter_running():
+            if view := sentinel.failover.best_replica():
+                candidates[sentinel] = view.instance
+
+        def preference(sentinel: Sentinel) -> tuple[float, int]:
+            return -candidates[sentinel].offset(), -_reachable_votes(sentinel)
+
+        for sentinel in sorted(candidates, key=preference):
+            server = self.store.servers[candidates[sentinel].address]
             if not self.access.is_cut_off(server) and sentinel.failover.force():
                 return server
         return None
@@ -285,17 +304,25 @@ class Sentinels(ManagerOf[RedisStore]):
         replica counts as down.
         """
         store = self.store
-        if store.writable_masters or any(
-            server.is_master and (server.process.alive or server.process.needs_manual_start)
-            for server in store.servers.values()
-        ):
+        if store.writable_masters:
             return False
-        return self._monitors_forgetful_master or any(
-            self.network.route(sentinel.process.host.name, spare.process.host.name).open
-            for sentinel in self.group.members
-            if sentinel.process.running and not store.servers[sentinel.master].process.alive
-            for spare in store.spares
-        )
+        for server in store.servers.values():
+            if server.is_master and (server.process.alive or server.process.needs_manual_start):
+                return False
+
+        if self._monitors_forgetful_master:
+            return True
+
+        for sentinel in self._iter_running():
+            master = store.servers[sentinel.master]
+            if not master.process.alive and self._reaches_spare(sentinel):
+                return True
+        return False
+
+    def _reaches_spare(self, sentinel: Sentinel) -> bool:
+        host = sentinel.process.host.name
+        routes = (self.network.route(host, spare.process.host.name) for spare in self.store.spares)
+        return any(route.open for route in routes)
 
     @property
     def _monitors_forgetful_master(self) -> bool:
@@ -303,8 +330,7 @@ class Sentinels(ManagerOf[RedisStore]):
         if self.store.spec.forgets_role == "none":
             return False
 
-        servers = self.store.servers
-        masters = (servers[each.master] for each in self.group.members if each.process.running)
+        masters = (self.store.servers[sentinel.master] for sentinel in self._iter_running())
         return any(master.process.running and not master.is_master for master in masters)
 
     def _promote_newest(self, operator: Operator) -> None:
@@ -337,10 +363,13 @@ class Sentinels(ManagerOf[RedisStore]):
             self._promote_newest(operator)
             return True
 
-        running = (sentinel for sentinel in self.group.members if sentinel.process.running)
+        running = self._iter_running()
         is_promoting = any(sentinel.failover.stage == "wait-promotion" for sentinel in running)
-        if not is_promoting and (server := self.force_failover()):
-            operator.record("promotes", server=server.address)
+        if not is_promoting:
+            server = self.force_failover()
+            if server:
+                operator.record("promotes", server=server.address)
+
         if retries:
             retry = partial(self._rescue, operator, retries - 1)
             self.retyping.set(self.kernel.now + _RETYPE_NS, retry)
@@ -357,17 +386,17 @@ class Sentinels(ManagerOf[RedisStore]):
 
     @property
     def _cli(self) -> str:
-        running = (sentinel for sentinel in self.group.members if sentinel.process.running)
-        host = next(running, self.group.members[0]).process.host.name
-        return f"redis-cli -h {host} -p 26379"
+        sentinel = next(self._iter_running(), self.group.members[0])
+        return f"redis-cli -h {sentinel.process.host.name} -p 26379"
 
     def restart(self, master: Server) -> None:
         """Point all Sentinels to this master, in a new epoch that the dead ones adopt later."""
         is_seen = any(sentinel.process.running for sentinel in self.group.members)
         self.unseen_master = None if is_seen else master
+
         epoch = max(sentinel.current_epoch for sentinel in self.group.members) + 1
-        for sentinel in self.group.members:
-            if sentinel.process.running and sentinel.master != master.address:
+        for sentinel in self._iter_running():
+            if sentinel.master != master.address:
                 sentinel.adopt_epoch(epoch)
                 sentinel.config_epoch = epoch
                 sentinel.switch_master(master.address)
@@ -380,6 +409,7 @@ class Sentinels(ManagerOf[RedisStore]):
                 infra, operator_spec.move_sentinels, self.store, self.spec, self.group
             )
             yield mover.operator
+
         if on_call is not None:
             rejoin_second_master(on_call, self.store, self.group)
             if not self.has_manual_failover:
@@ -394,15 +424,18 @@ def _could_win(sentinel: Sentinel) -> bool:
 
 def _reachable_votes(sentinel: Sentinel) -> int:
     host = sentinel.process.host.name
-    return 1 + sum(
-        peer.peer.process.alive and sentinel.network.route(host, peer.peer.process.host.name).open
-        for peer in sentinel.peers
-    )
+    votes = 1  # its own
+    for view in sentinel.peers:
+        process = view.peer.process
+        if process.alive and sentinel.network.route(host, process.host.name).open:
+            votes += 1
+    return votes
 
 
 def _votes_needed(sentinel: Sentinel) -> int:
     """Return the larger of the quorum and a majority of all known Sentinels."""
-    return max((len(sentinel.peers) + 1) // 2 + 1, sentinel.spec.quorum)
+    voters = len(sentinel.peers) + 1
+    return max(voters // 2 + 1, sentinel.spec.quorum)
 
 
 def start_sentinels(
@@ -425,6 +458,7 @@ def _reconfig_scripts(
     name, consul = store.spec.published, clusters.get("consul")
     if name is None or consul is None:
         return
+
     apis = {host: consul.http(host) for host in infra.hosts}
 
     def script(host: str, master: str) -> None:

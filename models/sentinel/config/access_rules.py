@@ -43,17 +43,17 @@ _VANISHING_NAME_WARNING: Final = (
 )
 def listens_at_localhost(deployment: Deployment) -> Iterator[Breach]:
     """Find a ``bind`` with only loopback addresses while the master is on another host."""
-    watched = [
-        line.words[3]
-        for config in deployment.of(SENTINEL_FILES)
-        for line in config.root.each("sentinel", "monitor")
-        if len(line.words) > 3
-    ]
+    monitored: list[str] = []
+    for config in deployment.of(SENTINEL_FILES):
+        for line in config.root.each("sentinel", "monitor"):
+            monitored += line.words[3:4]
+
     for config in (*deployment.of(REDIS_FILES), *deployment.of(SENTINEL_FILES)):
-        replicaof = master_line(config.root)
-        for blocker in local_binds(
-            [config], [*watched, *(replicaof.words[1:2] if replicaof else ())]
-        ):
+        masters = list(monitored)
+        if replicaof := master_line(config.root):
+            masters += replicaof.words[1:2]
+
+        for blocker in local_binds([config], masters):
             instead = "an address that other hosts can reach, first in the list, before 127.0.0.1"
             if is_protected(deployment, config):
                 instead += f"; and {_PROTECTED_MODE_ADVICE}"
@@ -72,15 +72,17 @@ def loopback_bound_first(deployment: Deployment) -> Iterator[Breach]:
     """Find such a ``bind``; ``sentinelReconnectInstance`` uses ``NET_FIRST_BIND_ADDR``."""
     for config in deployment.of(SENTINEL_FILES):
         bind = config.root.section("bind")
-        loopback = [word for word in bind.words[1:] if is_local(word.lstrip("-"))]
-        others = [word for word in bind.words[1:] if word not in loopback]
-        if not others or bind.words[1] in others or is_placeholder(bind.words[1]):
+        addresses = bind.words[1:]
+        loopback = [address for address in addresses if is_local(address.lstrip("-"))]
+        others = [address for address in addresses if address not in loopback]
+        if not others or addresses[0] in others or is_placeholder(addresses[0]):
             continue
 
         monitors = config.root.each("sentinel", "monitor")
         is_remote = any(not is_local(host) for line in monitors for host in line.words[3:4])
         if is_remote and deployment.older("redis", "7", config):
-            yield Breach(bind.mark, " ".join(bind.words), " ".join(("bind", *others, *loopback)))
+            reordered = ("bind", *others, *loopback)
+            yield Breach(bind.mark, " ".join(bind.words), " ".join(reordered))
 
 
 _PROTECTED_MODE_ADVICE: Final = (
@@ -99,15 +101,17 @@ _PROTECTED_MODE_ADVICE: Final = (
 )
 def protected_mode_refuses_peers(deployment: Deployment) -> Iterator[Breach]:
     """Find Sentinels and replicated servers that run in protected mode."""
-    sentinels, servers = deployment.of(SENTINEL_FILES), deployment.of(REDIS_FILES)
+    sentinels = deployment.of(SENTINEL_FILES)
+    servers = deployment.of(REDIS_FILES)
     is_replicated = sentinels or any(master_line(config.root) for config in servers)
-    for blocker in protected_mode_blockers(
-        deployment, [*sentinels, *servers] if is_replicated else []
-    ):
-        is_sentinel = blocker.config.program is SENTINEL_FILES
-        instead = (
-            "protected-mode no on a trusted network" if is_sentinel else _PROTECTED_MODE_ADVICE
-        )
+    if not is_replicated:
+        return
+
+    for blocker in protected_mode_blockers(deployment, [*sentinels, *servers]):
+        if blocker.config.program is SENTINEL_FILES:
+            instead = "protected-mode no on a trusted network"
+        else:
+            instead = _PROTECTED_MODE_ADVICE
         yield Breach(blocker.line.mark, blocker.values, instead)
 
 
@@ -142,7 +146,9 @@ def hostname_not_resolved(deployment: Deployment) -> Iterator[Breach]:
         may_start = blocker.config.instance is not None
         instead = "sentinel resolve-hostnames yes"
         breach = Breach(blocker.line.mark, blocker.values, instead, may_start=may_start)
-        if is_vanishing(deployment.inventory, blocker.config, blocker.line.words[3]):
+
+        master_host = blocker.line.words[3]
+        if is_vanishing(deployment.inventory, blocker.config, master_host):
             breach = breach._replace(warnings=(_VANISHING_NAME_WARNING,))
         yield breach
 
@@ -176,14 +182,20 @@ def sentinels_disagree(deployment: Deployment) -> Iterator[Breach]:
     """Find Sentinels that have not discovered each other and monitor different masters."""
     monitors: dict[str, Directive] = {}
     machines = deployment.machines
+
     for config in deployment.of(SENTINEL_FILES):
-        if any(line.words[1:2] == ("known-sentinel",) for line in config.root.each("sentinel")):
+        statements = config.root.each("sentinel")
+        knows_peers = any(line.words[1:2] == ("known-sentinel",) for line in statements)
+        if knows_peers:
             continue
+
         for monitor in config.root.each("sentinel", "monitor"):
-            first = monitors.setdefault(" ".join(monitor.words[2:3]), monitor)
-            address, first_address = (":".join(line.words[3:5]) for line in (monitor, first))
-            if address_of(address).is_same_endpoint(address_of(first_address), machines) is False:
-                values = (
-                    f"{monitor.words[2]}: {address} here, {first_address} in {first.mark.source}"
-                )
+            name = "".join(monitor.words[2:3])
+            first = monitors.setdefault(name, monitor)
+            address = ":".join(monitor.words[3:5])
+            first_address = ":".join(first.words[3:5])
+
+            is_same = address_of(address).is_same_endpoint(address_of(first_address), machines)
+            if is_same is False:
+                values = f"{name}: {address} here, {first_address} in {first.mark.source}"
                 yield Breach(monitor.mark, values, "the same master address in all Sentinel files")

@@ -40,10 +40,11 @@ def _is_sentinel(config: Config) -> bool:
 def has_password(config: Config) -> bool:
     """Return whether the default user has a password, or may have one in an ACL file."""
     root = config.root
+    if root.text("requirepass") or root.text("aclfile"):
+        return True
+
     rules = [word for line in root.each("user", "default") for word in line.words[2:]]
-    return bool(
-        root.text("requirepass") or root.text("aclfile") or (rules and "nopass" not in rules)
-    )
+    return bool(rules) and "nopass" not in rules
 
 
 def is_protected(deployment: Deployment, config: Config) -> bool:
@@ -56,7 +57,9 @@ def is_protected(deployment: Deployment, config: Config) -> bool:
         return False
     if mode := config.root.last("protected-mode"):
         return is_enabled(mode)
-    return not _is_sentinel(config) or bool(deployment.older("redis", "5.0.1"))
+    if _is_sentinel(config):
+        return bool(deployment.older("redis", "5.0.1"))
+    return True
 
 
 def protected_mode_blockers(deployment: Deployment, configs: Sequence[Config]) -> Iterator[Blocker]:
@@ -66,19 +69,27 @@ def protected_mode_blockers(deployment: Deployment, configs: Sequence[Config]) -
     container images and charts change it.
     """
     for config in configs:
-        mode, bind = config.root.last("protected-mode"), config.root.last("bind")
+        mode = config.root.last("protected-mode")
+        bind = config.root.last("bind")
         is_bound = bind is not None and deployment.older("redis", "7") is not False
         is_checked = mode is not None or (_is_sentinel(config) and not config.instance)
-        if is_checked and not is_bound and is_protected(deployment, config):
-            values = f"protected-mode yes{'' if mode else ' (default)'}, and no password"
-            yield Blocker(config, mode or config.root, values)
+        if not is_checked or is_bound or not is_protected(deployment, config):
+            continue
+
+        setting = "protected-mode yes" if mode else "protected-mode yes (default)"
+        yield Blocker(config, mode or config.root, f"{setting}, and no password")
 
 
 def local_binds(configs: Sequence[Config], masters: Sequence[str]) -> Iterator[Blocker]:
     """Yield the processes that listen only on loopback, although a master is elsewhere."""
-    for config in configs if not all(map(is_local, masters)) else ():
+    if all(is_local(master) for master in masters):
+        return
+
+    for config in configs:
         bind = config.root.last("bind")
-        if bind and bind.value and all(is_local(word.lstrip("-")) for word in bind.words[1:]):
+        if not bind or not bind.value:
+            continue
+        if all(is_local(address.lstrip("-")) for address in bind.words[1:]):
             yield Blocker(config, bind, " ".join(bind.words))
 
 
@@ -95,21 +106,28 @@ def shared_ids(deployment: Deployment, sentinels: Sequence[Config]) -> Iterator[
         host = names[0] if names else deployment.machines.find(next(own_aliases(config)))
         if myid and host and not is_placeholder(myid.value + host):
             owners.setdefault(myid.value, {})[host] = config
-    for configs in (configs for configs in owners.values() if len(configs) > 1):
-        for config in configs.values():
+
+    for files_by_host in owners.values():
+        if len(files_by_host) < 2:
+            continue
+        hosts = ", ".join(files_by_host)
+        for config in files_by_host.values():
             line = config.root.last("sentinel", "myid") or config.root
-            yield Blocker(config, line, f"the same sentinel myid on {', '.join(configs)}")
+            yield Blocker(config, line, f"the same sentinel myid on {hosts}")
 
 
 def unresolved_masters(sentinels: Sequence[Config]) -> Iterator[Blocker]:
     """Yield the Sentinels that monitor a host name without ``resolve-hostnames yes``."""
     for config in sentinels:
         option = config.root.last("sentinel", "resolve-hostnames")
-        if config.pod_set or (option and option.value.lower() != "no"):
+        may_resolve = option is not None and option.value.lower() != "no"
+        if config.pod_set or may_resolve:
             continue
+
         for line in config.root.each("sentinel", "monitor"):
             host = "".join(line.words[3:4])
-            if host and not (is_address(host) or is_placeholder(host) or host.isupper()):
+            is_variable = is_placeholder(host) or host.isupper()
+            if host and not is_address(host) and not is_variable:
                 yield Blocker(config, line, f"monitor {host}, and no resolve-hostnames yes")
 
 
@@ -127,14 +145,19 @@ def refused_hostnames(deployment: Deployment, sentinels: Sequence[Config]) -> It
 
 def renamed_commands(servers: Sequence[Config], sentinels: Sequence[Config]) -> Iterator[Blocker]:
     """Yield the servers that rename a failover command while Sentinel uses the old name."""
-    lines = (
-        line for config in sentinels for line in config.root.each("sentinel", "rename-command")
-    )
-    mapped = {word.upper() for line in lines for word in line.words[3:4]}
-    for config in servers if sentinels else ():
+    if not sentinels:
+        return
+
+    mapped: set[str] = set()
+    for config in sentinels:
+        for line in config.root.each("sentinel", "rename-command"):
+            mapped.update(word.upper() for word in line.words[3:4])
+    unmapped = _FAILOVER_COMMANDS - mapped
+
+    for config in servers:
         for line in config.root.each("rename-command"):
             command = "".join(line.words[1:2]).upper()
-            if command in _FAILOVER_COMMANDS - mapped and line.value.upper() != command:
+            if command in unmapped and line.value.upper() != command:
                 yield Blocker(config, line, f"rename-command {command}")
 
 
@@ -155,7 +178,9 @@ def harmless_access_lines(deployment: Deployment, config: Config) -> Iterator[Di
     is_bound = config.root.last("bind") and deployment.older("redis", "7")
     if has_password(config) or is_bound:
         yield from config.root.each("protected-mode")
+
     for line in config.root.each("user"):
         rules = line.words[2:]
-        if "on" in rules and "+@all" in rules and not any(rule[:1] == "-" for rule in rules):
+        denies_commands = any(rule.startswith("-") for rule in rules)
+        if "on" in rules and "+@all" in rules and not denies_commands:
             yield line

@@ -30,35 +30,57 @@ def read_container_settings(container: Container) -> Iterator[Directive]:
     """
     if "sentinel" not in f"{container.service.words[0]} {container.image}":
         return
-    is_bitnami = re.fullmatch(r"bitnami\w*/(?:redis|valkey)-sentinel", container.image)
-    settings: dict[str, Directive] = {}
-    for key, (suffix, default) in _VARIABLES.items():
-        names = (name for name in container.variables if re.fullmatch(rf"(?:\w+_)?{suffix}", name))
-        is_needed = is_bitnami or key in ("name", "port")
-        for line in container.setting(next(names, ""), key, default=default if is_needed else ""):
-            settings[key] = line
-    # The file inside an unknown image may have this option.
-    settings.setdefault(
-        "resolve-hostnames", Directive(("", "${RESOLVE_HOSTNAMES}"), container.mark)
-    )
-    name, port, host, quorum = (
-        settings.pop(key, None) for key in ("name", "port", "host", "quorum")
-    )
-    lines = []
-    if name and port and host:
-        words = (name.value, host.value, port.value, quorum.value if quorum else "${QUORUM}")
-        lines.append(Directive(("sentinel", "monitor", *words), (quorum or host).mark))
-        for key, line in settings.items():
-            master = () if key.endswith("-hostnames") else (name.value,)
-            lines.append(Directive(("sentinel", key, *master, line.value), line.mark))
+
+    settings = _read_variables(container)
+    name = settings.pop("name", None)
+    port = settings.pop("port", None)
+    host = settings.pop("host", None)
+    quorum = settings.pop("quorum", None)
+    if not (name and port and host):
+        yield Directive((), container.mark, ())
+        return
+
+    quorum_word = quorum.value if quorum else "${QUORUM}"
+    monitor = ("sentinel", "monitor", name.value, host.value, port.value, quorum_word)
+    lines = [Directive(monitor, (quorum or host).mark)]
+    for key, line in settings.items():
+        is_global = key.endswith("-hostnames")
+        arguments = (line.value,) if is_global else (name.value, line.value)
+        lines.append(Directive(("sentinel", key, *arguments), line.mark))
+
     yield Directive((), container.mark, tuple(lines))
+
+
+def _read_variables(container: Container) -> dict[str, Directive]:
+    """Return the settings that have a variable or a known default."""
+    is_bitnami = re.fullmatch(r"bitnami\w*/(?:redis|valkey)-sentinel", container.image)
+
+    settings: dict[str, Directive] = {}
+    for key, (suffix, bitnami_default) in _VARIABLES.items():
+        pattern = rf"(?:\w+_)?{suffix}"
+        variable = next((name for name in container.variables if re.fullmatch(pattern, name)), "")
+        has_default = is_bitnami or key in ("name", "port")
+        default = bitnami_default if has_default else ""
+        for line in container.setting(variable, key, default=default):
+            settings[key] = line
+
+    # The file inside an unknown image may have this option.
+    unknown = Directive(("", "${RESOLVE_HOSTNAMES}"), container.mark)
+    settings.setdefault("resolve-hostnames", unknown)
+    return settings
 
 
 def read_cli_settings(command: Command) -> Iterator[Directive]:
     """Translate ``SENTINEL MONITOR`` and ``SENTINEL SET`` commands to directives."""
-    words = command.arguments if command.name.endswith("-cli") else []
-    start = next((index for index, word in enumerate(words) if word.lower() == "sentinel"), None)
-    match words[start + 1 :] if start is not None else []:
+    if not command.name.endswith("-cli"):
+        return
+
+    lowered = [word.lower() for word in command.arguments]
+    if "sentinel" not in lowered:
+        return
+
+    start = lowered.index("sentinel") + 1
+    match command.arguments[start:]:
         case [action, *rest] if action.lower() == "monitor" and len(rest) == 4:
             yield Directive(("sentinel", "monitor", *rest), command.mark)
         case [action, name, *pairs] if action.lower() == "set":

@@ -22,6 +22,7 @@ from sengu.models.redis.config.instructions import MANUAL, format_login, list_se
 if TYPE_CHECKING:
     from sengu.models.assembly.configs.config import Config
     from sengu.models.assembly.configs.deployment import Deployment
+    from sengu.models.base.files.directives import Directive
 
 TUNED: Final = ("down-after-milliseconds", "failover-timeout", "parallel-syncs", "quorum")
 """The options that ``SENTINEL SET`` accepts."""
@@ -42,20 +43,31 @@ def iter_edits(deployment: Deployment, path: Sequence[str], key: str, value: str
     for config in _files(deployment):
         monitors = [*config.root.each("sentinel", "monitor")]
         for monitor in monitors:
-            name = monitor.words[2]
-            if as_name(name) != path[1] and len(monitors) > 1:
-                continue
-            wanted = f"sentinel {key} {name} {value}"
-            line = config.root.last("sentinel", key, name)
-            if key == "quorum":
-                wanted = " ".join(("sentinel", *monitor.words[1:5], value))
-                yield Edit(monitor.mark, replace_value(monitor.words[4:], value), wanted)
-            elif line is None:
-                yield Edit(monitor.mark, insert_line_after(wanted), wanted)
-            else:  # Sentinel does not start with a trailing comment.
-                has_no_comment = len(line.words) == 4
-                change = replace_value(line.words[1:], value) if has_no_comment else manual_edit
-                yield Edit(line.mark, change, wanted)
+            if _is_meant(monitor.words[2], path[1], len(monitors)):
+                yield _build_edit(config, monitor, key, value)
+
+
+def _is_meant(master: str, store: str, monitor_count: int) -> bool:
+    """Return whether a master is the design's store. A file's only master always is."""
+    return as_name(master) == store or monitor_count == 1
+
+
+def _build_edit(config: Config, monitor: Directive, key: str, value: str) -> Edit:
+    """Return the edit that sets one option of a monitored master."""
+    if key == "quorum":
+        wanted = " ".join(("sentinel", *monitor.words[1:5], value))
+        return Edit(monitor.mark, replace_value(monitor.words[4:], value), wanted)
+
+    name = monitor.words[2]
+    wanted = f"sentinel {key} {name} {value}"
+    line = config.root.last("sentinel", key, name)
+    if line is None:
+        return Edit(monitor.mark, insert_line_after(wanted), wanted)
+
+    # Sentinel does not start with a trailing comment.
+    has_no_comment = len(line.words) == 4
+    change = replace_value(line.words[1:], value) if has_no_comment else manual_edit
+    return Edit(line.mark, change, wanted)
 
 
 def format_set(master: str, name: str, value: object) -> str:
@@ -86,46 +98,58 @@ class _SentinelRenderer(Renderer):
         if not change.is_new:
             yield from super().steps(change)
             return
+
         servers = change.design.redis[change.name].hosts
         files = list_server_files(change._replace(hosts=servers)).values()
-        if not files or any("--askpass" in format_login(file, 6379) for file in files):
+        has_password = any("--askpass" in format_login(file, 6379) for file in files)
+        if has_password or not files:
             yield warn(AUTH_WARNING)
-        options = self.spell(change.split(*self.members, "version")[1]).items()
+
+        _, settings = change.split(*self.members, "version")
+        options = ", ".join(f"{name} {value}" for name, value in self.spell(settings).items())
         yield require(
             f"Sentinels {change.where} monitor the master under the name {change.name}, with "
-            f"{', '.join(map(' '.join, options))}. With a password, every server has masterauth, "
-            "the master too",
+            f"{options}. With a password, every server has masterauth, the master too",
             f"{MANUAL}/sentinel.md#configuring-sentinel",
         )
 
     def locate(self, change: BlockChange, path: Path) -> Iterable[Place]:
         files = _files(change.deployment)
         monitors = {line.mark for file in files for line in file.root.each("sentinel", "monitor")}
-        for mark, _, _ in self._list_edits(change._replace(values={path: change.values[path]})):
-            yield Place(mark.source, mark.line, mark in monitors and path != ("quorum",))
+
+        single_change = change._replace(values={path: change.values[path]})
+        for mark, _, _ in self._list_edits(single_change):
+            is_insertion = mark in monitors and path != ("quorum",)
+            yield Place(mark.source, mark.line, is_insertion=is_insertion)
 
     def _list_edits(self, change: BlockChange) -> Iterator[Edit]:
         if not change.deployment:
             return
-        for option in self.spell(change).items():
-            yield from iter_edits(change.deployment, ("sentinel", change.name), *option)
+        for key, value in self.spell(change).items():
+            yield from iter_edits(change.deployment, ("sentinel", change.name), key, value)
 
     def format_lines(self, change: BlockChange) -> tuple[str, ...]:
-        if wanted := dict.fromkeys(edit.wanted for edit in self._list_edits(change)):
-            return tuple(wanted)
-        return tuple(
-            f"sentinel monitor {change.name} MASTER_ADDRESS PORT {value}"
-            if name == "quorum"
-            else f"sentinel {name} {change.name} {value}"
-            for name, value in self.spell(change).items()
-        )
+        wanted = [edit.wanted for edit in self._list_edits(change)]
+        if wanted:
+            return tuple(dict.fromkeys(wanted))
+
+        lines = []
+        for name, value in self.spell(change).items():
+            if name == "quorum":
+                lines.append(f"sentinel monitor {change.name} MASTER_ADDRESS PORT {value}")
+            else:
+                lines.append(f"sentinel {name} {change.name} {value}")
+        return tuple(lines)
 
     def write(self, change: BlockChange) -> Iterator[Step]:
         yield from super().write(change)
+
         sentinels = _sentinels(_files(change.deployment), change.name)
         known = [sentinel for sentinel in sentinels if not is_placeholder(sentinel.options)]
         yield from self._list_commands(change, known, "for the running Sentinels")
-        if known and (change.added or len(known) < len(change.hosts)):
+
+        has_others = bool(change.added) or len(known) < len(change.hosts)
+        if known and has_others:
             yield Step("each other Sentinel needs it too, since they do not share their settings")
 
     def commands(self, change: BlockChange) -> Iterator[Step]:
@@ -148,7 +172,8 @@ class _SentinelRenderer(Renderer):
                 f"redis-cli {options} {format_set(master, name, value)}"
                 for name, value in self.spell(change).items()
             )
-            yield Step(f"on the host of {location}" if location else text, tuple(lines))
+            heading = f"on the host of {location}" if location else text
+            yield Step(heading, tuple(lines))
 
 
 RENDERER: Final = _SentinelRenderer()
@@ -171,19 +196,30 @@ def _sentinels(files: list[Config], name: str) -> list[_Sentinel]:
     for config in files:
         monitors = [line.words[2] for line in config.root.each("sentinel", "monitor")]
         for master in monitors:
-            if as_name(master) != name and len(monitors) > 1:
+            if not _is_meant(master, name, len(monitors)):
                 continue
-            for line in config.root.each("sentinel", "known-sentinel", master):
-                host, port, peer_id = [*line.words[3:], "", "", ""][:3]
-                options = f"-h {shlex.quote(host)} {format_login(config.root, 26379, port)}"
-                by_id[peer_id or f"{host}:{port}"] = _Sentinel(options, master)
+            by_id.update(_known_peers(config, master))
+
             myid = config.root.last("sentinel", "myid")
+            owner_id = myid.value if myid else config.name
             owner = _file_owner(config, master)
             if owner.location:  # a peer may know its address
-                by_id.setdefault(myid.value if myid else config.name, owner)
+                by_id.setdefault(owner_id, owner)
             else:
-                by_id[myid.value if myid else config.name] = owner
+                by_id[owner_id] = owner
+
     return [*by_id.values()]
+
+
+def _known_peers(config: Config, master: str) -> dict[str, _Sentinel]:
+    """Return the peers that a file lists, by ID or else by address."""
+    peers = {}
+    for line in config.root.each("sentinel", "known-sentinel", master):
+        host, port, peer_id, *_ = (*line.words[3:], "", "", "")
+        login = format_login(config.root, 26379, port)
+        options = f"-h {shlex.quote(host)} {login}"
+        peers[peer_id or f"{host}:{port}"] = _Sentinel(options, master)
+    return peers
 
 
 def _file_owner(config: Config, master: str) -> _Sentinel:
@@ -193,4 +229,4 @@ def _file_owner(config: Config, master: str) -> _Sentinel:
     host = next((word for word in addresses if not is_placeholder(word)), "")
     if host:
         return _Sentinel(f"-h {shlex.quote(host)} {options}", master)
-    return _Sentinel(options, master, config.name)
+    return _Sentinel(options, master, location=config.name)

@@ -69,12 +69,16 @@ def sentinel_monitors_replica(deployment: Deployment) -> Iterator[Breach]:
     """Find a monitored master whose own file has ``replicaof``."""
     if not deployment.of(SENTINEL_FILES) or not deployment.inventory.groups_of("sentinel"):
         return
+
     for master in monitored_masters(deployment.inventory):
-        if line := find_monitored_replica(deployment, master.monitor):
-            setting = f"{' '.join(line.words[:3])} ({line.mark.source}:{line.mark.line})"
-            yield Breach(
-                master.monitor.mark,
-                f"{master.name}: {master.monitor.words[3]} has {setting}",
-                f"the current master in sentinel monitor, and no {line.words[0]} in its file",
-                level="warning" if master.replicas else None,
-            )
+        line = find_monitored_replica(deployment, master.monitor)
+        if line is None:
+            continue
+
+        host = master.monitor.words[3]
+        setting = " ".join(line.words[:3])
+        values = f"{master.name}: {host} has {setting} ({line.mark.source}:{line.mark.line})"
+        instead = f"the current master in sentinel monitor, and no {line.words[0]} in its file"
+        yield Breach(
+            master.monitor.mark, values, instead, level="warning" if master.replicas else None
+        )

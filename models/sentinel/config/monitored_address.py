@@ -56,19 +56,23 @@ def find_vanishing_name(inventory: Inventory, sentinel: Config) -> VanishingName
     resolves = sentinel.root.last("sentinel", "resolve-hostnames")
     if resolves is None or not is_enabled(resolves):
         return None
+
     version = _stated_version(inventory.deployment, sentinel)
-    if re.match(r"[2-5]\b|6\.0\b", version):  # these have no such option
+    lacks_option = re.match(r"[2-5]\b|6\.0\b", version)
+    if lacks_option:
         return None
+
     announces = sentinel.root.last("sentinel", "announce-hostnames")
     for monitor in sentinel.root.each("sentinel", "monitor"):
         name = "".join(monitor.words[3:4])
         if not is_vanishing(inventory, sentinel, name):
             continue
         if announces and is_enabled(announces) and _NEEDS_NAME_TO_VOTE.fullmatch(version):
-            return VanishingName(name, announces, version)
+            return VanishingName(name, announces, failing_release=version)
         if _NEEDS_NAME_TO_COMPARE.fullmatch(version):
             return VanishingName(name, monitor, aborting_release=version)
         return VanishingName(name, monitor)
+
     for name in _list_replica_names(inventory.deployment, sentinel):
         if is_vanishing(inventory, sentinel, name):
             return VanishingName(name, resolves)
@@ -84,8 +88,10 @@ def _list_replica_names(deployment: Deployment, sentinel: Config) -> Iterator[st
 
 def is_vanishing(inventory: Inventory, sentinel: Config, name: str) -> bool:
     """Return whether a name is a container's or a pod's, and not in the Sentinel's hosts file."""
-    if is_address(name) or (sentinel.instance and name in sentinel.instance.extra_hosts):
+    is_in_hosts_file = sentinel.instance is not None and name in sentinel.instance.extra_hosts
+    if is_address(name) or is_in_hosts_file:
         return False
+
     if instance := inventory.instances.get(name):
         return instance.is_container
     return name in inventory.pods or _POD_NAME.fullmatch(name) is not None
@@ -93,7 +99,8 @@ def is_vanishing(inventory: Inventory, sentinel: Config, name: str) -> bool:
 
 def _stated_version(deployment: Deployment, sentinel: Config) -> str:
     """Return the version of a Sentinel, whose image may differ from that of the servers."""
-    if version := deployment.versions.get("valkey") or deployment.versions.get("redis"):
+    version = deployment.versions.get("valkey") or deployment.versions.get("redis")
+    if version:
         return version
     if sentinel.instance and sentinel.instance.release:
         return sentinel.instance.release.number
@@ -104,17 +111,24 @@ def find_monitored_replica(deployment: Deployment, monitor: Directive) -> Direct
     """Return the ``replicaof`` line in the monitored server's own file; a promotion removes it."""
     host, port = monitor.words[3:5]
     lines = [master_line(config.root) for config in _list_own_files(deployment, host, port)]
-    line = lines[0] if lines and all(lines) else None
+    if not lines or not all(lines):
+        return None
+
+    line = lines[0]
     if line is None or len(line.words) < 3 or line.mark.gap or monitor.mark.gap:
         return None
+
     source, source_port = line.words[1:3]
     if is_placeholder(source) or not source_port.isdecimal():
         return None
-    if source_port == port and deployment.machines.same(source, host) is not False:
+    may_be_itself = source_port == port and deployment.machines.same(source, host) is not False
+    if may_be_itself:
         return None
+
     # If its source has the same line, the file is a template that something else completes.
     source_files = _list_own_files(deployment, source, source_port)
-    return None if any(master_line(file.root) == line for file in source_files) else line
+    is_template = any(master_line(file.root) == line for file in source_files)
+    return None if is_template else line
 
 
 def _list_own_files(deployment: Deployment, host: str, port: str) -> Iterator[Config]:
@@ -122,6 +136,7 @@ def _list_own_files(deployment: Deployment, host: str, port: str) -> Iterator[Co
     for config in deployment.of(REDIS_FILES):
         if config.pod_set or config.perhaps or announced_port(config.root) != port:
             continue
+
         aliases = next(own_aliases(config))
         names = config.hosts or (*aliases.addresses, *deployment.host_in(config.name))
         if any(deployment.machines.same(name, host) for name in names):

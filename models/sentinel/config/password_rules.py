@@ -45,14 +45,22 @@ _ONE_PASSWORD: Final = (
 def master_cannot_log_in(deployment: Deployment) -> Iterator[Breach]:
     """Compare ``masterauth`` and ``requirepass`` in every role that a failover gives."""
     for group in list_groups(deployment):
-        # No masterauth is right for servers whose own passwords differ.
-        problems = [*_compare_masters(deployment, group)][:1]
-        if not problems:
-            for server in group.servers:
-                problems += [*_list_failed_logins(deployment, server, group)][:1]
-
-        for mark, values in problems:
+        for mark, values in _list_problems(deployment, group):
             yield Breach(mark, values, _ONE_PASSWORD)
+
+
+def _list_problems(deployment: Deployment, group: ReplicationGroup) -> Iterator[tuple[Mark, str]]:
+    """Yield the first difference between the masters, or else each server's first failed login."""
+    # No masterauth is right for servers whose own passwords differ.
+    difference = next(_compare_masters(deployment, group), None)
+    if difference:
+        yield difference
+        return
+
+    for server in group.servers:
+        failure = next(_list_failed_logins(deployment, server, group), None)
+        if failure:
+            yield failure
 
 
 def _compare_masters(deployment: Deployment, group: ReplicationGroup) -> Iterator[tuple[Mark, str]]:
@@ -78,8 +86,12 @@ def _list_failed_logins(
     for master in sorted(group.masters, key=lambda master: master is not server):
         required = read_required(master)
         is_own = master is server
-        option = "requirepass" if is_own else f"requirepass of {_name(deployment, master)}"
-        nearest = required.line if is_own else master_line(server.root)
+        if is_own:
+            option = "requirepass"
+            nearest = required.line
+        else:
+            option = f"requirepass of {_name(deployment, master)}"
+            nearest = master_line(server.root)
         mark = (sent.line or nearest or server.root).mark
 
         if required.is_set and sent.is_absent:
@@ -107,6 +119,7 @@ def sentinel_cannot_log_in(deployment: Deployment) -> Iterator[Breach]:
     for _, masters, monitored in list_groups(deployment):
         if monitored is None:
             continue
+
         name = monitored.monitor.words[2]
         passwords = [read_required(master) for master in masters]
         instead = f"sentinel auth-pass {name}, with the password of Redis"
@@ -114,10 +127,16 @@ def sentinel_cannot_log_in(deployment: Deployment) -> Iterator[Breach]:
         for sentinel in drop_included(monitored.files):
             monitor = sentinel.root.last("sentinel", "monitor", name)
             sent = read_auth_pass(sentinel, name)
-            if monitor is None or not any(password.rejects(sent) for password in passwords):
+            is_rejected = any(password.rejects(sent) for password in passwords)
+            if monitor is None or not is_rejected:
                 continue
-            problem = ", and no auth-pass" if sent.is_absent else " and auth-pass differ"
-            yield Breach((sent.line or monitor).mark, f"{name}: requirepass{problem}", instead)
+
+            if sent.is_absent:
+                values = f"{name}: requirepass, and no auth-pass"
+            else:
+                values = f"{name}: requirepass and auth-pass differ"
+            line = sent.line or monitor
+            yield Breach(line.mark, values, instead)
 
 
 @rule(

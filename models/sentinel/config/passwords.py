@@ -68,7 +68,8 @@ def _read_password(config: Config, line: Directive | None) -> Password:
         return Password("") if is_complete and not is_hidden else _UNKNOWN
 
     is_variable = is_placeholder(" ".join(line.words[1:])) or is_placeholder(line.value)
-    if is_variable or line.mark.gap or not is_known(line.value) or _STAND_IN.fullmatch(line.value):
+    is_unresolved = line.mark.gap or not is_known(line.value)
+    if is_variable or is_unresolved or _STAND_IN.fullmatch(line.value):
         return Password(None, line)
     return Password(line.value, line)
 
@@ -80,7 +81,8 @@ def read_required(config: Config) -> Password:
         return _UNKNOWN
 
     user = config.root.last("user", "default")
-    if config.root.text("aclfile") or (user and not _is_repeated(password, user)):
+    has_acl_password = user is not None and not _is_repeated(password, user)
+    if config.root.text("aclfile") or has_acl_password:
         return Password(None, password.line if password.is_set else None)
     return password
 
@@ -90,6 +92,7 @@ def _is_repeated(password: Password, user: Directive) -> bool:
     rules = {word for word in user.words if word == "nopass" or word.startswith(("#", ">"))}
     if not password.text:
         return rules == {"nopass"}
+
     digest = sha256(password.text.encode(errors="replace")).hexdigest()
     return rules <= {f">{password.text}", f"#{digest}"}
 
@@ -97,7 +100,8 @@ def _is_repeated(password: Password, user: Directive) -> bool:
 def read_masterauth(server: Config) -> Password:
     """Return what a server sends to its master's default user. Valkey calls it ``primaryauth``."""
     root = server.root
-    if (root.text("masteruser") or root.text("primaryuser")) not in ("", "default"):
+    user = root.text("masteruser") or root.text("primaryuser")
+    if user not in ("", "default"):
         return _UNKNOWN
     return _read_password(server, root.last("primaryauth") or root.last("masterauth"))
 
@@ -110,6 +114,7 @@ def read_auth_pass(sentinel: Config, master: str) -> Password:
     if line and user and user.value != "default":
         return _UNKNOWN
 
+    # A line about another name may be this master's, if either name is a placeholder.
     names = [name for other in root.each("sentinel", "auth-pass") for name in other.words[2:3]]
     if line is None and names and any(map(is_placeholder, (master, *names))):
         return _UNKNOWN
@@ -149,13 +154,14 @@ def list_groups(deployment: Deployment) -> Iterator[ReplicationGroup]:
         return
 
     all_monitored = monitored_masters(deployment.inventory)
+    is_only_master = len(all_monitored) == 1
     ungrouped = files
     for monitored in all_monitored:
         master = _find_master(deployment, monitored.name, files)
         servers = [
             file
             for file in files
-            if file is master or _belongs(deployment, file, monitored, len(all_monitored) == 1)
+            if file is master or _belongs(deployment, file, monitored, is_only_master)
         ]
         if not servers and len(files) == 1 and not next(own_aliases(files[0])).addresses:
             servers = files  # all servers share this file
@@ -173,7 +179,8 @@ def _list_unmonitored(
 ) -> Iterator[ReplicationGroup]:
     """Yield each replica with its master, if only one file can be the master's."""
     masters = [file for file in files if not master_line(file.root)]
-    upstreams = {line.words[1:] for file in files if (line := master_line(file.root))}
+    replicaof_lines = [master_line(file.root) for file in files]
+    upstreams = {line.words[1:] for line in replicaof_lines if line}
     is_certain = len(masters) == len(upstreams) == 1
     master = _find_master(deployment, "redis", masters) if is_certain else None
 
@@ -206,9 +213,12 @@ def _belongs(
     replicaof = master_line(server.root)
     if replicaof is None:
         return False
-    matches = compare(address_of(":".join(replicaof.words[1:3])))
+
+    upstream = address_of(":".join(replicaof.words[1:3]))
+    matches = compare(upstream)
     return True in matches or (is_only_master and None in matches)
 
 
 def _is_promotable(server: Config) -> bool:
-    return (server.root.text("replica-priority") or server.root.text("slave-priority")) != "0"
+    priority = server.root.text("replica-priority") or server.root.text("slave-priority")
+    return priority != "0"

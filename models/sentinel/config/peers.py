@@ -46,18 +46,25 @@ class SentinelRoster:
         """Add the Sentinel that reads a file."""
         # Containers may all announce the address of the Docker host.
         aliases = host_aliases(config.hosts[:1]) if config.instance else next(own_aliases(config))
-        entry = _Sentinel(self._inventory.machine(aliases), _read_port(config.root), myid)
-        key = config.name, *config.hosts
-        self._by_file[key] = self._merge(entry, self._by_id.get(myid) or self._by_file.get(key))
+        machine = self._inventory.machine(aliases)
+        entry = _Sentinel(machine=machine, port=_read_port(config.root), myid=myid)
+
+        key = (config.name, *config.hosts)
+        known = self._by_id.get(myid) or self._by_file.get(key)
+        self._by_file[key] = self._merge(entry, known)
 
     def add_peers(self, config: Config, lines: Iterable[Directive]) -> None:
         """Add the peers in a file. They differ from each other, and from its own Sentinel."""
-        taken = {self._by_file.get((config.name, *config.hosts))}
+        owner = self._by_file.get((config.name, *config.hosts))
+        taken = {owner}
+
+        # First match the peers by ID or by address.
         unmatched = []
         for words in dict.fromkeys(line.words[3:] for line in lines):
             host, port, myid = (*words, "", "", "")[:3]
             machine = "" if is_generic_host(host) else self._inventory.machines.name(host)
             peer = _Sentinel(machine, port, myid)
+
             at_address = self._by_address.get((machine, port))
             if known := self._by_id.get(myid):
                 known.machine = machine
@@ -66,13 +73,17 @@ class SentinelRoster:
                 taken.add(self._merge(peer, at_address))
             else:
                 unmatched.append(peer)
+
+        # Each remaining peer may own one of the remaining files.
         for peer in unmatched:
             free = (file for file in self._by_file.values() if file not in taken)
             possible = next((file for file in free if self._may_be(file, peer)), None)
-            taken.add(self._merge(peer, self._by_id.get(peer.myid) or possible))
+            known = self._by_id.get(peer.myid) or possible
+            taken.add(self._merge(peer, known))
 
     def _may_be(self, file: _Sentinel, peer: _Sentinel) -> bool:
-        if (file.myid and peer.myid) or file.port != peer.port:
+        both_have_ids = bool(file.myid and peer.myid)
+        if both_have_ids or file.port != peer.port:
             return False
         return self._inventory.machines.same(file.machine, peer.machine) is not False
 
@@ -81,6 +92,7 @@ class SentinelRoster:
         if known is None:
             known = entry
             self._sentinels.append(entry)
+
         known.machine = known.machine or entry.machine
         known.myid = known.myid or entry.myid
         self._by_address[entry.machine, entry.port] = known
@@ -91,8 +103,14 @@ class SentinelRoster:
 
 def _read_port(root: Directive) -> str:
     """Return the port under which a Sentinel's peers know it (``sentinelSendHello``)."""
-    names = ("tls-port", "port") if is_enabled(root.last("tls-replication")) else ("port",)
-    lines = root.last("sentinel", "announce-port"), *map(root.last, names)
+    lines = [root.last("sentinel", "announce-port")]
+    if is_enabled(root.last("tls-replication")):
+        lines.append(root.last("tls-port"))
+    lines.append(root.last("port"))
     if root.text("port") == "0":
-        lines += (root.last("tls-port"),)
-    return next((line.value for line in lines if line and line.value != "0"), "26379")
+        lines.append(root.last("tls-port"))
+
+    for line in lines:
+        if line and line.value != "0":
+            return line.value
+    return "26379"

@@ -21,14 +21,16 @@ if TYPE_CHECKING:
 )
 def pods_without_sentinel(deployment: Deployment) -> Iterator[Breach]:
     """Find replicated Redis pods with neither Sentinel nor cluster mode."""
-    if not any(config.program.block == "sentinel" for config in deployment.configs):
-        standalone = (
-            config for config in deployment.configs if not config.root.last("cluster-enabled")
-        )
-        servers = (config.pod_set for config in standalone if config.hosts)
-        for pods in {
-            pods: None for pods in servers if pods and pods.store == "redis" and pods.pods[1:]
-        }:
+    if any(config.program.block == "sentinel" for config in deployment.configs):
+        return
+
+    pod_sets = []
+    for config in deployment.configs:
+        if config.pod_set and config.hosts and not config.root.last("cluster-enabled"):
+            pod_sets.append(config.pod_set)
+
+    for pod_set in dict.fromkeys(pod_sets):
+        if pod_set.store == "redis" and len(pod_set.pods) > 1:
+            values = f"{pod_set.pods[0]} stays the master"
             instead = "sentinel.enabled: true in Bitnami's chart, or three Sentinel pods"
-            values = f"{pods.pods[0]} stays the master"
-            yield Breach(pods.mark, values, instead, warnings=(AUTH_WARNING,))
+            yield Breach(pod_set.mark, values, instead, warnings=(AUTH_WARNING,))

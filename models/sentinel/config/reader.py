@@ -36,6 +36,7 @@ from sengu.models.redis.config.reader import (
 )
 from sengu.models.redis.config.start_command import command_line_options
 from sengu.models.sentinel.config.blockers import (
+    Blocker,
     find_blockers,
     harmless_access_lines,
     shared_ids,
@@ -90,12 +91,15 @@ class MonitoredMaster:
     @property
     def servers(self) -> Iterator[list[Server]]:
         """The master, then its replicas."""
-        words = self.monitor.words
-        yield [Server(host_aliases(words[3:4]), [self.monitor], words[4], first=True)]
-        yield [
-            Server(host_aliases(line.words[3:4]), [line], "".join(line.words[4:5]), first=False)
-            for line in self.replicas
-        ]
+        host, port = self.monitor.words[3:5]
+        yield [Server(host_aliases((host,)), [self.monitor], port, first=True)]
+
+        replicas = []
+        for line in self.replicas:
+            aliases = host_aliases(line.words[3:4])
+            port = "".join(line.words[4:5])
+            replicas.append(Server(aliases, [line], port, first=False))
+        yield replicas
 
     @property
     def quorum(self) -> int | None:
@@ -113,12 +117,15 @@ def monitored_masters(inventory: Inventory) -> list[MonitoredMaster]:
     for config in sorted(inventory.deployment.of(SENTINEL_FILES), key=_recency):
         lines_by_master: dict[str, list[Directive]] = {}
         for line in config.root.each("sentinel"):
-            lines_by_master.setdefault("".join(line.words[2:3]), []).append(line)
+            word = "".join(line.words[2:3])
+            lines_by_master.setdefault(word, []).append(line)
+
         for monitor in map(_insert_default_port, config.root.each("sentinel", "monitor")):
             if len(monitor.words) < 6:
                 message = "sentinel monitor needs a name, an address, a port and a quorum"
                 inventory.errors.append(monitor.mark.error(message))
                 continue
+
             word = monitor.words[2]
             name = "redis" if is_placeholder(word) else as_name(word)
             monitored = masters.setdefault(name, MonitoredMaster(name, monitor))
@@ -127,7 +134,10 @@ def monitored_masters(inventory: Inventory) -> list[MonitoredMaster]:
             monitored.files.append(config)
             if len(masters) > MAX_HOSTS:
                 raise monitor.mark.error(f"more than {MAX_HOSTS} masters are too many for a design")
-    return [*masters.values()] or [*_assumed_master(inventory)]
+
+    if not masters:
+        return list(_assumed_master(inventory))
+    return list(masters.values())
 
 
 def _insert_default_port(monitor: Directive) -> Directive:
@@ -149,34 +159,29 @@ def _assumed_master(inventory: Inventory) -> Iterator[MonitoredMaster]:
 
 def _recency(config: Config) -> tuple[int, int]:
     """Return the latest configuration epoch of a Sentinel, and its number of known peers."""
-    epochs = (line.value for line in config.root.each("sentinel", "config-epoch"))
-    peers = sum(1 for _ in config.root.each("sentinel", "known-sentinel"))
-    return max((int(epoch) for epoch in epochs if epoch.isdecimal()), default=0), peers
+    lines = config.root.each("sentinel", "config-epoch")
+    epochs = [int(line.value) for line in lines if line.value.isdecimal()]
+    peers = list(config.root.each("sentinel", "known-sentinel"))
+    return max(epochs, default=0), len(peers)
 
 
 def _locate(inventory: Inventory) -> None:
     """Add a group for each monitored master, or a single group if there are no Sentinels."""
     masters = monitored_masters(inventory)
-    configs = [
-        *single_master_configs(
-            inventory, inventory.deployment.of(REDIS_FILES), has_sentinels=bool(masters)
-        )
-    ]
+    files = inventory.deployment.of(REDIS_FILES)
+    configs = single_master_configs(inventory, files, has_sentinels=bool(masters))
+
     if not masters and (configs or inventory.assumes("redis")):
-        locate_servers(
-            inventory, "redis", collect_servers(inventory, configs, (), is_only_master=True)
-        )
+        servers = collect_servers(inventory, configs, (), is_only_master=True)
+        locate_servers(inventory, "redis", servers)
+
+    is_only_master = len(masters) == 1
     for monitored in masters:
-        is_only_master = len(masters) == 1
-        server_files = (
-            configs if is_only_master else [*_server_files(inventory, monitored, configs)]
-        )
-        servers = collect_servers(
-            inventory, server_files, [*monitored.servers], is_only_master=is_only_master
-        )
-        _locate_sentinels(
-            inventory, monitored, locate_servers(inventory, monitored.name, servers).hosts
-        )
+        own_files = configs if is_only_master else _server_files(inventory, monitored, configs)
+        listed = list(monitored.servers)
+        servers = collect_servers(inventory, own_files, listed, is_only_master=is_only_master)
+        group = locate_servers(inventory, monitored.name, servers)
+        _locate_sentinels(inventory, monitored, group.hosts)
 
 
 def _locate_sentinels(inventory: Inventory, monitored: MonitoredMaster, servers: list[str]) -> None:
@@ -187,60 +192,103 @@ def _locate_sentinels(inventory: Inventory, monitored: MonitoredMaster, servers:
     quorum, more are assumed until the quorum is a bare majority. The lint rules check only the
     known Sentinels.
     """
-    placed, files = inventory.placed_hosts("sentinel"), inventory.deployment.of(SENTINEL_FILES)
-    machines, quorum = placed or _sentinel_machines(inventory, monitored), monitored.quorum or 2
+    placed = inventory.placed_hosts("sentinel")
+    files = inventory.deployment.of(SENTINEL_FILES)
+    machines = placed or _sentinel_machines(inventory, monitored)
+    quorum = monitored.quorum or 2
+
     is_declared = bool(placed) or any(file.instance or file.pod_set for file in files)
     is_template = is_placeholder(monitored.monitor.words[3])
     has_peers = len(machines) > 1 and not is_template
     has_run = has_peers or bool(monitored.replicas) or any(map(_has_run, monitored.files))
     is_counted = is_declared or (has_peers and all(machines))
-    missing = 2 * quorum - 1 - len(machines) if len(machines) < quorum and not is_counted else 0
+
+    missing = 0
+    if len(machines) < quorum and not is_counted:
+        missing = 2 * quorum - 1 - len(machines)
     if missing and has_run:
         inventory.decisive.append(
             f"{missing} more Sentinels than the {len(machines)} in the files (without them, the "
             f"quorum of {quorum} cannot be reached)"
         )
+
     peers = monitored.find_all("known-sentinel")
     evidence = inventory.origin(*peers[:1]) or inventory.label(monitored.files[0].name)
-    named = [inventory.host(host, evidence) for host in machines if host]
+    hosts = _assign_hosts(inventory, machines + [""] * missing, servers, evidence)
+    _report_guesses(inventory, monitored, machines)
+
+    voters = hosts[: len(machines)]
+    members = [Member(host, evidence) for host in voters]
+    members += [Member(host, ASSUMED) for host in hosts[len(machines) :]]
+
+    if peers and not missing:
+        origin = inventory.origin(*peers)
+    elif is_declared and all(machines):
+        origin = evidence
+    else:
+        origin = ASSUMED
+
+    group = Group(
+        "sentinel",
+        members,
+        name=monitored.name,
+        line=monitored.monitor if is_declared or has_run else None,
+        voters=voters,
+        title=f"Sentinels of {monitored.monitor.words[2]}",
+        origin=origin,
+    )
+    inventory.add(group)
+
+
+def _assign_hosts(
+    inventory: Inventory, machines: Sequence[str], servers: list[str], evidence: str
+) -> list[str]:
+    """Return the host of each Sentinel. ``machines`` is empty where the host is unknown."""
+    named = [inventory.host(machine, evidence) for machine in machines if machine]
+
     # Assume that a Sentinel without an address runs on a Redis host, unless no known one does.
-    shared_hosts = [] if named and not {*named} & {*servers} else servers
-    free = iter([host for host in shared_hosts if host not in named])
-    slots = [host or next(free, "") for host in (*machines, *[""] * missing)]
-    first = 1 + len(named) * bool(shared_hosts)
-    assumed_hosts = iter(inventory.further("sentinel", named, slots.count(""), first))
-    hosts = [inventory.host(host or next(assumed_hosts)) for host in slots]
+    run_apart = bool(named) and set(named).isdisjoint(servers)
+    shared_hosts = [] if run_apart else servers
+    free_hosts = (host for host in shared_hosts if host not in named)
+    slots = [machine or next(free_hosts, "") for machine in machines]
+
+    first_number = len(named) + 1 if shared_hosts else 1
+    assumed_hosts = iter(inventory.further("sentinel", named, slots.count(""), first_number))
+    return [inventory.host(host or next(assumed_hosts)) for host in slots]
+
+
+def _report_guesses(
+    inventory: Inventory, monitored: MonitoredMaster, machines: Sequence[str]
+) -> None:
+    """Report Sentinels on unknown hosts, and a majority that depends on some without a file."""
     if "" in machines:
         inventory.guesses.append("which hosts the Sentinels run on")
-    present = sum(map(_has_run, monitored.files))
-    if 1 < present < len(machines) // 2 + 1:
+
+    present = sum(_has_run(config) for config in monitored.files)
+    majority = len(machines) // 2 + 1
+    if 1 < present < majority:
         inventory.decisive.append(
             f"that all {len(machines)} known Sentinels still run ({len(machines) - present} have "
             "no file here; if they are gone, there is no failover until SENTINEL RESET)"
         )
-    members = [*map(Member, hosts, [evidence] * len(machines) + [ASSUMED] * missing)]
-    line = monitored.monitor if is_declared or has_run else None
-    origin = evidence if is_declared and all(machines) else ASSUMED
-    origin = inventory.origin(*peers) if peers and not missing else origin
-    title = f"Sentinels of {monitored.monitor.words[2]}"
-    voters = hosts[: len(machines)]
-    inventory.add(Group("sentinel", members, monitored.name, line, voters, title, origin))
 
 
 def _add(draft: Draft) -> None:
     """Add each master with its Sentinels, or with an operator if they cannot fail it over."""
     masters = {monitored.name: monitored for monitored in monitored_masters(draft)}
-    used: set[str] = set()
     for config in (*draft.deployment.of(SENTINEL_FILES), *draft.deployment.of(REDIS_FILES)):
         draft.origin(*harmless_access_lines(draft.deployment, config))
+
+    used_hosts: set[str] = set()
     for group in draft.groups_of("redis"):
         monitored = masters.get(group.name)
-        if monitored and used & {*group.hosts}:  # the model has one Redis per host
+        if monitored and used_hosts.intersection(group.hosts):  # the model has one Redis per host
             draft.origin(*monitored.lines)
             note = f"master {monitored.name}, a second Redis on the same hosts"
             draft.left_out.setdefault(monitored.monitor.mark.source, []).append(note)
             continue
-        used |= {*group.hosts}
+
+        used_hosts.update(group.hosts)
         draft.blocks.setdefault("redis", {})[group.name] = build_block(draft, group)
         if monitored and _add_sentinels(draft, monitored):
             draft.blocks["redis"][group.name] |= draft_forgets_role(draft, group)
@@ -255,25 +303,25 @@ def _add_sentinels(draft: Draft, monitored: MonitoredMaster) -> bool:
     key = "sentinel", monitored.name
     draft.start_failures.leave_out_members(draft.groups[key], monitored.files)
     group = draft.groups[key]
+
     sentinels = [*_list_settings(draft, monitored)]
     draft.origin(monitored.monitor)
-    if (quorum := _choose_quorum(draft, sentinels)) is None:
-        reason = (
-            f", placeholder in {draft.place(monitored.monitor)}" if monitored.monitor.value else ""
-        )
-        quorum = Sourced(min(2, len(group.hosts)), f"{ASSUMED}{reason}")
-        if monitored.monitor.value:
-            draft.report_placeholder(monitored.monitor, "quorum")
+    quorum = _choose_quorum(draft, sentinels)
+    if quorum is None:
+        quorum = _assume_quorum(draft, monitored.monitor, len(group.hosts))
     options = draft.merge_options(MASTER, sentinels)
+
     if quorum.value > len(group.hosts):
         reason = f"quorum {quorum.value} is above the number of Sentinels, {quorum.origin}"
         if len(group.hosts) < 2:  # a single Compose service is often started with --scale
             draft.uncertain.append(f"that an operator promotes a replica ({reason})")
             return False
         draft.guesses.append(f"that there are no other Sentinels ({reason})")
+
     if _is_blocked(draft, monitored):
         return False
     _report_monitored_address(draft, monitored)
+
     blocks = draft.blocks.setdefault("sentinel", {})
     # The model has a separate process, with a unique name, for each master of a Sentinel.
     existing = sum(len(block["processes"].value) for block in blocks.values())
@@ -288,14 +336,26 @@ def _add_sentinels(draft: Draft, monitored: MonitoredMaster) -> bool:
     return True
 
 
+def _assume_quorum(draft: Draft, monitor: Directive, sentinel_count: int) -> Sourced:
+    """Return the quorum for files that have no number, and report any placeholder."""
+    origin = ASSUMED
+    if monitor.value:
+        origin += f", placeholder in {draft.place(monitor)}"
+        draft.report_placeholder(monitor, "quorum")
+    return Sourced(min(2, sentinel_count), origin)
+
+
 def _report_monitored_address(draft: Draft, monitored: MonitoredMaster) -> None:
     """Report what the model assumes of the monitored address: it resolves, and is a master's."""
     if line := find_monitored_replica(draft.deployment, monitored.monitor):
         host = monitored.monitor.words[3]
         guess = f"that {host} is the master, despite {draft.place(line)}"
         draft.ledger.assume_fixed("sentinel-monitors-replica", or_guess=guess)
-    names = [name for file in monitored.files if (name := find_vanishing_name(draft, file))]
-    if names and not any(name.failing_release for name in names):  # that is an error
+
+    lookups = [find_vanishing_name(draft, file) for file in monitored.files]
+    names = [name for name in lookups if name]
+    is_error = any(name.failing_release for name in names)
+    if names and not is_error:
         draft.omitted.append(f"{draft.place(names[0].line)}: Sentinel's lookups of host names")
 
 
@@ -304,51 +364,76 @@ def _list_settings(draft: Draft, monitored: MonitoredMaster) -> Iterator[ServerS
     about_master = {*monitored.lines}
     declared = [config for config in monitored.files if config.hosts]
     for config in declared or drop_included(monitored.files):
-        lines = (line for line in config.root.inside if line in about_master)
-        yield draft.server_settings(config, (replace(line, words=line.words[1:]) for line in lines))
+        lines = [line for line in config.root.inside if line in about_master]
+        options = [replace(line, words=line.words[1:]) for line in lines]
+        yield draft.server_settings(config, options)
 
 
 def _choose_quorum(draft: Draft, sentinels: Sequence[ServerSettings]) -> Sourced | None:
     """Return the commonest quorum; None if no file has a number."""
-    settings = [
-        Setting(sentinel, quorum, str(quorum), line, Sourced(quorum, draft.origin(line)))
-        for sentinel in sentinels
-        for line in sentinel.lines
-        if line.words[0] == "monitor" and (quorum := _read_quorum(line.words[:5][-1]))
-    ]
-    return draft.choose("quorum", settings, package="sentinel").drafted if settings else None
+    settings = []
+    for sentinel in sentinels:
+        monitors = [line for line in sentinel.lines if line.words[0] == "monitor"]
+        for line in monitors:
+            quorum = _read_quorum(line.words[:5][-1])
+            if quorum:
+                drafted = Sourced(quorum, draft.origin(line))
+                settings.append(Setting(sentinel, quorum, str(quorum), line, drafted))
+
+    if not settings:
+        return None
+    return draft.choose("quorum", settings, package="sentinel").drafted
 
 
 def _is_blocked(draft: Draft, monitored: MonitoredMaster) -> bool:
     """Return whether a setting prevents all failovers. The ledger reports the other cases."""
-    deployment, servers = draft.deployment, draft.deployment.of(REDIS_FILES)
     failures = draft.start_failures
     running = [config for config in monitored.files if not failures.in_file(config)]
     if not running:
         findings = [finding for config in monitored.files for finding in failures.in_file(config)]
         failures.leave_out_manager("Sentinel", findings)
         return True
-    blockers = find_blockers(deployment, servers, running)
+
+    servers = draft.deployment.of(REDIS_FILES)
+    blockers = find_blockers(draft.deployment, servers, running)
     if not blockers:
-        if deployment.older("redis", "6.2") is None:
-            for blocker in [*unresolved_masters(monitored.files)][:1]:
-                draft.doubts.append(
-                    f"{draft.place(blocker.line)} gives the master as a host name. From Redis 6.2 "
-                    "on, Sentinel needs 'sentinel resolve-hostnames yes' to start"
-                )
+        _report_host_name(draft, monitored)
         return False
+
     draft.origin(*(blocker.line for blocker in blockers))
     reason = f"{blockers[0].values}, {draft.place(blockers[0].line)}"
+    if all(_entrypoint_may_fix(blocker) for blocker in blockers):
+        return False
+
     affected = [blocker.config for blocker in blockers]
-    if all(b.config.instance and b.line.words[1:2] == ("monitor",) for b in blockers):
-        return False  # the entrypoint of a container may replace the host name
-    if any(files and all(file in affected for file in files) for files in (running, servers)):
-        draft.guesses.append(f"that an operator promotes a replica ({reason})")
-        marks = {blocker.line.mark for blocker in blockers}
-        errors = draft.ledger.findings
-        draft.ledger.mark_simulated(error for error in errors if error.breach.mark in marks)
-        return True
-    return False
+    blocks_all_sentinels = all(file in affected for file in running)
+    blocks_all_servers = bool(servers) and all(file in affected for file in servers)
+    if not (blocks_all_sentinels or blocks_all_servers):
+        return False
+
+    draft.guesses.append(f"that an operator promotes a replica ({reason})")
+    marks = {blocker.line.mark for blocker in blockers}
+    errors = draft.ledger.findings
+    draft.ledger.mark_simulated(error for error in errors if error.breach.mark in marks)
+    return True
+
+
+def _entrypoint_may_fix(blocker: Blocker) -> bool:
+    """Return whether a blocker is a host name, which a container's entrypoint may replace."""
+    return blocker.config.instance is not None and blocker.line.words[1:2] == ("monitor",)
+
+
+def _report_host_name(draft: Draft, monitored: MonitoredMaster) -> None:
+    """Report a master that is given as a host name, if the version of Redis is unknown."""
+    if draft.deployment.older("redis", "6.2") is not None:
+        return
+
+    blocker = next(unresolved_masters(monitored.files), None)
+    if blocker:
+        draft.doubts.append(
+            f"{draft.place(blocker.line)} gives the master as a host name. From Redis 6.2 "
+            "on, Sentinel needs 'sentinel resolve-hostnames yes' to start"
+        )
 
 
 def _has_run(config: Config) -> bool:
@@ -358,7 +443,6 @@ def _has_run(config: Config) -> bool:
 
 def _sentinel_machines(inventory: Inventory, monitored: MonitoredMaster) -> list[str]:
     """Return the machine of each Sentinel in the files; empty where it is unknown."""
-    roster = SentinelRoster(inventory)
     # Containers are counted by their declaration, as they may all read one file.
     containers = [
         config
@@ -366,9 +450,12 @@ def _sentinel_machines(inventory: Inventory, monitored: MonitoredMaster) -> list
         if config.hosts and (config.instance or not config.root.inside)
     ]
     copies = [blocker.config for blocker in shared_ids(inventory.deployment, monitored.files)]
+
+    roster = SentinelRoster(inventory)
     for config in containers or monitored.files:
         myid = None if config in copies else config.root.last("sentinel", "myid")
         roster.add_file(config, myid.value if myid else "")
+
     peers = {*monitored.find_all("known-sentinel")}
     for config in monitored.files:
         roster.add_peers(config, (line for line in config.root.inside if line in peers))
@@ -377,17 +464,12 @@ def _sentinel_machines(inventory: Inventory, monitored: MonitoredMaster) -> list
 
 def _server_files(
     inventory: Inventory, monitored: MonitoredMaster, configs: Sequence[Config]
-) -> Iterator[Config]:
-    """Yield the files of the servers that this master's Sentinels have discovered."""
-    machines = {
-        inventory.machines.find(host_aliases(line.words[3:4]))
-        for line in (monitored.monitor, *monitored.replicas)
-    }
-    yield from (
-        config
-        for config in configs
-        if inventory.machines.find(next(own_aliases(config))) in machines
-    )
+) -> list[Config]:
+    """Return the files of the servers that this master's Sentinels have discovered."""
+    machines = inventory.machines
+    lines = (monitored.monitor, *monitored.replicas)
+    discovered = {machines.find(host_aliases(line.words[3:4])) for line in lines}
+    return [config for config in configs if machines.find(next(own_aliases(config))) in discovered]
 
 
 _SERVERS: Final = (("monitor",), ("known-replica",), ("known-slave",))
@@ -416,31 +498,32 @@ def _to_configs(writer: DesignFileBuilder, store: str) -> Iterator[Config]:
     """Yield the file of one Sentinel, which lists its peers."""
     if store not in writer.design.sentinel:
         return
-    spec, sentinel_spec = writer.design.redis[store], writer.design.sentinel[store]
-    path, sentinel_path = ("redis", store), ("sentinel", store)
-    first_host, *others = sentinel_spec.processes.values()
-    master = (spec.master, "6379")
-    key, down_after_ms = "down-after-milliseconds", sentinel_spec.down_after_milliseconds // 10**6
+
+    redis = writer.design.redis[store]
+    spec = writer.design.sentinel[store]
+    path = ("sentinel", store)
+    first_host, *peer_hosts = spec.processes.values()
+
+    monitor = ("monitor", store, redis.master, "6379", spec.quorum)
+    down_after = ("down-after-milliseconds", store, spec.down_after_milliseconds // 10**6)
     lines = [
-        writer.line(
-            [*sentinel_path, "quorum"], "sentinel", "monitor", store, *master, sentinel_spec.quorum
-        ),
-        writer.line([*sentinel_path, key], "sentinel", key, store, down_after_ms),
-        writer.line(sentinel_path, "sentinel", "myid", "1"),
-        writer.line(sentinel_path, "sentinel", "announce-ip", first_host),
+        writer.line([*path, "quorum"], "sentinel", *monitor),
+        writer.line([*path, "down-after-milliseconds"], "sentinel", *down_after),
+        writer.line(path, "sentinel", "myid", "1"),
+        writer.line(path, "sentinel", "announce-ip", first_host),
         # A design assumes that its processes can reach each other.
-        writer.line(sentinel_path, "sentinel", "resolve-hostnames", "yes"),
-        writer.line(sentinel_path, "protected-mode", "no"),
+        writer.line(path, "sentinel", "resolve-hostnames", "yes"),
+        writer.line(path, "protected-mode", "no"),
     ]
-    for myid, host in enumerate(others, 2):  # the id distinguishes two on one host
-        lines.append(
-            writer.line(sentinel_path, "sentinel", "known-sentinel", store, host, "26379", myid)
-        )
-    for host in spec.replicas:
-        words = ("known-replica", store, host, "6379")
-        lines.append(writer.line([*path, "replicas"], "sentinel", *words))
-    yield writer.config(SENTINEL_FILES, sentinel_path, lines)
-    yield writer.unit("redis-sentinel", sentinel_spec, sentinel_path)
+
+    for myid, host in enumerate(peer_hosts, 2):  # the id distinguishes two on one host
+        lines.append(writer.line(path, "sentinel", "known-sentinel", store, host, "26379", myid))
+    for host in redis.replicas:
+        replica = ("known-replica", store, host, "6379")
+        lines.append(writer.line(["redis", store, "replicas"], "sentinel", *replica))
+
+    yield writer.config(SENTINEL_FILES, path, lines)
+    yield writer.unit("redis-sentinel", spec, path)
 
 
 SENTINEL_FILES: Final = ConfiguredProgram(

@@ -54,7 +54,8 @@ def restart_forgets_failover(deployment: Deployment) -> Iterator[Breach]:
     inventory = deployment.inventory
     for group in inventory.groups_of("redis"):
         servers = find_forgetful_servers(inventory, group)
-        if servers and len(group.hosts) > 1 and ("sentinel", group.name) in inventory.groups:
+        can_fail_over = len(group.hosts) > 1 and ("sentinel", group.name) in inventory.groups
+        if servers and can_fail_over:
             mark = find_main_cause(servers)
             yield Breach(mark, _describe(servers), _INSTEAD, warnings=(_WARNING,))
 

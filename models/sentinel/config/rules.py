@@ -37,19 +37,25 @@ _DOCS: Final = "https://github.com/redis/redis-doc/blob/master/docs/management"
 def too_few_sentinels_left(deployment: Deployment) -> Iterator[Breach]:
     """Find groups that lose their quorum or majority if the host with the most Sentinels fails."""
     for group, mark in deployment.inventory.quorums("sentinel"):
-        count, quorum = len(group.voters), read_int(group.line, 1)
+        count = len(group.voters)
+        quorum = read_int(group.line, 1)
         host, on_host = Counter(group.voters).most_common(1)[0]
+        remaining = count - on_host
         needed = max(quorum, group.majority)
-        if count - on_host < needed:
-            word = "quorum" if quorum > group.majority else "majority"
-            values = f"{count} known - {on_host} on {host} = {count - on_host} < {word} {needed}"
-            name, setting = group.title.rpartition(" ")[2], f"quorum {group.majority}"
-            instead = (
-                f"{setting}; on each running Sentinel: {format_set(name, 'quorum', group.majority)}"
-                if on_host == 1 and count > 2
-                else "a Sentinel on each of 3 hosts"
-            )
-            yield Breach(mark, f"{name}: {values}", instead)
+        if remaining >= needed:
+            continue
+
+        _, _, name = group.title.rpartition(" ")
+        limit = "quorum" if quorum > group.majority else "majority"
+        values = f"{name}: {count} known - {on_host} on {host} = {remaining} < {limit} {needed}"
+
+        is_spread = on_host == 1 and count > 2
+        if is_spread:
+            command = format_set(name, "quorum", group.majority)
+            instead = f"quorum {group.majority}; on each running Sentinel: {command}"
+        else:
+            instead = "a Sentinel on each of 3 hosts"
+        yield Breach(mark, values, instead)
 
 
 @rule(
@@ -66,10 +72,9 @@ def master_at_localhost(deployment: Deployment) -> Iterator[Breach]:
     for config in deployment.of(SENTINEL_FILES):
         for line in config.root.each("sentinel", "monitor"):
             if len(line.words) > 3 and is_local(line.words[3]):
-                values = f"{line.words[2]} at {line.words[3]}"
-                yield Breach(
-                    line.mark, values, "an address of the master that other hosts can reach"
-                )
+                name, host = line.words[2:4]
+                instead = "an address of the master that other hosts can reach"
+                yield Breach(line.mark, f"{name} at {host}", instead)
 
 
 @rule(
@@ -83,13 +88,19 @@ def down_after_too_short(deployment: Deployment) -> Iterator[Breach]:
     """Find a ``down-after-milliseconds`` below one second (``sentinelReconnectInstance``)."""
     if deployment.older("redis", "3.2"):
         return
+
     for config in deployment.of(SENTINEL_FILES):
         for line in config.root.each("sentinel", "down-after-milliseconds"):
-            if len(line.words) == 4 and line.value.isdecimal() and 0 < read_int(line, 0) < 1000:
-                command = format_set(line.words[2], "down-after-milliseconds", 2000)
-                instead = "down-after-milliseconds 2000 or more; on each running Sentinel: "
-                values = f"{line.words[2]}: down-after-milliseconds {line.value}"
-                yield Breach(line.mark, values, f"{instead}{command}")
+            is_number = len(line.words) == 4 and line.value.isdecimal()
+            is_too_short = is_number and 0 < read_int(line, 0) < 1000
+            if not is_too_short:
+                continue
+
+            name = line.words[2]
+            command = format_set(name, "down-after-milliseconds", 2000)
+            values = f"{name}: down-after-milliseconds {line.value}"
+            instead = f"down-after-milliseconds 2000 or more; on each running Sentinel: {command}"
+            yield Breach(line.mark, values, instead)
 
 
 @rule(
@@ -104,22 +115,34 @@ def cut_off_master_takes_writes(deployment: Deployment) -> Iterator[Breach]:
     """Find masters that would keep accepting writes when isolated, alone or with some replicas."""
     if not deployment.of(SENTINEL_FILES):
         return
+
     for config in deployment.of(REDIS_FILES):
         topology = smallest_topology(deployment.inventory)
         term = "slaves" if _uses_old_names(deployment, config) else "replicas"
-        for name, default, minimum in (("to-write", 0, topology.safe_value), ("max-lag", 10, 1)):
-            line = min_replicas_line(config.root, name)
-            if not is_filled_in(line):
-                break
-            if (value := read_int(line, default)) < minimum:
-                values = f"{line.words[0]} {value}" if line else f"min-{term}-{name} 0 (default)"
-                if minimum > 1:
-                    site, count = topology.servers[0], topology.stranded_replicas
-                    values += f"; replicas at the master's site, {site}: {count}"
-                yield Breach(
-                    (line or config.root).mark, values, _format_min_replicas_advice(topology, term)
-                )
-                break
+        if breach := _check_min_replicas(config, topology, term):
+            yield breach
+
+
+def _check_min_replicas(config: Config, topology: Topology, replica_term: str) -> Breach | None:
+    """Return the first ``min-replicas`` option that is too low; None after an unknown value."""
+    options = (("to-write", 0, topology.safe_value), ("max-lag", 10, 1))
+    for name, default, minimum in options:
+        line = min_replicas_line(config.root, name)
+        if not is_filled_in(line):
+            return None
+
+        value = read_int(line, default)
+        if value >= minimum:
+            continue
+
+        values = f"{line.words[0]} {value}" if line else f"min-{replica_term}-{name} 0 (default)"
+        if minimum > 1:
+            site = topology.servers[0]
+            values += f"; replicas at the master's site, {site}: {topology.stranded_replicas}"
+        instead = _format_min_replicas_advice(topology, replica_term)
+        return Breach((line or config.root).mark, values, instead)
+
+    return None
 
 
 def _format_min_replicas_advice(topology: Topology, replica_term: str) -> str:
@@ -147,23 +170,36 @@ def needs_every_replica(deployment: Deployment) -> Iterator[Breach]:
     count = topology.replicas
     if not count:
         return
+
     for config in deployment.of(REDIS_FILES):
         line = min_replicas_line(config.root)
-        if line is not None and read_int(line, 0) >= count:
-            values = f"{line.words[0]} {line.value}, {count} replica{'s' if count > 1 else ''}"
-            instead = f"{line.words[0]} {count - 1}{topology.describe_cost(count - 1)}"
-            if count <= topology.safe_value:  # a lower value would let a replaced master write
-                instead = "another replica at another site" if count > 1 else "a second replica"
-            yield Breach(line.mark, values, instead)
+        if line is None or read_int(line, 0) < count:
+            continue
+
+        option = line.words[0]
+        noun = "replicas" if count > 1 else "replica"
+        values = f"{option} {line.value}, {count} {noun}"
+
+        # Below the safe value, a replaced master would accept writes.
+        if count > topology.safe_value:
+            instead = f"{option} {count - 1}{topology.describe_cost(count - 1)}"
+        elif count > 1:
+            instead = "another replica at another site"
+        else:
+            instead = "a second replica"
+        yield Breach(line.mark, values, instead)
 
 
 def _uses_old_names(deployment: Deployment, config: Config) -> bool:
     """Return whether this Redis uses the option names from before version 5."""
     older = deployment.older("redis", "5")
-    if older is None:
-        names = [line.words[0] for line in config.root.inside if line.words]
-        older = any("slave" in name for name in names) and not any("replica" in n for n in names)
-    return older
+    if older is not None:
+        return older
+
+    names = [line.words[0] for line in config.root.inside if line.words]
+    has_old_names = any("slave" in name for name in names)
+    has_new_names = any("replica" in name for name in names)
+    return has_old_names and not has_new_names
 
 
 @rule(
@@ -177,19 +213,21 @@ def _uses_old_names(deployment: Deployment, config: Config) -> bool:
 def no_replica_to_promote(deployment: Deployment) -> Iterator[Breach]:
     """Find ``replica-priority 0`` on every replica."""
     files = [config for config in deployment.of(REDIS_FILES) if master_line(config.root)]
-    excluded = [
-        line
-        for config in files
-        if (line := config.root.last("replica-priority") or config.root.last("slave-priority"))
-        and line.value == "0"
-    ]
-    if (
-        deployment.of(SENTINEL_FILES)
-        and excluded
-        and len(excluded) >= max(len(files), smallest_topology(deployment.inventory).replicas)
-    ):
-        for line in excluded:
-            yield Breach(line.mark, f"{line.words[0]} 0 on each replica", f"{line.words[0]} 100")
+    excluded = []
+    for config in files:
+        line = config.root.last("replica-priority") or config.root.last("slave-priority")
+        if line and line.value == "0":
+            excluded.append(line)
+    if not excluded or not deployment.of(SENTINEL_FILES):
+        return
+
+    replicas = max(len(files), smallest_topology(deployment.inventory).replicas)
+    if len(excluded) < replicas:
+        return
+
+    for line in excluded:
+        option = line.words[0]
+        yield Breach(line.mark, f"{option} 0 on each replica", f"{option} 100")
 
 
 @rule(
@@ -204,12 +242,14 @@ def restart_loses_everything(deployment: Deployment) -> Iterator[Breach]:
     """Find replicated servers that have no persistence and are restarted after a crash."""
     unit = deployment.unit_of("redis-server")
     restart = unit.at("service", "restart") if unit else None
-    if unit and (restart is None or restart.value == "no" or not is_filled_in(restart)):
+    unit_restarts = restart is not None and restart.value != "no" and is_filled_in(restart)
+    if unit and not unit_restarts:
         return
-    for saves in save_lines_without_persistence(deployment):
-        restarted_by = f"Restart={restart.value}" if restart else "restarted by systemd or by hand"
-        values = f'save "", appendonly no, {restarted_by}'
-        yield Breach(saves.mark, values, _ENABLE_AOF, warnings=(RENDERER.warnings["appendonly"],))
+
+    restarted_by = f"Restart={restart.value}" if restart else "restarted by systemd or by hand"
+    values = f'save "", appendonly no, {restarted_by}'
+    for line in save_lines_without_persistence(deployment):
+        yield Breach(line.mark, values, _ENABLE_AOF, warnings=(RENDERER.warnings["appendonly"],))
 
 
 _ENABLE_AOF: Final = (
@@ -222,16 +262,13 @@ def save_lines_without_persistence(deployment: Deployment) -> list[Directive]:
     """Return the ``save`` lines of replicated servers that write nothing to disk."""
     lines = []
     for config in deployment.of(REDIS_FILES):
-        saves = [*config.root.each("save")]
-        replicated = deployment.of(SENTINEL_FILES) or master_line(config.root)
+        saves = list(config.root.each("save"))
         appendonly = config.root.last("appendonly")
-        is_volatile = (
-            bool(saves)
-            and not saves[-1].value
-            and not is_enabled(appendonly)
-            and is_filled_in(appendonly)
-        )
-        if is_volatile and replicated:
+
+        has_no_dumps = bool(saves) and not saves[-1].value
+        has_no_aof = not is_enabled(appendonly) and is_filled_in(appendonly)
+        is_replicated = deployment.of(SENTINEL_FILES) or master_line(config.root)
+        if has_no_dumps and has_no_aof and is_replicated:
             lines.append(saves[-1])
     return lines
 
@@ -258,8 +295,5 @@ def sentinel_forgets_to_ping(deployment: Deployment) -> Iterator[Breach]:
             yield Breach(config.root.mark, values, "Redis 4.0.10 or later")
         elif older is None and known_slave:
             values = "known-slave: written before Redis 5, maybe before 4.0.10"
-            yield Breach(
-                known_slave.mark,
-                values,
-                "Redis 4.0.10 or later; if you already run that, pass --version redis=4.0.10",
-            )
+            instead = "Redis 4.0.10 or later; if you already run that, pass --version redis=4.0.10"
+            yield Breach(known_slave.mark, values, instead)

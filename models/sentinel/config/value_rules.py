@@ -43,6 +43,16 @@ def _lines(deployment: Deployment) -> Iterator[Directive]:
             yield from (line for line in config.root.inside if line.words)
 
 
+def _find_number(line: Directive) -> str | None:
+    """Return the word that Sentinel parses as a quorum, a time or a count, if there is one."""
+    words = line.words
+    if words[0] != "sentinel" or len(words) < 4 or words[1] not in _TIMES:
+        return None
+
+    position = 5 if words[1] == "monitor" else 3
+    return words[position] if position < len(words) else None
+
+
 @rule(
     "error",
     "Redis rejects this line and does not start",
@@ -55,26 +65,48 @@ def _lines(deployment: Deployment) -> Iterator[Directive]:
 def refused_line(deployment: Deployment) -> Iterator[Breach]:
     """Find trailing comments, an incomplete ``monitor``, and misspelled statements."""
     for line in _lines(deployment):
-        has_placeholder = any(map(is_placeholder, line.words))  # one may stand for several words
-        if (
-            line.words[:2] == ("sentinel", "monitor")
-            and len(line.words) < 6
-            and not has_placeholder
-        ):
-            expected = "a name, an address, a port and a quorum"
-            yield Breach(
-                line.mark, f"sentinel monitor: {len(line.words) - 2} of 4 values", expected
-            )
-        words = line.words
-        statement = "".join(words[1:2]).replace("primary", "master")  # Valkey's word
-        if words[0] == "sentinel" and statement not in _STATEMENTS:
-            for suggestion in get_close_matches(statement[:80], _STATEMENTS, n=1, cutoff=0.75):
-                yield Breach(line.mark, f"sentinel {words[1]}: unknown", f"sentinel {suggestion}")
-        name = " ".join(words[: 2 if words[0] == "sentinel" else 1])
+        if line.words[0] == "sentinel":
+            yield from _check_monitor(line)
+            yield from _check_spelling(line)
+        yield from _check_trailing_comment(line)
+
+
+def _check_monitor(line: Directive) -> Iterator[Breach]:
+    if line.words[:2] != ("sentinel", "monitor"):
+        return
+
+    arguments = line.words[2:]
+    has_placeholder = any(map(is_placeholder, arguments))  # one may stand for several words
+    if len(arguments) < 4 and not has_placeholder:
+        values = f"sentinel monitor: {len(arguments)} of 4 values"
+        yield Breach(line.mark, values, "a name, an address, a port and a quorum")
+
+
+def _check_spelling(line: Directive) -> Iterator[Breach]:
+    word = "".join(line.words[1:2])
+    statement = word.replace("primary", "master")  # Valkey's word
+    if statement in _STATEMENTS:
+        return
+
+    for suggestion in get_close_matches(statement[:80], _STATEMENTS, n=1, cutoff=0.75):
+        yield Breach(line.mark, f"sentinel {word}: unknown", f"sentinel {suggestion}")
+
+
+def _check_trailing_comment(line: Directive) -> Iterator[Breach]:
+    words = line.words
+    if words[0] in _ANY_TEXT:
+        return
+
+    if words[0] == "sentinel":
+        name = " ".join(words[:2])
         # In `sentinel auth-pass shop #secret`, the last word is the value.
-        first = {"sentinel": 4 if name.startswith("sentinel auth") else 3}.get(words[0], 2)
-        if words[0] not in _ANY_TEXT and any(word[:1] == "#" for word in words[first:]):
-            yield Breach(line.mark, f"{name}: # after the value", "the comment on its own line")
+        trailing = words[4:] if name.startswith("sentinel auth") else words[3:]
+    else:
+        name = words[0]
+        trailing = words[2:]
+
+    if any(word.startswith("#") for word in trailing):
+        yield Breach(line.mark, f"{name}: # after the value", "the comment on its own line")
 
 
 @rule(
@@ -93,15 +125,17 @@ def number_cut_off(deployment: Deployment) -> Iterator[Breach]:
     is not positive.
     """
     for line in _lines(deployment):
-        if line.words[0] != "sentinel" or len(line.words) < 4 or line.words[1] not in _TIMES:
+        word = _find_number(line)
+        if word is None or word.isdecimal():
             continue
-        value = line.words[5:6] if line.words[1] == "monitor" else line.words[3:4]
-        for word in value:
-            if word.isdecimal() or is_placeholder(word) or _NAME.fullmatch(word):
-                continue
-            digits = _DIGITS.match(word)
-            parsed = (digits and digits[1]) or "0"
-            values = f"{line.words[1]} {word}: Sentinel reads {parsed}"
-            is_positive = bool(parsed.strip("0")) and not word.startswith("-")
-            may_start = is_positive or line.words[1] == "parallel-syncs"
-            yield Breach(line.mark, values, "digits only, without a unit", may_start=may_start)
+        if is_placeholder(word) or _NAME.fullmatch(word):
+            continue
+
+        statement = line.words[1]
+        digits = _DIGITS.match(word)
+        parsed = digits[1] if digits and digits[1] else "0"
+        values = f"{statement} {word}: Sentinel reads {parsed}"
+
+        is_positive = bool(parsed.strip("0")) and not word.startswith("-")
+        may_start = is_positive or statement == "parallel-syncs"
+        yield Breach(line.mark, values, "digits only, without a unit", may_start=may_start)

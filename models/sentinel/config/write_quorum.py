@@ -33,7 +33,9 @@ class Topology(NamedTuple):
     def stranded_replicas(self) -> int:
         """The number of replicas that are isolated with the master if its site is partitioned."""
         site = self.servers[0] if self.servers else ""
-        return self.servers.count(site) - 1 if site and self._can_fail_over_without(site) else 0
+        if not site or not self._can_fail_over_without(site):
+            return 0
+        return self.servers.count(site) - 1
 
     @property
     def safe_value(self) -> int:
@@ -42,19 +44,23 @@ class Topology(NamedTuple):
 
     def _can_fail_over_without(self, site: str) -> bool:
         has_votes = len(self.sentinels) - self.sentinels.count(site) >= self.votes
-        return has_votes and self.servers.count(site) < len(self.servers)
+        has_replica = self.servers.count(site) < len(self.servers)
+        return has_votes and has_replica
 
     def fatal_sites(self, value: int) -> list[str]:
         """Return the sites whose loss stops all writes if ``min-replicas-to-write`` is ``value``.
 
         Sites whose loss stops writes regardless of that option are not included.
         """
-        return [
-            site
-            for site, count in Counter(filter(None, self.servers)).items()
-            if (site != self.servers[0] or self._can_fail_over_without(site))
-            and self.replicas - count < value
-        ]
+        servers_by_site = Counter(site for site in self.servers if site)
+
+        fatal = []
+        for site, count in servers_by_site.items():
+            leaves_master = site != self.servers[0] or self._can_fail_over_without(site)
+            remaining_replicas = self.replicas - count
+            if leaves_master and remaining_replicas < value:
+                fatal.append(site)
+        return fatal
 
     def describe_cost(self, value: int) -> str:
         """Describe the redundancy that is lost with this value; empty if none is."""
@@ -67,11 +73,20 @@ def smallest_topology(inventory: Inventory) -> Topology:
 
     All masters share the same configuration files, so advice must suit the smallest group.
     """
-    topologies = [Topology([], [], 0)] * (not inventory.groups_of("redis"))
+    topologies = []
     for group in inventory.groups_of("redis"):
         sentinels = inventory.groups.get(("sentinel", group.name))
         hosts = sentinels.hosts if sentinels else []
-        votes = max(len(hosts) // 2 + 1, read_int(sentinels.line, 1) if sentinels else 1)
-        sites = [*map(inventory.site_of, group.known_hosts)]
-        topologies.append(Topology(sites, [*map(inventory.site_of, hosts)], votes))
+        quorum = read_int(sentinels.line, 1) if sentinels else 1
+        majority = len(hosts) // 2 + 1
+
+        topology = Topology(
+            servers=[inventory.site_of(host) for host in group.known_hosts],
+            sentinels=[inventory.site_of(host) for host in hosts],
+            votes=max(majority, quorum),
+        )
+        topologies.append(topology)
+
+    if not topologies:
+        return Topology(servers=[], sentinels=[], votes=0)
     return min(topologies, key=lambda topology: topology.replicas)
