@@ -41,11 +41,12 @@ def find_forgetful_servers(inventory: Inventory, group: Group) -> list[Forgetful
     servers = []
     has_unknown_role = False
     for index, (host, _, settings) in enumerate(group.members):
-        roles = ("", "replica" if index else "master")
+        is_master = index == 0
+        role = "master" if is_master else "replica"
         resets = [by_settings.get(settings)] if settings else unassigned
-        reset = next((each for each in resets if each and each.role in roles), None)
-        if reset:
-            servers.append(ForgetfulServer(host, is_master=index == 0, reset=reset))
+        matching = [reset for reset in resets if reset and reset.role in ("", role)]
+        if matching:
+            servers.append(ForgetfulServer(host, is_master=is_master, reset=matching[0]))
         elif settings and any(resets):
             has_unknown_role = True
 
@@ -60,6 +61,7 @@ def _get_reset(inventory: Inventory, config: Config) -> RoleReset | None:
     if reset is None:
         is_plain_file = config.program is REDIS_FILES and not (config.instance or config.pod_set)
         return find_included_role(config.name, config.root) if is_plain_file else None
+
     if reset.cause == "mounted-file" and inventory.deployment.older("redis", _RENAMES_FILE):
         return None
     return reset

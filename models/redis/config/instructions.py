@@ -24,20 +24,33 @@ def format_login(file: Directive, default_port: int, port: str = "") -> str:
 
     ``port`` replaces the file's own, for another server that is assumed to be set up alike.
     """
-    plain, tls = file.text("port") or str(default_port), file.text("tls-port")
-    port = port or (tls if plain == "0" and tls else plain)
+    plain_port = file.text("port") or str(default_port)
+    tls_port = file.text("tls-port")
+    if not port:
+        is_tls_only = plain_port == "0" and tls_port != ""
+        port = tls_port if is_tls_only else plain_port
+    options = f"-p {shlex.quote(port)}"
+
     default_user = file.last("user", "default")
     has_acl = "nopass" not in default_user.words if default_user else file.last("aclfile")
-    password = " --askpass" if file.text("requirepass") or has_acl else ""
-    encryption = " --tls" if tls not in ("", "0") and port != plain else ""
-    return f"-p {shlex.quote(port)}{password}{encryption}"
+    if file.text("requirepass") or has_acl:
+        options += " --askpass"
+
+    has_tls = tls_port not in ("", "0")
+    if has_tls and port != plain_port:
+        options += " --tls"
+    return options
 
 
 def list_server_files(change: BlockChange) -> dict[str, Directive]:
     """Return the file of each server of a change that has one, by host."""
-    groups = change.deployment.inventory.groups if change.deployment else {}
-    members = group.members if (group := groups.get(("redis", change.name))) else ()
-    return {host: file for host, _, file in members if file and host in change.hosts}
+    if not change.deployment:
+        return {}
+
+    group = change.deployment.inventory.groups.get(("redis", change.name))
+    if group is None:
+        return {}
+    return {host: file for host, _, file in group.members if file and host in change.hosts}
 
 
 class RedisRenderer(Renderer):
@@ -86,30 +99,46 @@ class RedisRenderer(Renderer):
 
     def write(self, change: BlockChange) -> Iterator[Step]:
         yield from super().write(change)
-        if count := change.values.get(("min-replicas-to-write",)):
-            refusal = (
-                f"the master refuses writes while its connected replicas are fewer than {count}"
-            )
-            yield Step(refusal, summary="the master refuses writes while too few replicas are up")
-            if change.added:
-                yield warn("the new replica must be in sync first, or the master can refuse writes")
+        yield from self._warn_of_refusals(change)
+        yield from self._update_running_servers(change)
+
+    def _warn_of_refusals(self, change: BlockChange) -> Iterator[Step]:
+        count = change.values.get(("min-replicas-to-write",))
+        if not count:
+            return
+
+        refusal = f"the master refuses writes while its connected replicas are fewer than {count}"
+        yield Step(refusal, summary="the master refuses writes while too few replicas are up")
+        if change.added:
+            yield warn("the new replica must be in sync first, or the master can refuse writes")
+
+    def _update_running_servers(self, change: BlockChange) -> Iterator[Step]:
+        """Yield ``CONFIG SET`` for each server whose file shows how to send it."""
         covered = set()
         for host, file in list_server_files(change).items():
-            login = format_login(file, 6379)
-            if (
-                host in change.added
-                or is_placeholder(file.text("port"))
-                or file.last("rename-command")
-            ):
+            is_uncertain = is_placeholder(file.text("port")) or file.last("rename-command")
+            if host in change.added or is_uncertain:
                 continue
-            address = host_aliases(file.values("bind")).addresses[:1]
-            client = " ".join(("redis-cli", *(f"-h {shlex.quote(a)}" for a in address), login))
-            options = self.spell(change).items()
-            lines = (f"{client} {shlex.join(('CONFIG', 'SET', *option))}" for option in options)
-            yield Step("for the running servers" if address else f"on {host}", tuple(lines))
+            yield self._build_config_set(change, host, file)
             covered.add(host)
-        if covered and (others := [host for host in change.hosts if host not in covered]):
+
+        others = [host for host in change.hosts if host not in covered]
+        if covered and others:
             yield Step(f"Redis on {', '.join(others)} needs it too: at its start, or by CONFIG SET")
+
+    def _build_config_set(self, change: BlockChange, host: str, file: Directive) -> Step:
+        login = format_login(file, 6379)
+        addresses = host_aliases(file.values("bind")).addresses
+        if addresses:
+            heading = "for the running servers"
+            client = f"redis-cli -h {shlex.quote(addresses[0])} {login}"
+        else:
+            heading = f"on {host}"
+            client = f"redis-cli {login}"
+
+        options = self.spell(change).items()
+        lines = [f"{client} CONFIG SET {shlex.join(option)}" for option in options]
+        return Step(heading, tuple(lines))
 
 
 RENDERER: Final = RedisRenderer()

@@ -66,19 +66,21 @@ def single_master_configs(
     inventory: Inventory, configs: Sequence[Config], *, has_sentinels: bool
 ) -> list[Config]:
     """Return the files of the servers that use single-master replication."""
-    multi_master = {id(config): line for config in configs for line in _multi_master_lines(config)}
+    plain = [config for config in configs if not _multi_master_line(config)]
     for config in configs:
-        if (line := multi_master.get(id(config))) and line.words[0] != "cluster-enabled":
-            if len(multi_master) == len(configs) and not has_sentinels:
-                raise line.mark.error("KeyDB with several masters is not simulated")
-            report_left_out(
-                inventory, config, line, "KeyDB with several masters, which is not simulated"
-            )
-    plain = [config for config in configs if id(config) not in multi_master]
-    is_sharded = any(c.program.block == "redis-cluster" for c in inventory.deployment.configs)
-    replicates = has_sentinels or any(master_line(config.root) for config in plain)
+        line = _multi_master_line(config)
+        if line is None or line.words[0] == "cluster-enabled":
+            continue
+        if not plain and not has_sentinels:
+            raise line.mark.error("KeyDB with several masters is not simulated")
+        kind = "KeyDB with several masters, which is not simulated"
+        report_left_out(inventory, config, line, kind)
+
     # In a deployment with a cluster, containers without a master are the cluster's nodes or tools.
-    if (is_sharded or multi_master) and not replicates:
+    blocks = {config.program.block for config in inventory.deployment.configs}
+    has_cluster = "redis-cluster" in blocks or len(plain) < len(configs)
+    replicates = has_sentinels or any(master_line(config.root) for config in plain)
+    if has_cluster and not replicates:
         return [config for config in plain if not config.instance]
     return plain
 
@@ -89,9 +91,13 @@ def report_left_out(inventory: Inventory, config: Config, line: Directive, kind:
     inventory.doubts.append(f"{inventory.place(line)} belongs to {kind}: the file is left out")
 
 
-def _multi_master_lines(config: Config) -> Iterator[Directive]:
-    lines = (config.root.last(name) for name in _MULTI_MASTER)
-    yield from [line for line in lines if line is not None and is_enabled(line)][:1]
+def _multi_master_line(config: Config) -> Directive | None:
+    """Return the line that makes a server one of several masters."""
+    for name in _MULTI_MASTER:
+        line = config.root.last(name)
+        if line is not None and is_enabled(line):
+            return line
+    return None
 
 
 def collect_servers(
@@ -102,41 +108,52 @@ def collect_servers(
     is_only_master: bool,
 ) -> Roster:
     """Collect the servers that have their own file, then those mentioned in other files."""
-    servers_with_files, masters = [], []
-    placed = [*server_configs(inventory, configs)]
-    for config in configs:
-        replicaof = master_line(config.root)
-        is_replica = replicaof is not None and len(replicaof.words) > 2
-        address_lines = [line for key in ADDRESSES if (line := config.root.last(*key))]
-        server = Server(
-            next(own_aliases(config)),
-            address_lines[:1] or ([config.root] if config.hosts else []),
-            port=announced_port(config.root),
-            first=False if is_replica else None,
-            settings=config.root,
-        )
-        if config in placed:
-            servers_with_files.append(server)
-        if replicaof is not None and is_replica:
-            master = host_aliases(replicaof.words[1:2])
-            # After a failover, the Sentinels are the authority on the master.
-            masters.append(
-                Server(master, [replicaof], replicaof.words[2], None if sentinel_lists else True)
-            )
+    placed = list(server_configs(inventory, configs))
+    servers_with_files = [_read_server(config) for config in configs if config in placed]
     servers_with_files.sort(key=lambda server: server.first is False)
-    result = Roster(inventory, servers_with_files)
-    for listed in (*sentinel_lists, *([server] for server in masters)):
-        result.add(listed)
+    roster = Roster(inventory, servers_with_files)
+
+    for listed in sentinel_lists:
+        roster.add(listed)
+
+    # After a failover, the Sentinels are the authority on the master.
+    is_master = None if sentinel_lists else True
+    replicaof_lines = [line for config in configs if (line := master_line(config.root))]
+    for line in replicaof_lines:
+        if len(line.words) > 2:
+            host, port = line.words[1:3]
+            roster.add([Server(host_aliases((host,)), [line], port, first=is_master)])
+
     for listed in inventory.before("redis"):
-        servers = [*listed]
-        ports = {server.port for server in result.servers}
+        servers = list(listed)
+        ports = {server.port for server in roster.servers}
         at_port = (
             server for server in servers if server.port in ports or not server.port.isdecimal()
         )
-        if is_only_master or result.contains_any(at_port):
-            result.add(servers)
-    _report_chain(result, {line for config in configs if (line := master_line(config.root))})
-    return result
+        if is_only_master or roster.contains_any(at_port):
+            roster.add(servers)
+
+    _report_chain(roster, set(replicaof_lines))
+    return roster
+
+
+def _read_server(config: Config) -> Server:
+    """Return the server that a file configures."""
+    replicaof = master_line(config.root)
+    is_replica = replicaof is not None and len(replicaof.words) > 2
+
+    address_lines = [config.root.last(*key) for key in ADDRESSES]
+    evidence = [line for line in address_lines if line]
+    if not evidence and config.hosts:
+        evidence = [config.root]
+
+    return Server(
+        next(own_aliases(config)),
+        evidence[:1],
+        port=announced_port(config.root),
+        first=False if is_replica else None,
+        settings=config.root,
+    )
 
 
 def _report_chain(roster: Roster, replicaof_lines: Collection[Directive]) -> None:
@@ -152,6 +169,7 @@ def _report_chain(roster: Roster, replicaof_lines: Collection[Directive]) -> Non
             is_replica = upstream is not None and upstream not in followers
         else:
             is_replica = bool(masters) and server is not masters[0]
+
         if followers and is_replica:
             roster.inventory.decisive.append(describe_chain(roster.inventory, followers[0]))
             if server in masters and len(masters) > 1:
@@ -162,72 +180,93 @@ def _report_chain(roster: Roster, replicaof_lines: Collection[Directive]) -> Non
 def locate_servers(inventory: Inventory, name: str, servers: Roster) -> Group:
     """Add a master and its replicas. More replicas are assumed if the files mention too few."""
     members = [*servers.members("redis")] or inventory.members(["redis1"])
+
     roots = [config.root for config in inventory.deployment.of(REDIS_FILES)]
     if members[0].settings:
         roots.insert(0, members[0].settings)
-    line = next(filter(None, map(min_replicas_line, roots)), None)
+    lines = (min_replicas_line(root) for root in roots)
+    min_replicas = next((line for line in lines if line), None)
+
     is_declared = servers.is_closed or members[0].host in inventory.pods
-    replicas = 0 if is_declared else max(1, read_int(line, 1))
-    return inventory.add(Group("redis", inventory.pad(members, "redis", 1 + replicas), name))
+    replicas = 0 if is_declared else max(1, read_int(min_replicas, 1))
+    padded = inventory.pad(members, "redis", 1 + replicas)
+    return inventory.add(Group("redis", padded, name))
 
 
 def min_replicas_line(root: Directive, option: str = "to-write") -> Directive | None:
     """Return ``min-replicas-to-write`` or ``-max-lag``, under its new or its old name."""
-    lines = (root.last(f"min-{word}-{option}") for word in ("replicas", "slaves"))
-    return next(_strip_comments(filter(None, lines)), None)
+    line = root.last(f"min-replicas-{option}") or root.last(f"min-slaves-{option}")
+    return _strip_comment(line) if line else None
 
 
 def announced_port(root: Directive) -> str:
     """Return the port by which Sentinel knows a server."""
-    line = next(filter(None, map(root.last, _PORT)), None)
-    return line.value if line else "6379"
+    for name in _PORT:
+        if line := root.last(name):
+            return line.value
+    return "6379"
 
 
 def build_block(draft: Draft, group: Group) -> dict[str, Any]:
     """Return the block of a master and its replicas."""
     servers = [*_list_settings(draft, group)]
     options = server_options(draft, servers)
-    block = (
-        draft.version_option("redis")
-        | draft.role_options(group.hosts, "master", "replicas")
-        | options
-    )
-    priorities = {
-        host: priority
-        for host, _, settings in group.members
-        if settings
-        for name in ("slave-priority", "replica-priority")
-        for priority in draft.options(SERVER, _strip_comments(settings.each(name))).values()
-    }
+    version = draft.version_option("redis")
+    roles = draft.role_options(group.hosts, "master", "replicas")
+    block = version | roles | options
+
+    # Priorities are listed by host only if they differ.
+    priorities = _read_priorities(draft, group)
     values = {priority.value for priority in priorities.values()}
-    if values and any(server.is_complete and server.host not in priorities for server in servers):
+    has_default = any(server.is_complete and server.host not in priorities for server in servers)
+    if values and has_default:
         values.add(SERVER.default_spec(None).replica_priority)
     if len(values) > 1:
         block.pop(_PRIORITY, None)
         block["replica-priorities"] = priorities
+
     return block | draft.restart_option("redis-server", group.hosts[0])
+
+
+def _read_priorities(draft: Draft, group: Group) -> dict[str, Sourced]:
+    """Return the priority of each host whose file sets one."""
+    priorities = {}
+    for host, _, settings in group.members:
+        if not settings:
+            continue
+        for name in ("slave-priority", "replica-priority"):
+            lines = [_strip_comment(line) for line in settings.each(name)]
+            for priority in draft.options(SERVER, lines).values():
+                priorities[host] = priority
+    return priorities
 
 
 def _list_settings(draft: Draft, group: Group) -> Iterator[ServerSettings]:
     """Yield the settings of a group's servers, and of the files that belong to no group."""
     owned = [member.settings for other in draft.groups_of("redis") for member in other.members]
     members = [*group.members]
+
     for config in drop_included(draft.deployment.of(REDIS_FILES)):
-        if member := next((member for member in members if member.settings == config.root), None):
+        member = next((member for member in members if member.settings == config.root), None)
+        if member:
             members.remove(member)
             settings = draft.server_settings(config, option_lines(config), host=member.host)
             # A design must accept writes, so it cannot require more replicas than it has.
-            if read_int(min_replicas_line(config.root), 0) < len(group.hosts):
+            min_replicas = read_int(min_replicas_line(config.root), 0)
+            if min_replicas < len(group.hosts):
                 settings = settings._replace(decides=["min-replicas-to-write"])
             yield settings._replace(is_master=member.host == group.hosts[0])
-        elif config.root not in owned and not any(_multi_master_lines(config)):
+        elif config.root not in owned and not _multi_master_line(config):
             yield draft.server_settings(config, option_lines(config), is_main=False)
 
 
 def drop_included(configs: Sequence[Config]) -> list[Config]:
     """Drop the files that another one includes, since they are only a part of its settings."""
-    sources = {(config.name, line.mark.source) for config in configs for line in config.root.inside}
-    included = {os.path.abspath(source) for name, source in sources if source != name}
+    included: set[str] = set()
+    for config in configs:
+        sources = {line.mark.source for line in config.root.inside}
+        included.update(os.path.abspath(source) for source in sources if source != config.name)
+
     return [file for file in configs if file.hosts or os.path.abspath(file.name) not in included]
 
 
@@ -241,9 +280,11 @@ def server_options(
         save = " ".join(str(number) for rule in spec.save_rules for number in rule)
         return {"save": save, "repl-diskless-sync": spec.diskless}
 
-    masters = (Directive((), each.mark, (*each.lines,)) for each in servers if each.is_master)
-    lacks_aof = any(not is_enabled(master.last("appendonly")) for master in masters)
+    masters = [server for server in servers if server.is_master]
+    files = [Directive((), master.mark, tuple(master.lines)) for master in masters]
+    lacks_aof = any(not is_enabled(file.last("appendonly")) for file in files)
     consequences = {"appendonly": _MASTER_WITHOUT_AOF if lacks_aof else _MIXED_AOF}
+
     return draft.merge_options(
         table,
         servers,
@@ -260,31 +301,36 @@ def _parse_save_rules(text: str) -> frozenset[tuple[str, str]]:
     return frozenset(zip(words[::2], words[1::2], strict=False))
 
 
-def _strip_comments(lines: Iterable[Directive]) -> Iterator[Directive]:
-    """Drop trailing comments. Redis rejects them, but the intended value is clear."""
-    for line in lines:
-        end = next((index for index, word in enumerate(line.words) if word[:1] == "#"), None)
-        yield line if end is None else replace(line, words=line.words[:end])
+def _strip_comment(line: Directive) -> Directive:
+    """Drop a trailing comment. Redis rejects it, but the intended value is clear."""
+    for index, word in enumerate(line.words):
+        if word.startswith("#"):
+            return replace(line, words=line.words[:index])
+    return line
 
 
 def option_lines(config: Config) -> list[Directive]:
     """Return a file's lines, with one for all ``save`` rules; an empty rule clears earlier ones."""
-    lines = [*_strip_comments(config.root.inside)]
+    lines = [_strip_comment(line) for line in config.root.inside]
     saves = [line for line in lines if line.words[0] == "save"]
-    rules: list[str] = []
-    for line in saves:
-        rules = [*rules, *line.words[1:]] if line.value else []
     others = [line for line in lines if line.words[0] != "save"]
     if not saves:
         return others
-    return [*others, Directive(("save", " ".join(rules)), saves[-1].mark, (*saves,))]
+
+    rules: list[str] = []
+    for line in saves:
+        if line.value:
+            rules += line.words[1:]
+        else:
+            rules.clear()
+
+    merged = Directive(("save", " ".join(rules)), saves[-1].mark, tuple(saves))
+    return [*others, merged]
 
 
 def is_multi_master(deployment: Deployment) -> bool:
     """Return whether every server accepts writes, as in KeyDB or a cluster."""
-    return any(
-        line for config in deployment.of(REDIS_FILES) for line in _multi_master_lines(config)
-    )
+    return any(_multi_master_line(config) for config in deployment.of(REDIS_FILES))
 
 
 def _listen_addresses(deployment: Deployment) -> Iterator[Address]:
@@ -305,7 +351,9 @@ def _to_configs(writer: DesignFileBuilder, store: str) -> Iterator[Config]:
     """Yield the file of each server."""
     if store not in writer.design.redis:
         return
-    spec, path = writer.design.redis[store], ("redis", store)
+
+    spec = writer.design.redis[store]
+    path = ("redis", store)
     reset = RoleReset("design", writer.find([*path, "forgets-role"]), spec.forgets_role)
 
     def build(lines: Sequence[Directive], role: Literal["master", "replica"]) -> Config:
@@ -336,12 +384,17 @@ def _read_container(container: Container) -> Iterator[Directive]:
         lines.append(Directive(("cluster-enabled", "yes"), nodes.mark))
     elif not mode:
         return
-    if mode and mode.value not in ("master", "primary"):
+
+    is_replica = mode is not None and mode.value not in ("master", "primary")
+    if is_replica:
         for master in container.setting(variable("REDIS_MASTER_HOST")):
-            port = container.setting(variable("REDIS_MASTER_PORT_NUMBER"), default="6379")[0].words
-            lines.append(Directive(("replicaof", *master.words, *port), master.mark))
+            port = container.setting(variable("REDIS_MASTER_PORT_NUMBER"), default="6379")[0]
+            lines.append(Directive(("replicaof", *master.words, *port.words), master.mark))
+
     for flags in container.setting(variable("REDIS_EXTRA_FLAGS")):
-        lines += flag_directives(Span(word, flags.mark) for word in flags.words[0].split())
+        spans = [Span(word, flags.mark) for word in flags.words[0].split()]
+        lines += flag_directives(spans)
+
     yield Directive((), container.mark, tuple(lines))
 
 

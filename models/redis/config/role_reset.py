@@ -88,11 +88,13 @@ def find_role_reset(container: Container) -> RoleReset | None:
         return None
 
     commands = find_start_commands(container)
-    if len({_list_role_words(command) for command in commands}) > 1:
+    roles = {_list_role_words(command) for command in commands}
+    if len(roles) > 1:
         return None  # a script chooses at run time
 
     command = commands[-1] if commands else None
-    if command and (flag := _find_role_flag(command)):
+    flag = _find_role_flag(command) if command else None
+    if command and flag:
         # A condition that the whole command depends on does not choose the role.
         is_optional = _is_conditional(flag.mark) and flag.mark.gap != command.mark.gap
         return None if is_optional else _describe_flag(flag)
@@ -109,17 +111,23 @@ def find_role_reset(container: Container) -> RoleReset | None:
 
 def _asks_for_role(container: Container) -> bool:
     """Return whether the start, or a hook after it, asks a Sentinel or a server for the master."""
-    commands = [command for step in (*container.before, container) for command in step.commands]
-    texts = [" ".join(span.text for span in (*each.spans, *each.stdin)) for each in commands]
-
-    service = container.service
-    hooks = (service.section("lifecycle", "postStart"), *service.each("post_start"))
-    texts += (" ".join(line.value for line in hook.everywhere()) for hook in hooks)
+    texts = list(_list_start_texts(container))
     if any(map(_SENTINEL_QUERY.search, texts)):
         return True
 
     only_waits = _has_literal_role(container) and not any(map(_ROLE_CHANGE.search, texts))
     return not only_waits and any(map(_SERVER_QUERY.search, texts))
+
+
+def _list_start_texts(container: Container) -> Iterator[str]:
+    """Yield the text of each command of a start, and of each hook that runs after it."""
+    for step in (*container.before, container):
+        for command in step.commands:
+            yield " ".join(span.text for span in (*command.spans, *command.stdin))
+
+    service = container.service
+    for hook in (service.section("lifecycle", "postStart"), *service.each("post_start")):
+        yield " ".join(line.value for line in hook.everywhere())
 
 
 def _has_literal_role(container: Container) -> bool:
@@ -128,6 +136,7 @@ def _has_literal_role(container: Container) -> bool:
     flag = _find_role_flag(commands[0]) if len(commands) == 1 else None
     if flag is None:
         return False
+
     is_chosen = any(_is_conditional(span.mark) for span in commands[0].spans)
     return not is_chosen and all(map(is_known, flag.words))
 
@@ -147,8 +156,13 @@ def _list_role_words(command: Command) -> tuple[str, ...]:
 
 
 def _describe_flag(flag: Directive) -> RoleReset:
-    is_replica = master_line(Directive((), flag.mark, (flag,))) is not None
-    return RoleReset("flag", flag.mark, f"--{flag.words[0]}", "replica" if is_replica else "master")
+    settings = Directive((), flag.mark, (flag,))
+    return RoleReset(
+        cause="flag",
+        mark=flag.mark,
+        subject=f"--{flag.words[0]}",
+        role="replica" if master_line(settings) else "master",
+    )
 
 
 def _check_official_entrypoint(container: Container) -> RoleReset | None:
@@ -180,9 +194,8 @@ def _check_bitnami(container: Container) -> RoleReset | None:
     mode = variables.get(find_bitnami_variable(container, "REDIS_REPLICATION_MODE"))
     asks_sentinel = bool(container.setting(find_bitnami_variable(container, "REDIS_SENTINEL_HOST")))
     if mode and mode.value in ("slave", "replica") and not asks_sentinel:
-        return RoleReset(
-            "variable", mode.mark, find_bitnami_variable(container, "REDIS_MASTER_HOST"), "replica"
-        )
+        variable = find_bitnami_variable(container, "REDIS_MASTER_HOST")
+        return RoleReset("variable", mode.mark, subject=variable, role="replica")
     return None
 
 
@@ -227,9 +240,8 @@ def _list_overwrites(container: Container, path: str) -> Iterator[Mark]:
     location = container.locate(path)
     for step in (*container.before, container):
         for write in step.blind_writes:
-            sets_role = not write.appends or any(
-                _ROLE_LINE.match(line.text) for line in write.lines
-            )
+            has_role_line = any(_ROLE_LINE.match(line.text) for line in write.lines)
+            sets_role = has_role_line or not write.appends
             if sets_role and step.locate(write.path) == location:
                 yield write.mark
 
@@ -237,8 +249,8 @@ def _list_overwrites(container: Container, path: str) -> Iterator[Mark]:
 def find_included_role(file: str, settings: Directive) -> RoleReset | None:
     """Return the reset by a ``replicaof`` line in an included file, which Redis never rewrites."""
     line = master_line(settings)
-    if line is None or not file.endswith(".conf") or not line.mark.source.endswith(".conf"):
+    if line is None or line.mark.source == file:
         return None
-    if line.mark.source == file:
+    if not file.endswith(".conf") or not line.mark.source.endswith(".conf"):
         return None
-    return RoleReset("include", line.mark, line.words[0], "replica")
+    return RoleReset("include", line.mark, subject=line.words[0], role="replica")

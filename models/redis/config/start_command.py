@@ -14,11 +14,12 @@ from sengu.models.base.files.shell.utilities import Command
 
 def find_start_commands(container: Container, *, sentinel: bool = False) -> list[Command]:
     """Return the commands by which a container starts Redis, or else Sentinel."""
-    commands = [*container.find_commands(r"(?:redis|valkey|keydb)-(?:server|sentinel)")]
-    if "redis-stack" in container.image:
-        commands = commands or [*_follow_stack_entrypoint(container)]
-    if re.search("redis|valkey", container.image):
-        commands = commands or [*container.find_commands(rf"{ENTRYPOINT}|run\.sh")]
+    commands = list(container.find_commands(r"(?:redis|valkey|keydb)-(?:server|sentinel)"))
+    if not commands and "redis-stack" in container.image:
+        commands = list(_follow_stack_entrypoint(container))
+    if not commands and re.search("redis|valkey", container.image):
+        commands = list(container.find_commands(rf"{ENTRYPOINT}|run\.sh"))
+
     return [command for command in commands if _starts_sentinel(command) == sentinel]
 
 
@@ -50,7 +51,9 @@ def _starts_sentinel(command: Command) -> bool:
 
 def command_line_options(container: Container, *, sentinel: bool = False) -> Iterator[Directive]:
     """Yield the options of the last Redis or Sentinel that a container starts."""
-    for command in find_start_commands(container, sentinel=sentinel)[-1:]:
+    commands = find_start_commands(container, sentinel=sentinel)
+    if commands:
+        command = commands[-1]
         yield Directive((), command.mark, flag_directives(command.spans[1:]))
 
 
@@ -64,11 +67,18 @@ def flag_directives(spans: Iterable[Span]) -> tuple[Directive, ...]:
         if word.startswith("--"):
             lines.append(Directive((word[2:].lower(),), mark))
         elif lines:
-            lines[-1] = replace(lines[-1], words=(*lines[-1].words, *(word.split() or [""])))
+            line = lines[-1]
+            arguments = word.split() or [""]
+            lines[-1] = replace(line, words=(*line.words, *arguments))
+
     return tuple(line for line in lines if line.words != ("sentinel",))
 
 
 def master_line(root: Directive) -> Directive | None:
     """Return the line that makes this server a replica."""
     line = root.last("replicaof") or root.last("slaveof")
-    return None if line and " ".join(line.words[1:]).lower() == "no one" else line
+    if line is None:
+        return None
+
+    master = " ".join(line.words[1:])
+    return None if master.lower() == "no one" else line
