@@ -31,10 +31,11 @@ class _RedisClusterRenderer(RedisRenderer):
         if not change.old or change.old.shards == change.new.shards:
             yield from super().change_members(change)
             return
-        shards = (
-            f"shard {number} has its master on {master} and replicas on {', '.join(replicas)}"
-            for number, (master, *replicas) in enumerate(change.new.shards, 1)
-        )
+
+        shards = []
+        for number, (master, *replicas) in enumerate(change.new.shards, 1):
+            hosts = ", ".join(replicas)
+            shards.append(f"shard {number} has its master on {master} and replicas on {hosts}")
         yield require("; ".join(shards), self.procedure)
 
     def list_sections(

@@ -69,18 +69,32 @@ def node_host(node: Directive) -> str:
 
     IPv6 addresses have no brackets. A node that has met no peer has an empty host.
     """
-    return node.words[1].partition("@")[0].rpartition(":")[0]
+    host, _, _ = _node_address(node).rpartition(":")
+    return host
+
+
+def _node_address(node: Directive) -> str:
+    """Return a node's host and client port."""
+    address, _, _ = node.words[1].partition("@")
+    return address
+
+
+def _node_lines(config: Config) -> list[Directive]:
+    return [line for line in config.root.inside if len(line.words) > 1 and "@" in line.words[1]]
 
 
 def parse_shards(config: Config) -> tuple[ShardLines, ...]:
     """Return the shards in an output of CLUSTER NODES or in a ``nodes.conf``."""
-    nodes = [line for line in config.root.inside if "@" in "".join(line.words[1:2])]
+    nodes = _node_lines(config)
     masters = [node for node in nodes if len(node.words) > _FIRST_SLOTS and node.words[3] == "-"]
     masters.sort(key=_first_slot)
-    return tuple(
-        ShardLines(master, tuple(node for node in nodes if node.words[3:4] == master.words[:1]))
-        for master in masters
-    )
+
+    shards = []
+    for master in masters:
+        master_id = master.words[0]
+        replicas = tuple(node for node in nodes if node.words[3:4] == (master_id,))
+        shards.append(ShardLines(master, replicas))
+    return tuple(shards)
 
 
 def _first_slot(master: Directive) -> int:
@@ -93,63 +107,91 @@ def _node_lists(deployment: Deployment) -> Iterator[Config]:
 
     The output of a running cluster takes precedence over what a chart or script would create.
     """
-    seen_ids: set[str] = set()
     files = [file for file in deployment.of(CLUSTER_NODES) if not file.root.last("create")]
-    for config in (
-        [file for file in files if not file.pod_set] or files or _planned_cluster(deployment)
-    ):
-        nodes = {line.words[0] for line in config.root.inside if "@" in "".join(line.words[1:2])}
-        if not nodes & seen_ids:
+    running = [file for file in files if not file.pod_set]
+    configs = running or files or _planned_cluster(deployment)
+
+    seen_ids: set[str] = set()
+    for config in configs:
+        node_ids = {line.words[0] for line in _node_lines(config)}
+        if node_ids.isdisjoint(seen_ids):
             yield config
-        seen_ids |= nodes
+        seen_ids |= node_ids
 
 
 def _planned_cluster(deployment: Deployment) -> list[Config]:
     """Return the cluster of the longest create command, or else of all nodes in the files."""
     lines = [line for file in deployment.of(CLUSTER_NODES) for line in file.root.each("create")]
-    root = find_created_nodes(
-        deployment, max(lines, key=lambda line: len(line.words), default=None)
-    )
+    longest = max(lines, key=lambda line: len(line.words), default=None)
+    root = find_created_nodes(deployment, longest)
+    if root is None:
+        return []
+
     files = (*deployment.of(CLUSTER_NODES), *node_files(deployment))
-    return (
-        [replace(files[0], program=CLUSTER_NODES, name=root.mark.source, root=root)] if root else []
-    )
+    return [replace(files[0], program=CLUSTER_NODES, name=root.mark.source, root=root)]
 
 
 def clusters(deployment: Deployment) -> Iterator[tuple[ShardLines, ...]]:
     """Yield the shards of each cluster whose nodes all have a real host."""
     for config in _node_lists(deployment):
         shards = parse_shards(config)
-        if shards and not any(is_generic_host(host) for shard in shards for host in shard.hosts):
+        if shards and _has_real_hosts(shards):
             yield shards
 
 
+def _has_real_hosts(shards: Sequence[ShardLines]) -> bool:
+    return not any(is_generic_host(host) for shard in shards for host in shard.hosts)
+
+
 def _locate(inventory: Inventory) -> None:
-    """Add each cluster whose nodes are known; only its masters vote."""
-    files = inventory.deployment.of(CLUSTER_NODES)
+    """Add each cluster whose nodes are known."""
     for number, config in enumerate(_node_lists(inventory.deployment), 1):
         shards = parse_shards(config)
         if not shards:
-            raise config.root.mark.error(
-                "no master here has slots, so the cluster has not been created yet"
-            )
-        if len(shards) < 3 and any(f.root.last("create") for f in files):
-            reason = "redis-cli would refuse fewer than 3 masters"
-            inventory.uncertain.append(f"the nodes of Redis Cluster ({reason})")
-        if not files:
-            counts = f"{len(shards)} masters and {len(config.root.inside) - len(shards)} replicas"
-            inventory.guesses.append(f"that Redis Cluster has {counts} (no create command found)")
-        nodes = {node: inventory.origin(node) for shard in shards for node in shard.nodes}
-        members = [
-            Member(inventory.host(node_host(node), origin), origin)
-            for node, origin in nodes.items()
-        ]
-        masters = [inventory.host(shard.hosts[0]) for shard in shards]
-        line = None if any(is_generic_host(node_host(node)) for node in nodes) else shards[0].master
-        name, title = "cache" if number == 1 else f"cache{number}", "masters of Redis Cluster"
-        inventory.add(Group("redis-cluster", members, name, line, masters, title))
-    if inventory.groups_of("redis-cluster"):
-        return
+            message = "no master here has slots, so the cluster has not been created yet"
+            raise config.root.mark.error(message)
+
+        _report_guesses(inventory, config, masters=len(shards))
+        name = "cache" if number == 1 else f"cache{number}"
+        inventory.add(_build_group(inventory, name, shards))
+
+    if not inventory.groups_of("redis-cluster"):
+        _report_lone_nodes(inventory)
+
+
+def _report_guesses(inventory: Inventory, node_list: Config, masters: int) -> None:
+    files = inventory.deployment.of(CLUSTER_NODES)
+    has_create_command = any(file.root.last("create") for file in files)
+    if masters < 3 and has_create_command:
+        reason = "redis-cli would refuse fewer than 3 masters"
+        inventory.uncertain.append(f"the nodes of Redis Cluster ({reason})")
+
+    if not files:
+        replicas = len(node_list.root.inside) - masters
+        counts = f"{masters} masters and {replicas} replicas"
+        inventory.guesses.append(f"that Redis Cluster has {counts} (no create command found)")
+
+
+def _build_group(inventory: Inventory, name: str, shards: Sequence[ShardLines]) -> Group:
+    """Return the nodes of a cluster; only its masters vote."""
+    origins = {node: inventory.origin(node) for shard in shards for node in shard.nodes}
+    members = []
+    for node, origin in origins.items():
+        host = inventory.host(node_host(node), origin)
+        members.append(Member(host, origin))
+
+    return Group(
+        "redis-cluster",
+        members,
+        name=name,
+        line=shards[0].master if _has_real_hosts(shards) else None,
+        voters=[inventory.host(shard.hosts[0]) for shard in shards],
+        title="masters of Redis Cluster",
+    )
+
+
+def _report_lone_nodes(inventory: Inventory) -> None:
+    """Leave out the nodes of an unknown cluster, or raise if there is no other Redis."""
     for file in node_files(inventory.deployment):
         line = file.root.section("cluster-enabled")
         if not inventory.groups_of("redis"):
@@ -165,8 +207,9 @@ def _add(draft: Draft) -> None:
     groups = draft.groups_of("redis-cluster")
     for group, config in zip(groups, _node_lists(draft.deployment), strict=True):
         shards = parse_shards(config)
-        hosts = [[*map(draft.host, shard.hosts)] for shard in shards]
+        hosts = [[draft.host(host) for host in shard.hosts] for shard in shards]
         origin = draft.origin(*(node for shard in shards for node in shard.nodes))
+
         draft.blocks.setdefault("redis-cluster", {})[group.name] = {
             "shards": Sourced(hosts, origin),
             **draft.version_option("redis"),
@@ -180,35 +223,46 @@ def _options(draft: Draft, group: Group) -> dict[str, Sourced]:
     files = node_files(draft.deployment)
     draft.origin(*(file.root.section("cluster-enabled") for file in files))
     servers = (draft.server_settings(file, option_lines(file)) for file in drop_included(files))
+
     foreign = {host for other in draft.groups_of("redis-cluster") for host in other.hosts}
-    foreign -= {*group.hosts}
-    return server_options(draft, [each for each in servers if each.host not in foreign], SERVER)
+    foreign -= set(group.hosts)
+    own_servers = [server for server in servers if server.host not in foreign]
+    return server_options(draft, own_servers, SERVER)
 
 
 def _iter_edits(
     deployment: Deployment, path: Sequence[str], name: str, value: str
 ) -> Iterator[Edit]:
+    wanted = f"{name} {value}"
     for config in deployment.of(REDIS_FILES):
-        enabled, line = config.root.last("cluster-enabled"), config.root.last(name)
+        enabled = config.root.last("cluster-enabled")
+        line = config.root.last(name)
         if line is not None:
-            yield Edit(line.mark, replace_value(line.words, value), f"{name} {value}")
+            yield Edit(line.mark, replace_value(line.words, value), wanted)
         elif enabled is not None:
-            yield Edit(enabled.mark, insert_line_after(f"{name} {value}"), f"{name} {value}")
+            yield Edit(enabled.mark, insert_line_after(wanted), wanted)
 
 
 def _to_configs(writer: DesignFileBuilder, store: str) -> Iterator[Config]:
     """Yield the output of CLUSTER NODES that a design implies."""
     if store not in writer.design.redis_cluster:
         return
-    spec, path = writer.design.redis_cluster[store], ("redis-cluster", store)
+
+    spec = writer.design.redis_cluster[store]
+    path = ("redis-cluster", store)
+    shards_path = [*path, "shards"]
+    status = ("0", "0", "1", "connected")
+
     lines = []
-    for shard, hosts in enumerate(spec.shards):
-        shards_path = [*path, "shards"]
-        for number, host in enumerate(hosts):
-            role = ("slave", f"{store}-m{shard}") if number else ("master", "-")
-            rest = ("0", "0", "1", "connected", *(() if number else ("0-1",)))
-            node_id = f"{store}-r{shard}-{number}" if number else f"{store}-m{shard}"
-            lines.append(writer.line(shards_path, node_id, f"{host}:6379@16379", *role, *rest))
+    for shard, (master, *replicas) in enumerate(spec.shards):
+        master_id = f"{store}-m{shard}"
+        node = (master_id, f"{master}:6379@16379", "master", "-")
+        lines.append(writer.line(shards_path, *node, *status, "0-1"))
+
+        for number, host in enumerate(replicas, 1):
+            node = (f"{store}-r{shard}-{number}", f"{host}:6379@16379", "slave", master_id)
+            lines.append(writer.line(shards_path, *node, *status))
+
     yield writer.config(CLUSTER_NODES, path, lines)
     yield writer.unit("redis-server", spec, path)
 
@@ -216,7 +270,7 @@ def _to_configs(writer: DesignFileBuilder, store: str) -> Iterator[Config]:
 def any_node_address(deployment: Deployment | None) -> str:
     """Return the address of a node, from which ``redis-cli --cluster call`` finds the others."""
     shards = next(clusters(deployment), ()) if deployment else ()
-    return shards[0].master.words[1].partition("@")[0] if shards else "NODE:6379"
+    return _node_address(shards[0].master) if shards else "NODE:6379"
 
 
 CLUSTER_NODES: Final = ConfiguredProgram(

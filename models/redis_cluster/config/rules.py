@@ -27,9 +27,13 @@ def most_masters_on_one_host(deployment: Deployment) -> Iterator[Breach]:
     """Find a host whose loss leaves the remaining masters without a majority."""
     for shards in clusters(deployment):
         count = len(shards)
-        host, on_host = Counter(shard.hosts[0] for shard in shards).most_common(1)[0]
-        if count - on_host < count // 2 + 1:
-            values = f"{count} masters - {on_host} on {host} = {count - on_host} < {count // 2 + 1}"
+        masters_by_host = Counter(shard.hosts[0] for shard in shards)
+        host, on_host = masters_by_host.most_common(1)[0]
+
+        remaining = count - on_host
+        majority = count // 2 + 1
+        if remaining < majority:
+            values = f"{count} masters - {on_host} on {host} = {remaining} < {majority}"
             line = next(shard.master for shard in shards if shard.hosts[0] == host)
             yield Breach(line.mark, values, "at least 3 masters, each on its own host")
 
@@ -46,6 +50,6 @@ def no_replica_elsewhere(deployment: Deployment) -> Iterator[Breach]:
     """Find shards without a replica on another host."""
     for shards in clusters(deployment):
         for number, shard in enumerate(shards, 1):
-            if len({*shard.hosts}) == 1:
+            if len(set(shard.hosts)) == 1:
                 values = f"shard {number}: {len(shard.hosts)} on {shard.hosts[0]}"
                 yield Breach(shard.master.mark, values, "a replica on another host")
