@@ -47,21 +47,31 @@ def list_dynamic_sections(cluster: Sequence[Config], config: Config) -> list[Dir
     """Return the dynamic configuration for one of a cluster's files; the last section wins."""
     if is_show_config(config):
         return [config.root]
-    if live := [other.root for other in cluster if is_show_config(other)]:
+
+    live = [other.root for other in cluster if is_show_config(other)]
+    if live:
         return live
-    if own := config.root.at("bootstrap", "dcs"):
+
+    own = config.root.at("bootstrap", "dcs")
+    if own:
         return [own]
-    return [dcs for other in reversed(cluster) if (dcs := other.root.at("bootstrap", "dcs"))]
+
+    sections = [other.root.at("bootstrap", "dcs") for other in reversed(cluster)]
+    return [section for section in sections if section]
 
 
 def report_ignored_lines(draft: Draft, cluster: Sequence[Config]) -> None:
     """Report misplaced settings, and those of ``bootstrap.dcs`` that the cluster no longer has."""
     live = [config for config in cluster if is_show_config(config)]
     current = {line.words for config in live for line in config.root.everywhere()}
+
     for config in filter(is_member_file, cluster):
-        lines = (line for path in _WRONG_SECTIONS for line in config.root.section(*path).inside)
-        misplaced = [line for line in lines if line.words[0] in CLUSTER_WIDE]
+        misplaced = []
+        for path in _WRONG_SECTIONS:
+            section = config.root.section(*path)
+            misplaced += [line for line in section.inside if line.words[0] in CLUSTER_WIDE]
         draft.ignore(config, misplaced, "ignored by Patroni unless directly under bootstrap.dcs")
+
         if live:
             initial = config.root.section("bootstrap", "dcs").everywhere()
             outdated = [line for line in initial if line.value and line.words not in current]

@@ -54,33 +54,42 @@ class _YamlRenderer(Renderer):
     file = "patroni.yml"
 
     def format_lines(self, change: BlockChange) -> tuple[str, ...]:
-        options = self.spell(change).items()
-        return format_yaml(nest((name.split("."), value) for name, value in options))
+        options = [(name.split("."), value) for name, value in self.spell(change).items()]
+        return format_yaml(nest(options))
 
     def locate(self, change: BlockChange, path: Path) -> Iterable[Place]:
         files = _list_local_files(change)
         if path[0] == "tags":
             files = [file for file in files if file.text("name") == path[1]]
-        lines = {file.mark.source: file.at(*self.name(path).split(".")) for file in files}
-        return [
-            Place(line.mark.source, line.mark.line) if line else Place(source)
-            for source, line in lines.items()
-            if line or path[0] in ("tags", "watchdog")
-        ]
+
+        keys = self.name(path).split(".")
+        lines = {file.mark.source: file.at(*keys) for file in files}
+        is_local_only = path[0] in ("tags", "watchdog")
+
+        places = []
+        for source, line in lines.items():
+            if line:
+                places.append(Place(line.mark.source, line.mark.line))
+            elif is_local_only:
+                places.append(Place(source))
+        return places
 
     def write(self, change: BlockChange) -> Iterator[Step]:
         """Yield each value for the members' files that override it, and else for the DCS."""
-        dynamic, note = {}, ""
+        dynamic = {}
+        note = ""
         for path, value in change.values.items():
             may_be_local = self.name(path).startswith("postgresql.")
             own = change._replace(values={path: value})
             places = [*self.locate(own, path)] if may_be_local else []
             if places:
                 yield self.edit(own, self.format_lines(own))
+
             if len(places) < len(change.hosts):
                 dynamic[path] = value
             if may_be_local and len(_list_local_files(change)) < len(change.hosts):
                 note = "; a value in a member's patroni.yml overrides it"
+
         if dynamic:
             owner = "the operator's manifest, if any, or " if change.design.kubernetes else ""
             text = f"in {DYNAMIC_FILE} ({owner}patronictl edit-config), not in bootstrap.dcs"
@@ -99,7 +108,9 @@ class _PatroniRenderer(_YamlRenderer):
     }
 
     def name(self, path: Path, version: str = "") -> str:
-        return ".".join(path[::2] if path[0] == "tags" else path).replace("-", "_")
+        # The path of a tag has the host in second place.
+        keys = path[::2] if path[0] == "tags" else path
+        return ".".join(keys).replace("-", "_")
 
     def list_drift_warnings(self, difference: Difference, deployment: Deployment) -> Iterator[str]:
         yield from super().list_drift_warnings(difference, deployment)
@@ -117,17 +128,21 @@ class _PatroniRenderer(_YamlRenderer):
             yield require(f"every member runs Patroni {change.version}", link)
 
     def commands(self, change: BlockChange) -> Iterator[Step]:
+        words = []
+        for name, value in self.spell(change).items():
+            words += ["-s", f"{name}={value}"]
+
         # patronictl needs a file to find the cluster (``CONFIG_FILE_PATH`` in ``ctl.py``).
-        options = self.spell(change).items()
-        words = (word for name, value in options for word in ("-s", f"{name}={value}"))
         command = f"{PATRONICTL} edit-config {shlex.join(words)}"
         yield Step("on a Patroni host, using its configuration file", (command,))
+
         if change.design and change.design.kubernetes:
             yield Step("if an operator manages the cluster, set the same in its manifest")
 
     def write(self, change: BlockChange) -> Iterator[Step]:
         tags, others = change.split("tags")
         watchdog, dynamic = others.split("watchdog")
+
         if watchdog:
             if change.new.watchdog.mode == "required":
                 yield warn(DEVICE_WARNING)
@@ -136,9 +151,11 @@ class _PatroniRenderer(_YamlRenderer):
             yield require("every host has a watchdog device", f"{_MANUAL}/watchdog.rst")
             own = change._replace(values=watchdog)
             yield self.edit(own, self.format_lines(own))
+
         for path, value in tags.items():
             own = change._replace(values={path: value}, hosts=path[1:2])
             yield self.edit(own, self.format_lines(own))
+
         if "quorum" in dynamic.values.values():
             yield Step("every member must run Patroni 4.0.0 or later")
         yield from super().write(dynamic)

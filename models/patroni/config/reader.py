@@ -80,8 +80,11 @@ def dynamic_setting(deployment: Deployment, config: Config, name: str) -> Direct
     """Return a setting of a file's cluster, from ``show-config`` or else ``bootstrap.dcs``."""
     scopes = ("", config.root.text("scope"))
     cluster = [file for file in deployment.of(PATRONI_FILES) if file.root.text("scope") in scopes]
-    lines = (section.last(name) for section in reversed(list_dynamic_sections(cluster, config)))
-    return next(filter(None, lines), None)
+
+    for section in reversed(list_dynamic_sections(cluster, config)):
+        if line := section.last(name):
+            return line
+    return None
 
 
 def timer(deployment: Deployment, config: Config, name: str) -> TimeSetting:
@@ -94,14 +97,19 @@ def has_nofailover(config: Config) -> bool:
 
     Source: ``patroni/tags.py``, ``nofailover``.
     """
-    tag, priority = (config.root.at("tags", key) for key in ("nofailover", "failover_priority"))
-    return is_enabled(tag) if tag is not None else read_int(priority, 1) <= 0
+    tag = config.root.at("tags", "nofailover")
+    if tag is not None:
+        return is_enabled(tag)
+
+    priority = config.root.at("tags", "failover_priority")
+    return read_int(priority, 1) <= 0
 
 
 def format_setting_advice(deployment: Deployment, config: Config, text: str) -> str:
     """Format the advice to change a setting; ``bootstrap.dcs`` applies only to a new cluster."""
     if deployment.is_design or not is_member_file(config):
         return text
+
     place = "" if config.root.at("bootstrap", "dcs") else " under bootstrap.dcs"
     return f"{text}{place} (in a running cluster: patronictl edit-config)"
 
@@ -115,26 +123,31 @@ def _add(draft: Draft) -> None:
     group = next((group for group in draft.groups.values() if group.title == "Patroni"), None)
     if group is None:
         return
+
     configs = first_cluster(draft, draft.deployment.of(PATRONI_FILES))
     files = [config.root for config in configs]
     _refuse_unsupported(draft.deployment, configs)
     report_ignored_lines(draft, configs)
     _report_chain(draft, files)
+
+    primary = group.hosts[0]
     server = draft.role_options(group.hosts, "primary", "replicas")
-    parameters = _list_settings(draft, configs, group.hosts[0], "postgresql", "parameters")
+    parameters = _list_settings(draft, configs, primary, "postgresql", "parameters")
     server |= draft.merge_options(SERVER, parameters)
     draft.blocks["postgresql"] = {group.name: server}
+
     tags = {host: _read_tags(draft, section) for host, _, section in group.members if section}
-    draft.blocks["patroni"] = {
-        group.name: _build_patroni_block(draft, configs, group.hosts[0], tags)
-    }
+    draft.blocks["patroni"] = {group.name: _build_patroni_block(draft, configs, primary, tags)}
     draft.stores[group.name] = {"resolver": "hosts"}
+
     store = lease_store(configs)
     if store in ("etcd", *SIMULATED_AS_ETCD):
-        members, timers = draft.groups[store, ""].listed, merge_etcd_options(draft)
+        members = draft.groups[store, ""].listed
+        timers = merge_etcd_options(draft)
         draft.blocks["etcd"] = {"members": members, **timers, **draft.restart_option("etcd")}
     elif store == "kubernetes":
-        section = next(filter(None, (root.at(store) for root in files)))
+        sections = [root.at("kubernetes") for root in files]
+        section = next(section for section in sections if section)
         add_control_plane(draft, draft.origin(*section.everywhere()))
         add_service(draft, group.name, server["primary"].origin)
         draft.pods = dict.fromkeys(group.hosts, "") | draft.pods
@@ -150,9 +163,11 @@ def _refuse_unsupported(deployment: Deployment, configs: Iterable[Config]) -> No
 
 def _report_chain(draft: Draft, files: Iterable[Directive]) -> None:
     """Report a ``replicatefrom`` tag, which makes a chain whenever its member is a replica."""
-    tags = (root.section("tags", "replicatefrom") for root in files)
-    if tag := next((tag for tag in tags if tag.value not in ("", "false", "null")), None):
-        draft.uncertain.append(describe_chain(draft, tag))
+    for root in files:
+        tag = root.section("tags", "replicatefrom")
+        if tag.value not in ("", "false", "null"):
+            draft.uncertain.append(describe_chain(draft, tag))
+            return
 
 
 def _list_settings(
@@ -160,9 +175,10 @@ def _list_settings(
 ) -> list[ServerSettings]:
     """Return each member's lines in a section: the cluster-wide ones, then its own."""
     members = [config for config in configs if is_member_file(config)]
-    fragments = [
-        file.root for file in configs if not (is_member_file(file) or is_show_config(file))
-    ]
+    others = [config for config in configs if not is_member_file(config)]
+    fragments = [config.root for config in others if not is_show_config(config)]
+    has_declared_hosts = any(member.hosts for member in members)
+
     servers = []
     for config in members or configs:
         roots = []
@@ -170,8 +186,9 @@ def _list_settings(
             roots += list_dynamic_sections(configs, config)
         if path:  # the top level is only cluster-wide
             roots += (*fragments, config.root)
+
         lines = (line for root in roots for line in root.section(*path).inside)
-        is_main = bool(config.hosts) or not any(member.hosts for member in members)
+        is_main = bool(config.hosts) or not has_declared_hosts
         server = draft.server_settings(config, lines, is_main=is_main)
         servers.append(server._replace(is_master=server.host == primary))
     return servers
@@ -189,45 +206,63 @@ def _build_patroni_block(
     """Return Patroni's timers and modes; ``patronictl show-config`` overrides the files."""
     block: dict[str, Any] = {**draft.version_option("patroni", default="4.1")}
     block |= draft.merge_options(DYNAMIC, _list_settings(draft, configs, primary))
-    if rewind := draft.merge_options(REWIND, _list_settings(draft, configs, primary, "postgresql")):
+
+    sections = _list_settings(draft, configs, primary, "postgresql")
+    rewind = draft.merge_options(REWIND, sections)
+    if rewind:
         block["postgresql"] = rewind
+
     watchdogs = _list_settings(draft, configs, primary, "watchdog")
     watchdog = draft.merge_options(WATCHDOG, watchdogs, exempt=["device"])
+    is_required = "mode" in watchdog and watchdog["mode"].value == "required"
+    if is_required:
+        watchdog.setdefault("device", Sourced("/dev/watchdog", ASSUMED))
     if watchdog:
-        if "mode" in watchdog and watchdog["mode"].value == "required":
-            watchdog.setdefault("device", Sourced("/dev/watchdog", ASSUMED))
         block["watchdog"] = watchdog
-    if tags := {host: host_tags for host, host_tags in tags.items() if host_tags}:
-        block["tags"] = tags
+
+    tagged = {host: host_tags for host, host_tags in tags.items() if host_tags}
+    if tagged:
+        block["tags"] = tagged
+
     return {**block, **draft.restart_option("patroni", primary)}
 
 
 def rest_api_ports(deployment: Deployment, *, filled_in: bool = True) -> set[str]:
     """Return the ports of Patroni's REST API, including placeholders unless ``filled_in``."""
     addresses = _addresses(deployment, "restapi", ("listen", "connect_address"))
-    ports = {address.port for address in addresses}
-    return {port for port in ports if port.isdecimal() or (port and not filled_in)}
+    ports = {address.port for address in addresses if address.port}
+    if filled_in:
+        return {port for port in ports if port.isdecimal()}
+    return ports
 
 
 def _addresses(deployment: Deployment, section: str, keys: tuple[str, ...]) -> Iterator[Address]:
     for config in deployment.of(PATRONI_FILES):
         for key in keys:
-            if line := config.root.at(section, key):
-                # Several addresses may share one port: `listen: 127.0.0.1,10.0.0.1:5432`.
-                port = line.value.rpartition(":")[2]
-                yield from (address_of(word, port) for word in line.value.split(","))
+            line = config.root.at(section, key)
+            if line is None:
+                continue
+
+            # Several addresses may share one port: `listen: 127.0.0.1,10.0.0.1:5432`.
+            _, _, port = line.value.rpartition(":")
+            for word in line.value.split(","):
+                yield address_of(word, port)
 
 
 def _listen_addresses(deployment: Deployment) -> Iterator[Address]:
     """Yield the addresses of PostgreSQL and its pooler, and PgBouncer's default port."""
+    if not deployment.of(PATRONI_FILES):
+        return
+
     named = _addresses(deployment, "postgresql", ("connect_address", "proxy_address"))
     addresses = [address for address in named if address.port.isdecimal()]
-    addresses = addresses or [*_addresses(deployment, "postgresql", ("listen",))]
-    if deployment.of(PATRONI_FILES) and not any(address.port.isdecimal() for address in addresses):
+    if not addresses:
+        addresses = list(_addresses(deployment, "postgresql", ("listen",)))
+    if not any(address.port.isdecimal() for address in addresses):
         addresses.append(Address("", "5432"))
+
     yield from addresses
-    if deployment.of(PATRONI_FILES):
-        yield Address("", "6432")
+    yield Address("", "6432")
 
 
 def _iter_groups(deployment: Deployment) -> Iterator[dict[str, Address]]:
@@ -235,11 +270,15 @@ def _iter_groups(deployment: Deployment) -> Iterator[dict[str, Address]]:
     groups: dict[str, dict[str, Address]] = {}
     for config in deployment.of(PATRONI_FILES):
         address = config.root.at("postgresql", "connect_address")
-        scope, name = config.root.at("scope"), config.root.at("name")
-        if address is not None and not has_nofailover(config):
-            group = groups.setdefault(scope.value if scope else "", {})
-            label = f"{name.value} ({address.value})" if name else address.value
-            group[label] = address_of(address.value)
+        if address is None or has_nofailover(config):
+            continue
+
+        scope = config.root.at("scope")
+        name = config.root.at("name")
+        group = groups.setdefault(scope.value if scope else "", {})
+        label = f"{name.value} ({address.value})" if name else address.value
+        group[label] = address_of(address.value)
+
     yield from groups.values()
 
 
@@ -251,17 +290,16 @@ def _iter_edits(
         section = config.root if is_show_config(config) else config.root.at("bootstrap", "dcs")
         if section is None:
             continue
+
         line = section.last(name)
         wanted = f"{name}: {value}"
+        is_block_style = bool(section.inside) and section.inside[0].mark.line > section.mark.line
         if line is not None:
             yield Edit(line.mark, replace_value(line.words, value), wanted)
-        elif section.inside and section.inside[0].mark.line > section.mark.line:
+        elif is_block_style:
             is_only_entry = len(section.inside) == 1
-            yield Edit(
-                section.inside[0].mark,
-                insert_entry_before(name, value, alone=is_only_entry),
-                wanted,
-            )
+            insertion = insert_entry_before(name, value, alone=is_only_entry)
+            yield Edit(section.inside[0].mark, insertion, wanted)
         else:
             parent = section.words[0] if section.words else ""
             yield Edit(section.mark, insert_inline_entry(parent, name, value), wanted)
@@ -271,39 +309,55 @@ def _to_configs(writer: DesignFileBuilder, store: str) -> Iterator[Config]:
     """Yield a file for each server, with its address and tags."""
     if store not in writer.design.patroni:
         return
+
     servers = writer.design.postgresql[store]
-    spec, path = writer.design.patroni[store], ("patroni", store)
-    dcs = writer.line(path, "dcs", inside=writer.options(spec, path, DYNAMIC))
-    common = [writer.line(path, "scope", store), writer.line(path, "bootstrap", inside=[dcs])]
-    rest = writer.line(path, "listen", "0.0.0.0:8008")
-    common.append(writer.line(path, "restapi", inside=[rest]))
-    if "watchdog" in spec.model_fields_set:
-        section_path = [*path, "watchdog"]
-        mode = writer.line([*section_path, "mode"], "mode", spec.watchdog.mode)
-        common.append(writer.line(section_path, "watchdog", inside=[mode]))
-    if writer.design.etcd is not None:
-        members = [
-            writer.line(["etcd", "members"], "hosts", f"{host}:2379")
-            for host in writer.design.etcd.members
-        ]
-        common.append(writer.line(["etcd"], "etcd3", inside=members))
-    elif writer.design.kubernetes is not None:
-        common.append(writer.line(["kubernetes"], "kubernetes"))
-    elif writer.design.consul is not None:
-        common.append(writer.line(["consul"], "consul"))
+    path = ("patroni", store)
+    common = [*_write_cluster_lines(writer, store), *_write_dcs_section(writer)]
     for host in (servers.primary, *servers.replicas):
-        address = f"{host}:5432"
-        connect_address = writer.line(["postgresql", store], "connect_address", address)
-        host_lines = [
-            writer.line(path, "name", host),
-            writer.line(["postgresql", store], "postgresql", inside=[connect_address]),
-        ]
-        if host in spec.tags:
-            section_path = [*path, "tags", host]
-            tags = writer.options(spec.tags[host], section_path, TAGS)
-            host_lines.append(writer.line(section_path, "tags", inside=tags))
-        yield writer.config(PATRONI_FILES, path, [*common, *host_lines])
-    yield writer.unit("patroni", spec, path)
+        lines = [*common, *_write_host_lines(writer, store, host)]
+        yield writer.config(PATRONI_FILES, path, lines)
+
+    yield writer.unit("patroni", writer.design.patroni[store], path)
+
+
+def _write_cluster_lines(writer: DesignFileBuilder, store: str) -> Iterator[Directive]:
+    spec = writer.design.patroni[store]
+    path = ("patroni", store)
+    yield writer.line(path, "scope", store)
+
+    dcs = writer.line(path, "dcs", inside=writer.options(spec, path, DYNAMIC))
+    yield writer.line(path, "bootstrap", inside=[dcs])
+
+    listen = writer.line(path, "listen", "0.0.0.0:8008")
+    yield writer.line(path, "restapi", inside=[listen])
+
+    if "watchdog" in spec.model_fields_set:
+        mode = writer.line([*path, "watchdog", "mode"], "mode", spec.watchdog.mode)
+        yield writer.line([*path, "watchdog"], "watchdog", inside=[mode])
+
+
+def _write_dcs_section(writer: DesignFileBuilder) -> Iterator[Directive]:
+    design = writer.design
+    if design.etcd is not None:
+        hosts = design.etcd.members
+        members = [writer.line(["etcd", "members"], "hosts", f"{host}:2379") for host in hosts]
+        yield writer.line(["etcd"], "etcd3", inside=members)
+    elif design.kubernetes is not None:
+        yield writer.line(["kubernetes"], "kubernetes")
+    elif design.consul is not None:
+        yield writer.line(["consul"], "consul")
+
+
+def _write_host_lines(writer: DesignFileBuilder, store: str, host: str) -> Iterator[Directive]:
+    yield writer.line(["patroni", store], "name", host)
+
+    address = writer.line(["postgresql", store], "connect_address", f"{host}:5432")
+    yield writer.line(["postgresql", store], "postgresql", inside=[address])
+
+    tags = writer.design.patroni[store].tags
+    if host in tags:
+        path = ["patroni", store, "tags", host]
+        yield writer.line(path, "tags", inside=writer.options(tags[host], path, TAGS))
 
 
 PATRONI_FILES: Final = ConfiguredProgram(

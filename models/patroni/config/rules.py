@@ -35,27 +35,33 @@ _MINIMUM_S: Final = {
 
 def _minimum_ttl(deployment: Deployment, config: Config, **changed_s: float) -> str:
     """Format the shortest ``ttl`` that passes all rules; ``changed_s`` overrides other timers."""
-    loop_s, retry_s = (
-        changed_s.get(name, timer(deployment, config, name).value_s)
-        for name in ("loop_wait", "retry_timeout")
-    )
+    loop_s = changed_s.get("loop_wait", timer(deployment, config, "loop_wait").value_s)
+    retry_s = changed_s.get("retry_timeout", timer(deployment, config, "retry_timeout").value_s)
+
     minimum_s = max(loop_s + 2 * retry_s, _MINIMUM_S["ttl"])
     if config.root.at("consul"):
         minimum_s = max(minimum_s, 2 * _minimum_session(deployment).value_s)
-    return f"ttl: {minimum_s:g}"
+    return f"{minimum_s:g}"
+
+
+def _advise_ttl(deployment: Deployment, config: Config) -> str:
+    ttl = _minimum_ttl(deployment, config)
+    return format_setting_advice(deployment, config, f"ttl: {ttl}")
 
 
 def _minimum_session(deployment: Deployment) -> TimeSetting:
     """Return the shortest session that Consul grants."""
     lines = (consul.root.at("session_ttl_min") for consul in deployment.of(CONSUL_FILES))
-    return time_setting("session_ttl_min", next(filter(None, lines), None), 10)
+    first = next((line for line in lines if line), None)
+    return time_setting("session_ttl_min", first, 10)
 
 
 def _first_mark(config: Config, *times: TimeSetting) -> Mark:
     """Return the position of the first timer that the file sets, or else the start of the file."""
-    return next(
-        (timer_setting.mark for timer_setting in times if timer_setting.mark), config.root.mark
-    )
+    for setting in times:
+        if setting.mark:
+            return setting.mark
+    return config.root.mark
 
 
 @rule(
@@ -70,13 +76,16 @@ def _first_mark(config: Config, *times: TimeSetting) -> Mark:
 def lease_shorter_than_loop(deployment: Deployment) -> Iterator[Breach]:
     """Find ``ttl < loop_wait + 2 * retry_timeout``."""
     for config in deployment.of(PATRONI_FILES):
-        ttl, loop, retry = (
-            timer(deployment, config, name) for name in ("ttl", "loop_wait", "retry_timeout")
-        )
+        ttl = timer(deployment, config, "ttl")
+        loop = timer(deployment, config, "loop_wait")
+        retry = timer(deployment, config, "retry_timeout")
+        if not (ttl.is_valid and loop.is_valid and retry.is_valid):
+            continue
+
         needed_s = loop.value_s + 2 * retry.value_s
-        if ttl.value_s < needed_s and ttl.is_valid and loop.is_valid and retry.is_valid:
+        if ttl.value_s < needed_s:
             values = f"{ttl} < {loop} + 2 × {retry} = {format_seconds(needed_s)}"
-            instead = format_setting_advice(deployment, config, _minimum_ttl(deployment, config))
+            instead = _advise_ttl(deployment, config)
             yield Breach(_first_mark(config, ttl, loop, retry), values, instead)
 
 
@@ -93,16 +102,23 @@ def time_below_least(deployment: Deployment) -> Iterator[Breach]:
         for name, minimum_s in _MINIMUM_S.items():
             configured = timer(deployment, config, name)
             if configured.mark and configured.value_s < minimum_s:
-                instead = _minimum_ttl(deployment, config, **{name: minimum_s})
-                if name != "ttl":
-                    is_enough = timer(deployment, config, "ttl").value_s >= float(
-                        instead.split()[1]
-                    )
-                    instead = f"{name}: {minimum_s}" + ("" if is_enough else f" and {instead}")
                 values = f"{configured} < {format_seconds(minimum_s)}"
-                yield Breach(
-                    configured.mark, values, format_setting_advice(deployment, config, instead)
-                )
+                settings = _format_raised_timer(deployment, config, name)
+                instead = format_setting_advice(deployment, config, settings)
+                yield Breach(configured.mark, values, instead)
+
+
+def _format_raised_timer(deployment: Deployment, config: Config, name: str) -> str:
+    """Format a timer at its minimum, together with a longer ``ttl`` if it needs one."""
+    minimum_s = _MINIMUM_S[name]
+    needed_ttl = _minimum_ttl(deployment, config, **{name: minimum_s})
+    if name == "ttl":
+        return f"ttl: {needed_ttl}"
+
+    ttl = timer(deployment, config, "ttl")
+    if ttl.value_s >= float(needed_ttl):
+        return f"{name}: {minimum_s}"
+    return f"{name}: {minimum_s} and ttl: {needed_ttl}"
 
 
 @rule(
@@ -117,9 +133,13 @@ def session_too_short_for_consul(deployment: Deployment) -> Iterator[Breach]:
     minimum = _minimum_session(deployment)
     for config in deployment.of(PATRONI_FILES):
         ttl = timer(deployment, config, "ttl")
-        if config.root.at("consul") and ttl.is_valid and ttl.value_s / 2 < minimum.value_s:
-            values = f"{ttl} / 2 = {format_seconds(ttl.value_s / 2)} < {minimum}"
-            instead = format_setting_advice(deployment, config, _minimum_ttl(deployment, config))
+        if not config.root.at("consul") or not ttl.is_valid:
+            continue
+
+        session_s = ttl.value_s / 2
+        if session_s < minimum.value_s:
+            values = f"{ttl} / 2 = {format_seconds(session_s)} < {minimum}"
+            instead = _advise_ttl(deployment, config)
             yield Breach(_first_mark(config, ttl), values, instead)
 
 
@@ -135,23 +155,23 @@ def session_too_short_for_consul(deployment: Deployment) -> Iterator[Breach]:
 def no_watchdog(deployment: Deployment) -> Iterator[Breach]:
     """Find clusters with neither a ``required`` watchdog nor ``synchronous_mode``."""
     for config in deployment.of(PATRONI_FILES):
-        watchdog = config.root.at("watchdog")
         synchronous = dynamic_setting(deployment, config, "synchronous_mode")
         is_single_pod = config.pod_set is not None and len(config.pod_set.pods) == 1
-        if is_single_pod or (synchronous and synchronous.value not in ("off", "false")):
+        is_synchronous = synchronous is not None and synchronous.value not in ("off", "false")
+        if is_single_pod or is_synchronous:
             continue
-        setting = format_setting_advice(deployment, config, "synchronous_mode: true")
-        instead = f"{setting}; {_OR_WATCHDOG}"
-        warnings: tuple[str, ...] = DEVICE_WARNING, RELOAD_WARNING
-        if config.pod_set is not None:  # pods have no watchdog device
-            instead, warnings = "synchronous_mode: true in the Patroni settings of the manifest", ()
+
+        instead, warnings = _advise_fencing(deployment, config)
+        watchdog = config.root.at("watchdog")
         if watchdog is None:
             # The watchdog is a local setting, so `patronictl show-config` never shows it.
             server = config.root.at("postgresql")
-            if server and (config.root.at("scope") or config.root.at("name")):
+            describes_member = config.root.at("scope") or config.root.at("name")
+            if server and describes_member:
                 values = _describe_watchdog(config, "automatic (default)")
                 yield Breach(server.mark, values, instead, warnings=warnings)
             continue
+
         mode = watchdog.last("mode")
         word = mode.value if mode else "automatic (default)"
         if word != "required" and is_filled_in(mode):
@@ -159,15 +179,25 @@ def no_watchdog(deployment: Deployment) -> Iterator[Breach]:
             yield Breach((mode or watchdog).mark, values, instead, warnings=warnings)
 
 
+def _advise_fencing(deployment: Deployment, config: Config) -> tuple[str, tuple[str, ...]]:
+    """Return the advice for a cluster without a watchdog, and its warnings."""
+    if config.pod_set is not None:  # pods have no watchdog device
+        return "synchronous_mode: true in the Patroni settings of the manifest", ()
+
+    setting = format_setting_advice(deployment, config, "synchronous_mode: true")
+    instead = setting + "; or watchdog: {mode: required, device: /dev/watchdog}"
+    return instead, (DEVICE_WARNING, RELOAD_WARNING)
+
+
 def _describe_watchdog(config: Config, mode: str) -> str:
     """Return the settings. In mode automatic, Patroni uses the device if it is accessible."""
     if config.pod_set is not None:
         return "no watchdog, synchronous_mode off"
-    gap = ": a host that cannot open the device still leads" if mode.startswith("automatic") else ""
-    return f"watchdog mode {mode}, synchronous_mode off{gap}"
 
-
-_OR_WATCHDOG: Final = "or watchdog: {mode: required, device: /dev/watchdog}"
+    description = f"watchdog mode {mode}, synchronous_mode off"
+    if mode.startswith("automatic"):
+        description += ": a host that cannot open the device still leads"
+    return description
 
 
 @rule(
@@ -181,21 +211,23 @@ def crashed_primary_keeps_role(deployment: Deployment) -> Iterator[Breach]:
     """Find a ``primary_start_timeout + 2 * loop_wait`` that is longer than the default."""
     default_s = DEFAULTS_S["primary_start_timeout"]
     limit_s = default_s + 2 * DEFAULTS_S["loop_wait"]
+
     # Patroni 3.0.0 introduced the new name, and still accepts the old one (``config.py``).
-    old, new = "master_start_timeout", "primary_start_timeout"
-    names = (old,) if deployment.older("patroni", "3") else (new, old)
+    names = ["master_start_timeout"]
+    if not deployment.older("patroni", "3"):
+        names.insert(0, "primary_start_timeout")
+
     for config in deployment.of(PATRONI_FILES):
-        line = next(
-            filter(None, (dynamic_setting(deployment, config, word) for word in names)), None
-        )
+        lines = (dynamic_setting(deployment, config, name) for name in names)
+        line = next((line for line in lines if line), None)
         name = line.words[0] if line else names[0]
         start = time_setting(name, line, default_s)
         loop = timer(deployment, config, "loop_wait")
+
         longest_s = start.value_s + 2 * loop.value_s
         if start.value_s and longest_s > limit_s:
-            values = (
-                f"{start} + 2 × {loop} = {format_seconds(longest_s)} > {format_seconds(limit_s)}"
-            )
+            longest = format_seconds(longest_s)
+            values = f"{start} + 2 × {loop} = {longest} > {format_seconds(limit_s)}"
             instead = format_setting_advice(deployment, config, f"{name}: 60")
             risk = RENDERER.risks["primary-start-timeout"].format(value="60s")
             yield Breach(_first_mark(config, start, loop), values, instead, warnings=(risk,))
@@ -229,10 +261,13 @@ def api_server_stops_writes(deployment: Deployment) -> Iterator[Breach]:
     for config in deployment.of(PATRONI_FILES):
         store = config.root.at("kubernetes")
         failsafe = dynamic_setting(deployment, config, "failsafe_mode")
-        if store and not is_enabled(failsafe) and is_filled_in(failsafe):
-            instead = format_setting_advice(deployment, config, "failsafe_mode: true")
-            if deployment.older("patroni", "3"):
-                instead = f"an upgrade to Patroni 3.0 or later, and then {instead}"
-            elif deployment.older("patroni", "3") is None:
-                instead += ", with Patroni 3.0 or later"
-            yield Breach((failsafe or store).mark, "failsafe_mode off", instead)
+        if not store or is_enabled(failsafe) or not is_filled_in(failsafe):
+            continue
+
+        instead = format_setting_advice(deployment, config, "failsafe_mode: true")
+        is_too_old = deployment.older("patroni", "3")
+        if is_too_old:
+            instead = f"an upgrade to Patroni 3.0 or later, and then {instead}"
+        elif is_too_old is None:
+            instead += ", with Patroni 3.0 or later"
+        yield Breach((failsafe or store).mark, "failsafe_mode off", instead)

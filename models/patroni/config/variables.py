@@ -23,17 +23,25 @@ _LIST_PUNCTUATION: Final = re.compile(r"[\s'\"\[\]]+")
 def read_container(container: Container) -> Iterator[Directive]:
     """Yield the settings in a container's variables, each a whole file or a single setting."""
     variables = container.variables
-    yield from (variables[name] for name in _WHOLE_FILE if name in variables)
+    for name in _WHOLE_FILE:
+        if name in variables:
+            yield variables[name]
+    if "PATRONI_CONFIGURATION" in variables:
+        return
+
     image = container.image.split("/")[-1]
     runs_other = any(container.find_commands(_OTHER_PROGRAMS)) or re.match(_OTHER_PROGRAMS, image)
-    starts = [*container.find_commands(r"patroni(?:\.py)?")]
-    if "PATRONI_CONFIGURATION" in variables or (runs_other and not any(starts)):
+    starts = list(container.find_commands(r"patroni(?:\.py)?"))
+    if runs_other and not starts:
         return
+
     for command in starts:  # the entrypoint may export more variables
-        variables = {
-            name: Directive((name, value), variables.get(name, command).mark)
-            for name, value in command.variables.items()
-        }
+        exported = {}
+        for name, value in command.variables.items():
+            origin = variables.get(name, command)
+            exported[name] = Directive((name, value), origin.mark)
+        variables = exported
+
     if root := _variables_to_config(variables, container.service.mark):
         yield root
 
@@ -50,7 +58,9 @@ def spilo_settings(container: Container) -> Iterator[Directive]:
     names = " ".join((container.image, *container.variables))
     if not re.search("spilo|DCS_ENABLE_KUB", names, re.IGNORECASE):
         return
+
     yield with_mark(read_yaml(_SPILO_DEFAULTS, ""), container.mark)
+
     variables = {
         f"PATRONI_{name}": line
         for name, line in container.variables.items()
@@ -58,6 +68,7 @@ def spilo_settings(container: Container) -> Iterator[Directive]:
     }
     if use_kubernetes := container.variables.get("DCS_ENABLE_KUBERNETES_API"):
         variables["PATRONI_KUBERNETES_USE_ENDPOINTS"] = use_kubernetes
+
     if root := _variables_to_config(variables, container.mark):
         yield root
 
@@ -70,14 +81,16 @@ def _variables_to_config(variables: Mapping[str, Directive], mark: Mark) -> Dire
         section, _, key = name.removeprefix("PATRONI_").lower().partition("_")
         if not name.startswith("PATRONI_") or not line.value or "password" in key:
             continue
+
+        value = line.value
+        if key in ("hosts", "partner_addrs"):
+            value = _LIST_PUNCTUATION.sub("", value)
+
         if key:
-            words = (
-                _LIST_PUNCTUATION.sub("", line.value)
-                if key in ("hosts", "partner_addrs")
-                else line.value
-            )
-            sections.setdefault(section, []).append(Directive((key, words), line.mark))
+            sections.setdefault(section, []).append(Directive((key, value), line.mark))
         elif section in ("name", "scope", "namespace"):
-            top.append(Directive((section, line.value), line.mark))
-    inside = (Directive((name,), lines[0].mark, tuple(lines)) for name, lines in sections.items())
-    return Directive((), mark, (*top, *inside)) if top or sections else None
+            top.append(Directive((section, value), line.mark))
+
+    for section, lines in sections.items():
+        top.append(Directive((section,), lines[0].mark, tuple(lines)))
+    return Directive((), mark, tuple(top)) if top else None
