@@ -42,12 +42,16 @@ _MANAGERS: Final = ("patroni", "cloudnative-pg")
 
 
 def _read(text: str, name: str) -> Directive:
-    matches = ((mark, _SETTING.match(line)) for mark, line in numbered_lines(text, name))
-    lines = (
-        Directive((match[1].lower(), (match[2] or match[3] or "").replace("''", "'")), mark)
-        for mark, match in matches
-        if match
-    )
+    lines = []
+    for mark, line in numbered_lines(text, name):
+        match = _SETTING.match(line)
+        if match is None:
+            continue
+
+        key, quoted, bare = match.groups(default="")
+        value = (quoted or bare).replace("''", "'")
+        lines.append(Directive((key.lower(), value), mark))
+
     return Directive((), Mark(name, 1, 1), tuple(lines))
 
 
@@ -56,10 +60,13 @@ def primary_conninfo(config: Config) -> dict[str, str]:
 
     A promotion leaves the line in place, but removes ``standby.signal``.
     """
-    line, file = config.root.last("primary_conninfo"), Path(config.name)
-    is_data_directory = (file.parent / "PG_VERSION").exists()
-    if line is None or (is_data_directory and not (file.parent / "standby.signal").exists()):
+    line = config.root.last("primary_conninfo")
+    directory = Path(config.name).parent
+    is_data_directory = (directory / "PG_VERSION").exists()
+    is_primary = is_data_directory and not (directory / "standby.signal").exists()
+    if line is None or is_primary:
         return {}
+
     words = re.findall(r"(\w+)\s*=\s*('[^']*'|\S+)", line.value)
     return {key: value.strip("'") for key, value in words}
 
@@ -74,6 +81,7 @@ def _locate(inventory: Inventory) -> None:
     files = _unmanaged_files(inventory.deployment)
     if not files:
         return
+
     signalled = [file for file in files if Path(file.name).with_name("standby.signal").exists()]
     standbys = [config for config in signalled or files if "host" in primary_conninfo(config)]
     if not standbys:
@@ -81,26 +89,37 @@ def _locate(inventory: Inventory) -> None:
             "this file does not show the replication topology; add a replica's postgresql.auto.conf"
         )
         raise files[0].root.mark.error(reason)
+
     lines = [line for config in standbys if (line := config.root.last("primary_conninfo"))]
-    primary = Server(host_aliases([_choose_primary(inventory, standbys)]), lines[:1], first=True)
-    replicas = (
-        Server(host_aliases((), _get_host(inventory, file)), [line], first=False)
-        for file, line in zip(standbys, lines, strict=True)
-    )
-    servers = Roster(inventory, [primary, *replicas])
+    primary, *replicas = _collect_servers(inventory, standbys, lines).members("db")
+
+    delayed = set()
+    for config in files:
+        if _is_delayed(config):
+            aliases = host_aliases((), _get_host(inventory, config))
+            delayed.add(inventory.machine(aliases))
+    replicas.sort(key=lambda member: member.host in delayed)
+
+    origin = inventory.origin(*lines)
+    inventory.add(Group("postgresql", [primary, *replicas], name="postgresql", origin=origin))
+
+
+def _collect_servers(
+    inventory: Inventory, standbys: Sequence[Config], conninfo_lines: list[Directive]
+) -> Roster:
+    """Collect the primary, its standbys, and the servers that a proxy lists together with them."""
+    primary = _choose_primary(inventory, standbys)
+    servers = [Server(host_aliases([primary]), conninfo_lines[:1], first=True)]
+    for config, line in zip(standbys, conninfo_lines, strict=True):
+        aliases = host_aliases((), _get_host(inventory, config))
+        servers.append(Server(aliases, [line], first=False))
+
+    roster = Roster(inventory, servers)
     for listed in inventory.before("postgresql"):
-        if servers.contains_any(backends := [*listed]):
-            servers.add(backends)
-    first, *others = servers.members("db")
-    delayed = {
-        inventory.machine(host_aliases((), _get_host(inventory, config)))
-        for config in files
-        if _is_delayed(config)
-    }
-    others.sort(key=lambda member: member.host in delayed)
-    inventory.add(
-        Group("postgresql", [first, *others], "postgresql", origin=inventory.origin(*lines))
-    )
+        backends = list(listed)
+        if roster.contains_any(backends):
+            roster.add(backends)
+    return roster
 
 
 def _choose_primary(inventory: Inventory, standbys: Sequence[Config]) -> str:
@@ -114,6 +133,7 @@ def _choose_primary(inventory: Inventory, standbys: Sequence[Config]) -> str:
     followed = [hosts[0] for hosts in upstreams]
     roots = [host for host in followed if not is_among(host, replicas)]
     primary = max(roots or followed, key=followed.count)
+
     for config, hosts in zip(standbys, upstreams, strict=True):
         if not is_among(primary, [*hosts, *_get_host(inventory, config)]):
             line = config.root.section("primary_conninfo")
@@ -127,19 +147,27 @@ def _add(draft: Draft) -> None:
     files = _unmanaged_files(draft.deployment)
     if not files:
         return
+
     group = draft.groups["postgresql", "postgresql"]
     primary, *replicas = group.hosts
     block = {"primary": Sourced(primary, group.origin), "replicas": Sourced(replicas, group.origin)}
     draft.blocks["postgresql"] = {"postgresql": block}
     draft.stores["postgresql"] = {"resolver": "hosts"}
     draft.add_operator("postgresql", "patroni")
-    sync_lines = (config.root.last("synchronous_standby_names") for config in files)
-    if line := next((candidate for candidate in sync_lines if candidate and candidate.value), None):
-        draft.origin(line)
-        draft.doubts.append(
-            f"{draft.place(line)}: commits wait for a synchronous standby, which is not simulated "
-            "without Patroni. Clear synchronous_standby_names before the last such standby stops"
-        )
+    _report_synchronous_standby(draft, files)
+
+
+def _report_synchronous_standby(draft: Draft, files: Sequence[Config]) -> None:
+    lines = (config.root.last("synchronous_standby_names") for config in files)
+    line = next((line for line in lines if line and line.value), None)
+    if line is None:
+        return
+
+    draft.origin(line)
+    draft.doubts.append(
+        f"{draft.place(line)}: commits wait for a synchronous standby, which is not simulated "
+        "without Patroni. Clear synchronous_standby_names before the last such standby stops"
+    )
 
 
 def _get_host(inventory: Inventory, config: Config) -> tuple[str, ...]:
