@@ -34,10 +34,14 @@ _FLAG: Final = re.compile(r"(?:(?<!\S)--?|\bETCD_)(\w[\w-]*)[= ]+((?:,[ \\]*\n *
 
 def read_etcd(text: str, name: str) -> Directive:
     """Parse YAML, an environment file, or the flags and variables in a systemd unit."""
-    lines = (
-        _make_directive(match[1], match[2], Mark(name, text.count("\n", 0, match.start()) + 1, 1))
-        for match in (_FLAG if "[Service]" in text else _SETTING).finditer(text)
-    )
+    is_unit = "[Service]" in text
+    pattern = _FLAG if is_unit else _SETTING
+
+    lines = []
+    for match in pattern.finditer(text):
+        key, value = match.groups()
+        line_number = text.count("\n", 0, match.start()) + 1
+        lines.append(_make_directive(key, value, Mark(name, line_number, 1)))
     return Directive((), Mark(name, 1, 1), tuple(lines))
 
 
@@ -46,7 +50,8 @@ def _make_directive(name: str, value: str, mark: Mark) -> Directive:
 
     Source: etcd's manual, "Configuration options".
     """
-    words = (word.strip(" \t\r\n\\'\"") for word in value.partition(" #")[0].split(","))
+    uncommented, _, _ = value.partition(" #")
+    words = [word.strip(" \t\r\n\\'\"") for word in uncommented.split(",")]
     key = name.removeprefix("ETCD_").lower().replace("_", "-")
     return Directive((key, *filter(None, words)), mark)
 
@@ -59,14 +64,18 @@ def merge_etcd_options(draft: Draft) -> dict[str, Sourced]:
     by_timeout: dict[str, list[ServerSettings]] = {}
     for config in draft.deployment.of(ETCD_FILES):
         root = config.root
-        is_main = any(map(root.last, ("name", "initial-cluster")))
+        is_main = bool(root.last("name") or root.last("initial-cluster"))
         member = draft.server_settings(config, root.inside, is_main=is_main)
         by_timeout.setdefault(root.text("election-timeout"), []).append(member)
+
     # Both timers come from the same members, because etcd limits their ratio.
     groups = sorted(by_timeout.values(), key=lambda group: (-len(group), group[0].host))
     timers = ("heartbeat-interval", "election-timeout")
-    members = [member._replace(decides=timers) for group in groups[:1] for member in group]
-    members += (member for group in groups[1:] for member in group)
+    commonest = groups[0] if groups else []
+    members = [member._replace(decides=timers) for member in commonest]
+    for group in groups[1:]:
+        members += group
+
     return draft.merge_options(ETCD_MEMBER, members)
 
 
@@ -74,29 +83,44 @@ def locate_etcd(inventory: Inventory) -> None:
     """Add the members in ``initial-cluster``, or else the declared etcd containers or hosts."""
     configs = inventory.deployment.of(ETCD_FILES)
     lines = _member_lists(configs)
-    peers = {word for line in lines for word in line.words[1:] if not is_placeholder(word)}
-    lists = ((config, {*config.root.values("initial-cluster")}) for config in configs)
-    # A file that lists none of these members belongs to another cluster, such as a standby cluster.
-    in_cluster = (
-        config
-        for config, own_peers in lists
-        if not (peers and own_peers and peers.isdisjoint(own_peers))
-    )
-    placed = ((config.hosts, config.instance) for config in in_cluster if config.hosts)
-    declared = [*{hosts[0]: instance.mark for hosts, instance in placed if instance}.values()]
-    entries = (word.partition("=") for line in lines for word in line.words[1:])
-    names = [*{url: _parse_peer_host(inventory, name, url) for name, _, url in entries}.values()]
-    if len(declared) > 1 and (len(declared) > len(names) or not all(names)):
-        lines, members = (
-            [Directive((), declared[0])],
-            inventory.locate_copies(ETCD_FILES, "").members,
-        )
+    declared = _list_declarations(configs, lines)
+    names = _list_peer_hosts(inventory, lines)
+
+    is_list_incomplete = len(declared) > len(names) or not all(names)
+    if len(declared) > 1 and is_list_incomplete:
+        lines = [Directive((), declared[0])]
+        members = inventory.locate_copies(ETCD_FILES, "").members
     elif len(names) > 1 or (names and inventory.machine(host_aliases(lines[0].words[1:]))):
         members = inventory.name_members(names, "etcd", inventory.origin(*lines))
     else:
         return
+
     hosts = [member.host for member in members]
     inventory.add(Group("etcd", members, line=lines[0], voters=hosts, title="etcd"))
+
+
+def _list_declarations(configs: Sequence[Config], member_lists: Sequence[Directive]) -> list[Mark]:
+    """Return where each container or host of the cluster is declared."""
+    peers = {word for line in member_lists for word in line.words[1:] if not is_placeholder(word)}
+
+    marks_by_host = {}
+    for config in configs:
+        # A file that lists none of these members belongs to another cluster, such as a standby one.
+        own_peers = set(config.root.values("initial-cluster"))
+        is_foreign = peers and own_peers and peers.isdisjoint(own_peers)
+        if config.hosts and config.instance and not is_foreign:
+            marks_by_host[config.hosts[0]] = config.instance.mark
+    return list(marks_by_host.values())
+
+
+def _list_peer_hosts(inventory: Inventory, member_lists: Sequence[Directive]) -> list[str]:
+    """Return the host of each distinct peer URL; empty where it is unknown."""
+    hosts_by_url = {}
+    for line in member_lists:
+        for entry in line.words[1:]:
+            name, _, url = entry.partition("=")
+            hosts_by_url[url] = _parse_peer_host(inventory, name, url)
+    return list(hosts_by_url.values())
 
 
 def _member_lists(configs: Sequence[Config]) -> list[Directive]:
@@ -105,24 +129,35 @@ def _member_lists(configs: Sequence[Config]) -> list[Directive]:
     If all the lines are templates, only the longest is returned.
     """
     all_lines = [line for config in configs if (line := config.root.last("initial-cluster"))]
-    filled = [line for line in all_lines if not is_placeholder("".join(line.words))]
-    lines = filled or sorted(all_lines, key=lambda line: -len(line.words))[:1]
-    longest = max((line.words[1:] for line in lines), key=len, default=())
-    if len(longest) == 1 and len({line.words for line in lines}) > 1:
-        return []  # each member lists only itself; Patroni's files show which belong together
-    return [line for line in lines if {*longest} & {*line.words}]
+    if not all_lines:
+        return []
+
+    lines = [line for line in all_lines if not is_placeholder("".join(line.words))]
+    if not lines:
+        lines = [max(all_lines, key=lambda line: len(line.words))]
+
+    longest = max((line.words[1:] for line in lines), key=len)
+    each_lists_only_itself = len(longest) == 1 and len({line.words for line in lines}) > 1
+    if each_lists_only_itself:
+        return []  # Patroni's files show which belong together
+    return [line for line in lines if set(longest).intersection(line.words)]
 
 
 def _parse_peer_host(inventory: Inventory, name: str, url: str) -> str:
     """Return the host of a member's peer URL, or its name if the host is a placeholder."""
+    machine = inventory.machine(host_aliases([url]))
+    if machine:
+        return machine
+
     is_template = is_placeholder(host_of(url)) and not is_placeholder(name)
-    return inventory.machine(host_aliases([url])) or (name if is_template else "")
+    return name if is_template else ""
 
 
 def _read_container(container: Container) -> Iterator[Directive]:
     variables = (line for name, line in container.variables.items() if name.startswith("ETCD_"))
     settings = (*variables, *container.flags("etcd"))
-    if lines := tuple(_make_directive(line.words[0], line.value, line.mark) for line in settings):
+    lines = tuple(_make_directive(line.words[0], line.value, line.mark) for line in settings)
+    if lines:
         yield Directive((), container.mark, lines)
 
 
