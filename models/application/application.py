@@ -91,10 +91,12 @@ class Application(Entity):
         """
         if self.balancer is not None:
             return float(self in self.balancer.targets)
+
         is_internal = self.to_users is None and self.process.alive
         if is_internal and any(call.has_live_backend for call in self.callers):
             return sum(call.rate_to(self) for call in self.callers)
-        return float(self.weight if self.is_reachable else 0)
+
+        return float(self.weight) if self.is_reachable else 0.0
 
     @computed
     def success_share(self) -> float:
@@ -111,10 +113,15 @@ class Application(Entity):
         share = self.served_share
         if share == 0.0 or self.path in call_stack:
             return share
+
         for pools in self.by_store:
-            share = min(share, sum(pool.success_share for pool in pools) / len(pools))
+            store_share = sum(pool.success_share for pool in pools) / len(pools)
+            share = min(share, store_share)
+
         for call in self.calls:
-            share = min(share, call.success_share_for((*call_stack, self.path)))
+            call_share = call.success_share_for((*call_stack, self.path))
+            share = min(share, call_share)
+
         return 1.0 if share > _FULL_SHARE else share
 
     @property
@@ -165,7 +172,9 @@ class Application(Entity):
     def answer(self, question: str) -> bool | None:
         """Return whether a health check passes, or None if it times out."""
         health = self.health()
-        return None if health == "hung" else health == "passing"
+        if health == "hung":
+            return None
+        return health == "passing"
 
     # Process lifecycle -------------------------------------------------------------------------
 

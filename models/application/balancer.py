@@ -32,11 +32,15 @@ class ReadinessCheck(Entity):
     in_progress: bool = state(False)
 
     def __init__(self, instance: Application, spec: ReadinessCheckSpec) -> None:
-        kernel, path = instance.kernel, f"{instance.path}/readiness"
+        kernel = instance.kernel
+        path = f"{instance.path}/readiness"
         super().__init__(kernel, path)
-        self.instance, self.spec = instance, spec
+        self.instance = instance
+        self.spec = spec
         self.reply_timer = Timer(kernel, f"{path}/reply")
-        grid = Regular(kernel.stream(path, "phase").between(0, spec.interval), spec.interval)
+
+        phase_ns = kernel.stream(path, "phase").between(0, spec.interval)
+        grid = Regular(phase_ns, spec.interval)
         self.ticker = Ticker(kernel, f"{path}/begin", grid, self._should_check, self._begin)
 
     @computed
@@ -50,27 +54,41 @@ class ReadinessCheck(Entity):
         )
 
     def _should_check(self) -> bool:
-        return not self.in_progress and (self.passes != self.is_ready or self.streak > 0)
+        """Return whether a check could change the instance's state or its streak."""
+        if self.in_progress:
+            return False
+        return self.passes != self.is_ready or self.streak > 0
 
     def _begin(self) -> None:
         """Start a check. It lasts while the instance waits for a store, up to one interval."""
-        waits_ns = (
-            pool.reply_timeout_ns or pool.next_attempt.attempt.takes_ns
-            for pool in self.instance.pools
-        )
-        if not self.passes and (wait_ns := min(max(waits_ns, default=0), self.spec.interval)):
+        wait_ns = 0 if self.passes else self._time_to_failure_ns()
+        if wait_ns:
             self.in_progress = True
             self.reply_timer.set(self.kernel.now + wait_ns, self._finish)
         else:
             self._finish()
 
+    def _time_to_failure_ns(self) -> int:
+        longest_ns = 0
+        for pool in self.instance.pools:
+            wait_ns = pool.reply_timeout_ns or pool.next_attempt.attempt.takes_ns
+            longest_ns = max(longest_ns, wait_ns)
+        return min(longest_ns, self.spec.interval)
+
     def _finish(self) -> None:
         """Count the result. The interval runs from the end of a check."""
         self.in_progress = False
-        self.streak = 0 if self.passes == self.is_ready else self.streak + 1
-        if self.streak >= (self.spec.fall if self.is_ready else self.spec.rise):
-            self.is_ready, self.streak = not self.is_ready, 0
+        if self.passes == self.is_ready:
+            self.streak = 0
+        else:
+            self.streak += 1
+
+        threshold = self.spec.fall if self.is_ready else self.spec.rise
+        if self.streak >= threshold:
+            self.is_ready = not self.is_ready
+            self.streak = 0
             self.instance.process.record("ready" if self.is_ready else "not-ready")
+
         interval_ns = self.spec.interval
         self.ticker.reschedule_ticks(Regular(self.kernel.now + interval_ns, interval_ns))
 
@@ -91,6 +109,7 @@ class Balancer(Entity):
         super().__init__(kernel, f"balancer/{name}")
         self.spec = spec
         self.checks = tuple(ReadinessCheck(instance, spec) for instance in instances)
+
         for instance in instances:
             instance.balancer = self
             for pool in instance.pools:
@@ -106,7 +125,9 @@ class Balancer(Entity):
         """The instances that receive requests."""
         ready = (check.instance for check in self.checks if check.is_ready)
         targets = tuple(instance for instance in ready if instance.is_reachable)
-        return targets or (self.reachable if self.spec.fail_open else ())
+        if not targets and self.spec.fail_open:
+            return self.reachable
+        return targets
 
     def _load_factor(self, instance: Application) -> float:
         """Return an instance's write rate, as a multiple of its rate without the check."""

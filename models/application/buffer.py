@@ -59,13 +59,15 @@ class Buffer(Entity):
         self.rate_per_s = rate_per_s
         self.demand = demand
         self.exhausted = Alarm(kernel, f"{self.path}/spent")
+
         served: Demand = "served"
         Watch(kernel, f"{self.path}/need", demand, self._on_demand_change, initial=served)
 
     @property
     def max_outage_ns(self) -> int:
         """How long an outage can last before the first request fails, in ns."""
-        return min(self.spec.timeout, from_seconds(self.spec.size / self.rate_per_s))
+        time_to_fill_ns = from_seconds(self.spec.size / self.rate_per_s)
+        return min(self.spec.timeout, time_to_fill_ns)
 
     @property
     def is_buffering(self) -> bool:
@@ -88,7 +90,8 @@ class Buffer(Entity):
     def _on_demand_change(self, demand: Demand) -> None:
         """Start or end an outage. A hung instance keeps its waiting requests."""
         if demand == "unserved" and not self.filling:
-            self.since_ns, self.filling = self.kernel.now, True
+            self.since_ns = self.kernel.now
+            self.filling = True
             self.exhausted.arm(self.kernel.now + self.max_outage_ns)
         elif demand == "served" and self.filling:
             cost = self._current_cost()
@@ -101,9 +104,9 @@ class Buffer(Entity):
         self._close_outage(cost.waiting + cost.failed_late, cost.waited_s)
 
     def _close_outage(self, failed_late: float, waited_s: float) -> None:
-        past_cost = self.past_cost
         self.past_cost = OutageCost(
-            0.0, past_cost.failed_late + failed_late, past_cost.waited_s + waited_s
+            failed_late=self.past_cost.failed_late + failed_late,
+            waited_s=self.past_cost.waited_s + waited_s,
         )
         self.filling = False
         self.exhausted.disarm()
@@ -112,12 +115,18 @@ class Buffer(Entity):
         """Return the cost of the current outage so far."""
         if not self.filling:
             return OutageCost()
+
         outage_s = to_seconds(self.kernel.now - self.since_ns)
+        admitted = self._count_admitted(outage_s)
+        timed_out = self._count_admitted(outage_s - to_seconds(self.spec.timeout))
+
+        # The total wait is the area under the queue length, which rises linearly and then is flat.
         depth_s = to_seconds(self.max_outage_ns)
-        failed = self._count_admitted(outage_s - to_seconds(self.spec.timeout))
         filling_s = min(outage_s, depth_s)
-        waited_s = self.rate_per_s * (filling_s**2 / 2 + depth_s * (outage_s - filling_s))
-        return OutageCost(self._count_admitted(outage_s) - failed, failed, waited_s)
+        full_s = outage_s - filling_s
+        waited_s = self.rate_per_s * (filling_s**2 / 2 + depth_s * full_s)
+
+        return OutageCost(waiting=admitted - timed_out, failed_late=timed_out, waited_s=waited_s)
 
     def _count_admitted(self, after_s: float) -> float:
         """Return how many requests were admitted in the first ``after_s`` of the outage.
@@ -127,6 +136,8 @@ class Buffer(Entity):
         """
         if after_s <= 0.0:
             return 0.0
+
         periods, rest_s = divmod(after_s, to_seconds(self.spec.timeout))
         depth_s = to_seconds(self.max_outage_ns)
-        return self.rate_per_s * (periods * depth_s + min(rest_s, depth_s))
+        admitting_s = periods * depth_s + min(rest_s, depth_s)
+        return self.rate_per_s * admitting_s

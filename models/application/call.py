@@ -62,43 +62,53 @@ class Call(Entity):
         self.spec = spec
         self.network = network
         self.resolve = resolve
-        tried = backends if spec.tries_next_address and spec.is_by_name else ()
+
+        has_fallback = spec.tries_next_address and spec.is_by_name
+        tried = backends if has_fallback else ()
         self.neighbours = {
             backend: NeighbourEntry(f"{self.path}/arp/{backend.process.path}", backend.process.host)
             for backend in tried
         }
         self.checks = self._check_passively(tried) if spec.library.fail_timeout_ns else {}
-        self.connections = (
-            KeepAlive(f"{self.path}/keep-alive", process, spec, lambda: self.dial, self._reaches)
-            if spec.keep_alive
-            else None
-        )
+
+        connections = None
+        if spec.keep_alive:
+            path = f"{self.path}/keep-alive"
+            connections = KeepAlive(path, process, spec, lambda: self.dial, self._reaches)
+        self.connections = connections
 
     def _check_passively(self, backends: Sequence[Application]) -> dict[Application, PassiveCheck]:
-        return {
-            backend: PassiveCheck(
+        checks = {}
+        for backend in backends:
+            target = BackendShare(backend, share=0.0)
+            checks[backend] = PassiveCheck(
                 self.kernel,
                 f"{self.path}/check/{backend.process.path}",
-                partial(self._failure_ns, BackendShare(backend, 0.0)),
-                partial(self._reaches, BackendShare(backend, 0.0)),
-                self.spec.library.fail_timeout_ns,
-                from_seconds(len(backends) / self.spec.request_rate),
+                failure_ns=partial(self._failure_ns, target),
+                answers=partial(self._reaches, target),
+                fail_timeout_ns=self.spec.library.fail_timeout_ns,
+                turn_ns=from_seconds(len(backends) / self.spec.request_rate),
             )
-            for backend in backends
-        }
+        return checks
 
     # Routing -----------------------------------------------------------------------------------
 
     @computed
     def shares(self) -> tuple[BackendShare, ...]:
         """The backends at which the requests end, whether or not they are answered there."""
-        if (connections := self.connections) is None:
+        connections = self.connections
+        if connections is None:
             if not self.spec.tries_next_address:
                 return self.resolve()
             return self.dial.shares_within(self.spec.deadline_ns)
-        if not (share := connections.unconnected_share):
-            return connections.working
-        return (*connections.working, *scale(self.dial.shares_within(self._deadline_ns), share))
+
+        unconnected_share = connections.unconnected_share
+        reused = connections.working
+        if not unconnected_share:
+            return reused
+
+        dialed = self.dial.shares_within(self._deadline_ns)
+        return reused + scale(dialed, unconnected_share)
 
     @computed
     def dial(self) -> Dial:
@@ -106,9 +116,13 @@ class Call(Entity):
         targets = self.resolve()
         if not self.spec.tries_next_address:
             return Dial(targets)
+
         if self.checks and len(targets) > 1:
-            targets = scale([peer for peer in targets if not self._is_skipped(peer)], 1.0)
-        return dial(self.spec, [(target, self._outcome(target)) for target in targets])
+            available = [target for target in targets if not self._is_skipped(target)]
+            targets = scale(available, 1.0)
+
+        outcomes = [(target, self._outcome(target)) for target in targets]
+        return dial(self.spec, outcomes)
 
     @property
     def is_slow(self) -> bool:
@@ -117,8 +131,11 @@ class Call(Entity):
             return False
         if self.connections is not None and not self.connections.unconnected_share:
             return False
-        is_probing = any(check.is_probing for check in self.checks.values())
-        return is_probing or self.dial.delays[-1][0] >= SLOW_NS
+        if any(check.is_probing for check in self.checks.values()):
+            return True
+
+        longest_delay_ns, _ = self.dial.delays[-1]
+        return longest_delay_ns >= SLOW_NS
 
     @property
     def _deadline_ns(self) -> int:
@@ -133,26 +150,41 @@ class Call(Entity):
         outcome = self._outcome(target)
         if outcome == "answered" or not self.process.running:
             return None
-        if all(peer.backend is not target.backend for peer in self.resolve()):
+
+        is_listed = any(peer.backend is target.backend for peer in self.resolve())
+        if not is_listed:
             return None
+
+        # A client that leaves before nginx's own timeout does not mark the backend as failed.
         failure_ns = attempt_ns(self.spec, outcome)
-        return failure_ns if failure_ns < (self.spec.timeout or FOREVER_NS) else None
+        timeout_ns = self.spec.timeout or FOREVER_NS
+        return failure_ns if failure_ns < timeout_ns else None
 
     def _outcome(self, target: BackendShare) -> Outcome:
+        """Return the outcome of connecting to a backend, through its proxy if it has one."""
         end = End(self.process, self.network)
         if target.proxy is not None:
-            if (outcome := end.call(target.proxy)) != "answered":
-                return outcome
+            proxy_outcome = end.call(target.proxy)
+            if proxy_outcome != "answered":
+                return proxy_outcome
             end = End(target.proxy, self.network)
-        outcome = end.call(target.backend.process)
-        entry = self.neighbours.get(target.backend)
-        if outcome != "silent" or entry is None or not entry.has_failed:
+
+        process = target.backend.process
+        outcome = end.call(process)
+        if outcome != "silent":
             return outcome
-        hosts = self.process.host.name, target.backend.process.host.name
-        return "unreachable" if self.network.reports_unreachable(*hosts) else outcome
+
+        entry = self.neighbours.get(target.backend)
+        arp_failed = entry is not None and entry.has_failed
+        if arp_failed and self.network.reports_unreachable(
+            self.process.host.name, process.host.name
+        ):
+            return "unreachable"
+        return "silent"
 
     def _reaches(self, target: BackendShare) -> bool:
-        proxy, process = target.proxy, target.backend.process
+        proxy = target.proxy
+        process = target.backend.process
         client = End(self.process, self.network)
         if proxy is None:
             return client.receives_from(process)

@@ -58,8 +58,9 @@ class Client:
         self.leaves_on_loading = leaves_on_loading
         self.subscribes_to = subscribes_to
         self.sentinel_overrides = sentinel_overrides
-        timeouts = {"connect_timeout": connect_timeout, "read_timeout": read_timeout}
-        self.values = {name.replace("_", "-"): value for name, value in (timeouts | values).items()}
+
+        options = {"connect_timeout": connect_timeout, "read_timeout": read_timeout, **values}
+        self.values = {name.replace("_", "-"): value for name, value in options.items()}
 
 
 CLIENTS: Final[dict[str, Client]] = {

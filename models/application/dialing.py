@@ -59,44 +59,59 @@ class Dial(NamedTuple):
         p_late = sum(p for delay_ns, p in self.delays if delay_ns >= deadline_ns)
         if self.blocker is None or not p_late:
             return self.reached
-        in_time = scale(self.reached, 1.0 - p_late) if self.delays[0][0] < deadline_ns else ()
-        return (self.blocker._replace(share=p_late), *in_time)
+
+        late = self.blocker._replace(share=p_late)
+        shortest_delay_ns, _ = self.delays[0]
+        if shortest_delay_ns >= deadline_ns:
+            return (late,)
+        return (late, *scale(self.reached, 1.0 - p_late))
 
 
 def scale(targets: Sequence[BackendShare], total: float) -> tuple[BackendShare, ...]:
     """Scale the shares so that they sum to ``total``. If all are zero, they become equal."""
     weight = sum(target.share for target in targets)
-    return tuple(
-        target._replace(share=total * target.share / weight if weight else total / len(targets))
-        for target in targets
-    )
+    if not weight:
+        return tuple(target._replace(share=total / len(targets)) for target in targets)
+    return tuple(target._replace(share=total * target.share / weight) for target in targets)
 
 
 def dial(spec: CallSpec, outcomes: Sequence[tuple[BackendShare, Outcome]]) -> Dial:
     """Try the addresses in turn; ``outcomes`` has the result of connecting to each."""
-    accepted = ("answered",) if spec.library.fail_timeout_ns else ("answered", "hung")
+    retries_after_read_timeout = bool(spec.library.fail_timeout_ns)
+    accepted = ("answered",) if retries_after_read_timeout else ("answered", "hung")
     reached = [target for target, outcome in outcomes if outcome in accepted]
     if not reached:
         return Dial(tuple(target for target, _ in outcomes))
+
     is_ordered = reached[0].is_ordered
     if is_ordered:
         reached = reached[:1]
     else:
         outcomes = sorted(outcomes, key=lambda pair: -pair[0].share)
-    # Each address that costs time, with the number of addresses that are left at its turn.
-    slow: list[tuple[BackendShare, Outcome, int]] = []
+
+    # Find the addresses that cost time, and the total delay after none, one, ... of them.
+    blockers: list[BackendShare] = []
+    delays_ns = [0]
     for index, (target, outcome) in enumerate(outcomes):
         if is_ordered and target is reached[0]:
             break
-        if outcome not in (*accepted, "refused"):
-            slow.append((target, outcome, len(outcomes) - (index if is_ordered else len(slow))))
-    elapsed_ns = [0]
-    for _, outcome, left in slow:
-        elapsed_ns.append(elapsed_ns[-1] + attempt_ns(spec, outcome, elapsed_ns[-1], left))
-    blockers = [target for target, _, _ in slow]
-    ends = [*[0.0] * len(slow), 1.0] if is_ordered else _p_skipped(blockers, reached)
-    delays = tuple((delay_ns, p) for delay_ns, p in zip(elapsed_ns, ends, strict=True) if p)
-    return Dial(scale(reached, 1.0), delays, next(iter(blockers), None))
+        if outcome in accepted or outcome == "refused":
+            continue
+
+        tried = index if is_ordered else len(blockers)
+        elapsed_ns = delays_ns[-1]
+        wait_ns = attempt_ns(spec, outcome, elapsed_ns, addresses=len(outcomes) - tried)
+        blockers.append(target)
+        delays_ns.append(elapsed_ns + wait_ns)
+
+    if is_ordered:
+        delays = [(delays_ns[-1], 1.0)]
+    else:
+        distribution = zip(delays_ns, _p_skipped(blockers, reached), strict=True)
+        delays = [(delay_ns, p) for delay_ns, p in distribution if p]
+
+    first_blocker = blockers[0] if blockers else None
+    return Dial(reached=scale(reached, 1.0), delays=tuple(delays), blocker=first_blocker)
 
 
 def attempt_ns(spec: CallSpec, outcome: Outcome, elapsed_ns: int = 0, addresses: int = 1) -> int:
@@ -108,33 +123,51 @@ def attempt_ns(spec: CallSpec, outcome: Outcome, elapsed_ns: int = 0, addresses:
         return 0
     if outcome == "hung":
         return spec.read_timeout
+
     kernel_ns = ARP_TIMEOUT_NS if outcome == "unreachable" else SYN_TIMEOUT_NS
     per_address = spec.library.per_address
     if per_address == "all":
         return min(spec.connect_timeout, kernel_ns)
     if per_address == "half":
         return _curl_attempt_ns(spec, kernel_ns, elapsed_ns, addresses)
+
+    # Go divides the remaining time equally among the remaining addresses.
     left_ns = spec.connect_timeout - elapsed_ns
-    wait_ns = min(max(left_ns // addresses, GO_MIN_ATTEMPT_NS), kernel_ns)
+    part_ns = max(left_ns // addresses, GO_MIN_ATTEMPT_NS)
+    wait_ns = min(part_ns, kernel_ns)
     return wait_ns if wait_ns < left_ns else FOREVER_NS
 
 
 def _curl_attempt_ns(spec: CallSpec, kernel_ns: int, elapsed_ns: int, addresses: int) -> int:
     """Return `attempt_ns` for curl, whose late start counts once towards the total delay."""
-    left_ns = spec.connect_limit_ns - max(elapsed_ns - CURL_LATENESS_NS, 0)
+    spent_ns = max(elapsed_ns - CURL_LATENESS_NS, 0)
+    left_ns = spec.connect_limit_ns - spent_ns
     wait_ns = min(left_ns // 2, kernel_ns)
-    next_ns = (left_ns - wait_ns) // (2 if addresses > 2 else 1)
+
+    # The next address gets half of the rest, unless it is the last.
+    next_ns = left_ns - wait_ns
+    if addresses > 2:
+        next_ns //= 2
     if next_ns <= CURL_LATENESS_NS:
         return FOREVER_NS
-    return wait_ns + (0 if elapsed_ns else CURL_LATENESS_NS)
+
+    is_first_timeout = elapsed_ns == 0
+    return wait_ns + CURL_LATENESS_NS if is_first_timeout else wait_ns
 
 
 def _p_skipped(slow: Sequence[BackendShare], reached: Sequence[BackendShare]) -> Iterator[float]:
     """Yield the probability that a search in random order skips 0, 1, ... of the slow addresses."""
-    weight, p_left = sum(target.share for target in reached), 1.0
-    for index in range(len(slow)):
-        total = weight + sum(target.share for target in slow[index:])
-        p_ends = weight / total if total else len(reached) / (len(reached) + len(slow) - index)
-        yield p_left * p_ends
-        p_left *= 1.0 - p_ends
-    yield p_left
+    reached_weight = sum(target.share for target in reached)
+    p_searching = 1.0
+    for skipped in range(len(slow)):
+        untried = slow[skipped:]
+        total_weight = reached_weight + sum(target.share for target in untried)
+        if total_weight:
+            p_ends = reached_weight / total_weight
+        else:
+            p_ends = len(reached) / (len(reached) + len(untried))
+
+        yield p_searching * p_ends
+        p_searching *= 1.0 - p_ends
+
+    yield p_searching

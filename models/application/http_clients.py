@@ -38,37 +38,41 @@ HTTP_CLIENTS: Final[dict[str, HttpClient]] = {
     # The command curl 7.88, lib/connect.c: USETIME gives an address half of the remaining time if
     # another follows; lib/connect.h: DEFAULT_CONNECT_TIMEOUT.
     "curl": HttpClient(
-        {"tries-next-address": True, "connect-timeout": "300s"}, "--connect-timeout {s}", "half"
+        {"tries-next-address": True, "connect-timeout": "300s"},
+        connect_option="--connect-timeout {s}",
+        per_address="half",
     ),
     # Python 3.11, socket.py: create_connection applies its timeout, by default none, to each
     # address. urllib/request.py, do_open: "Connection: close".
     "urllib": HttpClient(
-        {"tries-next-address": True, "connect-timeout": SYN_TIMEOUT}, "urlopen(url, timeout={s})"
+        {"tries-next-address": True, "connect-timeout": SYN_TIMEOUT},
+        connect_option="urlopen(url, timeout={s})",
     ),
     # Ruby 3.1, net/http.rb: open_timeout, which Socket.tcp applies to each address. Net::HTTP.start
     # with a block closes its connection.
     "net-http": HttpClient(
-        {"tries-next-address": True, "connect-timeout": "60s"}, "open_timeout = {s}"
+        {"tries-next-address": True, "connect-timeout": "60s"},
+        connect_option="open_timeout = {s}",
     ),
     # Node.js 20, lib/net.js: autoSelectFamily is on, and autoSelectFamilyAttemptTimeout applies to
     # each address but the last. lib/_http_agent.js: globalAgent has keepAlive.
     "node": HttpClient(
         {"tries-next-address": True, "connect-timeout": "250ms", "keep-alive": True},
-        "autoSelectFamilyAttemptTimeout: {ms}",
+        connect_option="autoSelectFamilyAttemptTimeout: {ms}",
     ),
     # Go 1.26, net/http/transport.go: DefaultTransport has a Dialer.Timeout and reuses connections;
     # getConn detaches the dial from its request. net/dial.go: partialDeadline.
     "go": HttpClient(
         {"tries-next-address": True, "connect-timeout": "30s", "keep-alive": True, "runtime": "go"},
-        "Dialer.Timeout = {s} * time.Second",
-        "equal part",
+        connect_option="Dialer.Timeout = {s} * time.Second",
+        per_address="equal part",
         dials_in_background=True,
     ),
     # OpenJDK 17, HttpURLConnection: InetSocketAddress holds only the first address of a name.
     # sun/net/www/http/HttpClient.java: http.keepAlive is true.
     "java": HttpClient(
         {"connect-timeout": SYN_TIMEOUT, "keep-alive": True, "runtime": "jvm"},
-        "setConnectTimeout({ms})",
+        connect_option="setConnectTimeout({ms})",
     ),
     # nginx 1.22, ngx_http_proxy_module: proxy_connect_timeout, proxy_read_timeout, and
     # proxy_next_upstream "error timeout". ngx_http_upstream_round_robin.c: max_fails 1 and
@@ -80,7 +84,7 @@ HTTP_CLIENTS: Final[dict[str, HttpClient]] = {
             "read-timeout": "60s",
             "runtime": "nginx",
         },
-        "proxy_connect_timeout {s}s",
+        connect_option="proxy_connect_timeout {s}s",
         fail_timeout_ns=11 * NS_PER_S,
     ),
 }

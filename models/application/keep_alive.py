@@ -56,6 +56,7 @@ class KeepAlive(Entity):
         self.spec = spec
         self.dial = dial
         self.answers = answers
+
         self.in_time = Alarm(kernel, f"{path}/in-time")
         self.established = Timer(kernel, path)
         Watch(kernel, f"{path}/dial", self._reconnect_ns, self._on_reconnect, initial=None)
@@ -83,28 +84,42 @@ class KeepAlive(Entity):
 
     def _reconnect_ns(self) -> int | None:
         """Return the time to replace the lost connections; None if needless or impossible."""
-        if not (self.process.running and self.unconnected_share and self._candidates()):
+        needs_connection = self.process.running and self.unconnected_share > 0.0
+        if not needs_connection or not self._candidates():
             return None
-        delay_ns, _ = self.dial().delays[0]
-        limit_ns = None if self.spec.library.dials_in_background else self.spec.timeout
-        return delay_ns if delay_ns < (limit_ns or FOREVER_NS) else None
+
+        if self.spec.library.dials_in_background:
+            limit_ns = FOREVER_NS
+        else:
+            limit_ns = self.spec.timeout or FOREVER_NS
+
+        shortest_delay_ns, _ = self.dial().delays[0]
+        return shortest_delay_ns if shortest_delay_ns < limit_ns else None
 
     def _on_reconnect(self, delay_ns: int | None) -> None:
         if delay_ns is None:
             self.established.clear()
             self.in_time.disarm()
             return
+
         at_ns = self.kernel.now + delay_ns
         if self.established.is_pending:
             # The attempt under way meets any further silent address too.
-            at_ns = min(at_ns, self.established_ns + max(delay_ns - self.delay_ns, 0))
-        self.established_ns, self.delay_ns = at_ns, delay_ns
+            added_delay_ns = max(delay_ns - self.delay_ns, 0)
+            at_ns = min(at_ns, self.established_ns + added_delay_ns)
+
+        self.established_ns = at_ns
+        self.delay_ns = delay_ns
         self.established.set(at_ns, self._establish)
         self.in_time.arm(at_ns - self.spec.deadline_ns)
 
     def _establish(self) -> None:
-        shares: dict[object, BackendShare] = {target.backend: target for target in self.working}
+        """Spread the unconnected requests over the backends that now answer."""
+        shares = {target.backend: target for target in self.working}
         for target in scale(self._candidates(), self.unconnected_share):
-            earlier = shares[target.backend].share if target.backend in shares else 0.0
-            shares[target.backend] = target._replace(share=earlier + target.share)
+            share = target.share
+            if target.backend in shares:
+                share += shares[target.backend].share
+            shares[target.backend] = target._replace(share=share)
+
         self.opened = tuple((target, self._incarnations(target)) for target in shares.values())

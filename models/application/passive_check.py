@@ -49,6 +49,7 @@ class PassiveCheck(Entity):
         self.answers = answers
         self.fail_timeout_ns = fail_timeout_ns
         self.turn_ns = turn_ns
+
         self.next_step = Timer(kernel, path)
         grid = Regular(0, fail_timeout_ns)
         self.retry = Ticker(kernel, f"{path}/retry", grid, self._retry_matters, self._retry)
@@ -77,8 +78,10 @@ class PassiveCheck(Entity):
 
     def _retry(self) -> None:
         if self.answers():
-            self.is_skipped = self.is_probing = False
+            self.is_skipped = False
+            self.is_probing = False
             return
+
         self.is_probing = True
         self.next_step.set(self.kernel.now + self.turn_ns, self._end_probe)
         self._retry_after(self.failure_ns() or 0)

@@ -101,7 +101,8 @@ class Pool(Entity):
         place: tuple[int, int] = (0, 1),
     ) -> None:
         """Create a pool. ``place`` is ``(index, count)`` among the instance's pools for a store."""
-        number, _ = self.place = place
+        self.place = place
+        number, _ = place
         suffix = f".{number + 1}" if number else ""
         super().__init__(kernel, f"{process.path}/{store}{suffix}")
         self.store = store
@@ -110,52 +111,48 @@ class Pool(Entity):
         self.network = network
         self.resolve = resolve
         self.end = End(process, network)
+
         self.stalled = Alarm(kernel, f"{self.path}/read-timeout")
         phase_ns = kernel.stream(self.path, "retry").between(0, spec.retry_interval)
         grid = Regular(phase_ns, spec.retry_interval)
         self.retry = Ticker(
             kernel, f"{self.path}/retry", grid, self._should_connect, self._try_connect
         )
-        self.buffer = (
-            Buffer(kernel, self.path, spec.buffer, spec.write_rate, self._buffer_demand)
-            if spec.buffer is not None
-            else None
-        )
+
+        buffer = None
+        if spec.buffer is not None:
+            buffer = Buffer(kernel, self.path, spec.buffer, spec.write_rate, self._buffer_demand)
+        self.buffer = buffer
+
         if spec.max_lifetime is not None:
             age_ns = kernel.stream(self.path, "age").between(0, spec.max_lifetime)
-            name, expiries = f"{self.path}/lifetime", Regular(age_ns, spec.max_lifetime)
-            self.expiry_ticker = Ticker(kernel, name, expiries, self._should_replace, self._replace)
-        self.waiters = (
-            WaitingRequests(kernel, self.path, self._has_other_outcome, self._try_new_connection)
-            if spec.pool_size > 1
-            else None
-        )
+            expiries = Regular(age_ns, spec.max_lifetime)
+            self.expiry_ticker = Ticker(
+                kernel, f"{self.path}/lifetime", expiries, self._should_replace, self._replace
+            )
+
+        waiters = None
+        if spec.pool_size > 1:
+            waiters = WaitingRequests(
+                kernel, self.path, self._has_other_outcome, self._try_new_connection
+            )
+        self.waiters = waiters
+
         self._create_watches()
 
     def _create_watches(self) -> None:
         kernel = self.kernel
+        path = self.path
+
         if self.waiters is not None:
-            Watch(
-                kernel, f"{self.path}/return", self._recovered_connection, self._switch_back, None
-            )
-        Watch(
-            kernel,
-            f"{self.path}/outlook",
-            lambda: self.next_attempt,
-            self._reschedule,
-            NextAttempt(),
-        )
+            Watch(kernel, f"{path}/return", self._recovered_connection, self._switch_back, None)
+        Watch(kernel, f"{path}/outlook", lambda: self.next_attempt, self._reschedule, NextAttempt())
+
         if self.spec.subscribes_to != "none":
-            Watch(kernel, f"{self.path}/switched", self._is_switched, self._on_switched, False)
-        Watch(kernel, f"{self.path}/unblocked", self._is_unblocked, self._on_unblocked, False)
-        Watch(kernel, f"{self.path}/broken", lambda: self.is_broken, self._on_broken, initial=False)
-        Watch(
-            kernel,
-            f"{self.path}/silence",
-            lambda: self.reply_timeout_ns,
-            self._on_silence,
-            initial=0,
-        )
+            Watch(kernel, f"{path}/switched", self._is_switched, self._on_switched, initial=False)
+        Watch(kernel, f"{path}/unblocked", self._is_unblocked, self._on_unblocked, initial=False)
+        Watch(kernel, f"{path}/broken", lambda: self.is_broken, self._on_broken, initial=False)
+        Watch(kernel, f"{path}/silence", lambda: self.reply_timeout_ns, self._on_silence, initial=0)
 
     # State seen by requests and meters ---------------------------------------------------------
 
@@ -168,8 +165,10 @@ class Pool(Entity):
     def blocking_server(self) -> Server | None:
         """The server that leaves the pool's writes unanswered, even between two connections."""
         servers = self.resolution.servers if self.server is None else (self.server,)
-        reached = (server for server in servers if self.end.receives_from(server.process))
-        return next((server for server in reached if server.blocks_writes), None)
+        for server in servers:
+            if self.end.receives_from(server.process) and server.blocks_writes:
+                return server
+        return None
 
     @computed
     def write_target(self) -> Server | None:
@@ -192,13 +191,18 @@ class Pool(Entity):
         With ``spreads_requests``, these are all servers behind the name or the proxy. An instance
         with several pools for a store already spreads its writes over those pools.
         """
-        server, spreads = self.reached_server, self.spec.spreads_requests and self.place[1] == 1
+        server = self.reached_server
         if server is None:
             return ()
+
+        _, pool_count = self.place
+        spreads = self.spec.spreads_requests and pool_count == 1
         servers = self.resolution.servers if spreads else ()
         if len(servers) < 2 or server not in servers:
             return ((server, 1.0),)
-        shares = self.resolution.shares or (1 / len(servers),) * len(servers)
+
+        equal_shares = (1 / len(servers),) * len(servers)
+        shares = self.resolution.shares or equal_shares
         return tuple(
             (servers[index], share)
             for index, share in enumerate(shares)
@@ -232,7 +236,9 @@ class Pool(Entity):
         reads = self.reads
         if reads is None:
             return self._on_time_share()
-        writes_per_s, reads_per_s = self.spec.write_rate, reads.spec.write_rate
+
+        writes_per_s = self.spec.write_rate
+        reads_per_s = reads.spec.write_rate
         served_per_s = writes_per_s * self._on_time_share() + reads_per_s * reads.success_share
         return served_per_s / (writes_per_s + reads_per_s)
 
@@ -243,13 +249,15 @@ class Pool(Entity):
         server = self.reached_server
         if server is None:
             return 1.0
-        p_late = self.end.route(server.process).p_late(to_seconds(self.spec.read_timeout))
+
+        route = self.end.route(server.process)
+        p_late = route.p_late(to_seconds(self.spec.read_timeout))
         in_time = 1.0 - p_late if p_late >= MIN_LATE_SHARE else 1.0
         if self.buffer is not None or not self.spec.spreads_requests:
             return in_time
-        return in_time * sum(
-            share for target, share in self.write_shares if self._is_served_by(target)
-        )
+
+        served = sum(share for target, share in self.write_shares if self._is_served_by(target))
+        return in_time * served
 
     @property
     def is_buffering(self) -> bool:
@@ -276,15 +284,18 @@ class Pool(Entity):
     @property
     def reply_timeout_ns(self) -> int:
         """The timeout of the outstanding reply in ns, or 0 if none is running."""
-        connection, spec = self.connection, self.spec
+        connection = self.connection
         if connection is None or not self.is_awaiting_reply or self._is_retry_futile():
             return 0
+
+        spec = self.spec
         return connection.reply_timeout_ns(self.end, spec.answer_timeout_ns, spec.tcp_user_timeout)
 
     def _is_retry_futile(self) -> bool:
         """Return whether yet another timeout would only reconnect to the same blocked server."""
         if self.blocked_timeouts < MAX_FUTILE_TIMEOUTS:
             return False
+
         server = self.reached_server or self._find_hung_server()
         is_only_server = self.resolution.servers == (server,)
         return is_only_server and self._predict_best_attempt(self.resolution).succeeds
@@ -293,6 +304,7 @@ class Pool(Entity):
         """Return the connected server if its process hangs, and retries may be skipped."""
         if self.connection is None or not self.may_sleep:
             return None
+
         process = self.connection.server.process
         is_hung = process.alive and process.host.running and not process.running
         return self.connection.server if is_hung else None
@@ -304,6 +316,7 @@ class Pool(Entity):
         resolution = self.resolution
         if server is None or resolution.servers != (server,) or not server.blocks_writes:
             return False
+
         relay = resolution.relays[0] if resolution.relays else None
         is_equal = self.connection == Connection.open(server, relay, resolution.address)
         return is_equal and self._predict_attempt(resolution, 0) == Attempt(True, 0)
@@ -337,10 +350,10 @@ class Pool(Entity):
         A connection that is in use is not replaced. If requests are pipelined, though, later
         requests get a new connection anyway.
         """
-        shared = self.spec.pipeline > 1 and self.spec.workers != 1
-        return (shared or not self.is_awaiting_reply) and (
-            self._resolves_elsewhere() or self._would_reconnect_differ()
-        )
+        is_pipelined = self.spec.pipeline > 1 and self.spec.workers != 1
+        if not is_pipelined and self.is_awaiting_reply:
+            return False
+        return self._resolves_elsewhere() or self._would_reconnect_differ()
 
     def _would_reconnect_differ(self) -> bool:
         """Return whether a new connection could fail, or behave differently from this one."""
@@ -351,7 +364,9 @@ class Pool(Entity):
             return True
         if not self._is_served_by(server):
             return any(map(self._is_served_by, self.resolution.servers))
-        if self.spec.spreads_requests or self.place[1] > 1:
+
+        _, pool_count = self.place
+        if self.spec.spreads_requests or pool_count > 1:
             return False  # its requests are already spread over all servers
         return not all(self._is_equivalent(server, other) for other in self.resolution.servers)
 
@@ -365,17 +380,23 @@ class Pool(Entity):
 
         The connection is kept if every new connection would reach a read-only server too.
         """
-        server = self.reached_server if self.spec.leaves_on_read_only else None
+        if not self.spec.leaves_on_read_only:
+            return False
+
+        server = self.reached_server
         if server is None or not server.read_only:
             return False
-        return self._resolves_elsewhere() or any(
-            not other.read_only for other in self.resolution.servers
-        )
+        if self._resolves_elsewhere():
+            return True
+        return any(not other.read_only for other in self.resolution.servers)
 
     @property
     def _leaves_loading_server(self) -> bool:
         """Whether the pool drops its connection to a server that is loading, for a better one."""
-        server = self.reached_server if self.spec.leaves_on_loading else None
+        if not self.spec.leaves_on_loading:
+            return False
+
+        server = self.reached_server
         if server is None or not server.is_loading:
             return False
         return self._resolves_elsewhere() or any(map(self._is_served_by, self.resolution.servers))
@@ -402,18 +423,22 @@ class Pool(Entity):
         """Return whether a new connection is served, or now refused by the proxy without a wait."""
         if not self.is_awaiting_reply or not self._resolves_elsewhere():
             return False
+
         attempt = self._predict_best_attempt(self.resolution)
         is_proxied = self.connection is not None and self.connection.relay is not None
-        return attempt.succeeds or (is_proxied and not attempt.takes_ns and not self.has_free_slots)
+        if attempt.succeeds:
+            return True
+
+        is_refused_by_proxy = is_proxied and not attempt.takes_ns
+        return is_refused_by_proxy and not self.has_free_slots
 
     def _try_new_connection(self) -> None:
         if self._predict_best_attempt(self.resolution).succeeds:
             self._open_new_connection()
         elif self.waiters is not None:
-            self.has_free_slots, spec = True, self.spec
-            every_ns = max(
-                spec.request_interval_ns, spec.longest_retry_interval or spec.retry_interval
-            )
+            self.has_free_slots = True
+            retry_ns = self.spec.longest_retry_interval or self.spec.retry_interval
+            every_ns = max(self.spec.request_interval_ns, retry_ns)
             self.waiters.opening.reschedule_ticks(Regular(self.kernel.now + every_ns, every_ns))
 
     def _open_new_connection(self) -> None:
@@ -424,17 +449,12 @@ class Pool(Entity):
 
     def _recovered_connection(self) -> Connection | None:
         """Return the abandoned connection if its server replies before the requests time out."""
-        abandoned, waiters = self.abandoned, self.waiters
-        if (
-            abandoned is None
-            or waiters is None
-            or waiters.timed_out.due
-            or not abandoned.is_responsive(self.end)
-        ):
+        abandoned = self.abandoned
+        if abandoned is None or self.waiters is None or self.waiters.timed_out.due:
             return None
-        if self._is_blocked_by(abandoned):
-            return None
-        return abandoned
+
+        has_recovered = abandoned.is_responsive(self.end) and not self._is_blocked_by(abandoned)
+        return abandoned if has_recovered else None
 
     def _switch_back(self, abandoned: Connection | None) -> None:
         """Switch back to the abandoned connections: most pools reuse connections in LIFO order."""
@@ -447,19 +467,27 @@ class Pool(Entity):
 
     def _predict_attempt(self, resolution: Resolution, index: int) -> Attempt:
         """Return the outcome of connecting to one of the servers now."""
-        server, timeout_ns = resolution.servers[index], self.spec.connect_timeout
+        server = resolution.servers[index]
+        timeout_ns = self.spec.connect_timeout
+
         if not resolution.relays:
             attempt = self.end.attempt(server, resolution.checks_role, timeout_ns)
-            attempt = attempt._replace(
-                takes_ns=attempt.takes_ns + resolution.silent_first * timeout_ns
-            )
-            return attempt.include_login(server, timeout_ns) if self.spec.client else attempt
+            silent_hosts_ns = resolution.silent_first * timeout_ns
+            attempt = attempt._replace(takes_ns=attempt.takes_ns + silent_hosts_ns)
+            if self.spec.client:
+                attempt = attempt.include_login(server, timeout_ns)
+            return attempt
+
+        # A proxy connects with its own timeouts, but the client waits no longer than usual.
         relay = resolution.relays[index]
         proxy_end = End(relay.process, self.network)
         attempt = proxy_end.attempt(server, resolution.checks_role, relay.unreachable_ns)
-        if not attempt.succeeds and not attempt.takes_ns and not server.listening:
-            attempt = Attempt(False, relay.refusal_ns)
-        attempt = attempt.include_login(server, relay.silence_ns) if self.spec.client else attempt
+
+        fails_at_once = not attempt.succeeds and not attempt.takes_ns
+        if fails_at_once and not server.listening:
+            attempt = Attempt(succeeds=False, takes_ns=relay.refusal_ns)
+        if self.spec.client:
+            attempt = attempt.include_login(server, relay.silence_ns)
         return Attempt(attempt.succeeds, min(attempt.takes_ns, timeout_ns))
 
     @computed
@@ -472,6 +500,7 @@ class Pool(Entity):
         """The outcome of a connection attempt that starts now; empty if no attempt is needed."""
         if self.connection is not None or not self.process.running:
             return NextAttempt()
+
         resolution = self.resolution
         close_counts = tuple(relay.close_count for relay in resolution.relays)
         return NextAttempt(self._predict_best_attempt(resolution), resolution, close_counts)
@@ -491,7 +520,9 @@ class Pool(Entity):
         resolution.on_lookup()
         index = self._draw_server(resolution)
         attempt = self._predict_attempt(resolution, index)
-        if attempt.succeeds and attempt.takes_ns and not self.waited_for_silent:
+
+        must_pass_silent_hosts = attempt.succeeds and attempt.takes_ns > 0
+        if must_pass_silent_hosts and not self.waited_for_silent:
             self.waited_for_silent = True
             next_ns = self.kernel.now + attempt.takes_ns
             self.retry.reschedule_ticks(Regular(next_ns, self.spec.retry_interval))
@@ -509,27 +540,32 @@ class Pool(Entity):
 
         Pools of one instance that connect at the same time are spread out, as by round robin.
         """
-        number, pools = self.place
+        number, pool_count = self.place
         stream_path = f"{self.process.path}/{self.store}"
         draw = self.kernel.stream(stream_path, "choice").uniform_at(self.attempts)
-        draw = (draw + number / pools) % 1.0 if number else draw
+        if number:
+            draw = (draw + number / pool_count) % 1.0
         self.attempts += 1
-        count = len(resolution.servers)
+
+        if not resolution.shares:
+            return int(draw * len(resolution.servers))
+
         for index, share in enumerate(resolution.shares):
             draw -= share
             if draw < 0:
                 return index
-        return count - 1 if resolution.shares else int(draw * count)
+        return len(resolution.servers) - 1
 
     def _find_rivals(self, resolution: Resolution, drawn: int) -> tuple[Server, ...]:
-        return tuple(
-            server
-            for index, server in enumerate(resolution.servers)
-            if index != drawn
-            and (not resolution.shares or resolution.shares[index])
-            and server.accepts_writes
-            and self._predict_attempt(resolution, index).succeeds
-        )
+        rivals = []
+        for index, server in enumerate(resolution.servers):
+            if index == drawn:
+                continue
+            if resolution.shares and not resolution.shares[index]:
+                continue
+            if server.accepts_writes and self._predict_attempt(resolution, index).succeeds:
+                rivals.append(server)
+        return tuple(rivals)
 
     def _connect(self, server: Server, relay: Relay | None, address: Address | None) -> None:
         self.connection = Connection.open(server, relay, address)
@@ -546,24 +582,34 @@ class Pool(Entity):
 
     def _reschedule(self, prediction: NextAttempt) -> None:
         """Reschedule the retries. An attempt that gets no reply lasts until its timeout."""
-        previous, self.expected = self.expected, prediction
-        self.waited_for_silent = self.waited_for_silent and prediction.attempt.succeeds
-        now, grid = self.kernel.now, self.retry.grid
-        started_ns, next_ns = grid.last_tick_at_or_before(now), grid.first_tick_after(now)
+        previous = self.expected
+        self.expected = prediction
+        attempt = prediction.attempt
+        if not attempt.succeeds:
+            self.waited_for_silent = False
+
+        now = self.kernel.now
+        grid = self.retry.grid
+        started_ns = grid.last_tick_at_or_before(now)
+        next_ns = grid.first_tick_after(now)
+
+        # An attempt that is still in progress delays the next, unless they can run concurrently.
         if started_ns is not None and now < started_ns + previous.attempt.takes_ns:
             following_ns = self._next_attempt_at(previous, prediction, started_ns)
-            next_ns = (
-                following_ns if self.spec.concurrent_attempts == 1 else min(next_ns, following_ns)
-            )
+            if self.spec.concurrent_attempts == 1:
+                next_ns = following_ns
+            else:
+                next_ns = min(next_ns, following_ns)
+
         if previous == NextAttempt():
             # The first request that finds no connection triggers an attempt.
             self.trying_since_ns = min(next_ns, now + self.spec.request_interval_ns)
-        if prediction.attempt.succeeds or not prediction.attempt.takes_ns:
-            self.retry.reschedule_ticks(
-                self.spec.attempt_times(next_ns, next_ns - self.trying_since_ns)
-            )
+
+        if attempt.succeeds or not attempt.takes_ns:
+            trying_ns = next_ns - self.trying_since_ns
+            self.retry.reschedule_ticks(self.spec.attempt_times(next_ns, trying_ns))
         else:
-            cycle_ns = self.spec.next_attempt_ns(prediction.attempt.takes_ns)
+            cycle_ns = self.spec.next_attempt_ns(attempt.takes_ns)
             period_ns = max(self.spec.retry_interval, cycle_ns // self.spec.concurrent_attempts)
             self.retry.reschedule_ticks(Regular(next_ns, period_ns))
 
@@ -571,39 +617,52 @@ class Pool(Entity):
         self, previous: NextAttempt, prediction: NextAttempt, started_ns: int
     ) -> int:
         """Return when the current attempt succeeds, or else when the next one starts, in ns."""
-        now, retry_ns = self.kernel.now, self.spec.retry_interval
+        now = self.kernel.now
         if previous.was_closed_by_proxy:
-            return now + retry_ns
-        takes_ns, resolution = previous.attempt.takes_ns, prediction.resolution
+            return now + self.spec.retry_interval
+
+        takes_ns = previous.attempt.takes_ns
+        resolution = prediction.resolution
         relays = previous.resolution.relays
-        if relays and relays == resolution.relays and prediction.attempt.takes_ns > takes_ns:
+        has_same_proxy = bool(relays) and relays == resolution.relays
+        if has_same_proxy and prediction.attempt.takes_ns > takes_ns:
             # The server refused, then went silent: the proxy uses up its remaining retries.
-            takes_ns = min(relays[0].silent_connect_ns(now - started_ns), self.spec.connect_timeout)
+            proxy_wait_ns = relays[0].silent_connect_ns(now - started_ns)
+            takes_ns = min(proxy_wait_ns, self.spec.connect_timeout)
+
         times_out_ns = started_ns + takes_ns
         next_attempt_ns = started_ns + self.spec.next_attempt_ns(takes_ns)
         if prediction.attempt.takes_ns or not previous.resolution.has_same_destination(resolution):
             return next_attempt_ns
+
+        # The destination answers again, so the attempt ends with its next retransmitted SYN.
         syn_times_ns: Iterable[int] = (started_ns + after_ns for after_ns in self.network.syns_ns)
         if resolution.relays and relays:
             # A proxy retries after its own, shorter timeout: about one SYN a second.
             syn_times_ns = range(started_ns, times_out_ns, NS_PER_S)
-        arrives_ns = next(
-            (at_ns for at_ns in syn_times_ns if at_ns >= self._reachable_since_ns(resolution)),
-            times_out_ns,
-        )
+
+        reachable_ns = self._reachable_since_ns(resolution)
+        arrivals_ns = (at_ns for at_ns in syn_times_ns if at_ns >= reachable_ns)
+        arrives_ns = next(arrivals_ns, times_out_ns)
         if arrives_ns >= times_out_ns:
             return next_attempt_ns
-        return max(arrives_ns, now + 1) + (0 if prediction.attempt.succeeds else retry_ns)
+
+        answered_ns = max(arrives_ns, now + 1)
+        if prediction.attempt.succeeds:
+            return answered_ns
+        return answered_ns + self.spec.retry_interval
 
     def _reachable_since_ns(self, resolution: Resolution) -> int:
         """Return the time since which the destination has been reachable, in ns.
 
         A route reports a healed link slightly late, so this can be earlier than now.
         """
+        if resolution.relays:
+            next_hops = [relay.process for relay in resolution.relays]
+        else:
+            next_hops = [server.process for server in resolution.servers]
+
         now = self.kernel.now
-        next_hops = [hop.process for hop in resolution.relays] or [
-            hop.process for hop in resolution.servers
-        ]
         opened_ns = max((self.end.route(hop).opened_ns for hop in next_hops), default=now)
         return opened_ns if now - opened_ns <= NS_PER_S else now
 
@@ -613,15 +672,23 @@ class Pool(Entity):
         if broken and self.sleep is not None:
             self.sleep.wake()
             broken = self.is_broken  # The pool may be between two connections.
-        if broken:
-            reason = "read-only" if self._is_rejected else "closed"
-            if self.stalled.due and self._may_time_out_again():
+        if not broken:
+            return
+
+        is_rejected = self._is_rejected
+        if self.stalled.due:
+            if self._may_time_out_again():
                 self.blocked_timeouts += 1
-            self.disconnect("timeout" if self.stalled.due else reason)
-            # While a pool was trying its idle connections, it has already opened new ones.
-            self.waited_for_silent = (self.spec.workers or self.spec.min_idle) < self.spec.min_idle
-            if reason == "read-only" and self.spec.pool_size == 1:
-                self._await_blocked_request()
+            self.disconnect("timeout")
+        else:
+            self.disconnect("read-only" if is_rejected else "closed")
+
+        # While a pool was trying its idle connections, it has already opened new ones.
+        workers = self.spec.workers
+        self.waited_for_silent = workers is not None and workers < self.spec.min_idle
+
+        if is_rejected and self.spec.pool_size == 1:
+            self._await_blocked_request()
 
     def _may_time_out_again(self) -> bool:
         """Return whether the server would accept a new connection, and leave it waiting too."""
@@ -633,14 +700,14 @@ class Pool(Entity):
         """Delay reconnecting until the old master of a swap has answered the blocked request."""
         held_ns = min(self.held_ns(self.spec.request_interval_ns), self.spec.answer_timeout_ns)
         if held_ns:
-            self.retry.reschedule_ticks(
-                Regular(self.kernel.now + held_ns, self.spec.retry_interval)
-            )
+            next_ns = self.kernel.now + held_ns
+            self.retry.reschedule_ticks(Regular(next_ns, self.spec.retry_interval))
 
     def _on_silence(self, reply_timeout_ns: int) -> None:
         if not reply_timeout_ns:
             self.stalled.disarm()
             return
+
         self.has_free_slots = False
         silence = Silence.of(self.spec, reply_timeout_ns, self._predict_proxy_wait_ns())
         if self._can_sleep():
@@ -663,9 +730,12 @@ class Pool(Entity):
 
     def _predict_proxy_wait_ns(self) -> int:
         """Return when the proxy closes a new connection to the silent server; 0 if it does not."""
-        if self.connection is None or (relay := self.connection.relay) is None:
+        connection = self.connection
+        if connection is None or connection.relay is None:
             return 0
-        attempt = self._predict_attempt(Resolution((self.connection.server,), relays=(relay,)), 0)
+
+        same_route = Resolution(servers=(connection.server,), relays=(connection.relay,))
+        attempt = self._predict_attempt(same_route, 0)
         return 0 if attempt.succeeds else attempt.takes_ns
 
     def _is_unblocked(self) -> bool:
@@ -682,6 +752,7 @@ class Pool(Entity):
         if self.connection is not None:
             self._record("disconnected", server=self.connection.server.address, reason=reason)
         self.connection = None
+
         next_ns = self.kernel.now + self.spec.first_retry_ns(reason)
         self.retry.reschedule_ticks(Regular(next_ns, self.spec.retry_interval))
 

@@ -30,8 +30,11 @@ class RetrySleep:
         self._since_ns = pool.kernel.now
         self._connection = pool.connection
         self._timeout_ns = pool.reply_timeout_ns
+
         path = f"{pool.path}/sleep"
-        self._watch = Watch(pool.kernel, path, self._must_wake, lambda _: self.wake(), False)
+        self._watch = Watch(
+            pool.kernel, path, self._must_wake, lambda _: self.wake(), initial=False
+        )
 
     def _is_waiting(self) -> bool:
         pool = self._pool
@@ -39,24 +42,31 @@ class RetrySleep:
 
     def _must_wake(self) -> bool:
         """Return whether the cycle ends. A pool whose connection breaks calls `wake` itself."""
-        pool = self._pool
-        return not (pool.is_broken or (self._is_waiting() and pool.repeats_retries))
+        if self._pool.is_broken:
+            return False
+        cycle_continues = self._is_waiting() and self._pool.repeats_retries
+        return not cycle_continues
 
     def wake(self) -> None:
         """Put the pool into the state that its retries would have left by now."""
         pool = self._pool
         self._watch.retire()
         pool.sleep = None
+
+        slept_ns = pool.kernel.now - self._since_ns
         cycle_ns = self._silence.ends_ns + pool.spec.first_retry_ns("timeout")
-        cycles, phase_ns = divmod(pool.kernel.now - self._since_ns, cycle_ns)
+        cycles, phase_ns = divmod(slept_ns, cycle_ns)
         self._count(min(cycles, self._max_cycles))
         if pool.connection is not self._connection:
             return
+
         connected_ns = pool.kernel.now - phase_ns
-        if phase_ns >= self._silence.ends_ns:
+        is_between_connections = phase_ns >= self._silence.ends_ns
+        if is_between_connections:
             pool.disconnect("timeout")
             pool.retry.reschedule_ticks(Regular(connected_ns + cycle_ns, pool.spec.retry_interval))
             return
+
         if cycles:
             pool.start_lifetime(connected_ns)
         if self._is_waiting():

@@ -41,11 +41,13 @@ class Route(NamedTuple):
     @property
     def name(self) -> str:
         """The name that the client looks up, or that of its virtual IP; otherwise empty."""
-        resolver, lookup = self.use.resolver, self.use.lookup
+        resolver = self.use.resolver
         if resolver in get_args(VipProvider):
-            return lookup or next(iter(getattr(self.design, resolver.replace("-", "_"))))
-        is_by_name = resolver in ("consul", "system")
-        return self.design.lookup_name(self.target, resolver, lookup) if is_by_name else ""
+            addresses = getattr(self.design, resolver.replace("-", "_"))
+            return self.use.lookup or next(iter(addresses))
+        if resolver in ("consul", "system"):
+            return self.design.lookup_name(self.target, resolver, self.use.lookup)
+        return ""
 
     @property
     def is_hand_written(self) -> bool:
@@ -55,9 +57,11 @@ class Route(NamedTuple):
     @property
     def question(self) -> Question | None:
         """The service or node of Consul that the name refers to; None if Consul is not involved."""
-        consul, resolver = self.design.consul, self.use.resolver
+        consul = self.design.consul
+        resolver = self.use.resolver
         if consul is None or resolver not in ("consul", "system") or self.is_hand_written:
             return None
+
         if resolver == "system" and ".consul" not in self.name:
             return Question("node", self.name.lower())
         return parse(self.name, consul.datacenter)
@@ -65,7 +69,10 @@ class Route(NamedTuple):
     @property
     def means(self) -> str:
         """The lookup method, as a template; ``{}`` takes a plural "s" and `name`."""
-        resolver, question, consul = self.use.resolver, self.question, self.design.consul
+        resolver = self.use.resolver
+        question = self.question
+        consul = self.design.consul
+
         if resolver in _MOVERS:
             proxy = "HAProxy at " if self.use.haproxy else ""
             return f"through {proxy}the virtual IP{{}}, which {_MOVERS[resolver]} moves"
@@ -73,14 +80,17 @@ class Route(NamedTuple):
             return "through HAProxy, on its own host or else on the first"
         if self.is_hand_written:
             return "by the name{} in a hand-written /etc/hosts"
+
         if question is None or consul is None:
             if resolver == "hosts" and consul is not None:
                 return f"{_MEANS[resolver]}, without Consul or /etc/hosts"
             return _MEANS[resolver]
         if resolver == "consul":
             return "by the name{} in Consul's DNS"
-        rendered = question.name, f"{question.name}.{question.kind}.{consul.datacenter}.consul"
-        if self.name.lower() in map(str.lower, rendered):
+
+        full_name = f"{question.name}.{question.kind}.{consul.datacenter}.consul"
+        is_in_hosts_file = self.name.lower() in (question.name.lower(), full_name.lower())
+        if is_in_hosts_file:
             return "by the name{} in /etc/hosts, which consul-template writes"
         return "by the name{} in Consul's DNS, through dnsmasq"
 
@@ -88,5 +98,7 @@ class Route(NamedTuple):
 def list_routes(design: DesignSpec) -> Iterator[Route]:
     """Yield the dependencies of all applications, in the order of the file."""
     for name, application in design.applications.items():
-        yield from (Route(design, name, "stores", *item) for item in application.stores.items())
-        yield from (Route(design, name, "calls", *item) for item in application.calls.items())
+        for store, use in application.stores.items():
+            yield Route(design, name, key="stores", target=store, use=use)
+        for callee, call in application.calls.items():
+            yield Route(design, name, key="calls", target=callee, use=call)

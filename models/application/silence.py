@@ -49,38 +49,49 @@ class Silence(NamedTuple):
         waiting = min(spec.pool_size, spec.workers or spec.pool_size)
         in_use = _count_recently_used(spec)
         open_count = min(max(spec.min_idle, in_use), spec.pool_size)
+
         # Only an idle connection is validated before use.
         idle_ns = min(reply_timeout_ns, spec.validation_timeout or reply_timeout_ns)
-        used_ns = idle_ns if in_use < min(waiting, open_count) else reply_timeout_ns
-        rounds = ceil(open_count / min(open_count, waiting))
+        tried_at_once = min(waiting, open_count)
+        first_round_ns = idle_ns if in_use < tried_at_once else reply_timeout_ns
+
+        rounds = ceil(open_count / tried_at_once)
         if spec.newest_first:
             # While the first connection is being replaced, the next request picks another.
             rounds = min(rounds, 2)
+
         # On average, the first request arrives half an interval after the start.
-        first_ns = request_ns // 2 if spec.client is not None else 0
+        first_request_ns = request_ns // 2 if spec.client is not None else 0
+        blocked_requests = open_count * spec.pipeline
         return cls(
-            first_ns + used_ns + (rounds - 1) * idle_ns,
-            int((open_count * spec.pipeline + 0.5) * request_ns),
-            waiting - open_count,
-            connect_ns if spec.connects_in_turn else request_ns,
-            connect_ns,
+            ends_ns=first_request_ns + first_round_ns + (rounds - 1) * idle_ns,
+            opens_ns=int((blocked_requests + 0.5) * request_ns),
+            free_slots=waiting - open_count,
+            every_ns=connect_ns if spec.connects_in_turn else request_ns,
+            connect_ns=connect_ns,
         )
 
     def connection_times(self, now_ns: int) -> Grid:
         """Return the times at which new connections open, if the server stops replying now."""
         if self.free_slots <= 0:
             return Regular(now_ns + self.ends_ns + NS_PER_S, NS_PER_S)
+
         first_ns = now_ns + self.opens_ns
-        if self.free_slots * self.every_ns >= self.connect_ns:
+        time_to_fill_ns = self.free_slots * self.every_ns
+        if time_to_fill_ns >= self.connect_ns:
+            # The first slot is free again before the slots run out.
             return Regular(first_ns, self.every_ns)
-        offsets_ns = range(0, self.free_slots * self.every_ns, self.every_ns)
+
+        offsets_ns = range(0, time_to_fill_ns, self.every_ns)
         return Stepped(first_ns, tuple(offsets_ns), self.connect_ns)
 
 
 def _count_recently_used(spec: StoreUseSpec) -> int:
     """Return the number of connections that are used too often to be validated."""
-    if spec.request_interval_ns - spec.request_time >= VALIDATION_BYPASS_NS:
+    idle_ns = spec.request_interval_ns - spec.request_time
+    if idle_ns >= VALIDATION_BYPASS_NS:
         return 0
+
     busy = spec.write_rate * to_seconds(spec.request_time)
     # Within half a second, concurrency peaks at about three standard deviations above its mean.
     peak = ceil((busy + 3.0 * sqrt(busy)) / spec.pipeline)

@@ -53,6 +53,7 @@ class SlotMap(Entity):
         self.pools = pools
         self.nodes = nodes
         self.in_random_order = in_random_order
+
         self.rank = kernel.claim_rank(f"{self.path}/answer")
         grid = Regular(0, _SLEEP_NS)
         self.fetching = Ticker(kernel, f"{self.path}/fetch", grid, self._should_fetch, self._fetch)
@@ -83,9 +84,12 @@ class SlotMap(Entity):
 
     def _should_fetch(self) -> bool:
         """Return whether all workers could end up waiting for an unresponsive node."""
-        if self.pools[0].awaits_slots or self.pools[0].spec.workers is None:
+        pool = self.pools[0]
+        if pool.awaits_slots or pool.spec.workers is None:
             return False
-        return self.is_cluster_down and any(map(self._unresponsive_wait_ns, self.nodes))
+        if not self.is_cluster_down:
+            return False
+        return any(self._unresponsive_wait_ns(node) for node in self.nodes)
 
     def _unresponsive_wait_ns(self, node: Server) -> int:
         """Return how long the client waits for an unresponsive node, in ns."""
@@ -99,26 +103,32 @@ class SlotMap(Entity):
         now = self.kernel.now
         if now >= self.fetch_ends_ns:
             self.fetch_ends_ns = now + self._query_nodes_ns()
-        if now < self.fetch_ends_ns and self._are_all_workers_blocked(now):
+
+        is_fetching = now < self.fetch_ends_ns
+        if is_fetching and self._are_all_workers_blocked(now):
             self._set_blocked(True)
             self.kernel.call_at(self.fetch_ends_ns, self.rank, self._on_answer)
 
     def _are_all_workers_blocked(self, now: int) -> bool:
         """Return whether enough requests have failed to occupy every worker."""
         spec = self.pools[0].spec
-        requests = (now - self.down_since_ns) // spec.request_interval_ns * len(self.pools)
-        return requests >= (spec.workers or 0)
+        down_ns = now - self.down_since_ns
+        requests_per_pool = down_ns // spec.request_interval_ns
+        failed_requests = requests_per_pool * len(self.pools)
+        return failed_requests >= (spec.workers or 0)
 
     def _query_nodes_ns(self) -> int:
         """Query the nodes one by one, and return the time until one answers, in ns."""
-        wait_ns = 0
         draws = self.kernel.stream(self.path, "order")
         if not self.order or self.in_random_order:
             self.order = tuple(draws.shuffled(self.nodes))
+
+        wait_ns = 0
         for node in self.order:
             node_wait_ns = self._unresponsive_wait_ns(node)
             wait_ns += node_wait_ns
-            if not node_wait_ns and node.listening:
+            has_answered = node_wait_ns == 0 and node.listening
+            if has_answered:
                 break
         return wait_ns
 

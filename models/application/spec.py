@@ -82,6 +82,9 @@ _CACHED_RESOLVERS: Final = ("consul-template", "system", "endpoint")
 _NAME_RESOLVERS: Final = ("consul-template", "consul", "system")
 """The resolvers that return the addresses of an application's instances."""
 
+_RESOLVERS_WITH_LOOKUP: Final = (*_NAME_RESOLVERS, *get_args(VipProvider))
+"""The resolvers that take a ``lookup``: a host name, or the name of a virtual IP."""
+
 _ANY_CLIENT: Final = HttpClient()
 
 
@@ -121,7 +124,8 @@ def _request_interval(values: dict[str, Any]) -> str:
     """Return the time between two writes. Most clients connect on demand."""
     rate = values.get("write-rate", values.get("write_rate"))
     try:
-        return f"{1000.0 / TypeAdapter(PerSecond).validate_python(rate):.6f}ms"
+        rate_per_s = TypeAdapter(PerSecond).validate_python(rate)
+        return f"{1000.0 / rate_per_s:.6f}ms"
     except (ValidationError, ZeroDivisionError):
         # The rate's own validator reports the error.
         return "1s"
@@ -130,7 +134,8 @@ def _request_interval(values: dict[str, Any]) -> str:
 def _fill_in(values: dict[str, Any], defaults: Mapping[str, object]) -> dict[str, Any]:
     """Return the values of a block, with the defaults of the options that it does not set."""
     explicit = {file_key(key) for key in values}
-    return values | {key: value for key, value in defaults.items() if key not in explicit}
+    missing = {key: value for key, value in defaults.items() if key not in explicit}
+    return values | missing
 
 
 class StoreUseSpec(StrictModel):
@@ -264,6 +269,7 @@ class StoreUseSpec(StrictModel):
         """Fill in the options that are not set from the defaults of the client library."""
         if not isinstance(values, dict) or str(values.get("client")) not in CLIENTS:
             return values
+
         client = CLIENTS[values["client"]]
         defaults = {"retry-interval": _request_interval(values), **client.values}
         if values.get("resolver") == "sentinel":
@@ -276,6 +282,7 @@ class StoreUseSpec(StrictModel):
         """Return the spec for one of ``parts`` servers that share the requests equally."""
         if parts == 1:
             return self
+
         reads = self.reads
         if reads is not None:
             reads = reads.model_copy(update={"rate": reads.rate / parts})
@@ -294,9 +301,11 @@ class StoreUseSpec(StrictModel):
         ``trying_ns`` is the time already spent retrying at ``first_ns``. With exponential backoff,
         it determines the length of the next wait.
         """
-        growth, longest_ns = self.retry_factor, self.longest_retry_interval or YEAR_NS
+        growth = self.retry_factor
         if growth == 1.0:
             return Regular(first_ns, self.retry_interval)
+
+        longest_ns = self.longest_retry_interval or YEAR_NS
         wait_ns = self.retry_interval + int((growth - 1.0) * trying_ns)
         min_wait_ns = self.request_interval_ns if self.connects_on_demand else 0
         return Growing(first_ns, min(wait_ns, longest_ns), growth, longest_ns, min_wait_ns)
@@ -336,7 +345,9 @@ class StoreUseSpec(StrictModel):
     @property
     def concurrent_attempts(self) -> int:
         """The number of connections that the pool opens concurrently."""
-        return 1 if self.connects_in_turn else min(self.pool_size, self.workers or self.pool_size)
+        if self.connects_in_turn:
+            return 1
+        return min(self.pool_size, self.workers or self.pool_size)
 
     def next_attempt_ns(self, takes_ns: int) -> int:
         """Return the time between two connection attempts, if the first fails after ``takes_ns``.
@@ -357,7 +368,9 @@ class StoreUseSpec(StrictModel):
             return self.retry_interval
         if reason == "timeout":
             return 1  # other requests are already waiting
-        failed_requests = 1 if self.notices_closed or reason != "closed" else self.min_idle
+
+        closed_unnoticed = reason == "closed" and not self.notices_closed
+        failed_requests = self.min_idle if closed_unnoticed else 1
         # On average, the first request arrives half an interval later.
         return int((failed_requests - 0.5) * self.request_interval_ns)
 
@@ -365,22 +378,15 @@ class StoreUseSpec(StrictModel):
     def _validate_resolver(self) -> StoreUseSpec:
         if self.keeps_slots and self.resolver != "cluster":
             raise FieldError(("keeps_slots",), f"resolver '{self.resolver}' has no slot map")
-        if self.lookup and self.resolver in (
-            "sentinel",
-            "cluster",
-            "router",
-            "proxysql",
-            "hosts",
-            "first-host",
-            "endpoint",
-            "fixed",
-        ):
+        if self.lookup and self.resolver not in _RESOLVERS_WITH_LOOKUP:
             raise FieldError(("lookup",), f"resolver '{self.resolver}' does not look up a name")
+
         if self.resolver not in _CACHED_RESOLVERS and self.runtime != "libc":
             message = f"runtime does not apply to resolver '{self.resolver}'"
             if self.resolver == "consul":
                 message += "; write resolver: system, and lookup: NAME.service.consul"
             raise FieldError(("runtime",), message)
+
         if self.haproxy and self.resolver not in ("fixed", *get_args(VipProvider)):
             raise FieldError(("resolver",), "haproxy needs resolver 'fixed' or a virtual IP")
         return self
@@ -449,13 +455,18 @@ class CallSpec(StrictModel):
         """Fill in the options that are not set from the defaults of the client or the runtime."""
         if not isinstance(values, dict) or values.get("resolver") not in _NAME_RESOLVERS:
             return values
-        client, runtime = str(values.get("client")), str(values.get("runtime"))
+
+        runtime = str(values.get("runtime"))
         if runtime == "pool":
             values = _fill_in(values, {"keep-alive": True})
+
+        client = str(values.get("client"))
         if client in HTTP_CLIENTS:
             return _fill_in(values, HTTP_CLIENTS[client].values)
+
         defaults = HTTP_CLIENTS.get(runtime, _ANY_CLIENT).values
-        return _fill_in(values, {key: defaults[key] for key in defaults if "timeout" in key})
+        timeouts = {key: value for key, value in defaults.items() if "timeout" in key}
+        return _fill_in(values, timeouts)
 
     @property
     def library(self) -> HttpClient:
@@ -485,7 +496,9 @@ class CallSpec(StrictModel):
         if self.is_by_name and self.haproxy:
             message = "a call through haproxy needs resolver 'fixed' or a virtual IP"
             raise FieldError(("resolver",), message)
-        for name, is_set in (("runtime", self.runtime != "libc"), ("keep_alive", self.keep_alive)):
+
+        lookup_options = {"runtime": self.runtime != "libc", "keep_alive": self.keep_alive}
+        for name, is_set in lookup_options.items():
             if is_set and not self.is_by_name:
                 message = "applies only to the resolvers 'system' and 'consul'"
                 raise FieldError((name,), f"{file_key(name)} {message}, not '{self.resolver}'")

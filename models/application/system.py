@@ -50,31 +50,49 @@ def propose_master_discovery(design: DesignSpec, system: System) -> Iterator[Pro
     """Propose master discovery for clients that use a fixed address or a Consul name."""
     for name, application in design.applications.items():
         for store, use in application.stores.items():
-            path = f"applications.{name}.stores.{store}.resolver"
             if use.resolver not in ("fixed", "consul", "system") or use.haproxy is not None:
                 continue
+
             if store in design.sentinel and use.runtime != "nginx":
-                text = f"Make the clients of {name} ask the Sentinels for the master"
-                lookup = [f"{path.removesuffix('resolver')}lookup=null"] if use.lookup else []
-                runtime = (
-                    [f"{path.removesuffix('resolver')}runtime=libc"]
-                    if use.runtime != "libc"
-                    else []
-                )
-                yield ProposedChange(
-                    text, (*lookup, *runtime, f"{path}=sentinel"), labels=("master discovery",)
-                )
-            elif (
-                use.resolver == "fixed"
-                and store in design.postgresql
-                and design.postgresql[store].replicas
-                and (role := find_role_option(find_driver(design, store, use.client)))
-            ):
-                text = f"Give the clients of {name} a list of all hosts, with {role}"
-                note = _STOPS_AT_SILENT_HOST.get(use.client or "", "")
-                yield ProposedChange(
-                    text, (f"{path}=hosts",), note=note, labels=("master discovery",)
-                )
+                yield _propose_sentinel_client(design, name, store)
+            elif use.resolver == "fixed" and store in design.postgresql:
+                yield from _propose_host_list(design, name, store)
+
+
+def _propose_sentinel_client(design: DesignSpec, application: str, store: str) -> ProposedChange:
+    use = design.applications[application].stores[store]
+    path = f"applications.{application}.stores.{store}"
+
+    # Resolver `sentinel` accepts neither a lookup nor a runtime.
+    overrides = []
+    if use.lookup:
+        overrides.append(f"{path}.lookup=null")
+    if use.runtime != "libc":
+        overrides.append(f"{path}.runtime=libc")
+    overrides.append(f"{path}.resolver=sentinel")
+
+    return ProposedChange(
+        f"Make the clients of {application} ask the Sentinels for the master",
+        tuple(overrides),
+        labels=("master discovery",),
+    )
+
+
+def _propose_host_list(
+    design: DesignSpec, application: str, store: str
+) -> Iterator[ProposedChange]:
+    if not design.postgresql[store].replicas:
+        return
+
+    client = design.applications[application].stores[store].client
+    role_option = find_role_option(find_driver(design, store, client))
+    if role_option:
+        yield ProposedChange(
+            f"Give the clients of {application} a list of all hosts, with {role_option}",
+            (f"applications.{application}.stores.{store}.resolver=hosts",),
+            note=_STOPS_AT_SILENT_HOST.get(client or "", ""),
+            labels=("master discovery",),
+        )
 
 
 def propose_client_timeout(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
@@ -95,9 +113,12 @@ def _list_missing_timeouts(design: DesignSpec, application: str, store: str) -> 
     path = f"applications.{application}.stores.{store}"
     driver = find_driver(design, store, use.client)
     timeouts = {}
+
     option, key = find_timeout_option(driver)
-    if key and min(use.read_timeout, use.tcp_user_timeout) > _ADVISED_TIMEOUT_NS:
+    silence_ns = min(use.read_timeout, use.tcp_user_timeout)
+    if key and silence_ns > _ADVISED_TIMEOUT_NS:
         timeouts[option] = f"{path}.{key}=30s"
+
     option, duration = find_connect_option(driver)
     if duration and use.connect_timeout > _ADVISED_TIMEOUT_NS:
         timeouts[option] = f"{path}.connect-timeout={duration}"
@@ -108,9 +129,7 @@ def propose_read_timeout(design: DesignSpec, system: System) -> Iterator[Propose
     """Propose a shorter read timeout, which also ends the wait for a server that hangs."""
     for name, application in design.applications.items():
         for store, use in application.stores.items():
-            timeout_s = next(
-                (s for s in _READ_TIMEOUTS_S if use.read_timeout > 2 * s * NS_PER_S), 0
-            )
+            timeout_s = _choose_read_timeout_s(use.read_timeout)
             if timeout_s and use.client is None:
                 yield ProposedChange(
                     f"Set a read timeout of {timeout_s} s for {store} in the clients of {name}",
@@ -119,11 +138,20 @@ def propose_read_timeout(design: DesignSpec, system: System) -> Iterator[Propose
                 )
 
 
+def _choose_read_timeout_s(present_ns: int) -> int | None:
+    for timeout_s in _READ_TIMEOUTS_S:
+        if present_ns > 2 * timeout_s * NS_PER_S:
+            return timeout_s
+    return None
+
+
 def propose_fresh_lookups(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
     """Propose a lookup for each connection, where a runtime never repeats its first lookup."""
     for name, application in design.applications.items():
         for key, uses in (("stores", application.stores), ("calls", application.calls)):
-            for target in (target for target, use in uses.items() if use.runtime == "nginx"):
+            for target, use in uses.items():
+                if use.runtime != "nginx":
+                    continue
                 yield ProposedChange(
                     f"Make {name} resolve the name of {target} for each new connection",
                     (f"applications.{name}.{key}.{target}.runtime=libc",),
@@ -133,16 +161,17 @@ def propose_fresh_lookups(design: DesignSpec, system: System) -> Iterator[Propos
 
 def propose_reconnect(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
     """Propose reconnecting after a read-only error, where a DNS name points to the master."""
-    paths = [
-        f"applications.{name}.stores.{store}.leaves-on-read-only=yes"
-        for name, application in design.applications.items()
-        for store, use in application.stores.items()
-        if use.resolver == "system" and not use.leaves_on_read_only and use.max_lifetime is None
-    ]
-    if paths:
+    overrides = []
+    for name, application in design.applications.items():
+        for store, use in application.stores.items():
+            stays_connected = not use.leaves_on_read_only and use.max_lifetime is None
+            if use.resolver == "system" and stays_connected:
+                overrides.append(f"applications.{name}.stores.{store}.leaves-on-read-only=yes")
+
+    if overrides:
         yield ProposedChange(
             "Make the clients reconnect after a read-only error",
-            tuple(paths),
+            tuple(overrides),
             labels=("reconnects",),
         )
 
@@ -152,23 +181,26 @@ def propose_readiness_check(design: DesignSpec, system: System) -> Iterator[Prop
 
     The check fails open, or it would prolong every failover by its ``rise`` checks.
     """
-    hosts = {
-        name: {*application.instances.values()} - design.assumed_hosts
-        for name, application in design.applications.items()
-        if application.stores and application.traffic == "public"
-        if application.readiness_check is None
-    }
-    if names := [name for name in hosts if len(hosts[name]) > 1]:
-        struck = sorted({host for name in names for host in hosts[name]})
-        yield ProposedChange(
-            f"Give the load balancer of {' and '.join(names)} a readiness check that writes to "
-            "the data store",
-            tuple(f"applications.{name}.readiness-check={{fail-open: yes}}" for name in names),
-            struck=(*struck, *design.sites),
-            note="in a split brain, it can send more writes to the master that loses them",
-            labels=("a readiness check that writes",),
-            requires=f"a load balancer in front of {' and '.join(names)}, which sengu assumes",
-        )
+    names = []
+    hosts: set[str] = set()
+    for name, application in design.applications.items():
+        lacks_check = application.traffic == "public" and application.readiness_check is None
+        known_hosts = set(application.instances.values()) - design.assumed_hosts
+        if application.stores and lacks_check and len(known_hosts) > 1:
+            names.append(name)
+            hosts |= known_hosts
+    if not names:
+        return
+
+    subject = " and ".join(names)
+    yield ProposedChange(
+        f"Give the load balancer of {subject} a readiness check that writes to the data store",
+        tuple(f"applications.{name}.readiness-check={{fail-open: yes}}" for name in names),
+        struck=(*sorted(hosts), *design.sites),
+        note="in a split brain, it can send more writes to the master that loses them",
+        labels=("a readiness check that writes",),
+        requires=f"a load balancer in front of {subject}, which sengu assumes",
+    )
 
 
 def propose_instance(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
@@ -177,21 +209,25 @@ def propose_instance(design: DesignSpec, system: System) -> Iterator[ProposedCha
     Rates are per instance, so they are scaled to keep the total load.
     """
     for name, application in design.applications.items():
-        hosts = [*application.instances.values()]
-        if (len(hosts) > 1 and application.capacity is None) or hosts[0] in design.assumed_hosts:
+        hosts = list(application.instances.values())
+        has_spare = len(hosts) > 1 and application.capacity is None
+        if has_spare or hosts[0] in design.assumed_hosts:
             continue
+
         sites = [design.hosts[host].site for host in hosts]
-        site = min(design.sites, key=sites.count)
-        added, setting = new_host(site)
+        emptiest_site = min(design.sites, key=sites.count)
+        added, host_override = new_host(emptiest_site)
         instances = {**application.instances, f"{name}-new": added}
-        listed = format_name_table(instances)
-        rates = (
-            f"applications.{name}.{path}={rate * len(hosts) / len(instances):g}/s"
-            for path, rate in _list_rates(application)
-        )
+
+        overrides = [host_override]
+        for path, rate in _list_rates(application):
+            scaled_rate = rate * len(hosts) / len(instances)
+            overrides.append(f"applications.{name}.{path}={scaled_rate:g}/s")
+        overrides.append(f"applications.{name}.instances={format_name_table(instances)}")
+
         yield ProposedChange(
-            f"Add an instance of {name} on a new host {describe_location(design, site)}",
-            (setting, *rates, f"applications.{name}.instances={listed}"),
+            f"Add an instance of {name} on a new host {describe_location(design, emptiest_site)}",
+            tuple(overrides),
             struck=(*hosts, *sites),
             labels=(f"a new instance of {name}",),
             changes_topology=True,
