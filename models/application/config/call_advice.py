@@ -29,29 +29,45 @@ _NAMES: Final = (
 def propose_next_address(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
     """Propose that callers try each address of a name, and give up on a silent one quickly."""
     resolver = design.names.resolver if design.names else design.hosts_file
+    resolver_path = "names.resolver" if design.names else "hosts-file"
+    reads_first_line_only = resolver is not None and not resolver.multi
+
     for path, name, callee, call in _calls_by_name(design):
         if call.client == "java":
             continue  # HttpURLConnection has no such option
-        addresses = len(design.applications[callee].instances)
-        timeouts = _advised_timeouts(call, addresses)
-        settings = [f"{path}.{key}={seconds}s" for key, seconds in timeouts]
-        options = [format_call_timeout(call, key, seconds * NS_PER_S) for key, seconds in timeouts]
+
+        # `overrides` change the design; `options` are the same changes in the client's own words.
+        overrides = []
+        options = []
         if not call.tries_next_address:
-            settings.insert(0, f"{path}.tries-next-address=yes")
+            overrides.append(f"{path}.tries-next-address=yes")
+
+        addresses = len(design.applications[callee].instances)
+        timeouts_s = _advised_timeouts(call, addresses)
+        for key, seconds in timeouts_s.items():
+            overrides.append(f"{path}.{key}={seconds}s")
+            options.append(format_call_timeout(call, key, seconds * NS_PER_S))
+
         # Go reads all lines of the hosts file itself.
-        if call.resolver == "system" and call.runtime != "go" and resolver and not resolver.multi:
-            settings.append(f"{'names.resolver' if design.names else 'hosts-file'}.multi=yes")
+        uses_libc = call.resolver == "system" and call.runtime != "go"
+        if uses_libc and reads_first_line_only:
+            overrides.append(f"{resolver_path}.multi=yes")
             options.append("multi on in /etc/host.conf")
-        if addresses > 1 and settings:
-            text = f"Make {name} try the next address of {callee} if it cannot connect"
-            if call.library.fail_timeout_ns:
-                text += " or gets no reply"
-            yield ProposedChange(
-                f"{text}, with {' and '.join(options)}" if options else text,
-                tuple(settings),
-                price=_describe_price(call, dict(timeouts)),
-                labels=("retries at the next address",),
-            )
+
+        if addresses < 2 or not overrides:
+            continue
+
+        text = f"Make {name} try the next address of {callee} if it cannot connect"
+        if call.library.fail_timeout_ns:
+            text += " or gets no reply"
+        if options:
+            text += f", with {' and '.join(options)}"
+        yield ProposedChange(
+            text,
+            tuple(overrides),
+            price=_describe_price(call, timeouts_s),
+            labels=("retries at the next address",),
+        )
 
 
 def _describe_price(call: CallSpec, timeouts_s: Mapping[str, int]) -> str:
@@ -64,8 +80,10 @@ def _describe_price(call: CallSpec, timeouts_s: Mapping[str, int]) -> str:
             "marks them all as failed, so other requests fail for up to 10 s (max_fails, "
             "fail_timeout)"
         )
+
     price = "a silent host delays new connections, and a hung instance is not skipped"
-    if call.client == "urllib" and (connect_s := timeouts_s.get("connect-timeout")):
+    connect_s = timeouts_s.get("connect-timeout")
+    if call.client == "urllib" and connect_s:
         # socket.create_connection leaves the timeout on the socket.
         price += f"; the timeout also limits reads, so a reply that takes over {connect_s} s fails"
     return price
@@ -73,27 +91,31 @@ def _describe_price(call: CallSpec, timeouts_s: Mapping[str, int]) -> str:
 
 def propose_generated_names(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
     """Propose replacing hand-written lines of the hosts file with health-checked ones."""
-    static = {
-        callee: removal
-        for _, _, callee, call in _calls_by_name(design)
-        if call.resolver == "system" and len(design.applications[callee].instances) > 1
-        if (removal := remove_static_name(design, callee))
-    }
-    for callee, removal in static.items():
+    removals = {}
+    for _, _, callee, call in _calls_by_name(design):
+        has_several_instances = len(design.applications[callee].instances) > 1
+        if call.resolver == "system" and has_several_instances:
+            removals[callee] = remove_static_name(design, callee)
+
+    for callee, removal in removals.items():
+        if not removal:
+            continue
+
         check = f"{{name: {quote_name(callee)}, interval: 5s, timeout: 2s, latency: 10ms}}"
         service = f"consul.services.{callee}={{of: {quote_name(callee)}, http-check: {check}}}"
         text = (
             f"Generate the lines for {callee} in the hosts file with consul-template, "
             "from an HTTP check every 5 s with a timeout of 2 s"
         )
-        names = [_NAMES] if design.names is None else []
-        settings = (service, *names, *removal)
-        yield from require_consul(
-            design,
-            ProposedChange(
-                text, settings, labels=("a generated hosts file",), changes_topology=bool(names)
-            ),
+
+        new_blocks = [_NAMES] if design.names is None else []
+        change = ProposedChange(
+            text,
+            (service, *new_blocks, *removal),
+            labels=("a generated hosts file",),
+            changes_topology=bool(new_blocks),
         )
+        yield from require_consul(design, change)
 
 
 def propose_no_dns_cache(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
@@ -112,22 +134,25 @@ def _calls_by_name(design: DesignSpec) -> Iterator[tuple[str, str, str, CallSpec
                 yield f"applications.{name}.calls.{callee}", name, callee, call
 
 
-def _advised_timeouts(call: CallSpec, addresses: int) -> list[tuple[str, int]]:
-    """Return the timeouts to shorten: the design's key, and the seconds.
+def _advised_timeouts(call: CallSpec, addresses: int) -> dict[str, int]:
+    """Return the timeouts to shorten, in seconds, by their keys in the design.
 
     A silent address should cost 1 s, or the 2 s that are Go's minimum. curl needs more than 4 s
     in all, or it fails at the second address.
     """
     client = call.library
+    timeouts_s = {}
+
     connect_s = {"all": 1, "half": 6, "equal part": 2 * addresses}[client.per_address]
-    timeouts = []
+    is_too_long = call.connect_timeout > connect_s * NS_PER_S
+    is_unknown_client = not (client.values or call.tries_next_address)
     # An assumed timeout is stated too, because the result depends on it.
-    is_assumed = not (client.values or call.tries_next_address)
-    if call.connect_timeout > connect_s * NS_PER_S or (
-        is_assumed and call.connect_timeout == NS_PER_S
-    ):
-        timeouts.append(("connect-timeout", connect_s))
-    read_s = max(min(_MAX_READ_TIMEOUT_S, call.deadline_ns // 2 // NS_PER_S), 1)
+    is_assumed = is_unknown_client and call.connect_timeout == NS_PER_S
+    if is_too_long or is_assumed:
+        timeouts_s["connect-timeout"] = connect_s
+
+    half_deadline_s = call.deadline_ns // 2 // NS_PER_S
+    read_s = max(min(_MAX_READ_TIMEOUT_S, half_deadline_s), 1)
     if client.fail_timeout_ns and call.read_timeout > read_s * NS_PER_S:
-        timeouts.append(("read-timeout", read_s))
-    return timeouts
+        timeouts_s["read-timeout"] = read_s
+    return timeouts_s

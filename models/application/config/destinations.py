@@ -14,6 +14,7 @@ from sengu.models.consul.config.services import Registration, find_service_with_
 
 if TYPE_CHECKING:
     from sengu.models.application.config.reader import Connection
+    from sengu.models.application.spec import CallSpec, StoreUseSpec
     from sengu.models.assembly.configs.inventory import Inventory
     from sengu.models.assembly.design.design import DesignSpec
     from sengu.models.base.files.groups import Group
@@ -34,6 +35,7 @@ _MANAGERS: Final = {
 
 _DEFAULT_PORTS: Final = {"postgresql": "5432", "redis": "6379", "mysql": "3306"}
 _SENTINEL_PORT: Final = "26379"
+_PGBOUNCER_PORT: Final = "6432"
 _PROXY_SERVICE: Final = re.compile(r"proxy|router|balancer|bouncer|(?<![a-z])lb(?![a-z])")
 """Heuristic: the words in the name of a Consul service that is a proxy."""
 
@@ -50,25 +52,36 @@ class Destination(NamedTuple):
 
 def find_destination(inventory: Inventory, connection: Connection, store: Group) -> Destination:
     """Return what a connection to a data store connects to."""
-    deployment, kind = inventory.deployment, connection.driver.store
+    kind = connection.driver.store
     names = [_resolve(inventory, connection, host_of(word)) for word in connection.hosts]
-    hosts = tuple(as_name(inventory.machines.name(_strip_node_domain(name))) for name in names)
-    ports = {address_of(word, _DEFAULT_PORTS[kind]).port for word in connection.hosts}
-    own_ports = {address.port for address in deployment.listening[kind]} or {_DEFAULT_PORTS[kind]}
+    machines = [inventory.machines.name(_strip_node_domain(name)) for name in names]
+    hosts = tuple(as_name(machine) for machine in machines)
+
+    default_port = _DEFAULT_PORTS[kind]
+    ports = {address_of(word, default_port).port for word in connection.hosts}
+    listening = inventory.deployment.listening[kind]
+    server_ports = {address.port for address in listening} or {default_port}
     proxies = inventory.groups_of(*PROXY_BLOCKS)
-    is_direct = ports <= own_ports or not proxies
+    is_direct = ports <= server_ports or not proxies
+
     if kind == "redis" and ports & _sentinel_ports(inventory):
         return Destination("sentinels", hosts)
-    if is_direct and any(
-        host in hosts and inventory.hosts[host] != ASSUMED for host in store.hosts
-    ):
+
+    named_servers = [host for host in store.hosts if host in hosts]
+    if is_direct and any(inventory.hosts[host] != ASSUMED for host in named_servers):
         is_local_pooler = connection.client == "pgbouncer" and _may_front_pooler(inventory, store)
         return Destination("unknown" if is_local_pooler else "servers", hosts)
-    if any(host in hosts for proxy in proxies for host in proxy.known_hosts):
-        return Destination("proxy", hosts)
+
+    for proxy in proxies:
+        if any(host in hosts for host in proxy.known_hosts):
+            return Destination("proxy", hosts)
+
     services = [name for name in names if name.endswith(".consul")]
-    if services and is_direct and not (proxies and _PROXY_SERVICE.search(services[0])):
-        return Destination("consul", tuple(services))
+    if services and is_direct:
+        is_proxy_service = proxies and _PROXY_SERVICE.search(services[0])
+        if not is_proxy_service:
+            return Destination("consul", tuple(services))
+
     return Destination("unknown", hosts)
 
 
@@ -88,10 +101,16 @@ def find_replica_service(
 ) -> Registration | None:
     """Return the Consul service through which a connection may reach a read-only replica."""
     kind, names = find_destination(inventory, connection, store)
-    checks_role = connection.driver.role and connection.option(connection.driver.role[0])
-    if kind != "consul" or checks_role or store.block == "galera" or inventory.has_co_primaries:
+    checks_role = connection.role_option is not None
+    if kind != "consul" or checks_role:
         return None
-    return find_service_with_replicas(inventory, inventory.deployment.of(CONSUL_FILES), names[0])
+
+    all_accept_writes = store.block == "galera" or inventory.has_co_primaries
+    if all_accept_writes:
+        return None
+
+    configs = inventory.deployment.of(CONSUL_FILES)
+    return find_service_with_replicas(inventory, configs, names[0])
 
 
 def _strip_node_domain(name: str) -> str:
@@ -100,14 +119,19 @@ def _strip_node_domain(name: str) -> str:
 
 
 def _sentinel_ports(inventory: Inventory) -> set[str]:
-    configs = (each for each in inventory.deployment.configs if each.program.block == "sentinel")
-    return {_SENTINEL_PORT, *(config.root.text("port") for config in configs)}
+    ports = {_SENTINEL_PORT}
+    for config in inventory.deployment.configs:
+        if config.program.block == "sentinel":
+            ports.add(config.root.text("port"))
+    return ports
 
 
 def _may_front_pooler(inventory: Inventory, store: Group) -> bool:
     """Return whether a PgBouncer that names a server may run on it, behind the clients' address."""
     ports = {server.port for servers in inventory.before(store.block) for server in servers}
-    return "6432" in ports if ports else bool(inventory.groups_of("keepalived"))
+    if ports:
+        return _PGBOUNCER_PORT in ports
+    return bool(inventory.groups_of("keepalived"))
 
 
 class Pin(NamedTuple):
@@ -119,10 +143,10 @@ class Pin(NamedTuple):
     @classmethod
     def to_server(cls, client: str, host: str, store: str, kind: str) -> Pin:
         """Describe a client that names one server of a data store."""
-        own = {"redis": "the Sentinels, or ", "postgresql": "a list of all hosts, or "}
+        discovery = {"redis": "the Sentinels, or ", "postgresql": "a list of all hosts, or "}
         return cls(
-            f"{client} connects only to {host}, one server of {store}",
-            f"{own.get(kind, '')}the proxy or address that routes to the primary",
+            problem=f"{client} connects only to {host}, one server of {store}",
+            instead=f"{discovery.get(kind, '')}the proxy or address that routes to the primary",
         )
 
     @classmethod
@@ -136,44 +160,67 @@ def find_pin(inventory: Inventory, connection: Connection, store: Group) -> Pin 
     kind, hosts = find_destination(inventory, connection, store)
     if len(hosts) != 1:
         return None
-    if kind == "proxy" and any(hosts[0] in vip.hosts for vip in inventory.groups_of("keepalived")):
-        return Pin.to_proxy("the application", hosts[0])
-    blocks = {config.program.block for config in inventory.deployment.configs} | {store.block}
-    has_failover = len(store.hosts) > 1 and not blocks.isdisjoint(
-        _MANAGERS[connection.driver.store]
-    )
+
+    host = hosts[0]
+    if kind == "proxy" and any(host in vip.hosts for vip in inventory.groups_of("keepalived")):
+        return Pin.to_proxy("the application", host)
+
+    blocks = {config.program.block for config in inventory.deployment.configs}
+    blocks.add(store.block)
+    is_managed = any(block in blocks for block in _MANAGERS[connection.driver.store])
+    has_failover = is_managed and len(store.hosts) > 1
     if kind == "servers" and has_failover:
-        return Pin.to_server("the application", hosts[0], store.name, store.block)
+        return Pin.to_server("the application", host, store.name, store.block)
     return None
 
 
 def find_design_pins(design: DesignSpec) -> Iterator[tuple[tuple[str, ...], Pin]]:
     """Yield each client of a design that bypasses a failover, with its path in the file."""
-    managed = {monitor.of for monitor in design.mysqlfailover.values()}
-    for block in {block for blocks in _MANAGERS.values() for block in blocks} - {"mysqlfailover"}:
-        managed.update(getattr(design, block.replace("-", "_")))
     for name, application in design.applications.items():
         for key, uses in (("stores", application.stores), ("calls", application.calls)):
             for target, use in uses.items():
-                path = "applications", name, key, target, "resolver"
-                is_listed = use.resolver == "system" and design.has_hosts_entry(target)
-                if use.resolver != "fixed" and not (is_listed and use.lookup in (None, target)):
-                    continue
-                if use.haproxy is not None:
-                    if host := _find_pinned_proxy(design, use.haproxy, application.instances):
-                        yield path, Pin.to_proxy(name, host)
-                elif target in managed and not design.scripts:  # a script can rewrite the address
-                    first, *others = (
-                        program
-                        for program in design.programs()
-                        if program.system.stores_data and program.group == target
-                    )
-                    if others:
-                        yield path, Pin.to_server(name, first.host, target, str(first.place[0]))
+                pin = _find_client_pin(design, name, target, use)
+                if pin is not None:
+                    yield ("applications", name, key, target, "resolver"), pin
+
+
+def _find_client_pin(
+    design: DesignSpec, client: str, target: str, use: StoreUseSpec | CallSpec
+) -> Pin | None:
+    is_listed = use.resolver == "system" and design.has_hosts_entry(target)
+    uses_hosts_entry = is_listed and use.lookup in (None, target)
+    if use.resolver != "fixed" and not uses_hosts_entry:
+        return None
+
+    if use.haproxy is not None:
+        host = _find_pinned_proxy(design, use.haproxy, design.applications[client].instances)
+        return Pin.to_proxy(client, host) if host else None
+
+    # A script can rewrite the address.
+    if design.scripts or target not in _list_managed_stores(design):
+        return None
+
+    programs = [program for program in design.programs() if program.system.stores_data]
+    first, *others = [program for program in programs if program.group == target]
+    if not others:
+        return None
+    return Pin.to_server(client, first.host, target, kind=str(first.place[0]))
+
+
+def _list_managed_stores(design: DesignSpec) -> set[str]:
+    """Return the stores whose failed primary is replaced."""
+    # Every block except mysqlfailover is keyed by the name of its store.
+    stores = {monitor.of for monitor in design.mysqlfailover.values()}
+    for blocks in _MANAGERS.values():
+        for block in blocks:
+            if block != "mysqlfailover":
+                stores.update(getattr(design, block.replace("-", "_")))
+    return stores
 
 
 def _find_pinned_proxy(design: DesignSpec, section: str, clients: dict[str, str]) -> str:
     """Return the first HAProxy if it is behind a virtual IP, and some client has no local one."""
     hosts = next(proxy.hosts for proxy in design.haproxy.values() if section in proxy.listen)
-    has_address = any({*vip.hosts} <= {*hosts} for vip in design.keepalived.values())
-    return hosts[0] if has_address and not {*clients.values()} <= {*hosts} else ""
+    has_address = any(set(vip.hosts) <= set(hosts) for vip in design.keepalived.values())
+    has_remote_client = any(host not in hosts for host in clients.values())
+    return hosts[0] if has_address and has_remote_client else ""

@@ -53,9 +53,18 @@ def find_driver(design: DesignSpec, store: str, client: str | None) -> Driver | 
     The options depend on the kind of store: HikariCP's ``socketTimeout=30`` is 30 s with
     PostgreSQL, and 30 ms with MySQL.
     """
-    is_redis = store in design.redis or store in design.redis_cluster
-    kind = "postgresql" if store in design.postgresql else "redis" if is_redis else "mysql"
-    return DRIVERS.get(find_driver_name(kind, client) or "") if client else None
+    if not client:
+        return None
+
+    if store in design.postgresql:
+        kind = "postgresql"
+    elif store in design.redis or store in design.redis_cluster:
+        kind = "redis"
+    else:
+        kind = "mysql"
+
+    name = find_driver_name(kind, client)
+    return DRIVERS.get(name) if name else None
 
 
 def find_timeout_option(driver: Driver | None) -> tuple[str, str]:
@@ -65,34 +74,46 @@ def find_timeout_option(driver: Driver | None) -> tuple[str, str]:
     """
     if driver is None:
         return "a TCP user timeout of 30 seconds", "tcp-user-timeout"
+
     for option, value in driver.advised.items():
-        if (key := driver.options[option].key) in READ_TIMEOUT_KEYS:
+        key = driver.options[option].key
+        if key in READ_TIMEOUT_KEYS:
             return f"{option}={value}", key
+
     if not driver.code or driver.code == KERNEL:
         return "", ""
-    return driver.code, "tcp-user-timeout" if "tcp_user" in driver.code else "read-timeout"
+    key = "tcp-user-timeout" if "tcp_user" in driver.code else "read-timeout"
+    return driver.code, key
 
 
 def find_connect_option(driver: Driver | None) -> tuple[str, str]:
     """Return the client's advised connect timeout, as its setting and as a duration; or nothing."""
     if driver is None:
         return "a connect timeout of 5 seconds", "5s"
+
     for name, value in driver.advised.items():
-        if (option := driver.options[name]).key == "connect-timeout":
+        option = driver.options[name]
+        if option.key == "connect-timeout":
             return f"{name}={value}", f"{value}{option.unit}"
     return "", ""
 
 
 def find_role_option(driver: Driver | None) -> str:
     """Return the setting that selects the primary among several hosts; libpq's by default."""
-    role = ("target_session_attrs", "read-write") if driver is None else driver.role
-    return "=".join(role or ())
+    if driver is None:
+        return "target_session_attrs=read-write"
+    return "=".join(driver.role) if driver.role else ""
 
 
 def format_call_timeout(call: Any, key: str, value_ns: int) -> str:
     """Return the setting of an HTTP client's connect timeout, or of nginx's read timeout."""
     option = call.library.connect_option if key == "connect-timeout" else "proxy_read_timeout {s}s"
-    return option.format(s=f"{value_ns / NS_PER_S:g}", ms=value_ns * 1000 // NS_PER_S)
+    return option.format(**_format_amounts(value_ns))
+
+
+def _format_amounts(value_ns: int) -> dict[str, str]:
+    """Return a duration as a bare number, in each of the units ``s`` and ``ms``."""
+    return {"s": f"{value_ns / NS_PER_S:g}", "ms": str(value_ns * 1000 // NS_PER_S)}
 
 
 class _ApplicationRenderer(Renderer):
@@ -111,18 +132,21 @@ class _ApplicationRenderer(Renderer):
         check, change = change.split("readiness-check")
         if check:
             yield from _write_readiness_check(change)
+
         # A new instance takes a share of the load, which needs no setting.
         rates = {path for path in change.values if path[-1].endswith("rate")}
         options = {path: value for path, value in change.values.items() if path not in rates}
         for (kind, target, key), value in options.items():
             if kind not in ("stores", "calls"):
                 raise MissingTextError(key)
-            old, new = (getattr(spec, kind)[target] for spec in (change.old, change.new))
-            where = f"in {change.name}, for {target}"
+
+            old = getattr(change.old, kind)[target]
+            new = getattr(change.new, kind)[target]
             driver = find_driver(change.design, target, new.client) if kind == "stores" else None
+
             if key in ("resolver", "lookup"):
-                names = {"store": target, "role": find_role_option(driver), "lookup": new.lookup}
-                state = _RESOLVERS[new.resolver].format(**names)
+                role = find_role_option(driver)
+                state = _RESOLVERS[new.resolver].format(store=target, role=role, lookup=new.lookup)
                 yield require(f"the clients of {change.name} {state}")
             elif old.resolver != new.resolver:
                 continue  # The client library's defaults for the new resolver.
@@ -133,46 +157,64 @@ class _ApplicationRenderer(Renderer):
                 yield Step(text, JVM_PROPERTIES, "java.security")
             elif (key, value) in _BEHAVIOUR:
                 yield require(f"the clients of {target} in {change.name} {_BEHAVIOUR[key, value]}")
-            elif (value_ns := read_duration(value)) is None:
-                raise MissingTextError(key)
-            elif kind == "calls" and new.library.values:
-                line = format_call_timeout(new, key, value_ns) + ";" * (new.runtime == "nginx")
-                yield Step(where, (line,), "the application")
             else:
-                yield _set_driver_timeout(where, driver, key, value_ns)
+                value_ns = read_duration(value)
+                if value_ns is None:
+                    raise MissingTextError(key)
+
+                where = f"in {change.name}, for {target}"
+                if kind == "calls" and new.library.values:
+                    yield _set_call_timeout(where, new, key, value_ns)
+                else:
+                    yield _set_driver_timeout(where, driver, key, value_ns)
 
 
 def _write_readiness_check(change: BlockChange) -> Iterator[Step]:
     """Yield the endpoint and the timing, as measured in ``tests/fidelity/data/readiness``."""
-    name, check = change.name, change.new.readiness_check
+    name = change.name
+    check = change.new.readiness_check
     interval = format_with_suffix(check.interval)
     timing = f"default-server check inter {interval} fall {check.fall} rise {check.rise}"
-    if change.old.readiness_check is None:
+
+    is_new = change.old.readiness_check is None
+    if is_new:
         stores = " and ".join([*change.new.stores, *change.new.calls])
-        if not check.fail_open:
-            yield warn("an instance that does not serve the check gets no requests")
-        yield require(
+        text = (
             f"{name} serves /ready, which writes to {stores} through the connections that requests "
             "use, and returns 503 if that fails. Its load balancer checks that page"
-            + ", and uses all instances while none is ready" * check.fail_open
-            + ". The instances that stay ready can bear all the load"
         )
+        if check.fail_open:
+            text += ", and uses all instances while none is ready"
+        else:
+            yield warn("an instance that does not serve the check gets no requests")
+        yield require(f"{text}. The instances that stay ready can bear all the load")
+
     yield Step(f"if HAProxy is in front of {name}, in its backend", (timing,), "haproxy.cfg")
+
+
+def _set_call_timeout(where: str, call: Any, key: str, value_ns: int) -> Step:
+    line = format_call_timeout(call, key, value_ns)
+    if call.runtime == "nginx":
+        line += ";"
+    return Step(where, (line,), "the application")
 
 
 def _set_driver_timeout(where: str, driver: Driver | None, key: str, value_ns: int) -> Step:
     """Return the driver's option for a timeout or, if it is unknown, the time in both units."""
-    amounts = {"s": f"{value_ns / NS_PER_S:g}", "ms": str(value_ns * 1000 // NS_PER_S)}
-    for name, option in driver.options.items() if driver else ():
-        if option.key == key:
-            line = f"{name}={amounts[option.unit]}"
-            return Step(
-                f"{where}, in the connection's options; needs new connections",
-                (line,),
-                "the application",
-            )
-    if driver and find_timeout_option(driver) == (driver.code, key) and amounts["s"] == "30":
-        return Step(f"{where}, {driver.code_location}", (driver.code,), "the application")
+    amounts = _format_amounts(value_ns)
+
+    if driver is not None:
+        for name, option in driver.options.items():
+            if option.key == key:
+                text = f"{where}, in the connection's options; needs new connections"
+                line = f"{name}={amounts[option.unit]}"
+                return Step(text, (line,), "the application")
+
+        # The driver's sample code is written for 30 s.
+        is_set_in_code = find_timeout_option(driver) == (driver.code, key)
+        if is_set_in_code and amounts["s"] == "30":
+            return Step(f"{where}, {driver.code_location}", (driver.code,), "the application")
+
     time = f"{amounts['s']} if its unit is seconds, or {amounts['ms']} if it is milliseconds"
     return Step(f"{where}, set the client's {key.replace('-', ' ')}: {time}")
 

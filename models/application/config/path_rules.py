@@ -31,6 +31,9 @@ if TYPE_CHECKING:
 
 _CONSUL_DNS: Final = "https://github.com/hashicorp/consul/blob/v1.19.2/agent/dns.go"
 
+_DEDICATED_FRONTS: Final = {"mysql": ("mysql-router", "proxysql"), "postgresql": ("vip-manager",)}
+"""The proxies and virtual IPs that serve only one kind of store."""
+
 
 def _find_in_design(deployment: Deployment, word: str, if_drafted: Level) -> Iterator[Breach]:
     """Yield one kind of a design's loose ends; ``if_drafted`` is their level in a draft."""
@@ -52,23 +55,41 @@ def _find_in_design(deployment: Deployment, word: str, if_drafted: Level) -> Ite
 def name_not_published(deployment: Deployment) -> Iterator[Breach]:
     """Find names in Consul that no service definition, agent or script provides."""
     yield from _find_in_design(deployment, "unpublished", "notice")
-    configs = deployment.of(CONSUL_FILES)
-    for kind in STORE_BLOCKS if configs else ():
+    if not deployment.of(CONSUL_FILES):
+        return
+
+    for kind in STORE_BLOCKS:
         if kind == "postgresql" and deployment.inventory.groups_of("patroni"):
             continue  # Patroni registers its own service
-        calls = (line for file in deployment.of(CONSUL_SCRIPTS) for line in file.root.inside)
-        known = {
-            "service": {
-                registration.service.text("name") for registration in registrations(configs)
-            },
-            "node": {*deployment.inventory.hosts, *(line.value for line in calls)},
-        }
+
+        registered = _list_registered_names(deployment)
         for connection in list_writers(deployment, kind):
-            for name in filter(None, map(CONSUL_NAME.fullmatch, map(host_of, connection.hosts))):
-                if name[2] not in known[name[3]] and not any(map(is_placeholder, known[name[3]])):
-                    values = f"{name[0]}: no file registers the {name[3]} {name[2]}"
-                    instead = "a registered name, or pass the file that registers this one"
-                    yield Breach(connection.mark, values, instead, level="notice")
+            for host in connection.hosts:
+                yield from _check_registered(host_of(host), connection.mark, registered)
+
+
+def _list_registered_names(deployment: Deployment) -> dict[str, set[str]]:
+    """Return the names that the files register in Consul, under ``service`` and ``node``."""
+    configs = deployment.of(CONSUL_FILES)
+    services = {registration.service.text("name") for registration in registrations(configs)}
+
+    nodes = set(deployment.inventory.hosts)
+    for script in deployment.of(CONSUL_SCRIPTS):
+        nodes.update(line.value for line in script.root.inside)
+    return {"service": services, "node": nodes}
+
+
+def _check_registered(host: str, mark: Mark, registered: dict[str, set[str]]) -> Iterator[Breach]:
+    match = CONSUL_NAME.fullmatch(host)
+    if match is None:
+        return
+
+    name, kind = match.group(2, 3)
+    may_be_registered = any(known == name or is_placeholder(known) for known in registered[kind])
+    if not may_be_registered:
+        values = f"{host}: no file registers the {kind} {name}"
+        instead = "a registered name, or pass the file that registers this one"
+        yield Breach(mark, values, instead, level="notice")
 
 
 @rule(
@@ -83,9 +104,10 @@ def forwarder_misses_consul(deployment: Deployment) -> Iterator[Breach]:
     """Find the ``server`` lines of dnsmasq that contradict the files of their agent."""
     if not deployment.of(CONSUL_FILES):
         return
+
     for forwarder, problem, instead in find_mismatches(deployment.inventory):
-        values = f"{'='.join(forwarder.line.words[:2])}, but Consul {problem}"
-        yield Breach(forwarder.line.mark, values, instead)
+        setting = "=".join(forwarder.line.words[:2])
+        yield Breach(forwarder.line.mark, f"{setting}, but Consul {problem}", instead)
 
 
 @rule(
@@ -102,15 +124,21 @@ def replicas_pass_the_check(deployment: Deployment) -> Iterator[Breach]:
     configs = deployment.of(CONSUL_FILES)
     if not configs:
         return
+
+    inventory = deployment.inventory
     instead = "a script check that exits with 2 unless the server is the master"
-    for lookup in list_unchecked_lookups(deployment.inventory, configs):
-        if service := find_service_with_replicas(deployment.inventory, configs, lookup):
+    for lookup in list_unchecked_lookups(inventory, configs):
+        if service := find_service_with_replicas(inventory, configs, lookup):
             values = f"{service.name}: no check tests the role, so {lookup} lists every server"
             yield Breach(service.checks[0].mark, values, instead)
+
     for kind, blocks in STORE_BLOCKS.items():
-        for store in deployment.inventory.groups_of(*blocks):
-            for connection in list_writers(deployment, kind) if len(store.hosts) > 1 else ():
-                if service := find_replica_service(deployment.inventory, connection, store):
+        replicated_stores = [
+            store for store in inventory.groups_of(*blocks) if len(store.hosts) > 1
+        ]
+        for store in replicated_stores:
+            for connection in list_writers(deployment, kind):
+                if service := find_replica_service(inventory, connection, store):
                     values = f"{service.name}: no check tests the role, and a client writes to it"
                     yield Breach(service.checks[0].mark, values, instead)
 
@@ -125,34 +153,47 @@ def replicas_pass_the_check(deployment: Deployment) -> Iterator[Breach]:
 def no_client_uses_it(deployment: Deployment) -> Iterator[Breach]:
     """Find what leads to a master, although all known clients name its servers or Sentinels."""
     yield from _find_in_design(deployment, "unused", "notice")
+
     for kind, blocks in STORE_BLOCKS.items():
         writers = list_writers(deployment, kind)
-        if any(name in deployment.lookups.moving for each in writers for name in each.names):
+        if not writers:
+            continue
+        names = [name for writer in writers for name in writer.names]
+        if any(name in deployment.lookups.moving for name in names):
             continue  # a pin of such a name has its own finding
-        for store in deployment.inventory.groups_of(*blocks) if writers else ():
-            destinations = (find_destination(deployment.inventory, each, store) for each in writers)
-            if {destination.kind for destination in destinations} <= {"servers", "sentinels"}:
-                for title, mark in _list_fronts(deployment, kind, store):
-                    values = f"the clients of {store.name} bypass {title}"
-                    yield Breach(mark, values, "its address in the clients", level="notice")
+
+        inventory = deployment.inventory
+        for store in inventory.groups_of(*blocks):
+            destinations = {find_destination(inventory, writer, store).kind for writer in writers}
+            are_all_direct = destinations <= {"servers", "sentinels"}
+            if not are_all_direct:
+                continue
+
+            for title, mark in _list_fronts(deployment, kind, store):
+                values = f"the clients of {store.name} bypass {title}"
+                yield Breach(mark, values, "its address in the clients", level="notice")
 
 
 def _list_fronts(deployment: Deployment, kind: str, store: Group) -> Iterator[tuple[str, Mark]]:
     """Yield the title and position of each proxy, virtual IP and Consul service of a store."""
     inventory = deployment.inventory
-    blocks = {"mysql": {"mysql-router", "proxysql"}, "postgresql": {"vip-manager"}}.get(kind, set())
+    blocks = set(_DEDICATED_FRONTS.get(kind, ()))
     if not inventory.groups_of(*PROXY_BLOCKS):
         for address in inventory.groups_of("keepalived"):
-            if address.known_hosts and {*address.known_hosts} <= {*store.hosts}:
+            holders = set(address.known_hosts)
+            if holders and holders <= set(store.hosts):
                 blocks.add("keepalived")
+
     for config in deployment.configs:
         program = config.program
         routes_to_store = program.block == "haproxy" and any(program.before(deployment, kind))
         if config.root.inside and (program.block in blocks or routes_to_store):
             yield program.name, config.root.inside[0].mark
-    for registration in registrations(deployment.of(CONSUL_FILES)) if kind == "redis" else ():
-        if registration.find_role_check(store.name):
-            yield f"the Consul service {registration.name}", registration.service.mark
+
+    if kind == "redis":
+        for registration in registrations(deployment.of(CONSUL_FILES)):
+            if registration.find_role_check(store.name):
+                yield f"the Consul service {registration.name}", registration.service.mark
 
 
 LOOSE_END_RULES: Final = (

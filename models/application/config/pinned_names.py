@@ -37,45 +37,69 @@ def find_pinned_names(inventory: Inventory) -> list[PinnedName]:
     lookups = inventory.deployment.lookups
     if not lookups.resolvers:
         return []
-    by_line = {each.pin.line: each for each in _find_pins_of_published_names(inventory)}
+
+    by_line = {pinned.pin.line: pinned for pinned in _find_pins_of_published_names(inventory)}
+
+    # A known client overrides what was assumed about a line.
     for connection in inventory.deployment.writers:
-        names = [name for name in connection.names if name in lookups.moving]
-        pins = [pin for name in names for pin in lookups.resolve(connection.mark, name)]
+        pins: list[NamePin] = []
+        for name in connection.names:
+            if name in lookups.moving:
+                pins.extend(lookups.resolve(connection.mark, name))
+
         for store in inventory.groups_of(*STORE_BLOCKS[connection.driver.store]):
-            is_indirect = find_destination(inventory, connection, store).kind == "proxy"
+            is_proxied = find_destination(inventory, connection, store).kind == "proxy"
+            is_harmless = is_proxied or len(store.hosts) < 2
             for pin in pins:
-                if is_indirect or len(store.hosts) < 2:
+                if is_harmless:
                     by_line.pop(pin.line, None)
                 else:
                     by_line[pin.line] = PinnedName(pin, store.name, is_used=True)
-    return [each for each in by_line.values() if not _may_be_front(inventory, each.pin.address)]
+
+    candidates = by_line.values()
+    return [pinned for pinned in candidates if not _may_be_front(inventory, pinned.pin.address)]
 
 
 def _find_pins_of_published_names(inventory: Inventory) -> Iterator[PinnedName]:
     """Yield the pins, on any host, of the nodes and health-checked services in the files."""
     lookups = inventory.deployment.lookups
-    services = [s for s in registrations(inventory.deployment.of(CONSUL_FILES)) if s.checks]
+    configs = inventory.deployment.of(CONSUL_FILES)
+    services = [service for service in registrations(configs) if service.checks]
     registered = {service.name.lower() for service in services}
+
     # No file shows who calls an HTTP service, so its clients are always assumed.
-    called = {s.name.lower() for s in services if any(check.last("http") for check in s.checks)}
+    http_services = set()
+    for service in services:
+        if any(check.last("http") for check in service.checks):
+            http_services.add(service.name.lower())
+
     kinds = [kind for kind, blocks in STORE_BLOCKS.items() if inventory.groups_of(*blocks)]
-    are_clients_known = bool(kinds) and all(map(inventory.writers, kinds))
+    are_clients_known = bool(kinds) and all(inventory.writers(kind) for kind in kinds)
+
+    published = [dns_name(service.lookup) for service in services]
+    published += [f"{node}.node.consul" for node in lookups.moving.nodes]
+
     for resolver in lookups.resolvers.values():
-        names = [dns_name(service.lookup) for service in services]
-        names += (f"{node}.node.consul" for node in lookups.moving.nodes)
-        names += (each.name for each in (*resolver.hosts, *resolver.records, *resolver.addresses))
+        entries = (*resolver.hosts, *resolver.records, *resolver.addresses)
+        names = published + [entry.name for entry in entries]
         for name in dict.fromkeys(names):
-            service = lookups.moving.service_of(name)
-            if name not in lookups.moving or (service and service not in registered):
+            service_name = lookups.moving.service_of(name)
+            is_unknown_service = service_name and service_name not in registered
+            if name not in lookups.moving or is_unknown_service:
                 continue
+
+            is_used = service_name in http_services or not are_clients_known
             for record in resolver.find_records(name):
                 pin = NamePin(name, record.address, record.line, is_certain=False)
-                yield PinnedName(pin, "", is_used=service in called or not are_clients_known)
+                yield PinnedName(pin, store="", is_used=is_used)
 
 
 def _may_be_front(inventory: Inventory, address: str) -> bool:
     """Return whether an address may be that of a proxy or a virtual IP."""
-    stores = (group for blocks in STORE_BLOCKS.values() for group in inventory.groups_of(*blocks))
-    if any(address in inventory.aliases(host) for store in stores for host in store.hosts):
-        return False
+    for blocks in STORE_BLOCKS.values():
+        for store in inventory.groups_of(*blocks):
+            is_server = any(address in inventory.aliases(host) for host in store.hosts)
+            if is_server:
+                return False
+
     return bool(inventory.groups_of(*PROXY_BLOCKS, "keepalived", "vip-manager"))

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass
 from functools import cached_property, lru_cache
 from typing import TYPE_CHECKING, Any, Final
@@ -26,6 +26,7 @@ from sengu.models.application.config.connections.reading import SIGNATURE, read_
 from sengu.models.application.config.destinations import (
     PROXY_BLOCKS,
     STORE_BLOCKS,
+    Destination,
     find_design_pins,
     find_destination,
     find_pin,
@@ -74,9 +75,19 @@ class Connection:
         return self.directive.mark
 
     @property
+    def driver_name(self) -> str:
+        """The driver's key in `DRIVERS`; a scheme such as ``redis://`` if it is unknown."""
+        return self.directive.words[1]
+
+    @property
+    def form(self) -> str:
+        """The syntax in which this file sets driver options, such as ``URL`` or ``yaml``."""
+        return self.directive.words[3]
+
+    @property
     def driver(self) -> Driver:
         """The description of the connection's driver."""
-        return DRIVERS[self.directive.words[1]]
+        return DRIVERS[self.driver_name]
 
     @property
     def source(self) -> str:
@@ -91,15 +102,16 @@ class Connection:
     @property
     def name(self) -> str:
         """The display name: the driver, and the pool that uses it."""
-        driver = self.directive.words[1]
-        if driver.endswith("://") and not self.client:
-            return f"{driver} of an unknown client"
+        driver = self.driver_name
         if driver.endswith("://"):
-            return self.client
+            return self.client or f"{driver} of an unknown client"
+
+        # If one name begins with the other, the longer one is enough.
         if driver.lower().startswith(self.client):
             return driver
-        is_same = self.client.startswith(driver.lower())
-        return self.client if is_same else f"{self.client} with {driver}"
+        if self.client.startswith(driver.lower()):
+            return self.client
+        return f"{self.client} with {driver}"
 
     @property
     def is_java(self) -> bool:
@@ -110,7 +122,9 @@ class Connection:
     def writes_to_first_host(self) -> bool:
         """Whether the driver allows writes only on the first host."""
         option = self.option("failOverReadOnly")
-        return self.driver.writes_to_first_host if option is None else option.value != "false"
+        if option is None:
+            return self.driver.writes_to_first_host
+        return option.value != "false"
 
     @property
     def balances_load(self) -> bool:
@@ -136,10 +150,11 @@ class Connection:
         Connector/J has no default ``connectTimeout``. HikariCP passes its ``connectionTimeout`` as
         the login timeout (``PoolBase.setLoginTimeout``).
         """
-        if (self.client, self.directive.words[1]) != ("hikaricp", "Connector/J"):
+        if self.client != "hikaricp" or self.driver_name != "Connector/J":
             return self.driver.default_timeouts
+
         line = self.option("connectionTimeout")
-        timeout = line and _to_design_value(CONNECT_MS, line.value)
+        timeout = _to_design_value(CONNECT_MS, line.value) if line else None
         return {"connect-timeout": str(timeout or "30s")}
 
     @property
@@ -148,7 +163,7 @@ class Connection:
 
         In that case, all of the pool's options are visible in the file.
         """
-        return self.directive.words[3] in ("OPTIONS", "connect_args")
+        return self.form in ("OPTIONS", "connect_args")
 
     @property
     def hosts(self) -> tuple[str, ...]:
@@ -166,18 +181,27 @@ class Connection:
         return self.directive.last("near") is not None
 
     @property
+    def role_option(self) -> Directive | None:
+        """The option that selects a host by its role, if the driver has one and it is set."""
+        if self.driver.role is None:
+            return None
+        name, _ = self.driver.role
+        return self.option(name)
+
+    @property
     def is_for_reads(self) -> bool:
         """Whether its name or its options say that it is for reads only."""
-        role = self.driver.role and self.option(self.driver.role[0])
-        is_standby = bool(role and re.search("only|standby|secondary|slave", role.value, re.I))
-        return is_standby or self.directive.last(READER) is not None
+        role = self.role_option
+        if role and re.search("only|standby|secondary|slave", role.value, re.IGNORECASE):
+            return True
+        return self.directive.last(READER) is not None
 
     @property
     def is_remote(self) -> bool:
         """Whether the data store is on another machine, as far as the files show."""
-        return not self.is_in_same_compose_file and any(
-            not (is_local(host) or is_generic_host(host_of(host))) for host in self.hosts
-        )
+        if self.is_in_same_compose_file:
+            return False
+        return not all(is_local(host) or is_generic_host(host_of(host)) for host in self.hosts)
 
     def option(self, name: str) -> Directive | None:
         """Return the last option with this name."""
@@ -194,9 +218,10 @@ class Connection:
         values = {}
         for line in self.directive.inside:
             option = self.options.get(line.words[0])
-            if option is None:
+            if option is None or is_placeholder(line.value):
                 continue
-            value = None if is_placeholder(line.value) else _to_design_value(option, line.value)
+
+            value = _to_design_value(option, line.value)
             if option.key and value is not None:
                 values[option.key] = (None if value == "null" else value, line)
         return values
@@ -211,15 +236,19 @@ class Connection:
             "workers": 1,
         }
         explicit = {key: value for key, (value, _) in self.values.items()}
-        return _build_pool_spec(tuple({**base, **self.default_timeouts, **explicit}.items()))
+        values = {**base, **self.default_timeouts, **explicit}
+        return _build_pool_spec(tuple(values.items()))
 
     @property
     def lacks_read_timeout(self) -> bool:
         """Whether no option limits the wait for a reply."""
-        timeouts = (
-            name for name, option in self.options.items() if option.key in READ_TIMEOUT_KEYS
-        )
-        return not any((line := self.option(name)) and line.value.strip("0") for name in timeouts)
+        for name, option in self.options.items():
+            if option.key not in READ_TIMEOUT_KEYS:
+                continue
+            line = self.option(name)
+            if line and line.value.strip("0"):  # 0 disables the timeout
+                return False
+        return True
 
     @property
     def max_hang_s(self) -> float:
@@ -229,14 +258,17 @@ class Connection:
         timeout_ns = min(self.spec.read_timeout, self.spec.tcp_user_timeout)
         if not self.client:
             return to_seconds(timeout_ns)
-        return to_seconds(max(timeout_ns, Silence.of(self.spec, timeout_ns).ends_ns))
+
+        silence = Silence.of(self.spec, timeout_ns)
+        return to_seconds(max(timeout_ns, silence.ends_ns))
 
     def format_options(self, options: Mapping[str, str]) -> str:
         """Format additional driver options in the syntax of this file."""
-        form = self.directive.words[3]
-        if form in ("OPTIONS", "connect_args"):
+        form = self.form
+        if self.is_in_code:
             inner = ", ".join(f'"{name}": {_quote(value)}' for name, value in options.items())
             return f'"OPTIONS": {{{inner}}}' if form == "OPTIONS" else f"connect_args={{{inner}}}"
+
         assign = {"yaml": ": ", "ini": " = "}.get(form, "=")
         separator = {"URL": "&", "words": " "}.get(form, ", ")
         text = separator.join(f"{name}{assign}{value}" for name, value in options.items())
@@ -250,14 +282,20 @@ def _quote(value: str) -> str:
 def _to_design_value(option: Option, text: str) -> str | int | None:
     """Convert an option to its design value: ``null`` if disabled, None if invalid or ignored."""
     if not option.unit:
-        return int(text) if text.isdecimal() and int(text) else None
-    value_s = -1.0 if text == "None" else read_time(text.removeprefix("-"), option.unit)
+        is_positive_number = text.isdecimal() and int(text) > 0
+        return int(text) if is_positive_number else None
+
+    value_s = 0.0 if text == "None" else read_time(text.removeprefix("-"), option.unit)
     if value_s is None:
         return None
-    if value_s > 0 and not text.startswith("-"):
-        ignored = option.key == "max-lifetime" and value_s * 1000 < option.min_ms
-        return None if ignored else format_duration(from_seconds(value_s))
-    return "null" if option.key == "max-lifetime" else _KERNEL_TIMEOUTS.get(option.key)
+
+    is_lifetime = option.key == "max-lifetime"
+    is_positive = value_s > 0 and not text.startswith("-")
+    if not is_positive:
+        return "null" if is_lifetime else _KERNEL_TIMEOUTS.get(option.key)
+    if is_lifetime and value_s * 1000 < option.min_ms:
+        return None  # the pool uses its default instead
+    return format_duration(from_seconds(value_s))
 
 
 def connections(
@@ -265,10 +303,10 @@ def connections(
 ) -> Iterator[Connection]:
     """Yield all connections, or those to one kind of data store."""
     for config in deployment.of(APPLICATION_FILES):
-        candidates = map(Connection, config.root.each(keyword))
-        yield from (
-            connection for connection in candidates if store in ("", connection.driver.store)
-        )
+        for directive in config.root.each(keyword):
+            connection = Connection(directive)
+            if not store or connection.driver.store == store:
+                yield connection
 
 
 def list_writers(deployment: Deployment, store: str) -> list[Connection]:
@@ -278,13 +316,17 @@ def list_writers(deployment: Deployment, store: str) -> list[Connection]:
     PgBouncer that runs on each database server is ignored.
     """
     candidates = (*connections(deployment, store), *connections(deployment, store, HOST_VARIABLE))
-    writers = (
-        connection
-        for connection in candidates
-        if not connection.is_for_reads
-        and (connection.client != "pgbouncer" or connection.is_remote)
-    )
-    return sorted(writers, key=lambda connection: connection.client != "pgbouncer")
+    poolers = []
+    applications = []
+    for connection in candidates:
+        if connection.is_for_reads:
+            continue
+        if connection.client != "pgbouncer":
+            applications.append(connection)
+        elif connection.is_remote:
+            poolers.append(connection)
+
+    return poolers + applications
 
 
 def _add_to_draft(draft: Draft) -> None:
@@ -293,16 +335,23 @@ def _add_to_draft(draft: Draft) -> None:
         clients = [connection.client for connection in draft.connections(kind)]
         if draft.groups_of("pgbouncer") or "pgbouncer" in clients:
             draft.guesses.append("that PgBouncer never fails")
+
         writers = list_writers(draft.deployment, kind)
         if not writers:
             continue
+
+        simulated = writers[0]
+        is_host_variable = simulated.directive.words[0] == HOST_VARIABLE
         for store in draft.groups_of(*blocks):
             if store.name not in draft.blocks.get(store.block, {}):
                 continue
-            if "lookup" not in draft.stores[store.name]:  # else a connection has a published name
+
+            has_published_name = "lookup" in draft.stores[store.name]
+            if not has_published_name:
                 _route_client(draft, writers, store)
-            if writers[0].directive.words[0] != HOST_VARIABLE:
-                draft.stores[store.name] |= _infer_client_options(draft, writers[0])
+            if not is_host_variable:
+                draft.stores[store.name] |= _infer_client_options(draft, simulated)
+
     _report_pinned_names(draft)
 
 
@@ -316,6 +365,7 @@ def _report_pinned_names(draft: Draft) -> None:
             draft.stores[store]["resolver"] = Sourced("fixed", draft.origin(pin.line))
         elif is_used:
             unsimulated.setdefault(pin.name, []).append(pin.line)
+
     for name, lines in unsimulated.items():
         draft.decisive.append(f"that {name} is not pinned, despite {draft.place(lines[0])}")
 
@@ -323,97 +373,158 @@ def _report_pinned_names(draft: Draft) -> None:
 def _route_client(draft: Draft, writers: list[Connection], store: Group) -> None:
     """Replace the path that the servers' files offer, if the first connection takes another."""
     destinations = [find_destination(draft, connection, store) for connection in writers]
-    connection, (kind, hosts), use = writers[0], destinations[0], draft.stores[store.name]
+    connection = writers[0]
+    kind, hosts = destinations[0]
+    use = draft.stores[store.name]
     origin = draft.origin(connection.directive)
-    for other, destination in zip(writers, destinations, strict=True):
-        if (destination.kind == "servers") != (kind == "servers") and other.hosts:
-            is_pinned = find_pin(draft, other, store) is not None
-            (draft.decisive if is_pinned else draft.guesses).append(
-                f"that all clients connect as in {origin} ({draft.place(other.directive)} differs)"
-            )
-            break
-    follows_primary = "sentinel" if store.name in draft.blocks.get("sentinel", ()) else "hosts"
+
+    _report_other_path(draft, writers, destinations, store, origin)
     if kind == "consul":
-        guesses = draft.guesses if _is_patroni_leader(draft, hosts[0]) else draft.decisive
-        reason = "its Consul registration is not simulated"
-        if find_replica_service(draft, connection, store):
-            guess = f"that no replica passes the check of {hosts[0]}"
-            draft.ledger.assume_fixed("replicas-pass-the-check", or_guess=guess)
-        guesses.append(f"that {hosts[0]} ({origin}) follows the primary immediately ({reason})")
+        _report_consul_name(draft, connection, store, hosts[0], origin)
+
     if kind in ("consul", "sentinels"):
-        draft.stores[store.name] = {"resolver": Sourced(follows_primary, origin)}
+        resolver = "sentinel" if _has_sentinels(draft, store) else "hosts"
+        draft.stores[store.name] = {"resolver": Sourced(resolver, origin)}
     elif kind == "servers":
         resolver = _select_direct_resolver(draft, connection, store, hosts)
         draft.stores[store.name] = {"resolver": Sourced(resolver, origin)}
     elif kind == "proxy":
         _pin_to_proxy(draft, use, hosts, origin)
-    elif not hosts or all(draft.hosts[host] == ASSUMED for host in store.hosts):
+    elif hosts:
+        _report_unknown_host(draft, connection, store, hosts[0], origin)
+
+
+def _has_sentinels(draft: Draft, store: Group) -> bool:
+    return store.name in draft.blocks.get("sentinel", ())
+
+
+def _report_other_path(
+    draft: Draft,
+    writers: list[Connection],
+    destinations: list[Destination],
+    store: Group,
+    origin: str,
+) -> None:
+    """Report a guess if some connections name the servers directly, and others do not."""
+    is_first_direct = destinations[0].kind == "servers"
+    for other, destination in zip(writers, destinations, strict=True):
+        is_direct = destination.kind == "servers"
+        if is_direct == is_first_direct or not other.hosts:
+            continue
+
+        is_pinned = find_pin(draft, other, store) is not None
+        guesses = draft.decisive if is_pinned else draft.guesses
+        place = draft.place(other.directive)
+        guesses.append(f"that all clients connect as in {origin} ({place} differs)")
+        return
+
+
+def _report_consul_name(
+    draft: Draft, connection: Connection, store: Group, name: str, origin: str
+) -> None:
+    """Report the guess that a name in Consul always points to the primary."""
+    guesses = draft.guesses if _is_patroni_leader(draft, name) else draft.decisive
+    if find_replica_service(draft, connection, store):
+        guess = f"that no replica passes the check of {name}"
+        draft.ledger.assume_fixed("replicas-pass-the-check", or_guess=guess)
+
+    reason = "its Consul registration is not simulated"
+    guesses.append(f"that {name} ({origin}) follows the primary immediately ({reason})")
+
+
+def _report_unknown_host(
+    draft: Draft, connection: Connection, store: Group, name: str, origin: str
+) -> None:
+    """Report what is assumed about a host that is neither a known server nor a known proxy."""
+    if all(draft.hosts[host] == ASSUMED for host in store.hosts):
         return  # all servers are already reported as assumed
-    elif "haproxy" not in use and use["resolver"] not in ("router", "proxysql"):
+
+    use = draft.stores[store.name]
+    has_proxy = "haproxy" in use or use["resolver"] in ("router", "proxysql")
+    if not has_proxy:
         draft.doubts.append(
-            f"{origin}: {hosts[0]} is not a server in your files; it is assumed to be a "
+            f"{origin}: {name} is not a server in your files; it is assumed to be a "
             "proxy or an address that routes to the primary immediately"
         )
         has_address = draft.pods or draft.groups_of("keepalived", "vip-manager")
         if connection.is_remote and not has_address:
-            draft.decisive.append(f"that {hosts[0]} ({origin}) follows the primary")
+            draft.decisive.append(f"that {name} ({origin}) follows the primary")
     elif connection.is_remote and not draft.groups_of("keepalived", "vip-manager"):
         draft.guesses.append(f"that {host_of(connection.hosts[0])} ({origin}) is the proxy")
 
 
 def _is_patroni_leader(draft: Draft, name: str) -> bool:
     """Return whether Patroni registers its leader under this name in Consul."""
-    return any(
-        is_enabled(config.root.at("consul", "register_service"))
-        and name.startswith(f"{tag}.{config.root.text('scope')}.service.")
-        for config in draft.deployment.configs
-        for tag in ("master", "primary")
-    )
+    for config in draft.deployment.configs:
+        if is_enabled(config.root.at("consul", "register_service")):
+            scope = config.root.text("scope")
+            if name.startswith((f"master.{scope}.service.", f"primary.{scope}.service.")):
+                return True
+    return False
 
 
 def _pin_to_proxy(draft: Draft, use: dict[str, Any], hosts: tuple[str, ...], origin: str) -> None:
     """Make the client use the one proxy host that it names, and not a virtual IP in front of it."""
-    proxies = [proxy for block in PROXY_BLOCKS for proxy in draft.blocks.get(block, {}).values()]
-    if len(hosts) == 1:
-        for proxy in proxies:
+    if len(hosts) != 1:
+        return
+
+    for block in PROXY_BLOCKS:
+        for proxy in draft.blocks.get(block, {}).values():
             listed = proxy["hosts"]
-            if hosts[0] in listed.value:
-                ordered = sorted(listed.value, key=lambda host: host != hosts[0])
-                proxy["hosts"] = Sourced(ordered, listed.origin)
-                use |= {"resolver": Sourced("fixed", origin)} if "haproxy" in use else {}
+            if hosts[0] not in listed.value:
+                continue
+
+            # A client without a local proxy uses the first one.
+            proxy["hosts"] = Sourced(_move_to_front(listed.value, hosts[0]), listed.origin)
+            if "haproxy" in use:
+                use["resolver"] = Sourced("fixed", origin)
+
+
+def _move_to_front(hosts: Iterable[str], first: str) -> list[str]:
+    return sorted(hosts, key=lambda host: host != first)
 
 
 def _select_direct_resolver(
     draft: Draft, connection: Connection, store: Group, hosts: tuple[str, ...]
 ) -> str:
     """Return the resolver of a connection that names servers of the store."""
-    origin, role = draft.place(connection.directive), connection.driver.role
+    origin = draft.place(connection.directive)
     if len(hosts) == 1:
         if hosts[0] != store.hosts[0]:
             _start_as_primary(draft, store, hosts[0], origin)
         return "fixed"
+
     if store.block == "redis":
-        return "sentinel" if store.name in draft.blocks.get("sentinel", ()) else "fixed"
-    is_mysql = connection.driver.store == "mysql"
-    if is_mysql and connection.is_java and not connection.writes_to_first_host:
-        if connection.balances_load or connection.uses_fallback_host:
-            behaviour = (
-                "sends writes to all hosts, read-only or not"
-                if connection.balances_load
-                else "keeps trying the first host"
-            )
-            draft.omitted.append(
-                f"{origin}: the driver {behaviour}. "
-                "In the simulation, the driver stays with the first host that responds"
-            )
+        return "sentinel" if _has_sentinels(draft, store) else "fixed"
+
+    is_connector_j = connection.driver.store == "mysql" and connection.is_java
+    if is_connector_j and not connection.writes_to_first_host:
+        _report_multi_host_mode(draft, connection, origin)
         return "first-host"
-    return "hosts" if role is not None and connection.option(role[0]) is not None else "fixed"
+
+    return "fixed" if connection.role_option is None else "hosts"
+
+
+def _report_multi_host_mode(draft: Draft, connection: Connection, origin: str) -> None:
+    """Report how Connector/J differs from the resolver ``first-host``, if it does."""
+    if connection.balances_load:
+        behaviour = "sends writes to all hosts, read-only or not"
+    elif connection.uses_fallback_host:
+        behaviour = "keeps trying the first host"
+    else:
+        return
+
+    draft.omitted.append(
+        f"{origin}: the driver {behaviour}. "
+        "In the simulation, the driver stays with the first host that responds"
+    )
 
 
 def _start_as_primary(draft: Draft, store: Group, host: str, origin: str) -> None:
     """Make the only server that clients know the first primary, unless the files name another."""
     block = draft.blocks[store.block][store.name]
-    hosts = sorted(store.hosts, key=lambda other: other != host)
+    hosts = _move_to_front(store.hosts, host)
+
     if "members" in block:
         block["members"] = Sourced(hosts, block["members"].origin)
     elif store.name in draft.blocks.get("patroni", ()):
@@ -427,12 +538,11 @@ def _infer_client_options(draft: Draft, connection: Connection) -> dict[str, Sou
     """Return the ``client`` option, and the options that override that client's defaults."""
     origin = draft.origin(connection.directive)
     options: dict[str, Sourced] = {}
+
     if connection.client:
         options["client"] = Sourced(connection.client, origin)
-        options |= {
-            key: Sourced(value, connection.name)
-            for key, value in connection.default_timeouts.items()
-        }
+        for key, timeout in connection.default_timeouts.items():
+            options[key] = Sourced(timeout, connection.name)
     else:
         if connection.driver.store != "redis" or connection.driver.clients:
             draft.guesses.append("the client library and its defaults (set it with --client)")
@@ -440,9 +550,12 @@ def _infer_client_options(draft: Draft, connection: Connection) -> dict[str, Sou
                 f"{origin} does not identify the client library. Specify yours, for example with "
                 f"--client {connection.driver.similar_client}"
             )
-        for key in ("connect_timeout", "read_timeout"):
-            timeout = format_duration(getattr(connection.spec, key))
-            options[key.replace("_", "-")] = Sourced(timeout, f"{ASSUMED}, as no file sets it")
+
+        assumed = f"{ASSUMED}, as no file sets it"
+        spec = connection.spec
+        options["connect-timeout"] = Sourced(format_duration(spec.connect_timeout), assumed)
+        options["read-timeout"] = Sourced(format_duration(spec.read_timeout), assumed)
+
     for key, (value, line) in connection.values.items():
         options[key] = Sourced(value, draft.origin(line))
     return options
@@ -459,11 +572,17 @@ def _to_configs(writer: DesignFileBuilder, store: str) -> Iterator[Config]:
 
     if store:
         return
+
     design = writer.design
+    lines = []
+    for path, pin in find_design_pins(design):
+        lines.append(writer.line(path, "pinned", pin.problem, pin.instead))
+
     origin = "drafted" if design.provenance else "written"
-    lines = [writer.line(path, "pinned", *pin) for path, pin in find_design_pins(design)]
     for word, find in FINDERS.items():
-        lines += (writer.line(path, word, *texts, origin) for path, *texts in find(design))
+        for end in find(design):
+            lines.append(writer.line(end.path, word, end.problem, end.instead, origin))
+
     if lines:
         yield writer.config(APPLICATION_FILES, ["applications"], lines)
 

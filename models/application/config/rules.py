@@ -35,8 +35,8 @@ _HANG_CONSEQUENCE: Final = (
     "in a design to simulate this."
 )
 
-
 _ONE_ADDRESS: Final = "one address that routes to the primary"
+_FAILOVER: Final = "https://dev.mysql.com/doc/connector-j/en/connector-j-config-failover.html"
 
 
 def _format_minutes(time_s: float) -> str:
@@ -47,13 +47,12 @@ def _find_missing_read_timeouts(deployment: Deployment, *, java: bool) -> Iterat
     """Yield a violation for each distinct connection that has no read timeout."""
     groups: dict[tuple[str, str, str], list[Mark]] = {}
     for connection in connections(deployment):
-        if (
-            connection.is_java is java
-            and connection.is_remote
-            and connection.lacks_read_timeout
-            and connection.max_hang_s > _LONG_S
-        ):
-            groups.setdefault(_describe_hang(connection), []).append(connection.mark)
+        if connection.is_java != java or not connection.is_remote:
+            continue
+        if connection.lacks_read_timeout and connection.max_hang_s > _LONG_S:
+            description = _describe_hang(connection)
+            groups.setdefault(description, []).append(connection.mark)
+
     for (values, instead, source), marks in groups.items():
         suffix = f" (and {len(marks) - 1} more like it)" if len(marks) > 1 else ""
         yield Breach(marks[0], values + suffix, instead, source)
@@ -61,24 +60,24 @@ def _find_missing_read_timeouts(deployment: Deployment, *, java: bool) -> Iterat
 
 def _describe_hang(connection: Connection) -> tuple[str, str, str]:
     """Return how long a connection can hang, the suggested fix, and its documentation URL."""
-    driver, unset = connection.driver, ""
+    driver = connection.driver
+    subject = connection.name
     if driver.code:
         instead = f"{driver.code} {driver.code_location}"
     else:
         instead = connection.format_options(driver.advised)
-        name = next(
-            name for name in driver.advised if connection.options[name].key in READ_TIMEOUT_KEYS
-        )
-        unset = f", {name} not set"
+        options = connection.options
+        timeouts = [name for name in driver.advised if options[name].key in READ_TIMEOUT_KEYS]
+        subject += f", {timeouts[0]} not set"
+
     if driver.clients:
-        instead = f"{instead} for {driver.clients}; for other clients, pass --client"
-    if KERNEL not in instead and "tcp_user_timeout" not in instead:
+        instead += f" for {driver.clients}; for other clients, pass --client"
+    is_tcp_timeout = KERNEL in instead or "tcp_user_timeout" in instead
+    if not is_tcp_timeout:
         instead += "; this also aborts slow queries, so allow 3 times your slowest query"
-    return (
-        f"{connection.name}{unset}: up to {_format_minutes(connection.max_hang_s)}",
-        instead,
-        driver.source,
-    )
+
+    values = f"{subject}: up to {_format_minutes(connection.max_hang_s)}"
+    return values, instead, driver.source
 
 
 @rule("error", _HANG_TITLE, happens=_HANG_CONSEQUENCE, source=KERNEL_DOCS, effect="simulated")
@@ -106,12 +105,15 @@ def timeout_in_milliseconds(deployment: Deployment) -> Iterator[Breach]:
     for connection in connections(deployment):
         for name, option in connection.options.items():
             line = connection.option(name)
-            if not line or option.unit != "s" or "timeout" not in name.lower():
+            is_timeout_in_seconds = option.unit == "s" and "timeout" in name.lower()
+            if not line or not is_timeout_in_seconds or not line.value.isdecimal():
                 continue
-            if line.value.isdecimal() and int(line.value) and line.value.endswith("000"):
-                text = "".join(line.words[1:])
-                values = f"{text} is {int(line.value) / 3600:.2g} hours"
-                instead = f"{line.words[1]}{int(line.value) // 1000}"
+
+            value_s = int(line.value)
+            if value_s > 0 and line.value.endswith("000"):
+                setting = "".join(line.words[1:])
+                values = f"{setting} is {value_s / 3600:.2g} hours"
+                instead = f"{line.words[1]}{value_s // 1000}"
                 yield Breach(line.mark, values, instead, connection.source)
 
 
@@ -130,11 +132,16 @@ def timeout_in_seconds(deployment: Deployment) -> Iterator[Breach]:
             line = connection.option(name)
             if not line or option.unit != "ms" or not line.value.isdecimal():
                 continue
+
             value_ms = int(line.value)
             # 1800 was meant as seconds; 15000 is too short, but was meant as milliseconds.
             looks_like_seconds = value_ms < 1000 or value_ms % 1000 != 0
-            if looks_like_seconds and 0 < value_ms < option.min_ms <= value_ms * 1000:
-                values = f"{''.join(line.words[1:])} is {format_seconds(int(line.value) / 1000)}"
+            is_too_short = 0 < value_ms < option.min_ms
+            is_valid_as_seconds = value_ms * 1000 >= option.min_ms
+
+            if looks_like_seconds and is_too_short and is_valid_as_seconds:
+                setting = "".join(line.words[1:])
+                values = f"{setting} is {format_seconds(value_ms / 1000)}"
                 instead = f"{line.words[1]}{line.value}000"
                 source = connection.source if name in connection.driver.options else ""
                 yield Breach(line.mark, values, instead, source)
@@ -154,39 +161,54 @@ def takes_any_host(deployment: Deployment) -> Iterator[Breach]:
     Read pools that use load balancing are exempt. So are connections to proxies, which are
     recognised by their port.
     """
+    yield from _find_first_host_writers(deployment)
+    yield from _find_missing_role_options(deployment)
+
+
+def _find_first_host_writers(deployment: Deployment) -> Iterator[Breach]:
     for connection in connections(deployment):
-        if len(connection.hosts) > 1 and connection.writes_to_first_host:
-            values = (
-                f"{len(connection.hosts)} hosts, and {connection.name} writes only to the first"
-            )
-            instead = _ONE_ADDRESS
-            if any(map(is_galera, mysql_servers(deployment))) and not connection.option(
-                MULTI_HOST_MODE
-            ):
-                # Every node of Galera accepts writes.
-                instead = connection.format_options(
-                    {"failOverReadOnly": "false"} | dict.fromkeys(FALL_BACK, "0")
-                )
-            yield Breach(connection.mark, values, instead, _FAILOVER)
-    databases = {"5432", *(address.port for address in deployment.listening["postgresql"])}
+        if len(connection.hosts) < 2 or not connection.writes_to_first_host:
+            continue
+
+        instead = _ONE_ADDRESS
+        has_galera = any(is_galera(server) for server in mysql_servers(deployment))
+        if has_galera and not connection.option(MULTI_HOST_MODE):
+            # Every node of Galera accepts writes.
+            options = {"failOverReadOnly": "false"} | dict.fromkeys(FALL_BACK, "0")
+            instead = connection.format_options(options)
+
+        values = f"{len(connection.hosts)} hosts, and {connection.name} writes only to the first"
+        yield Breach(connection.mark, values, instead, _FAILOVER)
+
+
+def _find_missing_role_options(deployment: Deployment) -> Iterator[Breach]:
+    server_ports = {"5432", *(address.port for address in deployment.listening["postgresql"])}
     for connection in connections(deployment):
+        if len(connection.hosts) < 2 or connection.driver.role is None:
+            continue
+
         ports = {address_of(host, "5432").port for host in connection.hosts}
-        if (
-            len(connection.hosts) < 2
-            or connection.driver.role is None
-            or not ports <= databases - deployment.proxied
-        ):
+        is_direct = ports <= server_ports - deployment.proxied
+        if not is_direct or _enables_load_balancing(connection):
             continue
+
         name, primary = connection.driver.role
-        target, balancing = connection.option(name), connection.option("load_balance_hosts")
-        if is_enabled(connection.option("loadBalanceHosts")) or (
-            balancing and balancing.value != "disable"
-        ):
-            continue
-        if target is None or target.value == "any":
-            values = f"{len(connection.hosts)} hosts, {name} any{'' if target else ' (default)'}"
+        role = connection.option(name)
+        if role is None or role.value == "any":
+            values = f"{len(connection.hosts)} hosts, {name} any"
+            if role is None:
+                values += " (default)"
+            mark = role.mark if role else connection.mark
             instead = connection.format_options({name: primary})
-            yield Breach((target or connection).mark, values, instead, connection.source)
+            yield Breach(mark, values, instead, connection.source)
+
+
+def _enables_load_balancing(connection: Connection) -> bool:
+    """Return whether the load-balancing option of pgjdbc or libpq is on."""
+    if is_enabled(connection.option("loadBalanceHosts")):
+        return True
+    option = connection.option("load_balance_hosts")
+    return option is not None and option.value != "disable"
 
 
 @rule(
@@ -200,15 +222,20 @@ def bypasses_failover(deployment: Deployment) -> Iterator[Breach]:
     """Find pinned names, and clients that name only one of several servers or proxies."""
     for config in deployment.of(APPLICATION_FILES):
         for line in config.root.each("pinned"):
-            yield Breach(line.mark, line.words[1], line.words[2])
+            _, problem, instead = line.words
+            yield Breach(line.mark, problem, instead)
+
     pinned_names = find_pinned_names(deployment.inventory)
-    yield from map(_describe_pinned_name, pinned_names)
+    for pinned in pinned_names:
+        yield _describe_pinned_name(pinned)
+
     reported = {pinned.pin.line for pinned in pinned_names}
     for connection in deployment.writers:
         for store in deployment.inventory.groups_of(*STORE_BLOCKS[connection.driver.store]):
             pin = find_pin(deployment.inventory, connection, store)
             if pin is None:
                 continue
+
             answer = deployment.lookups.find_certain_pin(connection.mark, connection.names[0])
             if answer is None:
                 yield Breach(connection.mark, pin.problem, pin.instead)
@@ -222,6 +249,7 @@ def _describe_pinned_name(pinned: PinnedName) -> Breach:
     values = f"{line.mark.source} pins {name} to {address}"
     if not pinned.is_used:
         values += "; no client in these files looks it up there"
+
     return Breach(
         line.mark,
         values,
@@ -230,9 +258,6 @@ def _describe_pinned_name(pinned: PinnedName) -> Breach:
         level=None if pinned.is_used else "notice",
         title="A fixed address overrides a name that should follow the failover",
     )
-
-
-_FAILOVER: Final = "https://dev.mysql.com/doc/connector-j/en/connector-j-config-failover.html"
 
 
 @rule(
@@ -245,15 +270,19 @@ _FAILOVER: Final = "https://dev.mysql.com/doc/connector-j/en/connector-j-config-
 )
 def balances_over_replicas(deployment: Deployment) -> Iterator[Breach]:
     """Find deployments without Galera whose MySQL connections are all load-balanced."""
-    servers, mysql_connections = [*mysql_servers(deployment)], [*connections(deployment, "mysql")]
-    if not servers or any(map(is_galera, servers)):
+    servers = list(mysql_servers(deployment))
+    if not servers or any(is_galera(server) for server in servers):
         return
+
+    mysql_connections = list(connections(deployment, "mysql"))
     if not all(connection.balances_load for connection in mysql_connections):
         return  # the balanced ones may be for readers
-    ports = {"3306", *(address.port for address in deployment.listening["mysql"])}
-    ports -= deployment.proxied
+
+    server_ports = {"3306", *(address.port for address in deployment.listening["mysql"])}
+    server_ports -= deployment.proxied
     for connection in mysql_connections:
-        if {address_of(host, "3306").port for host in connection.hosts} <= ports:
+        ports = {address_of(host, "3306").port for host in connection.hosts}
+        if ports <= server_ports:
             values = f"loadbalance over {len(connection.hosts)} hosts, of which one accepts writes"
             yield Breach(connection.mark, values, _ONE_ADDRESS)
 
@@ -284,34 +313,33 @@ def retries_first_host(deployment: Deployment) -> Iterator[Breach]:
 def no_connect_timeout(deployment: Deployment) -> Iterator[Breach]:
     """Find drivers that try the next host only after minutes, or never."""
     for connection in connections(deployment):
-        if (
-            len(connection.hosts) < 2
-            or not (connection.driver.role or connection.is_java)
-            or connection.writes_to_first_host
-        ):
-            continue  # most clients support only one host, or write only to the first
-        count, waits_s = (
-            f"{len(connection.hosts)} hosts",
-            to_seconds(connection.spec.connect_timeout),
-        )
-        min_version = connection.driver.skips_silent_since
-        if min_version == "never":
-            values = (
-                f"{count}, and {connection.name} has one timeout for all of them: {waits_s:.0f} s"
-            )
-            yield Breach(connection.mark, values, _ONE_ADDRESS, connection.source)
-            continue
-        names = [
-            name for name, option in connection.options.items() if option.key == "connect-timeout"
-        ]
-        if waits_s > _LONG_TO_CONNECT_S and names and not connection.option(names[0]):
-            values = f"{count}, {names[0]} not set: {_format_minutes(waits_s)} for each"
-            instead = connection.format_options(
-                {names[0]: "5" if connection.options[names[0]].unit == "s" else "5000"}
-            )
-            if min_version:
-                instead += f", with {min_version} or later; with older ones, {_ONE_ADDRESS}"
-            yield Breach(connection.mark, values, instead, connection.source)
+        # Most clients support only one host, or write only to the first.
+        supports_host_list = connection.driver.role is not None or connection.is_java
+        if len(connection.hosts) > 1 and supports_host_list and not connection.writes_to_first_host:
+            yield from _check_connect_timeout(connection)
+
+
+def _check_connect_timeout(connection: Connection) -> Iterator[Breach]:
+    hosts = f"{len(connection.hosts)} hosts"
+    wait_s = to_seconds(connection.spec.connect_timeout)
+    min_version = connection.driver.skips_silent_since
+    if min_version == "never":
+        values = f"{hosts}, and {connection.name} has one timeout for all of them: {wait_s:.0f} s"
+        yield Breach(connection.mark, values, _ONE_ADDRESS, connection.source)
+        return
+
+    options = connection.options
+    name = next((name for name in options if options[name].key == "connect-timeout"), None)
+    if wait_s <= _LONG_TO_CONNECT_S or name is None or connection.option(name):
+        return
+
+    five_seconds = "5" if options[name].unit == "s" else "5000"
+    instead = connection.format_options({name: five_seconds})
+    if min_version:
+        instead += f", with {min_version} or later; with older ones, {_ONE_ADDRESS}"
+
+    values = f"{hosts}, {name} not set: {_format_minutes(wait_s)} for each"
+    yield Breach(connection.mark, values, instead, connection.source)
 
 
 @rule(
@@ -325,7 +353,7 @@ def timeout_as_text(deployment: Deployment) -> Iterator[Breach]:
     """Find ``timeout`` in a SQLAlchemy URL for asyncpg."""
     for connection in connections(deployment, "postgresql"):
         line = connection.option("timeout")
-        if connection.directive.words[1] == "asyncpg" and line and line.words[1] == "timeout=":
+        if connection.driver_name == "asyncpg" and line and line.words[1] == "timeout=":
             instead = f'connect_args={{"timeout": {line.value}}} where the engine is created'
             yield Breach(line.mark, f"timeout={line.value} in the URL", instead)
 
@@ -344,11 +372,8 @@ _RECYCLE_OPTION: Final = {"sqlalchemy": "pool_recycle=300", "django": '"CONN_MAX
 def keeps_connections(deployment: Deployment) -> Iterator[Breach]:
     """Find pools that are configured in code without a maximum connection lifetime."""
     for connection in connections(deployment):
-        if (
-            connection.client in _RECYCLE_OPTION
-            and connection.is_in_code
-            and connection.spec.max_lifetime is None
-        ):
+        shows_pool_options = connection.client in _RECYCLE_OPTION and connection.is_in_code
+        if shows_pool_options and connection.spec.max_lifetime is None:
             yield Breach(
                 connection.mark,
                 f"{connection.name}: no maximum lifetime",

@@ -51,9 +51,12 @@ def connection(
 
     If the client is unknown, the settings of every driver that supports the URL scheme are kept.
     """
-    candidate_drivers = find_driver_names(driver) if driver.endswith("://") else ()
-    relevant = {name for reader in (driver, *candidate_drivers) for name in DRIVERS[reader].options}
+    relevant = set(DRIVERS[driver].options)
     relevant.update(POOLS.get(client, {}))
+    if driver.endswith("://"):
+        for candidate in find_driver_names(driver):
+            relevant.update(DRIVERS[candidate].options)
+
     inside = [
         Directive((setting.name, setting.prefix, setting.value), setting.mark)
         for setting in settings
@@ -71,16 +74,22 @@ def extend_connection(
     settings: Iterable[Setting],
 ) -> Directive:
     """Add settings to a connection; ``drivers`` maps generic URL schemes to drivers."""
-    driver = drivers.get(directive.words[1], directive.words[1])
-    markers = [line for line in directive.inside[1:] if len(line.words) == 1]
-    existing = [
-        Setting(line.words[0], line.words[1], line.value, line.mark)
-        for line in directive.inside[1:]
-        if line not in markers
-    ]
-    hosts = directive.inside[0].words[1:]
+    keyword, old_driver, *_ = directive.words
+    host_list, *lines = directive.inside
+
+    markers = []
+    existing = []
+    for line in lines:
+        if len(line.words) == 1:
+            markers.append(line)
+        else:
+            name, prefix, *_ = line.words
+            existing.append(Setting(name, prefix, line.value, line.mark))
+
+    driver = drivers.get(old_driver, old_driver)
+    hosts = host_list.words[1:]
     new = connection(driver, client, form, hosts, [*existing, *settings], directive.mark)
-    return Directive((directive.words[0], *new.words[1:]), new.mark, (*new.inside, *markers))
+    return Directive((keyword, *new.words[1:]), new.mark, (*new.inside, *markers))
 
 
 def assign_client(client: str, root: Directive) -> Directive:
@@ -90,14 +99,13 @@ def assign_client(client: str, root: Directive) -> Directive:
     """
 
     def assign(directive: Directive) -> Directive:
-        _, url, current_client, form = directive.words
-        reader = (
-            None if current_client or not url.endswith("://") else find_driver_name(url, client)
-        )
-        return (
-            directive
-            if reader is None
-            else extend_connection(directive, {url: reader}, client, cast(Form, form), ())
-        )
+        _, scheme, current_client, form = directive.words
+        if current_client or not scheme.endswith("://"):
+            return directive
+
+        driver = find_driver_name(scheme, client)
+        if driver is None:
+            return directive
+        return extend_connection(directive, {scheme: driver}, client, cast(Form, form), settings=())
 
     return replace(root, inside=tuple(map(assign, root.inside)))

@@ -84,10 +84,10 @@ def driver_without_timeout(
 ) -> Driver:
     """Build the driver of a client that has no read timeout and relies on the TCP timeout."""
     return Driver(
-        store,
-        client,
-        KERNEL_DOCS,
-        options or {},
+        store=store,
+        similar_client=client,
+        source=KERNEL_DOCS,
+        options=options or {},
         code=KERNEL,
         code_location="in the sysctl settings of the application's host or container, which "
         f"limits the wait to 2 min ({client} has no such option)",

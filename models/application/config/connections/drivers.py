@@ -40,11 +40,11 @@ _SOCKET_MS: Final = {"socketTimeout": "30000", "connectTimeout": "5000"}
 _SOCKET: Final = {"socket_timeout": READ_S, "socket_connect_timeout": CONNECT_S}
 
 _LIBPQ_DRIVER: Final = Driver(
-    "postgresql",
-    "sqlalchemy",
-    _LIBPQ_MANUAL,
-    _LIBPQ,
-    {"connect_timeout": "5", "tcp_user_timeout": "30000"},
+    store="postgresql",
+    similar_client="sqlalchemy",
+    source=_LIBPQ_MANUAL,
+    options=_LIBPQ,
+    advised={"connect_timeout": "5", "tcp_user_timeout": "30000"},
     role=_READ_WRITE,
 )
 
@@ -55,97 +55,97 @@ DRIVERS: Final[Mapping[str, Driver]] = {
     # asyncpg/connection.py, connect: both timeouts are arguments, which SQLAlchemy also reads from
     # a URL. SQLAlchemy then passes timeout as a string, which makes every connection attempt fail.
     "asyncpg": Driver(
-        "postgresql",
-        "asyncpg",
-        "https://magicstack.github.io/asyncpg/current/api/index.html",
-        {
+        store="postgresql",
+        similar_client="asyncpg",
+        source="https://magicstack.github.io/asyncpg/current/api/index.html",
+        options={
             "timeout": CONNECT_S,
             "command_timeout": READ_S,
             "target_session_attrs": Option(),
         },
-        {"command_timeout": "30"},
+        advised={"command_timeout": "30"},
         default_timeouts={"connect-timeout": "60s"},
         role=_READ_WRITE,
         skips_silent_since="never",
     ),
     # PGProperty.java
     "pgjdbc": Driver(
-        "postgresql",
-        "hikaricp",
-        "https://jdbc.postgresql.org/documentation/use/#connection-parameters",
-        {
+        store="postgresql",
+        similar_client="hikaricp",
+        source="https://jdbc.postgresql.org/documentation/use/#connection-parameters",
+        options={
             "connectTimeout": CONNECT_S,
             "socketTimeout": READ_S,
             "loginTimeout": Option("s"),
             "targetServerType": Option(),
             "loadBalanceHosts": Option(),
         },
-        {"socketTimeout": "30"},
+        advised={"socketTimeout": "30"},
         role=("targetServerType", "primary"),
     ),
     "Connector/J": Driver(
-        "mysql",
-        "go-sql-driver",
-        "https://dev.mysql.com/doc/connector-j/en/connector-j-connp-props-networking.html",
-        {**_CONNECTOR_J, **dict.fromkeys(FALL_BACK, Option())},
-        _SOCKET_MS,
+        store="mysql",
+        similar_client="go-sql-driver",
+        source="https://dev.mysql.com/doc/connector-j/en/connector-j-connp-props-networking.html",
+        options={**_CONNECTOR_J, **dict.fromkeys(FALL_BACK, Option())},
+        advised=_SOCKET_MS,
         writes_to_first_host=True,
     ),
     # Configuration.java: connectTimeout
     "MariaDB Connector/J": Driver(
-        "mysql",
-        "go-sql-driver",
-        "https://mariadb.com/docs/connectors/mariadb-connector-j/about-mariadb-connector-j",
-        _CONNECTOR_J,  # failOverReadOnly for jdbc:mariadb:replication
-        _SOCKET_MS,
+        store="mysql",
+        similar_client="go-sql-driver",
+        source="https://mariadb.com/docs/connectors/mariadb-connector-j/about-mariadb-connector-j",
+        options=_CONNECTOR_J,  # failOverReadOnly for jdbc:mariadb:replication
+        advised=_SOCKET_MS,
         default_timeouts={"connect-timeout": "30s"},
     ),
     # pymysql/connections.py, Connection
     "PyMySQL": Driver(
-        "mysql",
-        "go-sql-driver",
-        "https://pymysql.readthedocs.io/en/latest/modules/connections.html",
-        {"connect_timeout": CONNECT_S, "read_timeout": READ_S},
-        {"read_timeout": "30"},
+        store="mysql",
+        similar_client="go-sql-driver",
+        source="https://pymysql.readthedocs.io/en/latest/modules/connections.html",
+        options={"connect_timeout": CONNECT_S, "read_timeout": READ_S},
+        advised={"read_timeout": "30"},
         default_timeouts={"connect-timeout": "10s"},
     ),
     "mysqlclient": Driver(
-        "mysql",
-        "go-sql-driver",
-        "https://mysqlclient.readthedocs.io/user_guide.html",
-        {"connect_timeout": CONNECT_S, "read_timeout": READ_S},
-        {"connect_timeout": "5", "read_timeout": "30"},
+        store="mysql",
+        similar_client="go-sql-driver",
+        source="https://mysqlclient.readthedocs.io/user_guide.html",
+        options={"connect_timeout": CONNECT_S, "read_timeout": READ_S},
+        advised={"connect_timeout": "5", "read_timeout": "30"},
     ),
     # lib/mysql2/client.rb, initialize
     "mysql2 for Ruby": Driver(
-        "mysql",
-        "go-sql-driver",
-        "https://github.com/brianmario/mysql2#connection-options",
-        {"connect_timeout": CONNECT_S, "read_timeout": READ_S},
-        {"connect_timeout": "5", "read_timeout": "30"},
+        store="mysql",
+        similar_client="go-sql-driver",
+        source="https://github.com/brianmario/mysql2#connection-options",
+        options={"connect_timeout": CONNECT_S, "read_timeout": READ_S},
+        advised={"connect_timeout": "5", "read_timeout": "30"},
         default_timeouts={"connect-timeout": "120s"},
     ),
     "PgBouncer": Driver(
-        "postgresql",
-        "pgbouncer",
-        "https://github.com/pgbouncer/pgbouncer/blob/master/doc/config.md#tcp_user_timeout",
-        {
+        store="postgresql",
+        similar_client="pgbouncer",
+        source="https://github.com/pgbouncer/pgbouncer/blob/master/doc/config.md#tcp_user_timeout",
+        options={
             "server_connect_timeout": CONNECT_S,
             "query_timeout": READ_S,
             "tcp_user_timeout": TCP_MS,
             "server_lifetime": Option("s", "max-lifetime"),
             "server_login_retry": Option("s", "retry-interval"),
-            "default_pool_size": Option("", "pool-size"),
+            "default_pool_size": Option(key="pool-size"),
         },
-        {"tcp_user_timeout": "30000"},
+        advised={"tcp_user_timeout": "30000"},
     ),
     # redis/_defaults.py since version 8, redis/connection.py before
     "redis-py": Driver(
-        "redis",
-        "redis-py-7",
-        "https://redis.readthedocs.io/en/stable/connections.html",
-        _SOCKET,
-        {"socket_timeout": "5", "socket_connect_timeout": "5"},
+        store="redis",
+        similar_client="redis-py-7",
+        source="https://redis.readthedocs.io/en/stable/connections.html",
+        options=_SOCKET,
+        advised={"socket_timeout": "5", "socket_connect_timeout": "5"},
     ),
     # A command timeout fails the command but keeps the connection. tcpUserTimeout
     # (SocketOptions.java) needs a netty module that Spring Boot lacks: without it, lettuce 7
@@ -154,36 +154,36 @@ DRIVERS: Final[Mapping[str, Driver]] = {
         "redis", "lettuce", {"timeout": Option("ms"), "connectTimeout": CONNECT_MS}
     ),
     "Jedis": Driver(
-        "redis",
-        "jedis",
-        "https://docs.spring.io/spring-boot/reference/features/external-config.html",
-        {"timeout": READ_MS, "connectTimeout": CONNECT_MS},
-        {"timeout": "5s"},
+        store="redis",
+        similar_client="jedis",
+        source="https://docs.spring.io/spring-boot/reference/features/external-config.html",
+        options={"timeout": READ_MS, "connectTimeout": CONNECT_MS},
+        advised={"timeout": "5s"},
     ),
     # URLs that any client may read
     "postgresql://": Driver(
-        "postgresql",
-        "sqlalchemy",
-        _LIBPQ_MANUAL,
-        {**_LIBPQ, "command_timeout": READ_S, "query_timeout": READ_MS},
-        {"connect_timeout": "5", "tcp_user_timeout": "30000"},
+        store="postgresql",
+        similar_client="sqlalchemy",
+        source=_LIBPQ_MANUAL,
+        options={**_LIBPQ, "command_timeout": READ_S, "query_timeout": READ_MS},
+        advised={"connect_timeout": "5", "tcp_user_timeout": "30000"},
         role=_READ_WRITE,
         clients="psycopg, Django and SQLAlchemy",
     ),
     "mysql://": Driver(
-        "mysql",
-        "go-sql-driver",
-        "https://pymysql.readthedocs.io/en/latest/modules/connections.html",
-        {"read_timeout": READ_S, "readTimeout": Option("", "read-timeout"), **_JAVA_MS},
-        {"read_timeout": "30"},
+        store="mysql",
+        similar_client="go-sql-driver",
+        source="https://pymysql.readthedocs.io/en/latest/modules/connections.html",
+        options={"read_timeout": READ_S, "readTimeout": Option(key="read-timeout"), **_JAVA_MS},
+        advised={"read_timeout": "30"},
         clients="PyMySQL",
     ),
     "redis://": Driver(
-        "redis",
-        "redis-py-7",
-        "https://redis.readthedocs.io/en/stable/connections.html",
-        {**_SOCKET, "timeout": Option("", "read-timeout")},
-        {"socket_timeout": "5", "socket_connect_timeout": "5"},
+        store="redis",
+        similar_client="redis-py-7",
+        source="https://redis.readthedocs.io/en/stable/connections.html",
+        options={**_SOCKET, "timeout": Option(key="read-timeout")},
+        advised={"socket_timeout": "5", "socket_connect_timeout": "5"},
         clients="redis-py below 8",
     ),
     # Clients that a URL does not identify. Each lists only its own options, because many pass
@@ -191,10 +191,10 @@ DRIVERS: Final[Mapping[str, Driver]] = {
     # _parse_connect_dsn_and_args: unknown URL options become server settings. connection.py,
     # connect: one timeout covers all hosts.
     "asyncpg's pool": Driver(
-        "postgresql",
-        "asyncpg",
-        "https://magicstack.github.io/asyncpg/current/api/index.html",
-        _ROLE,
+        store="postgresql",
+        similar_client="asyncpg",
+        source="https://magicstack.github.io/asyncpg/current/api/index.html",
+        options=_ROLE,
         code="command_timeout=30",
         code_location="in the arguments of create_pool",
         role=_READ_WRITE,
@@ -202,70 +202,70 @@ DRIVERS: Final[Mapping[str, Driver]] = {
     ),
     # pg 8, lib/connection-parameters.js
     "node-postgres": Driver(
-        "postgresql",
-        "node-postgres",
-        "https://node-postgres.com/apis/client",
-        {"query_timeout": READ_MS},
-        {"query_timeout": "30000"},
+        store="postgresql",
+        similar_client="node-postgres",
+        source="https://node-postgres.com/apis/client",
+        options={"query_timeout": READ_MS},
+        advised={"query_timeout": "30000"},
     ),
     # postgres 4, README.md, "All Postgres options"
     "postgres.js": Driver(
-        "postgresql",
-        "postgres.js",
-        "https://github.com/porsager/postgres#connection-details",
-        {"connect_timeout": CONNECT_S, "query_timeout": READ_S, **_ROLE},
+        store="postgresql",
+        similar_client="postgres.js",
+        source="https://github.com/porsager/postgres#connection-details",
+        options={"connect_timeout": CONNECT_S, "query_timeout": READ_S, **_ROLE},
         code="query_timeout: 30",
         code_location="in the options of postgres(), version 4",
         role=_READ_WRITE,
     ),
     # sequelize 6, dialects/postgres/connection-manager.js
     "sequelize": Driver(
-        "postgresql",
-        "sequelize",
-        "https://sequelize.org/docs/v6/other-topics/dialect-specific-things/",
-        {"query_timeout": READ_MS},
+        store="postgresql",
+        similar_client="sequelize",
+        source="https://sequelize.org/docs/v6/other-topics/dialect-specific-things/",
+        options={"query_timeout": READ_MS},
         code="dialectOptions: { query_timeout: 30000 }",
         code_location="in the options of Sequelize",
     ),
     # knex 3, lib/execution/internal/query-runner.js: after a timeout in pg, the busy connection
     # stays in the pool; only knex's own timeout discards it.
     "knex": Driver(
-        "postgresql",
-        "knex",
-        "https://knexjs.org/guide/query-builder.html#timeout",
+        store="postgresql",
+        similar_client="knex",
+        source="https://knexjs.org/guide/query-builder.html#timeout",
         code=".timeout(30000)",
         code_location="after each query",
     ),
     "typeorm": driver_without_timeout("postgresql", "typeorm"),
     "prisma": Driver(
-        "postgresql",
-        "prisma",
-        "https://www.prisma.io/docs/orm/overview/databases/postgresql",
+        store="postgresql",
+        similar_client="prisma",
+        source="https://www.prisma.io/docs/orm/overview/databases/postgresql",
         code="query_timeout: 30000",
         code_location="in the options of PrismaPg, version 7",
     ),
     # pgsql_driver.c, pdo_pgsql_handle_factory: the rest of the DSN is passed to libpq
     "pdo": Driver(
-        "postgresql",
-        "pdo",
-        "https://www.php.net/manual/en/ref.pdo-pgsql.connection.php",
+        store="postgresql",
+        similar_client="pdo",
+        source="https://www.php.net/manual/en/ref.pdo-pgsql.connection.php",
         code="tcp_user_timeout=30000",
         code_location="in the DSN",
     ),
     "pgbouncer": Driver(
-        "postgresql",
-        "pgbouncer",
-        "https://github.com/pgbouncer/pgbouncer/blob/master/doc/config.md#tcp_user_timeout",
+        store="postgresql",
+        similar_client="pgbouncer",
+        source="https://github.com/pgbouncer/pgbouncer/blob/master/doc/config.md#tcp_user_timeout",
         code="tcp_user_timeout = 30000",
         code_location="in pgbouncer.ini",
     ),
     "npgsql": Driver("postgresql", "npgsql", "https://www.npgsql.org/doc/"),
     # pgx 4 and 5, pgconn.go: asyncClose, and ConnectConfig
     "pgx": Driver(
-        "postgresql",
-        "pgx",
-        "https://pkg.go.dev/github.com/jackc/pgx/v5/pgconn",
-        {"connect_timeout": CONNECT_S, **_ROLE},
+        store="postgresql",
+        similar_client="pgx",
+        source="https://pkg.go.dev/github.com/jackc/pgx/v5/pgconn",
+        options={"connect_timeout": CONNECT_S, **_ROLE},
         code="context.WithTimeout(ctx, 30*time.Second)",
         code_location="for each query",
         role=_READ_WRITE,
@@ -280,19 +280,19 @@ DRIVERS: Final[Mapping[str, Driver]] = {
     ),
     # README.md, "Parameters"
     "go-sql-driver": Driver(
-        "mysql",
-        "go-sql-driver",
-        "https://github.com/go-sql-driver/mysql#readtimeout",
-        {"timeout": CONNECT_MS, "readTimeout": READ_MS},
-        {"timeout": "5s", "readTimeout": "30s"},
+        store="mysql",
+        similar_client="go-sql-driver",
+        source="https://github.com/go-sql-driver/mysql#readtimeout",
+        options={"timeout": CONNECT_MS, "readTimeout": READ_MS},
+        advised={"timeout": "5s", "readTimeout": "30s"},
     ),
     # lib/commands/query.js, _handleTimeoutError: the connection stays busy, and in the pool.
     "mysql2": driver_without_timeout("mysql", "mysql2", {"connectTimeout": CONNECT_MS}),
     # lib/Redis.ts, setSocketTimeout; before 5.4.2 it closed healthy connections (CHANGELOG.md)
     "ioredis": Driver(
-        "redis",
-        "ioredis",
-        "https://github.com/redis/ioredis/blob/main/CHANGELOG.md",
+        store="redis",
+        similar_client="ioredis",
+        source="https://github.com/redis/ioredis/blob/main/CHANGELOG.md",
         code="socketTimeout: 30000",
         code_location="in the options of Redis, version 5.4.2 or later",
     ),
@@ -306,17 +306,17 @@ DRIVERS: Final[Mapping[str, Driver]] = {
 POOLS: Final[Mapping[str, Mapping[str, Option]]] = {
     # HikariConfig.java: validateNumerics
     "hikaricp": {
-        "maxLifetime": Option("ms", "max-lifetime", 30_000),
-        "maximumPoolSize": Option("", "pool-size"),
-        "minimumIdle": Option("", "min-idle"),
-        "validationTimeout": Option("ms", "validation-timeout", 250),
-        "connectionTimeout": Option("ms", "", 250),
-        "idleTimeout": Option("ms", "", 10_000),
+        "maxLifetime": Option("ms", "max-lifetime", min_ms=30_000),
+        "maximumPoolSize": Option(key="pool-size"),
+        "minimumIdle": Option(key="min-idle"),
+        "validationTimeout": Option("ms", "validation-timeout", min_ms=250),
+        "connectionTimeout": Option("ms", min_ms=250),
+        "idleTimeout": Option("ms", min_ms=10_000),
     },
     # sqlalchemy/pool/impl.py, QueuePool
     "sqlalchemy": {
         "pool_recycle": Option("s", "max-lifetime"),
-        "pool_size": Option("", "pool-size"),
+        "pool_size": Option(key="pool-size"),
     },
     "django": {"CONN_MAX_AGE": Option("s", "max-lifetime")},
 }
@@ -330,4 +330,5 @@ def find_driver_name(url: str, client: str) -> str | None:
 
 def find_driver_names(url: str) -> set[str]:
     """Return all drivers that can read a URL scheme."""
-    return {driver for client in CLIENTS if (driver := find_driver_name(url, client))}
+    drivers = [find_driver_name(url, client) for client in CLIENTS]
+    return {driver for driver in drivers if driver}

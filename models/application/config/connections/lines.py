@@ -94,7 +94,8 @@ def iter_lines(text: str, name: str) -> Iterator[Line]:
     for number, line in enumerate(text.split("\n"), 1):
         stripped = line.strip()
         if stripped and not _COMMENT.match(stripped):
-            yield Mark(name, number, len(line) - len(line.lstrip()) + 1), stripped
+            indent = len(line) - len(line.lstrip())
+            yield Mark(name, number, indent + 1), stripped
 
 
 def flatten_yaml(root: Directive, prefix: str = "") -> Iterator[Line]:
@@ -121,62 +122,94 @@ def find_connections(lines: Iterable[Line]) -> list[Directive]:
     relevant = [
         (mark, _substitute_defaults(line)) for mark, line in lines if not is_auxiliary(line)
     ]
-    settings_by_source: dict[str, dict[str, Setting]] = {}
-    for mark, line in relevant:
+    return [*_connection_strings(relevant), *_spring_redis(relevant), *_host_variables(relevant)]
+
+
+def _connection_strings(lines: list[Line]) -> Iterator[Directive]:
+    """Yield the connection of each URL and libpq string."""
+    settings_by_source = _group_settings(lines)
+    all_settings: dict[str, Setting] = {}
+    for settings in settings_by_source.values():
+        all_settings.update(settings)
+
+    text = "\n".join(line for _, line in lines)
+    uses_hikari = _HIKARI.search(text) and not _OTHER_POOL.search(text)
+    pool = "hikaricp" if uses_hikari else ""
+
+    for mark, line in lines:
+        if "=" not in line and "://" not in line:
+            continue
+
+        # A URL gets the settings of its own data source. If there are none, it gets all settings.
+        settings = settings_by_source.get(_data_source_name(line), all_settings)
+        for directive in parse_urls(line, mark, pool, list(settings.values())):
+            yield _mark_reader(directive, line)
+        for directive in parse_libpq_strings(line, mark):
+            yield _mark_reader(directive, line)
+
+
+def _group_settings(lines: Iterable[Line]) -> dict[str, dict[str, Setting]]:
+    """Return the Java pool and driver settings, by data source and name."""
+    by_source: dict[str, dict[str, Setting]] = {}
+    for mark, line in lines:
         for setting in _parse_settings(mark, line):
-            settings_by_source.setdefault(_data_source_name(line), {})[setting.name] = setting
-    # A URL gets the settings of its own data source. If there are none, it gets all settings.
-    all_settings = {
-        name: value for scope in settings_by_source.values() for name, value in scope.items()
-    }
-    text = "\n".join(line for _, line in relevant)
-    pool = "hikaricp" if _HIKARI.search(text) and not _OTHER_POOL.search(text) else ""
-    connections = [
-        _mark_reader(directive, line)
-        for mark, line in relevant
-        if "=" in line or "://" in line
-        for directive in (
-            *parse_urls(
-                line,
-                mark,
-                pool,
-                [*settings_by_source.get(_data_source_name(line), all_settings).values()],
-            ),
-            *parse_libpq_strings(line, mark),
-        )
-    ]
-    return [*connections, *_spring_redis(relevant), *_host_variables(relevant)]
+            settings = by_source.setdefault(_data_source_name(line), {})
+            settings[setting.name] = setting
+    return by_source
 
 
 def _mark_reader(directive: Directive, line: str) -> Directive:
     """Mark a connection for reads, such as that of ``REPLICA_URL``."""
-    if not _FOR_READS.search(re.split("[=:]", line, maxsplit=1)[0]):
+    name = re.split("[=:]", line, maxsplit=1)[0]
+    if not _FOR_READS.search(name):
         return directive
-    return replace(directive, inside=(*directive.inside, Directive((READER,), directive.mark)))
+
+    marker = Directive((READER,), directive.mark)
+    return replace(directive, inside=(*directive.inside, marker))
 
 
 def _host_variables(lines: Iterable[Line]) -> Iterator[Directive]:
     """Yield the hosts that variables name. ``DB_HOST`` may be that of any SQL database."""
-    matches = ((mark, _VARIABLE.search(line)) for mark, line in lines)
-    variables = {match[1]: (mark, match[2]) for mark, match in matches if match}
-    values = {name: value for name, (_, value) in variables.items()}
-    for name, (mark, value) in variables.items():
-        if not _HOST_NAME.fullmatch(name) or not (hosts := split_hosts(value)):
+    values = {}
+    marks = {}
+    for mark, line in lines:
+        if match := _VARIABLE.search(line):
+            name, value = match.groups()
+            values[name] = value
+            marks[name] = mark
+
+    role = values.get("PGTARGETSESSIONATTRS", "")
+    for name, mark in marks.items():
+        hosts = _read_hosts(name, values)
+        if not hosts:
             continue
-        port = values.get(re.sub("(?:HOST[A-Z]*|ADDRESS)$", "PORT", name), "").partition(",")[0]
-        hosts = [f"{host}:{port}" if port and ":" not in host else host for host in hosts]
-        role = values.get("PGTARGETSESSIONATTRS", "")
+
         settings = [Setting(_LIBPQ_ROLE, f"{_LIBPQ_ROLE}=", role, mark)]
-        named = [scheme for scheme, pattern in _SCHEMES.items() if re.search(pattern, name)]
-        for scheme in named or ("postgresql", "mysql"):
-            found = connection(f"{scheme}://", "", "words", hosts, settings, mark)
-            yield _mark_reader(replace(found, words=(HOST_VARIABLE, *found.words[1:])), name)
+        schemes = [scheme for scheme, pattern in _SCHEMES.items() if re.search(pattern, name)]
+        for scheme in schemes or ("postgresql", "mysql"):
+            directive = connection(f"{scheme}://", "", "words", hosts, settings, mark)
+            directive = replace(directive, words=(HOST_VARIABLE, *directive.words[1:]))
+            yield _mark_reader(directive, name)
+
+
+def _read_hosts(name: str, variables: dict[str, str]) -> list[str]:
+    """Return the hosts of a variable such as ``DB_HOST``, with the port from ``DB_PORT``."""
+    if not _HOST_NAME.fullmatch(name):
+        return []
+
+    hosts = split_hosts(variables[name])
+    port_name = re.sub("(?:HOST[A-Z]*|ADDRESS)$", "PORT", name)
+    port, _, _ = variables.get(port_name, "").partition(",")
+    if not port:
+        return hosts
+    return [host if ":" in host else f"{host}:{port}" for host in hosts]
 
 
 def _data_source_name(line: str) -> str:
     """Return the data source of a setting: ``a.b`` for ``a.b.hikari.max-lifetime``."""
-    path = re.match(r"(?:[\w-]+\.)*", line)
-    return re.sub(r"hikari\..*", "", path[0] if path else "", flags=re.IGNORECASE)
+    match = re.match(r"(?:[\w-]+\.)*", line)
+    path = match[0] if match else ""
+    return re.sub(r"hikari\..*", "", path, flags=re.IGNORECASE)
 
 
 def _parse_settings(mark: Mark, line: str) -> Iterator[Setting]:
@@ -184,12 +217,15 @@ def _parse_settings(mark: Mark, line: str) -> Iterator[Setting]:
     in_pool = _POOL_CONTEXT.search(line)
     for match in _POOL_SETTING.finditer(line):
         name = _JAVA[_normalise(match["key"])]
-        preceding_text = line[max(0, match.start() - _MAX_PREFIX) : match.start()]
+        start = max(0, match.start() - _MAX_PREFIX)
+        preceding_text = line[start : match.start()]
+
         is_unqualified = not re.search(r"[\w.]$", preceding_text)
         is_foreign = name not in POOLS["hikaricp"] and match["value"].endswith("000")
         if in_pool or (is_unqualified and not is_foreign):
             word = re.split(r"[^\w-]", preceding_text)[-1] + match["key"]
-            yield Setting(name, word + match["sign"].rstrip("\"'"), match["value"], mark)
+            prefix = word + match["sign"].rstrip("\"'")
+            yield Setting(name, prefix, match["value"], mark)
 
 
 def _spring_redis(lines: Iterable[Line]) -> Iterator[Directive]:
@@ -197,16 +233,25 @@ def _spring_redis(lines: Iterable[Line]) -> Iterator[Directive]:
     settings: list[Setting] = []
     for mark, line in lines:
         if match := _REDIS.search(line):
-            key, value = _normalise(match["key"]), match["value"].strip("\"' ")
+            key = _normalise(match["key"])
+            name = _REDIS_TIMEOUTS.get(key, key)
             prefix = match["key"].rpartition(".")[2] + match["sign"]
-            settings.append(Setting(_REDIS_TIMEOUTS.get(key, key), prefix, value, mark))
+            value = match["value"].strip("\"' ")
+            settings.append(Setting(name, prefix, value, mark))
+
     host_settings = [
         setting for setting in settings if re.fullmatch(r"host|\w*nodes\d*", setting.name)
     ]
-    if host_settings:
-        jedis = any(
-            setting.name.startswith("jedis") or setting.value == "jedis" for setting in settings
-        )
-        hosts = [host.strip() for setting in host_settings for host in setting.value.split(",")]
-        driver, client = ("Jedis", "jedis") if jedis else ("Lettuce", "lettuce")
-        yield connection(driver, client, "yaml", hosts, settings, host_settings[0].mark)
+    if not host_settings:
+        return
+
+    hosts = []
+    for setting in host_settings:
+        hosts += [host.strip() for host in setting.value.split(",")]
+
+    uses_jedis = any(
+        setting.name.startswith("jedis") or setting.value == "jedis" for setting in settings
+    )
+    driver = "Jedis" if uses_jedis else "Lettuce"
+    client = driver.lower()
+    yield connection(driver, client, "yaml", hosts, settings, host_settings[0].mark)

@@ -44,28 +44,38 @@ def read_connections(text: str, name: str) -> Directive:
 def _read(text: str, name: str) -> list[Directive]:
     if _NO_APPLICATION.search(text):
         return []
-    is_python = _PYTHON.search(text) is not None
-    if is_python or _SOURCE.search(text):
-        try:
-            return read_python(text, name)
-        except SpecError:
-            connections = find_connections(iter_lines(text, name))
-            if is_python and not connections and not name.endswith(".sh"):
-                raise
-            return connections
+    if _PYTHON.search(text) or _SOURCE.search(text):
+        return _read_source_code(text, name)
     if POOLER.search(text):
-        return [*read_pgbouncer(text, name)]
+        return list(read_pgbouncer(text, name))
+
     roots = _parse_documents(text, name)
-    if rails := [directive for root in roots for directive in read_rails(root)]:
-        return rails
-    lines = [line for root in roots for line in flatten_yaml(root)]
-    return find_connections(lines or iter_lines(text, name))
+    rails_connections = [directive for root in roots for directive in read_rails(root)]
+    if rails_connections:
+        return rails_connections
+
+    yaml_lines = [line for root in roots for line in flatten_yaml(root)]
+    return find_connections(yaml_lines or iter_lines(text, name))
+
+
+def _read_source_code(text: str, name: str) -> list[Directive]:
+    """Read a file as Python or, since it may be in another language, line by line."""
+    try:
+        return read_python(text, name)
+    except SpecError:
+        connections = find_connections(iter_lines(text, name))
+        is_broken_python = _PYTHON.search(text) and not name.endswith(".sh")
+        if is_broken_python and not connections:
+            raise
+        return connections
 
 
 def _parse_documents(text: str, name: str) -> list[Directive]:
     """Return the documents of a YAML or JSON file; an empty list for other or invalid files."""
-    if not is_yaml(name) and not text.lstrip().startswith("{"):
+    looks_like_json = text.lstrip().startswith("{")
+    if not is_yaml(name) and not looks_like_json:
         return []
+
     try:
         return read_documents(text, name)
     except SpecError:

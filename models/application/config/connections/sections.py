@@ -36,17 +36,20 @@ def read_pgbouncer(text: str, file: str) -> Iterator[Directive]:
     section = ""
     databases: dict[str, Mark] = {}
     settings = []
+
     for mark, line in numbered_lines(text, file):
+        if line.startswith((";", "#")):
+            continue
+
         name, _, value = (part.strip() for part in line.partition("="))
         if line.startswith("["):
             section = line.strip("[] ").lower()
-        elif line[0] in ";#":
-            continue
         elif section == "databases":
             if host := re.search(r"(?<!\w)host\s*=\s*'?([^\s']+)", value):
                 databases.setdefault(host[1], mark)
         elif section == "pgbouncer":
             settings.append(Setting(name, f"{name} = ", value, mark))
+
     for hosts, mark in databases.items():
         yield connection("PgBouncer", "pgbouncer", "ini", split_hosts(hosts), settings, mark)
 
@@ -54,21 +57,24 @@ def read_pgbouncer(text: str, file: str) -> Iterator[Directive]:
 def read_rails(root: Directive) -> Iterator[Directive]:
     """Yield the connection of each section that names an adapter."""
     for section in root.inside:
-        adapter, url, host = (section.last(key) for key in ("adapter", "url", "host"))
+        adapter = section.last("adapter")
+        url = section.last("url")
+        host = section.last("host")
+
         driver = _ADAPTERS.get(adapter.value) if adapter else None
         if driver is None or section.words[0] in _NON_PRODUCTION:
             yield from read_rails(section)  # with several databases, each has a section of its own
             continue
-        settings = [
-            Setting(entry.words[0], f"{entry.words[0]}: ", entry.value, entry.mark)
-            for entry in section.inside
-        ]
+
+        settings = []
+        for entry in section.inside:
+            name = entry.words[0]
+            settings.append(Setting(name, f"{name}: ", entry.value, entry.mark))
+
         if url:
-            for entry in parse_urls(url.value, url.mark):
-                yield extend_connection(
-                    entry, {entry.words[1]: driver}, "activerecord", "yaml", settings
-                )
+            for directive in parse_urls(url.value, url.mark):
+                drivers = {directive.words[1]: driver}
+                yield extend_connection(directive, drivers, "activerecord", "yaml", settings)
         elif host:
-            yield connection(
-                driver, "activerecord", "yaml", split_hosts(host.value), settings, host.mark
-            )
+            hosts = split_hosts(host.value)
+            yield connection(driver, "activerecord", "yaml", hosts, settings, host.mark)

@@ -68,30 +68,46 @@ def parse_urls(
     JDBC URLs also get ``pool_settings``; options in the URL take precedence.
     """
     for url in _URL.finditer(text):
-        scheme = url["scheme"]
-        base, _, dialect_driver = scheme.partition("+")
+        base, _, dialect_driver = url["scheme"].partition("+")
         kind = "redis" if base.startswith("redis") else base.replace("postgres:", "postgresql:")
-        driver = (
-            _DRIVERS.get(dialect_driver)
-            or _DRIVERS.get(kind)
-            or f"{_normalise_store_kind(kind)}://"
-        )
-        pairs = (pair.partition("=") for pair in re.split("&(?:amp;)?", url["options"]))
-        settings = [Setting(name, f"{name}=", value, mark) for name, _, value in pairs]
-        client = "sqlalchemy" if dialect_driver and kind != "redis" else ""
-        if url["mode"]:
-            is_read_only_on_failover = str(url["mode"] == "replication").lower()
-            settings.append(
-                Setting("failOverReadOnly", "failOverReadOnly=", is_read_only_on_failover, mark)
-            )
-            settings.append(Setting(MULTI_HOST_MODE, ":", url["mode"], mark))
+        driver = _select_driver(kind, dialect_driver)
+        settings = _parse_options(url, mark)
+
         if kind.startswith("jdbc:"):
-            client, settings = java_pool, [*pool_settings, *settings]
+            client = java_pool
+            settings = [*pool_settings, *settings]
+        elif dialect_driver and kind != "redis":
+            client = "sqlalchemy"
+        else:
+            client = ""
+
         yield connection(driver, client, "URL", split_hosts(url["hosts"]), settings, mark)
 
 
-def _normalise_store_kind(kind: str) -> str:
-    return {"postgres": "postgresql", "mariadb": "mysql"}.get(kind, kind)
+def _select_driver(kind: str, dialect_driver: str) -> str:
+    """Return the driver that a scheme implies, or else a generic one such as ``mysql://``."""
+    if dialect_driver in _DRIVERS:
+        return _DRIVERS[dialect_driver]
+    if kind in _DRIVERS:
+        return _DRIVERS[kind]
+
+    store = {"postgres": "postgresql", "mariadb": "mysql"}.get(kind, kind)
+    return f"{store}://"
+
+
+def _parse_options(url: re.Match[str], mark: Mark) -> list[Setting]:
+    """Return the options in a URL's query, and those that its multi-host mode implies."""
+    settings = []
+    for pair in re.split("&(?:amp;)?", url["options"]):
+        name, _, value = pair.partition("=")
+        settings.append(Setting(name, f"{name}=", value, mark))
+
+    mode = url["mode"]
+    if mode:
+        read_only = "true" if mode == "replication" else "false"
+        settings.append(Setting("failOverReadOnly", "failOverReadOnly=", read_only, mark))
+        settings.append(Setting(MULTI_HOST_MODE, ":", mode, mark))
+    return settings
 
 
 def split_hosts(text: str) -> list[str]:
@@ -103,10 +119,13 @@ def parse_libpq_strings(text: str, mark: Mark) -> Iterator[Directive]:
     """Yield the connection of each libpq string in a line."""
     for string in _LIBPQ.finditer(text):
         pairs = {name: value.strip("'") for name, value in _PAIR.findall(string[0])}
-        if hosts := split_hosts(pairs.get("host") or pairs.get("hostaddr", "")):
-            settings = [
-                Setting(name, f"{name}=", value, mark)
-                for name, value in pairs.items()
-                if name in DRIVERS["libpq"].options
-            ]
-            yield connection("libpq", "", "words", hosts, settings, mark)
+        hosts = split_hosts(pairs.get("host") or pairs.get("hostaddr", ""))
+        if not hosts:
+            continue
+
+        settings = [
+            Setting(name, f"{name}=", value, mark)
+            for name, value in pairs.items()
+            if name in DRIVERS["libpq"].options
+        ]
+        yield connection("libpq", "", "words", hosts, settings, mark)

@@ -12,6 +12,10 @@ from typing import Final
 
 from sengu.models.base.files.errors import Mark
 
+_UNKNOWN: Final = "${UNKNOWN}"
+_MAX_DEPTH: Final = 9
+"""The limit on nested evaluation, which also ends a cycle of assignments."""
+
 _CASTS: Final = ("int", "float", "str", "bool")
 _ENV_LOOKUPS: Final = (
     "get",
@@ -59,20 +63,26 @@ class Values:
     def __init__(self, program: ast.Module) -> None:
         self.lines: set[int] = set()
         self.assignments: dict[str, ast.expr] = {}
+
         for node in ast.walk(program):
             match node:
                 case ast.Assign(targets=[ast.Name(id=name)], value=value):
                     self.assignments[name] = value
                 case ast.Expr(value=ast.Constant()):  # a docstring
-                    self.lines.update(range(node.lineno, (node.end_lineno or node.lineno) + 1))
+                    self._record_lines(node)
                 case ast.AnnAssign(target=ast.Name(id=name), value=ast.expr() as value):
                     self.assignments[name] = value
 
+    def _record_lines(self, node: ast.expr | ast.stmt) -> None:
+        last_line = node.end_lineno or node.lineno
+        self.lines.update(range(node.lineno, last_line + 1))
+
     def text(self, node: ast.expr | None, depth: int = 0) -> str:
         """Evaluate an expression to a string, with ``${UNKNOWN}`` for unknown parts."""
-        if node is None or depth > 9:
+        if node is None or depth > _MAX_DEPTH:
             return ""
-        self.lines.update(range(node.lineno, (node.end_lineno or node.lineno) + 1))
+
+        self._record_lines(node)
         match node:
             case ast.Constant(value=value):
                 return str(value)
@@ -83,9 +93,9 @@ class Values:
             case ast.FormattedValue(value=inner):
                 return self.text(inner, depth + 1)
             case ast.BinOp(left=left, op=operator, right=right):
-                return _apply_operator(
-                    self.text(left, depth + 1), operator, self.text(right, depth + 1)
-                )
+                left_text = self.text(left, depth + 1)
+                right_text = self.text(right, depth + 1)
+                return _apply_operator(left_text, operator, right_text)
             case ast.BoolOp(values=[*_, last]):
                 return self.text(last, depth + 1)
             case ast.Name(id=name) if name in self.assignments:
@@ -95,12 +105,11 @@ class Values:
             case ast.Call(args=[_, default]) if last_name(node) in _ENV_LOOKUPS:
                 return self.text(default, depth + 1)
             case ast.Call(keywords=keywords) if last_name(node) in _ENV_LOOKUPS:
-                fallback = next(
-                    (keyword.value for keyword in keywords if keyword.arg == "default"), None
-                )
-                if fallback is not None:
-                    return self.text(fallback, depth + 1)
-        return "${UNKNOWN}"
+                for keyword in keywords:
+                    if keyword.arg == "default":
+                        return self.text(keyword.value, depth + 1)
+
+        return _UNKNOWN
 
     def entries(self, node: ast.expr | None) -> Mapping[str, ast.expr]:
         """Return the entries of a dict literal, a ``dict(...)`` call, or a name bound to one."""
@@ -131,4 +140,4 @@ def _apply_operator(left: str, operator: ast.operator, right: str) -> str:
         return left
     if isinstance(operator, ast.Mult) and left.isdecimal() and right.isdecimal():
         return str(int(left[:9]) * int(right[:9]))
-    return "${UNKNOWN}"
+    return _UNKNOWN
