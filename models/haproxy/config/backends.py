@@ -10,6 +10,7 @@ import re
 from collections.abc import Iterator
 from dataclasses import dataclass
 from functools import cached_property
+from itertools import product
 from typing import TYPE_CHECKING, Final, Literal
 
 from sengu.models.base.files.addresses import Address, address_of
@@ -95,16 +96,24 @@ class ServerLine:
     @property
     def name(self) -> str:
         """The server's name in HAProxy."""
-        return (*self.line.words, "")[1]
+        return self._word(1)
+
+    def _word(self, index: int) -> str:
+        """Return a word of the line; empty if the line is too short."""
+        words = self.line.words
+        return words[index] if index < len(words) else ""
 
     @property
     def _target(self) -> str:
-        return (*self.line.words, "", "", "")[_FIRST_OPTION[self.line.words[0]] - 1]
+        """The address as it is written: the last word before the options."""
+        keyword = self.line.words[0]
+        return self._word(_FIRST_OPTION[keyword] - 1)
 
     @property
     def service_name(self) -> str:
         """The Consul name that stands for the server's changing address; empty if it has none."""
-        name = dns_name(host_of(self._target.rpartition("@")[2]))
+        _, _, address = self._target.rpartition("@")  # drop a prefix such as ipv4@
+        name = dns_name(host_of(address))
         is_consul = any(name.endswith(f".{domain}") for domain in self.consul_domains)
         return name if is_consul and SERVICE_NAME.search(name) else ""
 
@@ -119,17 +128,22 @@ class ServerLine:
         """The number of servers; a template has a count or a range such as ``1-3``."""
         if self.line.words[0] == "server":
             return 1
-        first, dash, last = (*self.line.words, "")[2].partition("-")
-        if not (first.isdecimal() and (last.isdecimal() or not dash)):
-            return 1
-        count = int(last) - int(first) + 1 if dash else int(first)
+
+        first, dash, last = self._word(2).partition("-")
+        if first.isdecimal() and not dash:
+            count = int(first)
+        elif first.isdecimal() and last.isdecimal():
+            count = int(last) - int(first) + 1
+        else:
+            count = 1
         return min(max(count, 0), _MAX_TEMPLATE_SERVERS)
 
     def option(self, *names: str) -> Directive | None:
         """Return whichever of ``names`` is in effect, with its value and position, or None."""
         for line in (self.line, *self.above):
             words = line.words
-            for index in reversed(range(_FIRST_OPTION[words[0]], len(words))):
+            first_option = _FIRST_OPTION[words[0]]
+            for index in reversed(range(first_option, len(words))):
                 if words[index] in names:
                     return Directive(words[index : index + 2], line.mark)
         return None
@@ -149,12 +163,14 @@ class ServerLine:
     @property
     def has_known_options(self) -> bool:
         """Whether all the server's options are known; a placeholder may expand to more."""
-        return not any(
-            is_placeholder(word) and line.words[index - 1] not in _WITH_VALUE
-            for line in (self.line, *self.above)
-            for index, word in enumerate(line.words)
-            if index >= _FIRST_OPTION[line.words[0]]
-        )
+        for line in (self.line, *self.above):
+            words = line.words
+            first_option = _FIRST_OPTION[words[0]]
+            for index in range(first_option, len(words)):
+                is_value = words[index - 1] in _WITH_VALUE
+                if is_placeholder(words[index]) and not is_value:
+                    return False
+        return True
 
 
 @dataclass(frozen=True)
@@ -200,7 +216,9 @@ class Backend:
     def setting(self, *words: str) -> Directive | None:
         """Return the directive that starts with these words, from the section or its defaults."""
         line = self.section.last(*words)
-        return line or (self.defaults.last(*words) if self.defaults else None)
+        if line is None and self.defaults is not None:
+            return self.defaults.last(*words)
+        return line
 
     @property
     def mode(self) -> str:
@@ -212,12 +230,16 @@ class Backend:
     def servers(self) -> tuple[ServerLine, ...]:
         """The servers, in file order."""
         servers = []
-        defaults = tuple(self.defaults.each("default-server")) if self.defaults else ()
+        defaults = list(self.defaults.each("default-server")) if self.defaults else []
+
         for line in self.section.inside:
-            if line.words[0] == "default-server":
-                defaults = (*defaults, line)
-            elif len(line.words) > 2 and line.words[0] in ("server", "server-template"):
-                servers.append(ServerLine(line, defaults[::-1], self.consul_domains))
+            keyword = line.words[0]
+            if keyword == "default-server":
+                defaults.append(line)
+            elif keyword in ("server", "server-template") and len(line.words) > 2:
+                nearest_first = tuple(reversed(defaults))
+                servers.append(ServerLine(line, nearest_first, self.consul_domains))
+
         return tuple(servers)
 
     @property
@@ -233,63 +255,93 @@ class Backend:
     @cached_property
     def check(self) -> Check:
         """The health check; the last of several options wins."""
-        for section in (self.section, self.defaults):
-            for line in reversed(section.inside if section else ()):
-                if line.words[0] == "option" and line.words[1:2] and line.words[1] in _KINDS:
-                    return self._parse_check(line, line.words[1])
-                if line.words[0] == "option" and is_placeholder(line.value):
-                    return Check(line, "connect", "", "unknown")
-        return Check(self.section, "connect", "", "anyone")
+        options = list(self.defaults.each("option")) if self.defaults else []
+        options += self.section.each("option")
+
+        for line in reversed(options):
+            if len(line.words) > 1 and line.words[1] in _KINDS:
+                return self._parse_check(line, kind=line.words[1])
+            if is_placeholder(line.value):
+                return Check(line, "connect", request="", passes="unknown")
+
+        return Check(self.section, "connect", request="", passes="anyone")
 
     def _parse_check(self, option: Directive, kind: str) -> Check:
         if kind == "httpchk":
             return self._parse_http_check(option)
         if kind == "tcp-check":
             return self._parse_tcp_check(option)
-        return Check(option, kind, "", "unknown" if kind == "external-check" else "anyone")
+        if kind == "external-check":
+            return Check(option, kind, request="", passes="unknown")
+        return Check(option, kind, request="", passes="anyone")
 
     def _parse_http_check(self, option: Directive) -> Check:
         """Parse ``option httpchk``, or the URI of ``http-check send``."""
-        # `httpchk URI` or `httpchk METHOD URI VERSION`
-        line, path = option, (*option.words[2:4], "/")[len(option.words) > 3]
-        sent = self.setting("http-check", "send")
-        if sent is not None and "uri" in sent.words[:-1]:
-            line, path = sent, sent.words[sent.words.index("uri") + 1]
-        expectations = [entry.words[2:] for entry in self._find_lines("http-check", "expect")]
-        expects_error = any(
-            ("!" in words) != words[-1].startswith("5")
-            for words in expectations
-            if "status" in words
-        )
+        line, path = self._find_http_path(option)
         if is_placeholder(path):
-            return Check(line, "httpchk", "", "unknown")
+            return Check(line, "httpchk", request="", passes="unknown")
+
+        expectations = [entry.words[2:] for entry in self._find_lines("http-check", "expect")]
         for words in expectations:
             # A custom script, or the role that Patroni reports at `/patroni`.
-            if "string" in words and "!" not in words and (role := _LEADER.search(words[-1])):
-                return Check(line, "httpchk", f"{path} with '{role[0]}'", "leader")
+            requires_string = "string" in words and "!" not in words
+            role = _LEADER.search(words[-1]) if requires_string else None
+            if role:
+                return Check(line, "httpchk", request=f"{path} with '{role[0]}'", passes="leader")
+
         if path == "/" and self.store != "postgresql":
-            return Check(line, "httpchk", path, "unknown")
-        return Check(line, "httpchk", path, _passing_roles(path, expects_error=expects_error))
+            return Check(line, "httpchk", request=path, passes="unknown")
+
+        expects_error = any(_expects_error_status(words) for words in expectations)
+        passes = _passing_roles(path, expects_error=expects_error)
+        return Check(line, "httpchk", request=path, passes=passes)
+
+    def _find_http_path(self, option: Directive) -> tuple[Directive, str]:
+        """Return the line that sets the path of an HTTP check, and the path."""
+        sent = self.setting("http-check", "send")
+        if sent is not None and "uri" in sent.words[:-1]:
+            return sent, _word_after("uri", sent)
+
+        # `httpchk METHOD URI VERSION`, `httpchk URI` or `httpchk`
+        arguments = option.words[2:]
+        if len(arguments) > 1:
+            return option, arguments[1]
+        if arguments:
+            return option, arguments[0]
+        return option, "/"
 
     def _parse_tcp_check(self, option: Directive) -> Check:
         """Parse ``option tcp-check``, which may query the role of Redis or a path of Patroni."""
         for line in self._find_lines("tcp-check"):
-            if line.words[1] == "expect" and (role := _ROLE.search(line.value)):
-                is_leader = (role[1] == "master") != ("!" in line.words)
-                return Check(line, "tcp-check", role[0], "leader" if is_leader else "readers")
-            if line.words[1] == "send" and (page := _REQUEST.match(line.value)):
-                return Check(line, "tcp-check", page[1], _passing_roles(page[1]))
-        return Check(option, "tcp-check", "", "anyone")
+            action = line.words[1]
+
+            role = _ROLE.search(line.value)
+            if action == "expect" and role:
+                names_master = role[1] == "master"
+                is_negated = "!" in line.words
+                passes: Passes = "leader" if names_master != is_negated else "readers"
+                return Check(line, "tcp-check", request=role[0], passes=passes)
+
+            request = _REQUEST.match(line.value)
+            if action == "send" and request:
+                path = request[1]
+                return Check(line, "tcp-check", request=path, passes=_passing_roles(path))
+
+        return Check(option, "tcp-check", request="", passes="anyone")
 
     def _find_lines(self, *words: str) -> list[Directive]:
         """Return the section's lines that start with these words, or else those in ``defaults``."""
         lines = [line for line in self.section.each(*words) if len(line.words) > len(words)]
-        return lines or ([*self.defaults.each(*words)] if self.defaults else [])
+        if not lines and self.defaults is not None:
+            return list(self.defaults.each(*words))
+        return lines
 
     def port(self, server: ServerLine) -> str:
         """Return the port on which a server is checked."""
-        option = None if self._port else server.option("port")
-        return self._port or (option.value if option else server.address.port)
+        if self._port:
+            return self._port
+        option = server.option("port")
+        return option.value if option else server.address.port
 
     @cached_property
     def _port(self) -> str:
@@ -297,14 +349,31 @@ class Backend:
         word = "http-check" if self.check.kind == "httpchk" else "tcp-check"
         for line in reversed(self._find_lines(word, "connect")):
             if "port" in line.words[:-1]:
-                return line.words[line.words.index("port") + 1]
+                return _word_after("port", line)
         return ""
 
     @property
     def separate_check_ports(self) -> set[str]:
         """The check ports that differ from the servers' own ports."""
-        ports = ((self.port(server), server.address.port) for server in self.servers)
-        return {check_port for check_port, server_port in ports if check_port != server_port}
+        ports = set()
+        for server in self.servers:
+            check_port = self.port(server)
+            if check_port != server.address.port:
+                ports.add(check_port)
+        return ports
+
+
+def _word_after(keyword: str, line: Directive) -> str:
+    return line.words[line.words.index(keyword) + 1]
+
+
+def _expects_error_status(words: tuple[str, ...]) -> bool:
+    """Return whether the arguments of ``expect`` are like ``status 503`` or ``! status 200``."""
+    if "status" not in words:
+        return False
+    is_negated = "!" in words
+    names_error = words[-1].startswith("5")
+    return names_error != is_negated
 
 
 def _passing_roles(path: str, *, expects_error: bool = False) -> Passes:
@@ -314,45 +383,50 @@ def _passing_roles(path: str, *, expects_error: bool = False) -> Passes:
         return "readers" if expects_error else "leader"
     if _READERS.search(word):
         return "leader" if expects_error else "readers"
-    return "anyone" if _ANYONE.search(word) and not expects_error else "unknown"
+    if _ANYONE.search(word) and not expects_error:
+        return "anyone"
+    return "unknown"
 
 
 def iter_backends(config: Config) -> Iterator[Backend]:
     """Yield each reachable backend, with the ``defaults`` that it names or else follows."""
-    last_defaults: Directive | None = None
     named = {
         defaults.words[1]: defaults
         for defaults in config.root.each("defaults")
         if len(defaults.words) > 1
     }
-    reached = {
-        line.words[1]
-        for section in config.root.inside
-        for line in section.inside
-        if line.words[0] in ("default_backend", "use_backend") and len(line.words) > 1
-    }
+    targets = _list_route_targets(config.root)
+
+    last_defaults: Directive | None = None
     for section in config.root.inside:
-        if section.words[0] == "defaults":
+        keyword = section.words[0]
+        if keyword == "defaults":
             last_defaults = section
-        elif (
-            section.words[0] == "listen"
-            or (
-                section.words[0] == "backend"
-                # Without any frontend, the file is a part of the configuration.
-                and (
-                    not reached
-                    or section.words[1:2] == ()
-                    or _is_reachable(reached, section.words[1])
-                )
-            )
-        ):
-            defaults_name = section.words[3] if section.words[2:3] == ("from",) else ""
+        elif keyword == "listen" or (keyword == "backend" and _is_reachable(section, targets)):
+            # `backend NAME from DEFAULTS`
+            names_defaults = section.words[2:3] == ("from",)
+            defaults_name = section.words[3] if names_defaults else ""
             yield Backend(section, named.get(defaults_name, last_defaults))
 
 
-def _is_reachable(reached: set[str], name: str) -> bool:
+def _list_route_targets(root: Directive) -> set[str]:
+    """Return the backends that ``default_backend`` and ``use_backend`` lines name."""
+    targets = set()
+    for section in root.inside:
+        for line in section.inside:
+            if line.words[0] in ("default_backend", "use_backend") and len(line.words) > 1:
+                targets.add(line.words[1])
+    return targets
+
+
+def _is_reachable(backend: Directive, targets: set[str]) -> bool:
     """Return whether a frontend names this backend, or chooses one dynamically."""
-    return name in reached or any("%[" in rule for rule in reached)
+    # Without any frontend, the file is a part of the configuration.
+    if not targets or len(backend.words) < 2:
+        return True
+
+    is_dynamic = any("%[" in target for target in targets)
+    return is_dynamic or backend.words[1] in targets
 
 
 _PROXIES: Final = {
@@ -367,20 +441,23 @@ _PROXIES: Final = {
 
 def detect_proxy(backend: Backend, deployment: Deployment) -> str:
     """Return the proxy that all servers run, ignoring poolers on the database hosts."""
-    database_addresses = (
-        address for addresses in deployment.listening.values() for address in addresses
-    )
-    is_local = any(
-        server.address.has_same_host(address, deployment.machines)
-        for address in database_addresses
-        for server in backend.servers
-    )
-    words = [" ".join(server.line.words[1:3]).lower() for server in backend.servers]
+    may_be_pooler = _is_on_database_host(backend, deployment)
+    labels = [" ".join(server.line.words[1:3]).lower() for server in backend.servers]
+
     for name, pattern in _PROXIES.items():
-        is_pooler = name == "PgBouncer" and (is_local or backend.check.passes != "anyone")
-        if not is_pooler and all(re.search(pattern, word) for word in words):
+        if name == "PgBouncer" and (may_be_pooler or backend.check.passes != "anyone"):
+            continue
+        if all(re.search(pattern, label) for label in labels):
             return name
     return ""
+
+
+def _is_on_database_host(backend: Backend, deployment: Deployment) -> bool:
+    for addresses in deployment.listening.values():
+        for address, server in product(addresses, backend.servers):
+            if server.address.has_same_host(address, deployment.machines):
+                return True
+    return False
 
 
 def detect_store(backend: Backend, apis: set[str], deployment: Deployment) -> str | None:
@@ -388,24 +465,25 @@ def detect_store(backend: Backend, apis: set[str], deployment: Deployment) -> st
 
     ``apis`` are the ports of Patroni's REST API.
     """
-    check, servers = backend.check, backend.servers
+    check = backend.check
     if check.kind in _PROTOCOL_CHECKS:
         return _PROTOCOL_CHECKS[check.kind]
+
     check_ports = backend.separate_check_ports
     if backend.mode == "http" and not check_ports:
         return None  # a web service
+
     if role := _ROLE.fullmatch(check.request):
         # KeyDB has more roles, such as `active-replica`, in which every server accepts writes.
         return "redis" if role[1] in ("master", "slave") else None
-    if _PATRONI_PATH.fullmatch(check.request.partition("?")[0]):
+
+    path, _, _ = check.request.partition("?")
+    asks_patroni_port = check.request and check_ports & apis
+    if _PATRONI_PATH.fullmatch(path) or asks_patroni_port:
         return "postgresql"
-    if check.request and check_ports & apis:
-        return "postgresql"
+
     for store, addresses in deployment.listening.items():
-        if any(
-            server.address.may_match(address, deployment.machines)
-            for server in servers
-            for address in addresses
-        ):
-            return store
+        for server, address in product(backend.servers, addresses):
+            if server.address.may_match(address, deployment.machines):
+                return store
     return None

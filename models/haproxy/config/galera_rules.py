@@ -18,10 +18,12 @@ if TYPE_CHECKING:
 
 def _galera_backends(deployment: Deployment) -> Iterator[Backend]:
     """Yield the checked backends that have several Galera nodes."""
-    if any(nodes(deployment)):
-        for backend in backends(deployment):
-            if backend.store == "mysql" and backend.server_count > 1 and backend.checked_servers:
-                yield backend
+    if not any(nodes(deployment)):
+        return
+
+    for backend in backends(deployment):
+        if backend.store == "mysql" and backend.server_count > 1 and backend.checked_servers:
+            yield backend
 
 
 @rule(
@@ -36,11 +38,16 @@ def login_tells_nothing(deployment: Deployment) -> Iterator[Breach]:
     """Find checks that connect or log in, but do not test whether the node is synced."""
     for backend in _galera_backends(deployment):
         check = backend.check
-        if check.passes == "anyone" and check.kind != "httpchk":
-            method = "only connects" if check.kind == "connect" else f"option {check.kind}"
-            instead = "option httpchk, and on each server: check port 9200, with clustercheck there"
-            warning = CHECK_WARNING.format("on port 9200")
-            yield Breach(check.line.mark, f"{backend.name}: {method}", instead, warnings=(warning,))
+        if check.passes != "anyone" or check.kind == "httpchk":
+            continue
+
+        method = "only connects" if check.kind == "connect" else f"option {check.kind}"
+        yield Breach(
+            check.line.mark,
+            values=f"{backend.name}: {method}",
+            instead="option httpchk, and on each server: check port 9200, with clustercheck there",
+            warnings=(CHECK_WARNING.format("on port 9200"),),
+        )
 
 
 @rule(

@@ -28,6 +28,10 @@ _CHECK: Final = ("check", "uri", "expect")
 _CLUSTERCHECK: Final = "https://github.com/olafz/percona-clustercheck"
 _LOGIN: Final = (r"tcp-check send AUTH\ PASSWORD\r\n", "tcp-check expect string +OK")
 
+# The usual ports of Patroni's REST API, and of clustercheck.
+_PATRONI_PORT: Final = 8008
+_CLUSTERCHECK_PORT: Final = 9200
+
 
 class _HaproxyRenderer(Renderer):
     """HAProxy, which reads a duration without a suffix as milliseconds."""
@@ -53,19 +57,32 @@ class _HaproxyRenderer(Renderer):
     ) -> Iterable[Directive]:
         if path[0] != "listen":
             return super().list_sections(change, deployment, path)
-        own = [each for each in backends(deployment) if as_name(each.section.words[1]) == path[1]]
-        options = [server.option(path[-1]) for backend in own for server in backend.servers]
-        if any(options) and path[-1] not in _CHECK:
-            return filter(None, options)
-        return (backend.section for backend in own)
+
+        listen = path[1]
+        key = path[-1]
+        sections = []
+        server_options = []
+        for backend in backends(deployment):
+            if as_name(backend.section.words[1]) != listen:
+                continue
+            sections.append(backend.section)
+            for server in backend.servers:
+                if option := server.option(key):
+                    server_options.append(option)
+
+        if server_options and key not in _CHECK:
+            return server_options
+        return sections
 
     def write(self, change: BlockChange) -> Iterator[Step]:
         listens, shared = change.split("listen")
         if shared.values:
             yield self.edit(shared, self.format_lines(shared), "defaults and the other sections")
-        for listen in dict.fromkeys(path[1] for path in listens):
-            own = {path: value for path, value in listens.items() if path[1] == listen}
-            check, server = change._replace(values=own).split(*_CHECK)
+
+        names = dict.fromkeys(path[1] for path in listens)
+        for listen in names:
+            values = {path: value for path, value in listens.items() if path[1] == listen}
+            check, server = change._replace(values=values).split(*_CHECK)
             if check:
                 yield from self._write_check(change._replace(values=check), listen)
             if server.values:
@@ -75,32 +92,47 @@ class _HaproxyRenderer(Renderer):
 
     def _write_check(self, change: BlockChange, listen: str) -> Iterator[Step]:
         section: Any = change.new.listen[listen]
-        design, place = change.design, f"the check of the section {listen}"
+        place = f"the check of the section {listen}"
+
         if section.check == "tcp-check":
             yield warn(AUTH_WARNING)
             yield self.edit(change, format_role_check(section.expect), place)
             yield Step(f"with a password, the check begins with: {' and '.join(_LOGIN)}")
         elif section.check == "httpchk":
-            # The usual ports of Patroni's REST API, and of clustercheck.
-            number = 8008 if section.of in design.patroni else 9200
-            port = [f"default-server port {number}"] if section.of in design.stores else []
-            asked = f"{section.uri} on port {number}" if port else section.uri
-            yield warn(CHECK_WARNING.format(asked))
-            if section.of in design.galera:
-                yield require("each node serves clustercheck", _CLUSTERCHECK)
-            elif port and section.of not in design.patroni:
-                yield require(f"each server answers {asked} with 200 if it is writable")
-            yield self.edit(change, (f"option httpchk GET {section.uri}", *port), place)
+            yield from self._write_http_check(change, section, place)
         elif section.check == "connect":
             yield require(f"{place} of {self.file} has no option line")
         else:
             raise MissingTextError(section.check)
 
+    def _write_http_check(self, change: BlockChange, section: Any, place: str) -> Iterator[Step]:
+        is_store = section.of in change.design.stores
+        is_patroni = section.of in change.design.patroni
+
+        lines = [f"option httpchk GET {section.uri}"]
+        request = section.uri
+        if is_store:
+            port = _PATRONI_PORT if is_patroni else _CLUSTERCHECK_PORT
+            lines.append(f"default-server port {port}")
+            request = f"{section.uri} on port {port}"
+
+        yield warn(CHECK_WARNING.format(request))
+        if section.of in change.design.galera:
+            yield require("each node serves clustercheck", _CLUSTERCHECK)
+        elif is_store and not is_patroni:
+            yield require(f"each server answers {request} with 200 if it is writable")
+        yield self.edit(change, tuple(lines), place)
+
 
 def format_role_check(role: str = "role:master", *, logs_in: bool = False) -> tuple[str, ...]:
     """Return the lines of a check that asks Redis for its role."""
-    question = r"tcp-check send info\ replication\r\n", f"tcp-check expect string {role}"
-    return ("option tcp-check", *(_LOGIN if logs_in else ()), *question)
+    login = _LOGIN if logs_in else ()
+    return (
+        "option tcp-check",
+        *login,
+        r"tcp-check send info\ replication\r\n",
+        f"tcp-check expect string {role}",
+    )
 
 
 RENDERER: Final = _HaproxyRenderer()

@@ -31,10 +31,13 @@ def is_database(backend: Backend, deployment: Deployment) -> bool:
         return True
     if backend.proxy or backend.mode != "tcp":
         return False
-    ports = {address.port for addresses in deployment.listening.values() for address in addresses}
-    ports.update(STORE_PORTS.values())
-    if all(server.address.port in ports for server in backend.servers):
+
+    database_ports = set(STORE_PORTS.values())
+    for addresses in deployment.listening.values():
+        database_ports.update(address.port for address in addresses)
+    if all(server.address.port in database_ports for server in backend.servers):
         return True
+
     return backend.check.kind != "httpchk" and _DATABASE.search(backend.name) is not None
 
 
@@ -46,51 +49,72 @@ def find_other_clusters(backends: Sequence[Backend], deployment: Deployment) -> 
     for store in STORE_PORTS:
         sections = [backend for backend in backends if backend.store == store]
         groups = _group_by_servers(sections, deployment)
-        if len(groups) < 2:
-            continue
-        clusters = [group for group in groups if any(map(_may_take_writes, group))]
-        own = _choose_clusters(clusters, deployment, store)
-        has_api = store == "postgresql" and any(
-            _has_known_port(group, deployment, store) for group in own
-        )
-        for group in groups:
-            if group in clusters:
-                is_other = group not in own
-            else:
-                is_other = has_api and not _has_known_port(group, deployment, store)
-            if is_other:
-                yield from group
+        if len(groups) > 1:
+            yield from _select_other_groups(groups, deployment, store)
+
+
+def _select_other_groups(
+    groups: list[list[Backend]], deployment: Deployment, store: str
+) -> Iterator[Backend]:
+    writable = [group for group in groups if any(map(_may_take_writes, group))]
+    simulated = _choose_clusters(writable, deployment, store)
+
+    knows_patroni_port = False
+    if store == "postgresql":
+        knows_patroni_port = any(_has_known_port(group, deployment, store) for group in simulated)
+
+    for group in groups:
+        if group in writable:
+            is_other = group not in simulated
+        else:
+            is_other = knows_patroni_port and not _has_known_port(group, deployment, store)
+        if is_other:
+            yield from group
 
 
 def _choose_clusters(
     clusters: list[list[Backend]], deployment: Deployment, store: str
 ) -> list[list[Backend]]:
     """Return the clusters with known hosts and ports. Without a known host, the first is taken."""
-    hosts = {*_list_known_hosts(deployment, store)}
-    by_host = [group for group in clusters if True in _compare_hosts(group, hosts, deployment)]
-    by_port = [group for group in by_host or clusters if _has_known_port(group, deployment, store)]
+    hosts = set(_list_known_hosts(deployment, store))
+    by_host = [group for group in clusters if any(_compare_hosts(group, hosts, deployment))]
+
+    candidates = by_host or clusters
+    by_port = [group for group in candidates if _has_known_port(group, deployment, store)]
     if by_host:
         return by_port or by_host
-    first_of_port = {group[0].servers[0].address.port: group for group in reversed(by_port)}
-    return [*first_of_port.values()] or clusters[:1]
+    if not by_port:
+        return clusters[:1]
+
+    first_of_port: dict[str, list[Backend]] = {}
+    for group in by_port:
+        first_server = group[0].servers[0]
+        first_of_port.setdefault(first_server.address.port, group)
+    return list(first_of_port.values())
 
 
 def _has_known_port(group: Sequence[Backend], deployment: Deployment, store: str) -> bool:
     """Return whether a store's files have a port of these sections; for Patroni, its API port."""
     check_ports = {port for backend in group for port in backend.separate_check_ports}
-    if store == "postgresql" and check_ports and (apis := _list_api_ports(deployment)):
-        return bool(check_ports & apis)
-    ports = {address.port for address in deployment.listening[store]}
-    return any(server.address.port in ports for backend in group for server in backend.servers)
+    if store == "postgresql" and check_ports:
+        api_ports = _list_api_ports(deployment)
+        if api_ports:
+            return bool(check_ports & api_ports)
+
+    known_ports = {address.port for address in deployment.listening[store]}
+    server_ports = {server.address.port for backend in group for server in backend.servers}
+    return bool(server_ports & known_ports)
 
 
 def _list_api_ports(deployment: Deployment) -> set[str]:
     """Return the ports of the REST API in the Patroni cluster that is simulated."""
-    files = select_first_cluster(deployment.of(PATRONI_FILES))
-    addresses = (
-        file.root.text("restapi", key) for file in files for key in ("listen", "connect_address")
-    )
-    return {port for address in addresses if (port := address_of(address).port).isdecimal()}
+    ports = set()
+    for file in select_first_cluster(deployment.of(PATRONI_FILES)):
+        for key in ("listen", "connect_address"):
+            address = address_of(file.root.text("restapi", key))
+            if address.port.isdecimal():
+                ports.add(address.port)
+    return ports
 
 
 def _may_take_writes(backend: Backend) -> bool:
@@ -107,6 +131,8 @@ def _group_by_servers(backends: Sequence[Backend], deployment: Deployment) -> li
         if not related:
             groups.append([backend])
             continue
+
+        # A section that is related to several groups merges them.
         first, *others = related
         first.append(backend)
         for group in others:
@@ -120,6 +146,7 @@ def _may_belong(backend: Backend, group: Sequence[Backend], deployment: Deployme
     stems = {re.sub(r"\d", "", other.name) for other in group if other.server_count == 1}
     if backend.server_count == 1 and re.sub(r"\d", "", backend.name) in stems:
         return True
+
     hosts = {server.address.host for server in backend.servers}
     alike = [other for other in group if _may_share_port(backend, other)]
     return any(same is not False for same in _compare_hosts(alike, hosts, deployment))
@@ -127,11 +154,14 @@ def _may_belong(backend: Backend, group: Sequence[Backend], deployment: Deployme
 
 def _may_share_port(backend: Backend, other: Backend) -> bool:
     """Return whether two sections may use one port. A pooler has its own, but shares the check."""
-    ports, other_ports = (
-        section.separate_check_ports | {server.address.port for server in section.servers}
-        for section in (backend, other)
-    )
-    return bool(ports & other_ports) or not all(map(str.isdecimal, ports | other_ports))
+    ports = _list_ports(backend)
+    other_ports = _list_ports(other)
+    has_unknown_port = any(not port.isdecimal() for port in ports | other_ports)
+    return has_unknown_port or bool(ports & other_ports)
+
+
+def _list_ports(backend: Backend) -> set[str]:
+    return backend.separate_check_ports | {server.address.port for server in backend.servers}
 
 
 def _compare_hosts(
@@ -144,10 +174,15 @@ def _compare_hosts(
 
 def _list_known_hosts(deployment: Deployment, store: str) -> Iterator[str]:
     """Yield the names and addresses that the files of a kind of store give to its servers."""
-    yield from (address.host for address in deployment.listening[store])
+    for address in deployment.listening[store]:
+        yield address.host
+
     for config in deployment.configs:
         if config.program.store == store:
             for aliases in own_aliases(config):
-                yield from (*aliases.addresses, *aliases.names)
+                yield from aliases.addresses
+                yield from aliases.names
+
     if store == "mysql":
-        yield from (line.words[2] for line in topology_lines(deployment, "server"))
+        for line in topology_lines(deployment, "server"):
+            yield line.words[2]

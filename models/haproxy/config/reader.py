@@ -83,10 +83,13 @@ def _read(text: str, name: str) -> Directive:
     sections: list[tuple[Directive, list[Directive]]] = []
     for mark, line in numbered_lines(text, name):
         words = tuple(split_line(line, mark, comments=True))
+        directive = Directive(words, mark)
         if _SECTIONS.fullmatch(words[0]):
-            sections.append((Directive(words, mark), []))
+            sections.append((directive, []))
         elif words[0] and sections:
-            sections[-1][1].append(Directive(words, mark))
+            _, body = sections[-1]
+            body.append(directive)
+
     return build_sections(sections, name)
 
 
@@ -94,9 +97,12 @@ def _server_aliases(root: Directive) -> Iterator[HostAliases]:
     """Yield the name and address of each server."""
     for section in root.inside:
         for server in section.each("server"):
-            host = host_of("".join(server.words[2:3]))
+            # Slices, because the line may lack its name or its address.
+            names = server.words[1:2]
+            addresses = server.words[2:3]
+            host = host_of("".join(addresses))
             if not is_generic_host(host) and not SERVICE_NAME.search(host.lower()):
-                yield host_aliases(server.words[2:3], server.words[1:2])
+                yield host_aliases(addresses, names)
 
 
 @lru_cache(maxsize=2)
@@ -111,6 +117,7 @@ def backends(deployment: Deployment) -> tuple[Backend, ...]:
 def _backends(deployment: Deployment) -> Iterator[Backend]:
     if not deployment.of(HAPROXY_FILES):
         return
+
     apis = rest_api_ports(deployment, filled_in=False)
     domains = _list_consul_domains(deployment)
     for config in deployment.of(HAPROXY_FILES):
@@ -122,21 +129,28 @@ def _backends(deployment: Deployment) -> Iterator[Backend]:
         check_ports = {port for backend in candidates for port in backend.separate_check_ports}
         if deployment.of(PATRONI_FILES):
             apis |= {port for port in check_ports if is_placeholder(port)}
+
         detected = []
         for backend in candidates:
+            # A section may route to the API that the checks use, instead of the database.
             ports = {server.address.port for server in backend.servers}
-            is_interface = backend.check.kind == "httpchk" and ports <= apis | check_ports
+            is_api = backend.check.kind == "httpchk" and ports <= apis | check_ports
             proxy = detect_proxy(backend, deployment)
-            store = None if is_interface or proxy else detect_store(backend, apis, deployment)
+            store = None if is_api or proxy else detect_store(backend, apis, deployment)
             detected.append(replace(backend, store=store, proxy=proxy))
-        others = [*find_other_clusters(detected, deployment)]
-        yield from (replace(backend, is_other_cluster=backend in others) for backend in detected)
+
+        others = list(find_other_clusters(detected, deployment))
+        for backend in detected:
+            yield replace(backend, is_other_cluster=backend in others)
 
 
 def _list_consul_domains(deployment: Deployment) -> tuple[str, ...]:
-    agents = (config.root for config in deployment.of(CONSUL_FILES))
-    names = (agent.text(key) for agent in agents for key in ("domain", "alt_domain"))
-    return ("consul", *(name.strip(".").lower() for name in names if name))
+    domains = ["consul"]
+    for config in deployment.of(CONSUL_FILES):
+        for key in ("domain", "alt_domain"):
+            if name := config.root.text(key):
+                domains.append(name.strip(".").lower())
+    return tuple(domains)
 
 
 def _server_lists(deployment: Deployment, store: str) -> Iterator[Iterator[Server]]:
@@ -170,14 +184,18 @@ def _locate(inventory: Inventory) -> None:
     files = deployment.of(HAPROXY_FILES)
     if not files:
         return
+
     store_sections = [
         backend.section for backend in backends(deployment) if backend.store or backend.proxy
     ]
     store_files = [
         file for file in files if any(section in file.root.inside for section in store_sections)
     ]
+
     bound = {address.host for address in _listen_addresses(deployment) if is_address(address.host)}
-    assumed = sorted(bound) if len(bound) == len(files) else ()
+    has_address_per_file = len(bound) == len(files)
+    assumed = sorted(bound) if has_address_per_file else ()
+
     binds = [line for file in store_files for line in _list_binds(file, store_sections)]
     is_loopback = bool(binds) and all(is_local(line.words[1]) for line in binds)
     inventory.locate_copies(
@@ -190,7 +208,8 @@ def _list_binds(config: Config, sections: Sequence[Directive]) -> Iterator[Direc
     names = {section.words[1] for section in sections}
     for section in config.root.inside:
         routes = (*section.each("default_backend"), *section.each("use_backend"))
-        if section in sections or any(names.intersection(line.words[1:2]) for line in routes):
+        targets = {line.words[1] for line in routes if len(line.words) > 1}
+        if section in sections or targets & names:
             yield from (line for line in section.each("bind") if line.value)
 
 
@@ -198,11 +217,13 @@ def _add(draft: Draft) -> None:
     """Add the sections that route to a data store or, if none does, the application sections."""
     listen: dict[str, Any] = {}
     limits: dict[str, Sourced] = {}
+
     sections = _store_sections(draft)
     route_clients(draft, sections)
-    for name, _, backend, options in sections:
-        listen[name] = options
-        limits = limits or proxy_timeouts(draft, backend)
+    for section in sections:
+        listen[section.name] = section.options
+        limits = limits or proxy_timeouts(draft, section.backend)
+
     remaining = _leave_out_other_clusters(draft)
     if not listen:
         for backend in _choose_applications(draft, remaining):
@@ -210,12 +231,20 @@ def _add(draft: Draft) -> None:
             if name not in listen:
                 listen[name] = build_application_section(draft, backend, name)
                 limits = limits or proxy_timeouts(draft, backend)
+
     files = draft.deployment.of(HAPROXY_FILES)
-    if files and draft.stores and not any("haproxy" in use for use in draft.stores.values()):
+    has_clients = any("haproxy" in use for use in draft.stores.values())
+    if files and draft.stores and not has_clients:
         _report_bypass(draft, files)
+
     if listen:
-        proxy = {"hosts": draft.groups["haproxy", "proxy"].listed, **limits, "listen": listen}
-        draft.blocks["haproxy"] = {"proxy": {**proxy, **draft.restart_option("haproxy")}}
+        proxy = {
+            "hosts": draft.groups["haproxy", "proxy"].listed,
+            **limits,
+            "listen": listen,
+            **draft.restart_option("haproxy"),
+        }
+        draft.blocks["haproxy"] = {"proxy": proxy}
 
 
 def _choose_applications(draft: Draft, sections: Sequence[Backend]) -> list[Backend]:
@@ -227,14 +256,18 @@ def _choose_applications(draft: Draft, sections: Sequence[Backend]) -> list[Back
             draft.omitted.append(f"{place}: HAProxy's {backend.name}; simulated clients bypass it")
         else:
             applications.append(backend)
-    files = draft.deployment.of(HAPROXY_FILES)
-    chosen = find_main_backends([config.root for config in files], applications)
+
+    roots = [config.root for config in draft.deployment.of(HAPROXY_FILES)]
+    chosen = find_main_backends(roots, applications)
     if not chosen and not draft.stores:
         chosen = applications[:1]  # a design needs something to serve
+
     names = dict.fromkeys(backend.name for backend in chosen)
     others = [backend for backend in applications if backend.name not in names]
     _leave_out_conditional(draft, others)
-    if len(names) > 1 or (names and others):
+
+    had_choice = len(names) > 1 or bool(others)
+    if names and had_choice:
         draft.guesses.append(f"that every request needs {' and '.join(names)}")
     return chosen
 
@@ -245,9 +278,12 @@ def _leave_out_conditional(draft: Draft, conditional: Sequence[Backend]) -> None
     for config in draft.deployment.of(HAPROXY_FILES):
         ignored = [section for section in config.root.inside if section in sections]
         draft.ignore(config, ignored, "used only under a condition")
+
     for backend in conditional:
         for server in iter_servers(backend):
-            if server.addresses and (machine := draft.machine(server.aliases)):
+            if not server.addresses:
+                continue
+            if machine := draft.machine(server.aliases):
                 draft.host(machine, draft.place(server.lines[0]))
 
 
@@ -255,25 +291,38 @@ def _leave_out_other_clusters(draft: Draft) -> list[Backend]:
     """Report the database sections that match no store of the design, and return the rest."""
     deployment = draft.deployment
     if not draft.stores:
-        return [*backends(deployment)]
-    databases = (backend for backend in backends(deployment) if is_database(backend, deployment))
-    others = [backend.section for backend in databases if _find_store(draft, backend) is None]
+        return list(backends(deployment))
+
+    unmatched = []
+    for backend in backends(deployment):
+        if is_database(backend, deployment) and _find_store(draft, backend) is None:
+            unmatched.append(backend.section)
+
     for config in deployment.of(HAPROXY_FILES):
-        sections = [section for section in config.root.inside if section in others]
+        sections = [section for section in config.root.inside if section in unmatched]
         draft.ignore(config, sections, "not matched to a simulated data store")
-    return [backend for backend in backends(deployment) if backend.section not in others]
+
+    return [backend for backend in backends(deployment) if backend.section not in unmatched]
 
 
 def _find_store(draft: Draft, backend: Backend) -> str | None:
     """Return the design's store behind a section: of several, the one whose servers it lists."""
     if backend.store is None or backend.is_other_cluster:
         return None
-    blocks = (draft.blocks.get(key, {}) for key in _BLOCKS.get(backend.store, (backend.store,)))
-    stores = [name for block in blocks for name in block]
+
+    stores: list[str] = []
+    for block in _BLOCKS.get(backend.store, (backend.store,)):
+        stores.extend(draft.blocks.get(block, {}))
+
     listed = {as_name(draft.machine(server.aliases)) for server in iter_servers(backend)}
-    if masters := {*_list_masters(draft.deployment, backend)}:
+    masters = set(_list_masters(draft.deployment, backend))
+    if masters:
         stores = [store for store in stores if store in masters]
-    return max(stores, key=lambda store: len(listed & {*draft.servers_of(store)}), default=None)
+
+    def count_listed_servers(store: str) -> int:
+        return len(listed.intersection(draft.servers_of(store)))
+
+    return max(stores, key=count_listed_servers, default=None)
 
 
 def _list_masters(deployment: Deployment, backend: Backend) -> Iterator[str]:
@@ -282,9 +331,11 @@ def _list_masters(deployment: Deployment, backend: Backend) -> Iterator[str]:
     for line in lines:
         if len(line.words) < 5 or is_placeholder(line.words[2]):
             continue
-        master = address_of(":".join(line.words[3:5]))
+
+        name, host, port = line.words[2:5]
+        master = address_of(f"{host}:{port}")
         if any(server.address.may_match(master, deployment.machines) for server in backend.servers):
-            yield as_name(line.words[2])
+            yield as_name(name)
 
 
 def _store_sections(draft: Draft) -> Iterable[Section]:
@@ -294,11 +345,13 @@ def _store_sections(draft: Draft) -> Iterable[Section]:
         store = _find_store(draft, backend)
         if store is None:
             continue
+
         place = draft.place(backend.section)
         if _relies_on_failover_manager(draft.deployment, backend):
             if any(not server.is_disabled for server in backend.servers):
                 draft.decisive.append(f"that {backend.name} ({place}) follows the source")
             continue
+
         if backend.server_count == 1 and backend.servers[0].service_name:
             _report_service_name(draft, backend)
             if backend.check.passes in ("anyone", "unknown"):
@@ -323,9 +376,9 @@ def _report_service_name(draft: Draft, backend: Backend) -> None:
         service.name in SERVICE_NAME.findall(name) and service.find_role_check()
         for service in services
     )
-    guesses = (
-        draft.guesses if has_role_check or backend.check.passes == "readers" else draft.decisive
-    )
+
+    is_harmless = has_role_check or backend.check.passes == "readers"
+    guesses = draft.guesses if is_harmless else draft.decisive
     guesses.append(f"that HAProxy follows {name} immediately (its lookups are not simulated)")
 
 
@@ -337,20 +390,29 @@ def _is_internal(deployment: Deployment, backend: Backend) -> bool:
 
 def _report_bypass(draft: Draft, files: Sequence[Config]) -> None:
     """Report why HAProxy is left out. That is decisive if it may not follow a failover."""
-    names = ", ".join({draft.label(config.name): None for config in files if config.root.inside})
-    sections = [*backends(draft.deployment)]
-    if proxy := max((backend.proxy for backend in sections), default=""):
-        guesses, reason = draft.guesses, f"HAProxy is not simulated in front of {proxy}"
+    labels = [draft.label(config.name) for config in files if config.root.inside]
+    names = ", ".join(dict.fromkeys(labels))
+    sections = backends(draft.deployment)
+    store_sections = [backend for backend in sections if backend.store]
+    proxy = max((backend.proxy for backend in sections), default="")
+
+    is_decisive = False
+    if proxy:
+        reason = f"HAProxy is not simulated in front of {proxy}"
     elif draft.has_co_primaries:
-        guesses, reason = draft.guesses, "HAProxy routes to several MySQL sources"
-    elif any(backend.store and backend.servers[0].service_name for backend in sections):
-        guesses, reason = draft.guesses, "it relies on a Consul name"
-    elif any(backend.store and not backend.checked_servers for backend in sections):
-        guesses, reason = draft.decisive, "HAProxy does not check the servers"
+        reason = "HAProxy routes to several MySQL sources"
+    elif any(backend.servers[0].service_name for backend in store_sections):
+        reason = "it relies on a Consul name"
+    elif any(not backend.checked_servers for backend in store_sections):
+        reason = "HAProxy does not check the servers"
+        is_decisive = True
     elif names:
-        guesses, reason = draft.guesses, f"{names} routes to none of these servers"
+        reason = f"{names} routes to none of these servers"
     else:
-        guesses, reason = draft.decisive, "its configuration was not provided"
+        reason = "its configuration was not provided"
+        is_decisive = True
+
+    guesses = draft.decisive if is_decisive else draft.guesses
     guesses.append(f"that clients bypass HAProxy ({reason})")
 
 
@@ -366,21 +428,30 @@ def _iter_edits(
 ) -> Iterator[Edit]:
     """Yield edits of an option on each server, or on the section's ``default-server``."""
     for backend in backends(deployment):
-        if as_name(backend.section.words[1]) == path[-2]:
-            edits = (_build_server_edit(backend, server, name, value) for server in backend.servers)
-            yield from {(edit.mark, edit.wanted): edit for edit in edits}.values()
+        if as_name(backend.section.words[1]) != path[-2]:
+            continue
+
+        # Servers that share a `default-server` line need only one edit.
+        edits = {}
+        for server in backend.servers:
+            edit = _build_server_edit(backend, server, name, value)
+            edits[edit.mark, edit.wanted] = edit
+        yield from edits.values()
 
 
 def _build_server_edit(backend: Backend, server: ServerLine, key: str, value: str) -> Edit:
     defaults = [line for line in server.above if line in backend.section.inside]
+    section_marks = [line.mark for line in (server.line, *defaults)]
     option = server.option(key)
-    if option is not None and option.mark in (server.line.mark, *(line.mark for line in defaults)):
+    if option is not None and option.mark in section_marks:
         written = format_like(value, option.value, "ms")
         return Edit(option.mark, replace_value(option.words, written), f"{key} {written}")
+
     # Leave the `defaults` section alone: it applies to other sections, too.
     wanted = f"{key} {format_like(value, '1s', 'ms')}"
     if defaults:
         return Edit(defaults[0].mark, insert_after_word("default-server", wanted), wanted)
+
     wanted = f"default-server {wanted}"
     return Edit(backend.servers[0].line.mark, insert_line_before(wanted), wanted)
 
@@ -390,26 +461,39 @@ def _to_configs(writer: DesignFileBuilder, store: str) -> Iterator[Config]:
     block = next((key for key in STORE_PORTS if store in getattr(writer.design, key)), "")
     if store and not block:
         return
+
     for name, proxy in writer.design.haproxy.items():
         path = ("haproxy", name)
-        lines = [
-            writer.line([*path, f"timeout_{kind}"], "timeout", kind, f"{to_seconds(timeout):g}s")
-            for kind in ("connect", "check")
-            if (timeout := getattr(proxy, f"timeout_{kind}")) is not None
-        ]
-        sections = [writer.line(path, "defaults", inside=lines)]
-        for port, listen in proxy.listen.items():
+        defaults = _build_defaults_section(writer, path, proxy)
+
+        sections = []
+        for key, listen in proxy.listen.items():
             if store and listen.of == store:
-                servers = getattr(writer.design, block)[store]
-                first, others = servers.short_form
-                hosts = (getattr(servers, first), *getattr(servers, others))
-                listen_path = [*path, "listen", port]
-                sections.append(
-                    _build_listen_section(writer, listen_path, port, listen, hosts, block)
-                )
-        if len(sections) > 1 or not block:
-            yield writer.config(HAPROXY_FILES, path, sections)
+                hosts = _list_store_hosts(getattr(writer.design, block)[store])
+                listen_path = [*path, "listen", key]
+                section = _build_listen_section(writer, listen_path, key, listen, hosts, block)
+                sections.append(section)
+
+        if sections or not block:
+            yield writer.config(HAPROXY_FILES, path, [defaults, *sections])
             yield writer.unit("haproxy", proxy, path)
+
+
+def _list_store_hosts(store: Any) -> tuple[str, ...]:
+    """Return the hosts of a store's primary and replicas, whatever its block calls them."""
+    primary_key, replicas_key = store.short_form
+    return (getattr(store, primary_key), *getattr(store, replicas_key))
+
+
+def _build_defaults_section(
+    writer: DesignFileBuilder, path: Sequence[str], proxy: Any
+) -> Directive:
+    lines = []
+    for kind, timeout_ns in (("connect", proxy.timeout_connect), ("check", proxy.timeout_check)):
+        if timeout_ns is not None:
+            duration = f"{to_seconds(timeout_ns):g}s"
+            lines.append(writer.line([*path, f"timeout_{kind}"], "timeout", kind, duration))
+    return writer.line(path, "defaults", inside=lines)
 
 
 def _build_listen_section(
@@ -420,17 +504,22 @@ def _build_listen_section(
     hosts: Sequence[str],
     block: str,
 ) -> Directive:
-    options = [word for line in writer.options(listen, path, SERVER) for word in line.words]
-    port = ("port", "8008") if block == "postgresql" and listen.check == "httpchk" else ()
     lines = []
     if listen.check != "connect":
-        lines.append(
-            writer.line([*path, "check"], "option", listen.check, *filter(None, [listen.uri]))
-        )
+        arguments = [listen.uri] if listen.uri else []
+        lines.append(writer.line([*path, "check"], "option", listen.check, *arguments))
     if listen.expect:
         lines.append(writer.line([*path, "expect"], "tcp-check", "expect", "string", listen.expect))
-    lines.append(writer.line(path, "default-server", "check", *port, *options))
-    lines += [writer.line(path, "server", host, f"{host}:{STORE_PORTS[block]}") for host in hosts]
+
+    options = ["check"]
+    if block == "postgresql" and listen.check == "httpchk":
+        options += ["port", "8008"]  # Patroni's REST API
+    for option in writer.options(listen, path, SERVER):
+        options += option.words
+    lines.append(writer.line(path, "default-server", *options))
+
+    for host in hosts:
+        lines.append(writer.line(path, "server", host, f"{host}:{STORE_PORTS[block]}"))
     return writer.line(path, "listen", name, inside=lines)
 
 

@@ -25,12 +25,18 @@ class _Frontend(NamedTuple):
 def find_main_backends(roots: Sequence[Directive], backends: Sequence[Backend]) -> list[Backend]:
     """Return the backends of these files, without those that get only some of the requests."""
     by_name = {backend.section.words[1]: backend for backend in backends}
-    lines = (line for root in roots for line in root.everywhere() if line.value)
-    routes = (line for line in lines if line.words[0] in ("use_backend", "default_backend"))
-    routed = {name for line in routes for name in _list_targets(line, by_name)}
-    frontends = (frontend for root in roots for frontend in _read_frontends(root))
-    main = {_choose_backend(frontend, by_name) for frontend in frontends}
-    return [backend for backend in backends if backend.section.words[1] not in routed - main]
+
+    routed: set[str] = set()
+    main: set[str] = set()
+    for root in roots:
+        for line in root.everywhere():
+            if line.value and line.words[0] in ("use_backend", "default_backend"):
+                routed.update(_list_targets(line, by_name))
+        for frontend in _read_frontends(root):
+            main.add(_choose_backend(frontend, by_name))
+
+    conditional = routed - main
+    return [backend for backend in backends if backend.section.words[1] not in conditional]
 
 
 def count_instances(backend: Backend) -> int:
@@ -46,31 +52,45 @@ def _choose_backend(frontend: _Frontend, backends: dict[str, Backend]) -> str:
     exceptions. A conditional backend takes its place only if it is larger, and redundant.
     """
     rules = frontend.rules
-    names = []
+    candidates = []
     if frontend.default in backends:
-        names.append(frontend.default)
-        rules = [rule for rule in rules if " ".join(rule.words[2:]).startswith(("unless", "if !"))]
-    targets = (name for rule in rules for name in _list_targets(rule, backends))
-    names += (name for name in targets if count_instances(backends[name]) > 1)
-    return max(names, key=lambda name: count_instances(backends[name]), default="")
+        candidates.append(frontend.default)
+        rules = [rule for rule in rules if _is_negated(rule)]
+
+    for rule in rules:
+        for name in _list_targets(rule, backends):
+            if count_instances(backends[name]) > 1:
+                candidates.append(name)
+
+    return max(candidates, key=lambda name: count_instances(backends[name]), default="")
+
+
+def _is_negated(rule: Directive) -> bool:
+    condition = " ".join(rule.words[2:])
+    return condition.startswith(("unless", "if !"))
 
 
 def _list_targets(rule: Directive, backends: dict[str, Backend]) -> list[str]:
     """Return the backends that a rule may choose; ``%[...]`` is evaluated for each request."""
     prefix, dynamic, _ = rule.words[1].partition("%[")
-    return [name for name in backends if name == prefix or (dynamic and name.startswith(prefix))]
+    if dynamic:
+        return [name for name in backends if name.startswith(prefix)]
+    return [prefix] if prefix in backends else []
 
 
 def _read_frontends(root: Directive) -> Iterator[_Frontend]:
     inherited = ""
     for section in root.inside:
-        kind, name = (*section.words, "")[:2]
+        kind = section.words[0]
+        name = section.words[1] if len(section.words) > 1 else ""
         default = section.text("default_backend")
+        has_address = section.last("bind") is not None or len(section.words) > 2
+
         if kind == "defaults":
             inherited = default
         elif kind == "frontend":
             yield _read_rules(section, default or inherited)
-        elif kind == "listen" and (section.last("bind") or section.words[2:]):
+        elif kind == "listen" and has_address:
             yield _read_rules(section, default or name)
 
 
@@ -79,7 +99,12 @@ def _read_rules(section: Directive, default: str) -> _Frontend:
     for rule in section.each("use_backend"):
         if not rule.value:
             continue
-        if rule.words[2:] in ((), ("if", "TRUE")) and "%[" not in rule.words[1]:
-            return _Frontend(rules, rule.words[1])
+
+        target = rule.words[1]
+        always_matches = rule.words[2:] in ((), ("if", "TRUE"))
+        is_dynamic = "%[" in target
+        if always_matches and not is_dynamic:
+            return _Frontend(rules, default=target)  # no request gets to the later rules
         rules.append(rule)
+
     return _Frontend(rules, default)

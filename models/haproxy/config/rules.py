@@ -28,6 +28,11 @@ if TYPE_CHECKING:
 _MANUAL: Final = "https://docs.haproxy.org/2.6/configuration.html"
 _TIMES: Final = ("inter", "fastinter", "fall")
 
+READER_BACKEND: Final = re.compile(
+    r"(?<![a-z])(reads?|ro|replicas?|slaves?|stand-?bys?)(?![a-z])|read.?only", re.I
+)
+"""Typical names of a backend for readers."""
+
 
 def _leader_backends(deployment: Deployment) -> Iterator[Backend]:
     """Yield the backends whose check passes only on the leader of a data store."""
@@ -58,9 +63,11 @@ def _detection_time(backend: Backend, server: ServerLine) -> tuple[float, str]:
     inter = _timer(server, "inter", 2.0)
     fast = _timer(server, "fastinter", inter.value_s)
     fall = read_int(server.option("fall"), 3)
+
     connect = time_setting("", backend.setting("timeout", "connect"), inter.value_s, unit="ms")
-    has_limit = backend.setting("timeout", "check")
-    wait_s = check_connect_timeout(inter.value_s, connect.value_s, timeout_check=has_limit)
+    timeout_check = backend.setting("timeout", "check")
+    wait_s = check_connect_timeout(inter.value_s, connect.value_s, timeout_check=timeout_check)
+
     longest_s = inter.value_s + fall * wait_s + (fall - 1) * fast.value_s
     values = (
         f"{inter} + fall {fall} × {format_seconds(wait_s)} "
@@ -82,25 +89,32 @@ def _timer(server: ServerLine, name: str, default_s: float) -> TimeSetting:
 )
 def proxy_slower_than_lease(deployment: Deployment) -> Iterator[Breach]:
     """Find health checks that take longer than ``ttl`` to mark a server down."""
-    for config in deployment.of(PATRONI_FILES)[:1]:
-        ttl = timer(deployment, config, "ttl")
-        for backend in _leader_backends(deployment):
-            if backend.is_other_cluster:
-                continue
-            server = backend.checked_servers[0]
-            times = (*map(server.option, _TIMES), backend.setting("timeout", "connect"))
-            if backend.store != "postgresql" or not (
-                ttl.is_valid and all(map(is_filled_in, times))
-            ):
-                continue
-            longest_s, values = _detection_time(backend, server)
-            if longest_s > ttl.value_s:
-                line = server.option("inter") or server.line
-                values = f"{values} = {format_seconds(longest_s)} > {ttl}"
-                fast = " fastinter 3s" if server.option("fastinter") else ""
-                instead = f"inter 3s{fast} fall 3, and timeout check 5s"
-                risk = RENDERER.risks["timeout-check"].format(value="5s")
-                yield Breach(line.mark, values, instead, warnings=(risk,))
+    configs = deployment.of(PATRONI_FILES)
+    if not configs:
+        return
+
+    ttl = timer(deployment, configs[0], "ttl")
+    for backend in _leader_backends(deployment):
+        if backend.store != "postgresql" or backend.is_other_cluster:
+            continue
+
+        server = backend.checked_servers[0]
+        times = [server.option(name) for name in _TIMES]
+        times.append(backend.setting("timeout", "connect"))
+        are_times_known = ttl.is_valid and all(is_filled_in(time) for time in times)
+        if not are_times_known:
+            continue
+
+        longest_s, formula = _detection_time(backend, server)
+        if longest_s > ttl.value_s:
+            line = server.option("inter") or server.line
+            intervals = "inter 3s fastinter 3s" if server.option("fastinter") else "inter 3s"
+            yield Breach(
+                line.mark,
+                values=f"{formula} = {format_seconds(longest_s)} > {ttl}",
+                instead=f"{intervals} fall 3, and timeout check 5s",
+                warnings=(RENDERER.risks["timeout-check"].format(value="5s"),),
+            )
 
 
 @rule(
@@ -114,17 +128,24 @@ def proxy_slower_than_lease(deployment: Deployment) -> Iterator[Breach]:
 def sessions_stay(deployment: Deployment) -> Iterator[Breach]:
     """Find leader backends without ``on-marked-down shutdown-sessions``."""
     for backend in _leader_backends(deployment):
-        for server in backend.checked_servers:
-            if server.option("on-marked-down") is None and server.has_known_options:
-                values = f"{backend.name} has no on-marked-down"
-                line = server.above[0] if server.above else server.line
-                default_server = backend.section.last("default-server")
-                if default_server is not None and "on-marked-down" in default_server.words:
-                    values = f"{backend.name}: default-server applies only to the servers below it"
-                    line = default_server
-                instead = "default-server on-marked-down shutdown-sessions, above the servers"
-                yield Breach(line.mark, values, instead)
-                break
+        server = next(filter(_keeps_sessions, backend.checked_servers), None)
+        if server is None:
+            continue
+
+        default_server = backend.section.last("default-server")
+        if default_server is not None and "on-marked-down" in default_server.words:
+            values = f"{backend.name}: default-server applies only to the servers below it"
+            line = default_server
+        else:
+            values = f"{backend.name} has no on-marked-down"
+            line = server.above[0] if server.above else server.line
+
+        instead = "default-server on-marked-down shutdown-sessions, above the servers"
+        yield Breach(line.mark, values, instead)
+
+
+def _keeps_sessions(server: ServerLine) -> bool:
+    return server.option("on-marked-down") is None and server.has_known_options
 
 
 @rule(
@@ -138,39 +159,40 @@ def sessions_stay(deployment: Deployment) -> Iterator[Breach]:
 def writes_go_to_replicas(deployment: Deployment) -> Iterator[Breach]:
     """Find backends where several servers pass the check, if no backend selects the leader."""
     stores_with_leader = {backend.store for backend in _leader_backends(deployment)}
-    programs = {"postgresql": (PATRONI_FILES,), "redis": (SENTINEL_FILES, REDIS_FILES)}
     for backend in backends(deployment):
-        if (
-            backend.store in stores_with_leader
-            or backend.check.passes != "anyone"
-            or not backend.checked_servers
-        ):
+        if backend.store in stores_with_leader or READER_BACKEND.search(backend.name):
             continue
-        files = programs.get(backend.store or "", ())
-        if backend.server_count < 2 or not any(deployment.of(program) for program in files):
-            continue
-        if READER_BACKEND.search(backend.name) or (
-            backend.store == "redis" and is_multi_master(deployment)
-        ):
-            continue
+
         check = backend.check
-        behaviour = (
-            f"requests {check.request}" if check.request else "only checks that the server responds"
-        )
-        yield _advise_leader_check(deployment, backend, f"{backend.name} {behaviour}")
+        passes_everywhere = check.passes == "anyone" and bool(backend.checked_servers)
+        if not passes_everywhere or backend.server_count < 2:
+            continue
+        if not _has_single_leader(deployment, backend.store):
+            continue
+
+        if check.request:
+            values = f"{backend.name} requests {check.request}"
+        else:
+            values = f"{backend.name} only checks that the server responds"
+        yield _advise_leader_check(deployment, backend, values)
 
 
-READER_BACKEND: Final = re.compile(
-    r"(?<![a-z])(reads?|ro|replicas?|slaves?|stand-?bys?)(?![a-z])|read.?only", re.I
-)
-"""Typical names of a backend for readers."""
+def _has_single_leader(deployment: Deployment, store: str | None) -> bool:
+    """Return whether the files show that only one server of this kind accepts writes."""
+    if store == "postgresql":
+        return bool(deployment.of(PATRONI_FILES))
+    if store == "redis":
+        files = deployment.of(SENTINEL_FILES) or deployment.of(REDIS_FILES)
+        return bool(files) and not is_multi_master(deployment)
+    return False
 
 
 def _advise_leader_check(deployment: Deployment, backend: Backend, values: str) -> Breach:
     """Advise a check that only the leader passes, with the options that each server needs."""
     options = _server_options(deployment, backend)
-    suffix = f", and on each server: check {options}" if options else ""
-    instead = f"{_suggest_leader_check(deployment, backend)}{suffix}"
+    instead = _suggest_leader_check(deployment, backend)
+    if options:
+        instead += f", and on each server: check {options}"
     return Breach(backend.check.line.mark, values, instead, warnings=_warn_of_check(backend))
 
 
@@ -181,6 +203,7 @@ def _warn_of_check(backend: Backend) -> tuple[str]:
 def _suggest_leader_check(deployment: Deployment, backend: Backend) -> str:
     if backend.store == "postgresql":
         return "option httpchk OPTIONS /primary"
+
     passwords = [config.root.last("requirepass") for config in deployment.of(REDIS_FILES)]
     needs_auth = any(line is not None and line.value for line in passwords)
     *lines, last = format_role_check(logs_in=needs_auth)
@@ -194,16 +217,22 @@ def _server_options(deployment: Deployment, backend: Backend, *, leader_only: bo
     sessions of a former leader must be closed.
     """
     needed = []
-    if backend.store == "postgresql" and (leader_only or backend.check.kind == "httpchk"):
-        ports = rest_api_ports(deployment) or {"8008"}
-        if not {backend.port(server) for server in backend.servers} <= ports:
-            needed.append(f"port {min(ports)}")
-        has_tls = any(
-            config.root.at("restapi", "certfile") for config in deployment.of(PATRONI_FILES)
-        )
-        if has_tls and not any(server.option("check-ssl") for server in backend.servers):
+    asks_patroni = backend.store == "postgresql" and (
+        leader_only or backend.check.kind == "httpchk"
+    )
+    if asks_patroni:
+        api_ports = rest_api_ports(deployment) or {"8008"}
+        if any(backend.port(server) not in api_ports for server in backend.servers):
+            needed.append(f"port {min(api_ports)}")
+
+        configs = deployment.of(PATRONI_FILES)
+        api_has_tls = any(config.root.at("restapi", "certfile") for config in configs)
+        check_has_tls = any(server.option("check-ssl") for server in backend.servers)
+        if api_has_tls and not check_has_tls:
             needed.append("check-ssl verify none")
-    if leader_only and not all(server.option("on-marked-down") for server in backend.servers):
+
+    closes_sessions = all(server.option("on-marked-down") for server in backend.servers)
+    if leader_only and not closes_sessions:
         needed.append("on-marked-down shutdown-sessions")
     return " ".join(needed)
 
@@ -220,14 +249,17 @@ def check_misses_patroni(deployment: Deployment) -> Iterator[Breach]:
     ports = rest_api_ports(deployment)
     if not ports:
         return
+
     for backend in backends(deployment):
         check = backend.check
         if backend.store != "postgresql" or check.kind != "httpchk":
             continue
+
         if check.passes == "unknown" and check.request:
             values = f"{backend.name} requests {check.request}"
             breach = _advise_leader_check(deployment, backend, values)
             yield breach._replace(effect=_choose_effect(deployment, backend))
+
         for server in backend.checked_servers:
             port = backend.port(server)
             if port.isdecimal() and port not in ports:
@@ -247,33 +279,39 @@ def check_misses_patroni(deployment: Deployment) -> Iterator[Breach]:
 def servers_not_checked(deployment: Deployment) -> Iterator[Breach]:
     """Find multi-server database backends in which a server has no ``check``."""
     for backend in backends(deployment):
-        unchecked = [
-            server
-            for server in backend.servers
-            if not server.has_health_check
-            and server.has_known_options
-            and not (backend.checked_servers and server.option("backup"))
-        ]
-        if backend.store and backend.server_count > 1 and unchecked:
+        if not backend.store or backend.server_count < 2:
+            continue
+
+        unchecked = [server for server in backend.servers if _lacks_check(backend, server)]
+        if unchecked:
             names = ", ".join(server.name for server in unchecked)
-            has_leader, passes = backend.store in ("postgresql", "redis"), backend.check.passes
-            leader = (
-                _suggest_leader_check(deployment, backend)
-                if has_leader and passes == "anyone"
-                else ""
-            )
-            leader_only = passes == "leader" or leader != ""
-            options = _server_options(deployment, backend, leader_only=leader_only)
-            suffix = f", and for writes {leader}" if leader else ""
-            values = f"{backend.name}: no check of {names}"
-            instead = f"default-server check {options}".rstrip() + f", above the servers{suffix}"
             yield Breach(
                 unchecked[0].line.mark,
-                values,
-                instead,
+                values=f"{backend.name}: no check of {names}",
+                instead=_suggest_default_check(deployment, backend),
                 effect=_choose_effect(deployment, backend),
                 warnings=_warn_of_check(backend),
             )
+
+
+def _lacks_check(backend: Backend, server: ServerLine) -> bool:
+    if server.has_health_check or not server.has_known_options:
+        return False
+    is_last_resort = backend.checked_servers and server.option("backup")
+    return not is_last_resort
+
+
+def _suggest_default_check(deployment: Deployment, backend: Backend) -> str:
+    passes = backend.check.passes
+    needs_role_check = backend.store in ("postgresql", "redis") and passes == "anyone"
+    leader_only = passes == "leader" or needs_role_check
+    options = _server_options(deployment, backend, leader_only=leader_only)
+
+    line = f"default-server check {options}".rstrip()
+    advice = f"{line}, above the servers"
+    if needs_role_check:
+        advice += f", and for writes {_suggest_leader_check(deployment, backend)}"
+    return advice
 
 
 @rule(
@@ -310,17 +348,23 @@ def leader_out_of_reach(deployment: Deployment) -> Iterator[Breach]:
     """Find leader backends that list some servers of a cluster, but not all."""
     machines = deployment.machines
     for backend in _leader_backends(deployment):
-        servers = [server.address for server in backend.servers]
-        if any(server.server_count > 1 for server in backend.servers):
+        has_template = any(server.server_count > 1 for server in backend.servers)
+        if has_template:
             continue
+
+        servers = [server.address for server in backend.servers]
         for members in deployment.groups_of(backend.store):
-            matches = {
-                name: {member.is_same_endpoint(server, machines) for server in servers}
-                for name, member in members.items()
-            }
-            for name, same in matches.items():
-                # If no server matches, HAProxy may know all of them by other addresses.
-                if same == {False} and any(True in results for results in matches.values()):
+            # Each comparison is True, False, or None if the files do not decide it.
+            matches = {}
+            for name, member in members.items():
+                matches[name] = {member.is_same_endpoint(server, machines) for server in servers}
+
+            # If no server matches, HAProxy may know all of them by other addresses.
+            if not any(True in results for results in matches.values()):
+                continue
+
+            for name, results in matches.items():
+                if results == {False}:
                     values = f"{backend.name} has no server {name}"
                     yield Breach(backend.section.mark, values, "a 'server' line for it")
 
@@ -343,6 +387,5 @@ def name_resolved_once(deployment: Deployment) -> Iterator[Breach]:
         for server in backend.servers:
             if server.service_name and server.has_known_options and not server.option("resolvers"):
                 values = f"{backend.name}: {server.service_name}, and no resolvers"
-                yield Breach(
-                    server.line.mark, values, instead, effect=_choose_effect(deployment, backend)
-                )
+                effect = _choose_effect(deployment, backend)
+                yield Breach(server.line.mark, values, instead, effect=effect)
