@@ -35,14 +35,12 @@ class Instance:
     @property
     def router_id(self) -> str:
         """The instance's ``virtual_router_id``."""
-        line = self.line.last("virtual_router_id")
-        return line.value if line else ""
+        return self.line.text("virtual_router_id")
 
     @property
     def starts_as_master(self) -> bool:
         """Whether the instance has ``state MASTER``."""
-        state = self.line.last("state")
-        return state is not None and state.value == "MASTER"
+        return self.line.text("state") == "MASTER"
 
     @property
     def priority(self) -> int:
@@ -61,17 +59,19 @@ class Instance:
     @property
     def has_no_placeholders(self) -> bool:
         """Whether the election settings contain no placeholders."""
-        words = ("state", "priority", "virtual_router_id", "advert_int")
-        lines = (self.line.last(word) for word in words)
-        return all(map(is_filled_in, (*lines, *self.weights.values())))
+        names = ("state", "priority", "virtual_router_id", "advert_int")
+        lines = [self.line.last(name) for name in names]
+        lines.extend(self.weights.values())
+        return all(is_filled_in(line) for line in lines)
 
     @cached_property
     def addresses(self) -> frozenset[str]:
         """The virtual IP addresses."""
-        block = self.line.last("virtual_ipaddress")
-        return frozenset(
-            entry.words[0].partition("/")[0] for entry in (block.inside if block else ())
-        )
+        addresses = set()
+        for entry in self.line.inside_of("virtual_ipaddress"):
+            address, _, _prefix_length = entry.words[0].partition("/")
+            addresses.add(address)
+        return frozenset(addresses)
 
     def shares_address(self, other: Instance) -> bool:
         """Return whether both instances manage the same address."""
@@ -86,20 +86,35 @@ class Instance:
         A weight in the instance overrides that of the script.
         """
         weights: dict[str, Directive] = {}
-        for tracks in self.line.inside:
-            for entry in tracks.inside if tracks.words[0] in TRACKS else ():
-                weight = None
-                if "weight" in entry.words[:-1]:
-                    weight = Directive(entry.words[1:3], entry.mark)
-                for kind in TRACKED:
-                    script = self.root.last(kind, entry.words[0])
-                    weight = weight or (script.last("weight") if script else None)
-                if weight and (read_int(weight, 0) or not is_filled_in(weight)):
+        for block in self.line.inside:
+            if block.words[0] not in TRACKS:
+                continue
+
+            for entry in block.inside:
+                weight = self._find_weight(entry)
+                if weight is None:
+                    continue
+                may_be_nonzero = read_int(weight, 0) != 0 or not is_filled_in(weight)
+                if may_be_nonzero:
                     weights[entry.words[0]] = weight
+
         return weights
+
+    def _find_weight(self, entry: Directive) -> Directive | None:
+        """Return the weight in an entry such as ``haproxy weight 2``, or else in its script."""
+        if "weight" in entry.words[:-1]:
+            return Directive(entry.words[1:3], entry.mark)
+
+        for kind in TRACKED:
+            script = self.root.last(kind, entry.words[0])
+            weight = script.last("weight") if script else None
+            if weight is not None:
+                return weight
+        return None
 
     @property
     def max_priority(self) -> int:
         """The effective priority while all tracked scripts succeed."""
         weights = (read_int(line, 0) for line in self.weights.values())
-        return min(_OWNER - 1, self.priority + sum(weight for weight in weights if weight > 0))
+        bonus = sum(weight for weight in weights if weight > 0)
+        return min(_OWNER - 1, self.priority + bonus)

@@ -68,20 +68,25 @@ class _KeepalivedRenderer(Renderer):
         VRRP version 2 drops advertisements with another interval (``keepalived/vrrp/vrrp.c``,
         ``vrrp_check_packet``).
         """
+        if ("advert-int",) not in change.values:
+            return ()
+
         files = change.deployment.of(KEEPALIVED_FILES) if change.deployment else []
-        versions = (config.root.at("global_defs", "vrrp_version") for config in files)
-        is_version_3 = files and all(version and version.value == "3" for version in versions)
-        return (
-            map(Step, _ADVERT_INT) if ("advert-int",) in change.values and not is_version_3 else ()
-        )
+        versions = {config.root.text("global_defs", "vrrp_version") for config in files}
+        if versions == {"3"}:
+            return ()
+        return [Step(text) for text in _ADVERT_INT]
 
     def list_sections(
         self, change: BlockChange, deployment: Deployment, path: Path
     ) -> Iterable[Directive]:
-        files = super().list_sections(change, deployment, path)
-        scripts = (script for file in files for script in file.each("vrrp_script"))
-        own = [script for script in scripts if path[1:2] == (as_name(script.value),)]
-        return own or [instance.line for instance in instances_of_first_address(deployment)]
+        scripts = []
+        for file in super().list_sections(change, deployment, path):
+            for script in file.each("vrrp_script"):
+                if len(path) > 1 and as_name(script.value) == path[1]:
+                    scripts.append(script)
+
+        return scripts or [instance.line for instance in instances_of_first_address(deployment)]
 
     def list_drift_warnings(self, difference: Difference, deployment: Deployment) -> Iterator[str]:
         yield from super().list_drift_warnings(difference, deployment)
@@ -93,6 +98,7 @@ class _KeepalivedRenderer(Renderer):
     def write(self, change: BlockChange) -> Iterator[Step]:
         if ("advert-int",) in change.values and not change.with_commands:
             yield warn(_INTERVAL_WARNING)
+
         scripts, instance = change.split("track-script")
         nopreempt, instance = instance.split("nopreempt")
         lines = self.format_lines(instance)
@@ -100,35 +106,49 @@ class _KeepalivedRenderer(Renderer):
             lines += ("state BACKUP", "nopreempt")
         elif nopreempt:
             yield Step(f"remove nopreempt from the vrrp_instance of {self.file}; {self.activation}")
-        for name in dict.fromkeys(path[1] for path in scripts):
-            own = {path: value for path, value in scripts.items() if path[1] == name}
-            command, options = change._replace(values=own).split("of", "asks")
-            body = self.format_lines(options)
-            if command:
-                script, notes = _choose_script(change, name)
-                body = (f'script "{script}"', *body)
-                yield warn(SCRIPT_WARNING)
-                yield from notes
-            if name in change.old.track_script:
-                yield self.edit(change._replace(values=own), body, f"the vrrp_script {name}")
-            else:
-                block = (f"vrrp_script {name} {{", *(f"    {line}" for line in body), "}")
-                yield Step(
-                    f"above the vrrp_instance in {self.file} {change.where}", block, self.file
-                )
-                lines += ("track_script {", f"    {name}", "}")
+
+        script_names = dict.fromkeys(path[1] for path in scripts)
+        for name in script_names:
+            values = {path: value for path, value in scripts.items() if path[1] == name}
+            yield from self._write_script(change._replace(values=values), name)
+            if name not in change.old.track_script:
+                lines += _format_block("track_script", [name])
+
         if lines:
             yield self.edit(change, lines, "the vrrp_instance")
+
+    def _write_script(self, change: BlockChange, name: str) -> Iterator[Step]:
+        """Yield the steps that edit or add one ``vrrp_script``."""
+        command, options = change.split("of", "asks")
+        body = self.format_lines(options)
+        if command:
+            script, notes = _choose_script(change, name)
+            body = (f'script "{script}"', *body)
+            yield warn(SCRIPT_WARNING)
+            yield from notes
+
+        if name in change.old.track_script:
+            yield self.edit(change, body, f"the vrrp_script {name}")
+        else:
+            block = _format_block(f"vrrp_script {name}", body)
+            yield Step(f"above the vrrp_instance in {self.file} {change.where}", block, self.file)
+
+
+def _format_block(header: str, body: Iterable[str]) -> tuple[str, ...]:
+    indented = [f"    {line}" for line in body]
+    return (f"{header} {{", *indented, "}")
 
 
 def _choose_script(change: BlockChange, name: str) -> tuple[str, list[Step]]:
     """Return the command of a track script, and what it needs."""
     spec = change.new.track_script[name]
-    if spec.asks == "alive" and spec.of in change.design.haproxy:
+    checks_haproxy = spec.of in change.design.haproxy
+    if checks_haproxy and spec.asks == "alive":
         return HAPROXY_IS_ALIVE, []
-    if spec.asks == "answers" and spec.of in change.design.haproxy:
+    if checks_haproxy and spec.asks == "answers":
         text = f"at the end of haproxy.cfg {change.where}; HAProxy must serve it first"
         return _HAPROXY_ANSWERS, [Step(text, _MONITOR, "haproxy.cfg"), _SCRIPT_SECURITY]
+
     script = f"/usr/local/bin/check-{name}"
     duty = _DUTIES[spec.asks].format(spec.of)
     return script, [require(f"{script} exits with 0 only if {duty}")]

@@ -16,15 +16,27 @@ from sengu.models.keepalived.config.reader import (
     TRACKS,
     Instance,
     instances,
+    list_scripts,
 )
 
 if TYPE_CHECKING:
     from sengu.models.assembly.configs.config import Config
     from sengu.models.assembly.configs.deployment import Deployment
+    from sengu.models.base.files.directives import Directive
 
 _MANUAL: Final = (
     "https://github.com/acassen/keepalived/blob/master/doc/man/man5/keepalived.conf.5.in"
 )
+_TRACK_HAPROXY: Final = (
+    f'vrrp_script haproxy {{ script "{HAPROXY_IS_ALIVE}" }}, and track_script {{ haproxy }} in '
+    "the instance"
+)
+
+
+def _locate_option(instance: Instance, name: str) -> Mark:
+    """Return the position of an option, or that of the instance if the option is not set."""
+    line = instance.line.last(name) or instance.line
+    return line.mark
 
 
 def _comparable_instances(deployment: Deployment) -> list[Instance]:
@@ -51,16 +63,16 @@ def _find_peers(instance: Instance, candidates: list[Instance]) -> list[Instance
 def nopreempt_without_effect(deployment: Deployment) -> Iterator[Breach]:
     """Find ``nopreempt`` together with ``state MASTER`` or ``priority 255``."""
     for instance in instances(deployment):
-        state, priority = instance.line.last("state"), instance.line.last("priority")
-        if instance.line.last("nopreempt") and not instance.has_nopreempt:
-            if instance.starts_as_master and state:
-                yield Breach(
-                    state.mark, f"{instance.name}: nopreempt, state MASTER", "state BACKUP"
-                )
-            elif priority:
-                yield Breach(
-                    priority.mark, f"{instance.name}: nopreempt, priority 255", "priority 254"
-                )
+        is_ignored = instance.line.last("nopreempt") and not instance.has_nopreempt
+        if not is_ignored:
+            continue
+
+        if instance.starts_as_master:
+            values = f"{instance.name}: nopreempt, state MASTER"
+            yield Breach(_locate_option(instance, "state"), values, instead="state BACKUP")
+        else:
+            values = f"{instance.name}: nopreempt, priority 255"
+            yield Breach(_locate_option(instance, "priority"), values, instead="priority 254")
 
 
 @rule(
@@ -74,17 +86,14 @@ def equal_priority(deployment: Deployment) -> Iterator[Breach]:
     """Find the same ``priority`` on two hosts, including the default."""
     comparable = _comparable_instances(deployment)
     for index, instance in enumerate(comparable):
-        for other in _find_peers(instance, comparable[:index]):
-            if other.priority == instance.priority:
-                mark = (instance.line.last("priority") or instance.line).mark
-                values = f"{instance.name}: priority {instance.priority} on both hosts"
-                yield Breach(
-                    mark,
-                    values,
-                    "a different priority on each host, and state BACKUP and nopreempt on all, "
-                    "so that the address does not move when a host returns",
-                )
-                break
+        earlier_peers = _find_peers(instance, comparable[:index])
+        if any(peer.priority == instance.priority for peer in earlier_peers):
+            yield Breach(
+                _locate_option(instance, "priority"),
+                values=f"{instance.name}: priority {instance.priority} on both hosts",
+                instead="a different priority on each host, and state BACKUP and nopreempt on all, "
+                "so that the address does not move when a host returns",
+            )
 
 
 @rule(
@@ -103,22 +112,26 @@ def weight_moves_nothing(deployment: Deployment) -> Iterator[Breach]:
     """
     comparable = _comparable_instances(deployment)
     for instance in comparable:
-        others = _find_peers(instance, comparable)
+        peers = _find_peers(instance, comparable)
+        # Without the files of other hosts, assume that they are like this one.
+        preempting = [peer for peer in peers or [instance] if not peer.has_nopreempt]
+
         for name, line in instance.weights.items():
             lowest = instance.max_priority - abs(read_int(line, 0))
+            is_overtaken = any(peer.max_priority > lowest for peer in preempting)
             weight = f"{name} has weight {line.value}"
-            if all(other.has_nopreempt for other in others or [instance]):
+
+            if not preempting:
                 values = f"{instance.name}: nopreempt, and {weight}"
-            elif others and all(
-                other.has_nopreempt or other.max_priority <= lowest for other in others
-            ):
-                highest = max(other.max_priority for other in others)
+            elif peers and not is_overtaken:
+                highest = max(peer.max_priority for peer in peers)
                 values = (
                     f"{instance.name}: {weight}: priority drops to {lowest}, and the other hosts "
                     f"have {highest}"
                 )
             else:
                 continue
+
             instead = "no weight, so that a host whose script fails releases the address"
             yield Breach(line.mark, values, instead, warnings=(SCRIPT_WARNING,))
 
@@ -133,51 +146,62 @@ def weight_moves_nothing(deployment: Deployment) -> Iterator[Breach]:
 def nothing_tracked(deployment: Deployment) -> Iterator[Breach]:
     """Find an untracked or undefined ``vrrp_script``, or an HAProxy that no script checks."""
     # Scripts may be defined in another file of the same host.
-    defined = {
-        line.value
-        for config in deployment.of(KEEPALIVED_FILES)
-        for kind in TRACKED
-        for line in config.root.each(kind)
-    }
-    for config in deployment.of(KEEPALIVED_FILES):
-        tracks = [
-            entry for entry in config.root.everywhere() if entry.words and entry.words[0] in TRACKS
-        ]
-        scripts = [line for kind in TRACKED for line in config.root.each(kind)]
-        instances = [*config.root.each("vrrp_instance")]
-        missing = [
-            entry for line in tracks if line.words[0] != "track_file" for entry in line.inside
-        ]
-        if missing and not config.unread and not defined & {entry.words[0] for entry in missing}:
-            name = missing[0].words[0]
-            values = f"track_script {name}, but no vrrp_script has that name"
-            instead = f'vrrp_script {name} {{ script "..." }}'
-            yield _advise_script(config, missing[0].mark, values, instead)
-        if any(entry.inside or entry.value for entry in tracks) or not instances:
-            continue
-        if scripts:
-            values = f"no instance tracks the script {scripts[0].value}"
-            instead = f"{TRACKED[scripts[0].words[0]]} {{ {scripts[0].value} }} in the instance"
-            yield _advise_script(config, scripts[0].mark, values, instead)
-        elif deployment.of(HAPROXY_FILES):
-            values = f"{instances[0].value} has no track_script"
-            yield _advise_script(config, instances[0].mark, values, _TRACK_HAPROXY)
+    configs = deployment.of(KEEPALIVED_FILES)
+    defined = {script.value for config in configs for script in list_scripts(config.root)}
+
+    for config in configs:
+        lines = config.root.everywhere()
+        tracks = [line for line in lines if line.words and line.words[0] in TRACKS]
+        if any(block.inside or block.value for block in tracks):
+            yield from _check_scripts_defined(config, tracks, defined)
+        else:
+            yield from _advise_tracking(deployment, config)
 
 
-_TRACK_HAPROXY: Final = (
-    f'vrrp_script haproxy {{ script "{HAPROXY_IS_ALIVE}" }}, and track_script {{ haproxy }} in '
-    "the instance"
-)
+def _check_scripts_defined(
+    config: Config, tracks: list[Directive], defined: set[str]
+) -> Iterator[Breach]:
+    """Yield a violation if none of the scripts that a complete file tracks is defined."""
+    entries: list[Directive] = []
+    for block in tracks:
+        if block.words[0] != "track_file":
+            entries.extend(block.inside)
+
+    names = [entry.words[0] for entry in entries]
+    if names and not config.unread and defined.isdisjoint(names):
+        values = f"track_script {names[0]}, but no vrrp_script has that name"
+        instead = f'vrrp_script {names[0]} {{ script "..." }}'
+        yield _advise_script(config, entries[0].mark, values, instead)
+
+
+def _advise_tracking(deployment: Deployment, config: Config) -> Iterator[Breach]:
+    """Advise a file that tracks nothing to track its first script, or else HAProxy."""
+    instance = next(config.root.each("vrrp_instance"), None)
+    if instance is None:
+        return
+
+    scripts = list_scripts(config.root)
+    if scripts:
+        script = scripts[0]
+        block_name = TRACKED[script.words[0]]
+        values = f"no instance tracks the script {script.value}"
+        instead = f"{block_name} {{ {script.value} }} in the instance"
+        yield _advise_script(config, script.mark, values, instead)
+    elif deployment.of(HAPROXY_FILES):
+        values = f"{instance.value} has no track_script"
+        yield _advise_script(config, instance.mark, values, _TRACK_HAPROXY)
 
 
 def _advise_script(config: Config, mark: Mark, values: str, instead: str) -> Breach:
     """Advise a script, with the options that keepalived 2 needs to run it."""
-    global_defs = config.root.at("global_defs")
-    words = ("enable_script_security", "script_user")
-    missing = [word for word in words if global_defs is None or global_defs.last(word) is None]
+    missing = []
+    if config.root.at("global_defs", "enable_script_security") is None:
+        missing.append("enable_script_security")
+    if config.root.at("global_defs", "script_user") is None:
+        missing.append("script_user root")
+
     if missing:
-        options = " and ".join(missing).replace("script_user", "script_user root")
-        instead += f"; in global_defs {options}"
+        instead += f"; in global_defs {' and '.join(missing)}"
     return Breach(mark, values, instead, warnings=(SCRIPT_WARNING,))
 
 
@@ -198,18 +222,17 @@ def both_have_the_address(deployment: Deployment) -> Iterator[Breach]:
                 values = (
                     f"{instance.name}: virtual_router_id {instance.router_id} and {other.router_id}"
                 )
-                line, router_id = instance.line.last("virtual_router_id"), other.router_id
-                yield Breach((line or instance.line).mark, values, f"virtual_router_id {router_id}")
+                mark = _locate_option(instance, "virtual_router_id")
+                yield Breach(mark, values, instead=f"virtual_router_id {other.router_id}")
             elif _interval(instance) != _interval(other) and not _is_version_3(instance):
                 values = f"{instance.name}: advert_int {_interval(instance)} and {_interval(other)}"
-                line = instance.line.last("advert_int")
-                yield Breach(
-                    (line or instance.line).mark, values, "the same advert_int on all hosts"
-                )
+                mark = _locate_option(instance, "advert_int")
+                yield Breach(mark, values, instead="the same advert_int on all hosts")
 
 
 def _interval(instance: Instance) -> str:
-    return format_seconds(time_setting("advert_int", instance.line.last("advert_int"), 1.0).value_s)
+    setting = time_setting("advert_int", instance.line.last("advert_int"), 1.0)
+    return format_seconds(setting.value_s)
 
 
 def _is_version_3(instance: Instance) -> bool:
