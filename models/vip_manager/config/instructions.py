@@ -4,9 +4,7 @@ from __future__ import annotations
 
 from typing import ClassVar, Final
 
-from sengu.models.base.instructions import (
-    Renderer,
-)
+from sengu.models.base.instructions import Renderer
 
 
 class _VipManagerRenderer(Renderer):

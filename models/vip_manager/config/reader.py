@@ -42,61 +42,89 @@ def _add(draft: Draft) -> None:
     roots = [config.root for config in configs]
     if not roots or "patroni" not in draft.blocks:
         return
+
     (store,) = draft.blocks["patroni"]
     copies = [draft.server_settings(config, config.root.inside) for config in configs]
     options = draft.merge_options(OPTIONS, copies)
-    if options.get("dcs-type", Sourced("etcd", "")).value == "patroni":
+    asks_patroni = "dcs-type" in options and options["dcs-type"].value == "patroni"
+    if asks_patroni:
         options |= draft.merge_options(PATRONI_API_OPTIONS, copies)
     else:
         options["trigger-key"] = _leader_key(draft, roots, store)
         options |= _endpoints(draft, roots)
-    named = [line for root in roots if (line := root.last("trigger-value"))]
+
+    named = _find_lines(roots, "trigger-value")
     members = [Member(host, draft.origin(*named) or ASSUMED) for host in draft.servers_of(store)]
+    group = draft.add(Group("vip-manager", members, "address"))
     block = {
-        "hosts": draft.add(Group("vip-manager", members, "address")).listed,
+        "hosts": group.listed,
         **draft.version_option("vip-manager"),
         **options,
         **draft.restart_option("vip-manager"),
     }
     draft.blocks["vip-manager"] = {"address": block}
+
     if "haproxy" not in draft.stores[store]:
         draft.stores[store]["resolver"] = "vip-manager"
 
 
+def _find_lines(roots: list[Directive], name: str) -> list[Directive]:
+    """Return the line that sets an option, from each file that has one."""
+    lines = [root.last(name) for root in roots]
+    return [line for line in lines if line is not None]
+
+
 def _endpoints(draft: Draft, roots: list[Directive]) -> dict[str, Sourced]:
     """Return the ``dcs-endpoints`` option; empty if vip-manager queries only the local member."""
-    members = draft.blocks["etcd"]["members"].value if "etcd" in draft.blocks else []
-    endpoints: dict[str, None] = {}
+    endpoints = []
     for root in roots:
         local_host = draft.machine(host_aliases((), root.values("trigger-value")))
-        reached = map(draft.machines.name, host_aliases(root.values("dcs-endpoints")).addresses)
-        hosts = dict.fromkeys(map(as_name, reached))
-        endpoints |= {} if [*hosts] == [as_name(local_host)] else hosts
+        addresses = host_aliases(root.values("dcs-endpoints")).addresses
+        hosts = [as_name(draft.machines.name(address)) for address in addresses]
+        is_local_only = set(hosts) == {as_name(local_host)}
+        if not is_local_only:
+            endpoints += hosts
+
+    members = draft.blocks["etcd"]["members"].value if "etcd" in draft.blocks else []
+    known_endpoints = [host for host in dict.fromkeys(endpoints) if host in members]
+    if not known_endpoints:
+        return {}
+
     lines = [line for root in roots for line in root.each("dcs-endpoints")]
-    valid = [host for host in endpoints if host in members]
-    return {"dcs-endpoints": Sourced(valid, draft.origin(*lines))} if valid else {}
+    return {"dcs-endpoints": Sourced(known_endpoints, draft.origin(*lines))}
 
 
 def _leader_key(draft: Draft, roots: list[Directive], store: str) -> Sourced:
     """Return the leader key, and report files that watch a different key."""
     wanted = f"/service/{store}/leader"
-    lines = [line for root in roots if (line := root.last("trigger-key"))]
+    lines = _find_lines(roots, "trigger-key")
+
     for line in lines:
-        scope = as_name(line.value.rpartition("/")[0].rpartition("/")[2])
-        if not is_placeholder(line.value) and scope != store:
-            draft.doubts.append(
-                f"{draft.place(line)} watches {line.value}, but Patroni's scope is {store}, "
-                "so no host ever gets the address. The simulation uses the correct key"
-            )
-            draft.decisive.append(f"that vip-manager watches {wanted} (see {draft.place(line)})")
-    return Sourced(wanted, draft.origin(*lines) if lines else ASSUMED)
+        directory, _, _ = line.value.rpartition("/")
+        _, _, scope = directory.rpartition("/")
+        if as_name(scope) == store or is_placeholder(line.value):
+            continue
+
+        place = draft.place(line)
+        draft.doubts.append(
+            f"{place} watches {line.value}, but Patroni's scope is {store}, "
+            "so no host ever gets the address. The simulation uses the correct key"
+        )
+        draft.decisive.append(f"that vip-manager watches {wanted} (see {place})")
+
+    origin = draft.origin(*lines) if lines else ASSUMED
+    return Sourced(wanted, origin)
 
 
 def _read_container(container: Container) -> Iterator[Directive]:
     """Yield the options from variables such as ``VIP_TRIGGER_KEY``."""
-    names = [name for name in container.variables if name.startswith("VIP_")]
-    lines = (container.setting(name, name[4:].lower().replace("_", "-")) for name in names)
-    yield Directive((), container.mark, tuple(line for setting in lines for line in setting))
+    lines: list[Directive] = []
+    for variable in container.variables:
+        if variable.startswith("VIP_"):
+            option = variable.removeprefix("VIP_").lower().replace("_", "-")
+            lines.extend(container.setting(variable, option))
+
+    yield Directive((), container.mark, tuple(lines))
 
 
 def _to_configs(writer: DesignFileBuilder, store: str) -> Iterator[Config]:

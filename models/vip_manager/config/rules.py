@@ -22,15 +22,24 @@ if TYPE_CHECKING:
 )
 def single_etcd_endpoint(deployment: Deployment) -> Iterator[Breach]:
     """Find one endpoint of a larger etcd cluster, unless it may be the host's own member."""
-    configs, inventory = deployment.of(VIP_MANAGER_FILES), deployment.inventory
+    configs = deployment.of(VIP_MANAGER_FILES)
+    inventory = deployment.inventory
+
     lines = [line for config in configs for line in config.root.each("dcs-endpoints")]
     urls = {url for line in lines for url in line.value.replace(",", " ").split()}
-    if len(urls) != 1 or is_placeholder(url := urls.pop()):
+    if len(urls) != 1:
         return
-    servers = (
-        host for group in inventory.groups_of("patroni", "postgresql") for host in group.hosts
-    )
-    own = {word for host in servers for word in (host, *inventory.aliases(host))}
+    (url,) = urls
+    if is_placeholder(url):
+        return
+
+    database_hosts = set()
+    for group in inventory.groups_of("patroni", "postgresql"):
+        for host in group.hosts:
+            database_hosts.add(host)
+            database_hosts.update(inventory.aliases(host))
+
     is_cluster = any(len(group.voters) > 1 for group, _ in inventory.quorums("etcd"))
-    if is_cluster and {*host_aliases([url]).addresses} - own:
+    may_be_local = database_hosts.issuperset(host_aliases([url]).addresses)
+    if is_cluster and not may_be_local:
         yield Breach(lines[0].mark, f"dcs-endpoints: {url}", "all members of etcd in dcs-endpoints")
