@@ -59,6 +59,17 @@ _CLAUSES: Final = {
 }
 """The clause template of each fault kind."""
 
+_SHORT_CLAUSES: Final = {
+    "flap": "link {} flaps",
+    "slow": "disk of {} is slow",
+    "disk-stall": "disk of {} stalls",
+    "disk-full": "disk of {} is full",
+    "drain": "node of {} is drained",
+    "evict": "pod {} is deleted",
+    "rolling-update": "pods of {} are updated",
+}
+"""The templates that are shorter in a table."""
+
 _TARGET_NOUNS: Final = {"pair": "the link", "group": "the group"}
 
 _MAX_NAMES: Final = 6
@@ -77,10 +88,14 @@ class FaultClause(NamedTuple):
         return self.template.format(self.target)
 
 
-def build_clause(fault: Fault, design: DesignSpec) -> FaultClause:
-    """Describe a single fault, such as ``kill redis@a``."""
+def build_clause(fault: Fault, design: DesignSpec, *, is_short: bool = False) -> FaultClause:
+    """Describe a single fault, such as ``kill redis@a``; with ``is_short``, for a table."""
     kind, sort, names = fault
     template = _template_of(kind)
+    if is_short:
+        template = _SHORT_CLAUSES.get(kind, template)
+    article = "" if is_short else "the "
+    partitioned = "{} partitioned" if is_short else "{} are partitioned"
 
     # Faults with words of their own
     if kind == UPGRADE:
@@ -88,14 +103,14 @@ def build_clause(fault: Fault, design: DesignSpec) -> FaultClause:
         upgraded = next(system for system in systems if system.name == fault.target)
         return FaultClause("{} is unavailable, as in an upgrade", upgraded.away)
     if fault.is_loss and sort == "site":
-        site = "the only site ({})" if len(design.sites) == 1 else "the site {}"
-        return FaultClause(f"{site} is lost", fault.target)
+        site = "only site ({})" if len(design.sites) == 1 else "site {}"
+        return FaultClause(f"{article}{site} is lost", fault.target)
     if kind == "cut":
-        return FaultClause("{} are partitioned", join_words(names))
+        return FaultClause(partitioned, join_words(names))
     if kind == "partition" and len(names) > 1:
-        return FaultClause("{} are partitioned from the rest", join_words(names))
+        return FaultClause(f"{partitioned} from the rest", join_words(names))
     if kind == "partition" and fault.target not in design.hosts:
-        return FaultClause(f"the site {template}", fault.target)
+        return FaultClause(f"{article}site {template}", fault.target)
 
     # The usual template, with the target in words
     if sort == "group" and kind != "partition":

@@ -44,8 +44,7 @@ def describe_harm(
 ) -> Finding:
     """Return one harm of a fault as a finding; ``design`` has the masters as its file states."""
     fault = describe_fault(outcome, design, placement)
-    if with_duration:
-        fault += describe_fault_duration(outcome.mode)
+    duration = describe_fault_duration(outcome.mode) if with_duration else ""
 
     if placement.moves:
         failover = _describe_failover(placement, name_stores=outcome.several_stores)
@@ -59,7 +58,8 @@ def describe_harm(
 
     return Finding(
         harm=harm,
-        when=when,
+        when=when + duration,
+        untimed_when=when if duration else "",
         effect=describe_effect(outcome, harm),
         reason=outcome.reason_of(harm).keep_options(),
         outcome=outcome,

@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, Final, NamedTuple
 
 from sengu.experiments.fmea.annual_share import AnnualShare, describe_shares
-from sengu.experiments.fmea.clauses import describe_any, describe_fault_duration
+from sengu.experiments.fmea.clauses import describe_any
 from sengu.experiments.results.formatting import format_seconds
 from sengu.experiments.spec.phrases import capitalise_first, join_words, lowercase_first
 from sengu.sim.clock import to_seconds
@@ -76,7 +76,7 @@ def _describe_example(finding: Finding, annual: AnnualShare) -> tuple[str, str]:
         return label, f"{finding.effect}."
 
     # The label already gives the duration.
-    when = finding.when.removesuffix(describe_fault_duration(mode))
+    when = finding.untimed_when or finding.when
     return label, f"{lowercase_first(when)}, {finding.effect}."
 
 

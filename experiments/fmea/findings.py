@@ -79,6 +79,7 @@ class Finding(NamedTuple):
         repeats: the parts of the annual figures of further faults with the same cause.
         fatal_loss: a loss of a host or site that the design does not survive, for this cause.
         incident: the cause in an incident of the annual estimate, if no trial shows the harm.
+        untimed_when: ``when`` without the duration of the fault; empty if it states none.
     """
 
     harm: HarmKind
@@ -101,6 +102,7 @@ class Finding(NamedTuple):
     repeats: tuple[AnnualShare, ...] = ()
     fatal_loss: Finding | None = None
     incident: IncidentCause | None = None
+    untimed_when: str = ""
 
     # Its trials
 

@@ -284,7 +284,7 @@ def _label_faults(
     if len(mode.faults) > 1:
         return describe_fault(outcome, design)
 
-    template, target = build_clause(mode.fault, design)
+    template, target = build_clause(mode.fault, design, is_short=True)
     if _is_host_death(mode):
         noun = "pod" if design.hosts[target].pod else "host"
         hosts = compress_names([alike.fault.host for alike in modes], min_length=MAX_NAMED)
@@ -295,8 +295,7 @@ def _label_faults(
     elif template.startswith("{}") and target in design.hosts:
         target = f"host {target}"
 
-    short_template = template.removeprefix("the ").replace(" are partitioned", " partitioned")
-    label = short_template.format(target)
+    label = template.format(target)
     if mode.lasts_ns != usual_ns:
         label += describe_fault_duration(mode)
     return label
