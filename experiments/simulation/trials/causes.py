@@ -9,11 +9,11 @@ from __future__ import annotations
 from collections import Counter, defaultdict
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from functools import partial
-from itertools import starmap
 from operator import attrgetter
 from typing import Final, Literal, NamedTuple, TypeVar
 
 from sengu.experiments.simulation.trials.harm import Harm, measure_store
+from sengu.experiments.simulation.trials.master_terms import master_cause
 from sengu.experiments.simulation.trials.rejoining import describe_absent_servers
 from sengu.experiments.simulation.trials.stale_names import (
     describe_halted_agent,
@@ -26,6 +26,7 @@ from sengu.experiments.simulation.trials.stale_names import (
 from sengu.experiments.simulation.trials.store_history import StoreHistory
 from sengu.experiments.simulation.trials.trial import Trial
 from sengu.experiments.simulation.world.outage_stage import Blocker
+from sengu.models.application.application import Application
 from sengu.models.application.pool import Pool
 from sengu.models.base.hosts.process import Process
 from sengu.models.base.network.server import Server
@@ -50,20 +51,12 @@ _DELAYS: Final[dict[Stage, str]] = {
     "agree": _DETECTION,
     "elect": "clients wait for the election that precedes the failover",
     "promote": "clients wait for the promotion of the replica",
-    "publish": "a master accepts writes, but the clients' name or proxy does not route to it",
-    "reconnect": "a master accepts writes, but clients wait on old connections or for a retry",
+    "publish": "a $master accepts writes, but the clients' name or proxy does not route to it",
+    "reconnect": "a $master accepts writes, but clients wait on old connections or for a retry",
     "stuck": "clients keep their connections to the old master, which is read-only",
-    "false-alarm": "{manager} replaces a master that is still running",
+    "false-alarm": "{manager} replaces a $master that is still running",
     "planned-swap": "writes are stopped for the switchover",
 }
-
-_PEER_WORDS: Final = {
-    ", and is not replaced": "",
-    "the master on": "the node on",
-    "the master": "a node",
-    "a master": "a node",
-}
-"""The words for a data store that has no master."""
 
 _LONG_NS: Final = 60 * NS_PER_S
 """Heuristic: a second cause is reported if it lasts this long."""
@@ -110,9 +103,11 @@ class CauseRecorder:
     """A trial recorder that explains each outage, split brain and write loss."""
 
     def __init__(self, trial: Trial) -> None:
-        self._trial, self._world = trial, trial.world
+        self._trial = trial
+        self._world = trial.world
         kernel = self._world.kernel
         design = trial.config.design
+
         # The shards of a cluster wait for each other, so they count as one store.
         self._names = {part: name for name in design.used_stores for part in design.parts_of(name)}
         self._outages = StateMeter[_Outage | None](
@@ -127,28 +122,33 @@ class CauseRecorder:
         self._outages.close()
         for store in self._stores.values():
             store.close()
+
         causes: dict[HarmKind, Cause] = {
             "split brain": self._split_cause(),
             "outage": self._outage_cause(trial),
             "lost writes": self._loss_cause(trial),
             "lost redundancy": next(describe_absent_servers(self._world), NO_CAUSE),
         }
-        # Each Galera node accepts writes: none is the master, and none is replaced.
-        galera = self._trial.config.design.galera
-        words = _PEER_WORDS if galera.keys() >= {*(self.blocking_stores or self._stores)} else {}
-        return {harm: cause.reword(words) for harm, cause in causes.items() if cause}
+        known = {harm: cause for harm, cause in causes.items() if cause}
+
+        stores = self.blocking_stores or self._stores
+        are_all_peers = all(name in self._trial.config.design.galera for name in stores)
+        if are_all_peers:
+            return {harm: cause.for_peers() for harm, cause in known.items()}
+        return known
 
     @property
     def blocking_stores(self) -> tuple[str, ...]:
         """The data stores that caused an outage; valid after `causes`."""
         blocked = self._list_blocked()
-        stores = {
-            cause.store
-            for outage in filter(None, self._outages.totals_ns)
-            for name, cause in outage.by_store
-            if name in blocked
-        }
-        return tuple(sorted(filter(None, stores)))
+        stores = set()
+        for outage in self._outages.totals_ns:
+            if outage is None:
+                continue
+            for name, cause in outage.by_store:
+                if name in blocked and cause.store:
+                    stores.add(cause.store)
+        return tuple(sorted(stores))
 
     @property
     def split_stores(self) -> tuple[str, ...]:
@@ -163,13 +163,18 @@ class CauseRecorder:
         With ``store``, only that store's servers count.
         """
         addresses = self._world.stores[store].servers if store else trial.servers
-        starts = [
-            start_ns
-            for address in addresses
-            for start_ns, _ in trial.servers[address].accepting_intervals[:1]
-            if start_ns > trial.fault_ns
-        ]
-        return to_seconds(min(starts) - trial.fault_ns) if starts else None
+        promotions_ns = []
+        for address in addresses:
+            intervals = trial.servers[address].accepting_intervals
+            if not intervals:
+                continue
+            first_start_ns, _ = intervals[0]
+            if first_start_ns > trial.fault_ns:
+                promotions_ns.append(first_start_ns)
+
+        if not promotions_ns:
+            return None
+        return to_seconds(min(promotions_ns) - trial.fault_ns)
 
     def measure_stores(self, trial: Trial) -> list[Harm]:
         """Return the harm to each data store or shard since the recording began."""
@@ -187,17 +192,23 @@ class CauseRecorder:
     def _outage_cause(self, trial: Trial) -> Cause:
         """Return the main cause, with a factor for each blocker if there are several."""
         main = self._summarise(trial, attrgetter("main"))
+
         factors = []
         for store in self._list_blocked():
             cause = self._summarise(trial, partial(_Outage.cause_for, store=store))
-            words = _PEER_WORDS if store in trial.config.design.galera else {}
-            factors.append(Factor(store, cause.reword(words)))
+            if store in trial.config.design.galera:
+                cause = cause.for_peers()
+            factors.append(Factor(store, cause))
         factors.sort(key=lambda factor: (factor.cause != main, not factor.store))
-        for naming in self._select_lasting(lambda outage: filter(None, [outage.naming]))[:1]:
+
+        naming_causes = self._select_lasting(lambda outage: filter(None, [outage.naming]))
+        if naming_causes:
+            naming = naming_causes[0]
             # A failover manager that elects through Consul has said so already.
             if not any(naming in cause.walk() for _, cause in factors):
                 text = "{}, so no new master could be published"
                 factors.append(Factor("", Cause(text, (naming,), key="unpublishable")))
+
         return main._replace(factors=tuple(factors)) if len(factors) > 1 else main
 
     def _list_blocked(self) -> list[str]:
@@ -212,6 +223,7 @@ class CauseRecorder:
             if outage is not None:
                 total_ns += lasted_ns
                 durations_ns.update(dict.fromkeys(read(outage), lasted_ns))
+
         least_ns = min(_LONG_NS, _MAJOR_SHARE * total_ns)
         return [value for value, lasted_ns in durations_ns.most_common() if lasted_ns >= least_ns]
 
@@ -221,76 +233,95 @@ class CauseRecorder:
         for outage, lasted_ns in self._outages.totals_ns.items():
             if outage and (cause := read(outage)):
                 durations_ns[self._resolve(cause, trial)] += lasted_ns
-        if self._outages.value is None or (active := read(self._outages.value)) is None:
+
+        ongoing = self._outages.value
+        active = None if ongoing is None else read(ongoing)
+        if active is None:
             return max(durations_ns, key=durations_ns.__getitem__, default=NO_CAUSE)
+
         final = self._resolve(active, trial)
         del durations_ns[final]
-        earlier = [cause for cause, ns in durations_ns.most_common(1) if ns >= _LONG_NS]
-        return Cause("{}; then {}", (*earlier, final), key="then") if earlier else final
+        for earlier, lasted_ns in durations_ns.most_common(1):
+            if lasted_ns >= _LONG_NS:
+                return Cause("{}; then {}", (earlier, final), key="then")
+        return final
 
     def _resolve(self, cause: _OutageCause, trial: Trial) -> Cause:
+        """Choose between the two explanations of an outage, now that the trial has ended."""
         failover_s = self.failover_s(trial, cause.store)
         ends_ns = (fault.at_ns + (fault.lasts_ns or 0) for fault in trial.config.faults)
         repair_ns = max(ends_ns, default=0)
         lasts_ns = repair_ns - trial.config.first_fault_ns
-        # A failover after the repair of a long fault does not explain the wait.
-        if failover_s is not None and not _LONG_NS <= lasts_ns <= failover_s * NS_PER_S:
-            return cause.with_failover
+
+        if failover_s is not None:
+            # A failover after the repair of a long fault does not explain the wait.
+            follows_repair = _LONG_NS <= lasts_ns <= failover_s * NS_PER_S
+            if not follows_repair:
+                return cause.with_failover
+
         is_short = 0 < lasts_ns < _SLOWEST_DETECTION_NS and cause.with_failover.kind == "failover"
         if is_short and (cause.is_hang or not cause.without_failover):
             return cause.with_failover
         if cause.without_failover:
             return cause.without_failover
+
         manager = self._world.managers[cause.store]
         first = self._first_master(manager)
         if _describe_read_only_successor(manager, first):
             return cause.with_failover
         host = _host(first)
         if cause.is_hang:
-            return Cause(
-                f"{manager.title} does not detect that the master on {{}} hangs",
-                (host,),
-                key=f"undetected-hang/{manager.title}",
-            )
+            text = f"{manager.title} does not detect that the $master on {{}} hangs"
+            return master_cause(text, (host,), key=f"undetected-hang/{manager.title}")
+
         targets = {fault.target.rpartition("@")[2] for fault in trial.config.faults}
-        if targets & {host, trial.config.design.hosts[host].site, cause.store}:
-            return Cause(
-                "no failover takes place, so the outage lasts until the master returns",
-                key="no-failover",
-            )
+        master_targets = {host, trial.config.design.hosts[host].site, cause.store}
+        if targets & master_targets:
+            text = "no failover takes place, so the outage lasts until $the_master returns"
+            return master_cause(text, key="no-failover")
+
         text = f"{manager.title} stops writes on {{}}, although that server has not failed"
         return Cause(text, (host,), key=f"needless-stop/{manager.title}")
 
     def _diagnose_outage(self) -> _Outage | None:
         """Return the current causes of the outage, or None if there is no outage."""
-        if not (blockers := self._trial.recorder.outage.ranked_blockers()):
+        blockers = self._trial.recorder.outage.ranked_blockers()
+        if not blockers:
             return None
+
         groups = defaultdict[str, list[Blocker]](list)
         for blocker in (*blockers, *self._list_hidden_blockers(blockers)):
             groups[self._name_store(blocker)].append(blocker)
         chosen = {store: _choose_blocker(group) for store, group in groups.items()}
+
         causes = {store: self._diagnose_blocker(blocker) for store, blocker in chosen.items()}
-        naming = next(filter(None, map(self._diagnose_naming, chosen.values())), NO_CAUSE)
-        main = causes[self._name_store(_choose_blocker(blockers))]
-        return _Outage(main, tuple(causes.items()), naming)
+        naming_causes = map(self._diagnose_naming, chosen.values())
+        naming = next(filter(None, naming_causes), NO_CAUSE)
+
+        main_store = self._name_store(_choose_blocker(blockers))
+        return _Outage(main=causes[main_store], by_store=tuple(causes.items()), naming=naming)
 
     def _name_store(self, blocker: Blocker) -> str:
         return self._names[blocker.needs.store] if isinstance(blocker.needs, Pool) else ""
 
     def _list_hidden_blockers(self, blockers: Iterable[Blocker]) -> Iterator[Blocker]:
         """Yield the stores of failed instances that cannot fail over, though nobody asks them."""
-        failed = (each.instance for each in blockers if each.needs is None)
-        for instance in {instance.name: instance for instance in failed}.values():
+        failed = (blocker.instance for blocker in blockers if blocker.needs is None)
+        one_per_application = {instance.name: instance for instance in failed}
+
+        for instance in one_per_application.values():
             for pool in instance.pools:
                 manager = self._world.managers[pool.store]
                 if manager.store.writable_masters:
                     continue
-                if (stage := manager.current_stage) in ("repair", "no-spare"):
+                stage = manager.current_stage
+                if stage in ("repair", "no-spare"):
                     yield Blocker(stage, instance, pool)
 
     def _diagnose_naming(self, blocker: Blocker) -> Cause:
         """Return why clients that wait for a new master would not learn its address, if so."""
-        if not isinstance(pool := blocker.needs, Pool):
+        pool = blocker.needs
+        if not isinstance(pool, Pool):
             return NO_CAUSE
         if self._world.stores[pool.store].writable_masters and blocker.stage != "path":
             return NO_CAUSE
@@ -300,17 +331,23 @@ class CauseRecorder:
         backend = blocker.needs if isinstance(blocker.needs, Process) else blocker.instance.process
         if cause := describe_stale_name(self._world, backend):
             return _OutageCause(cause, cause)
+
         if not isinstance(blocker.needs, Pool) or blocker.stage == "backend":
             cause = self._describe_unreachable(blocker)
             store = blocker.needs.store if isinstance(blocker.needs, Pool) else ""
             return _OutageCause(cause, cause, store)
+
         manager = self._world.managers[blocker.needs.store]
-        lasting, passing = self._diagnose_store(blocker, manager)
-        if lasting and (note := manager.minority_note):
-            lasting = Cause("{}, and {}", (lasting, note), key="and")
+        without_failover, with_failover = self._diagnose_store(blocker, manager)
+        if without_failover and (note := manager.minority_note):
+            without_failover = _join(without_failover, note)
+
         master = self._first_master(manager).process
         return _OutageCause(
-            lasting, passing, manager.store.name, master.alive and not master.running
+            without_failover=without_failover,
+            with_failover=with_failover,
+            store=manager.store.name,
+            is_hang=master.alive and not master.running,
         )
 
     def _diagnose_store(self, blocker: Blocker, manager: Manager) -> tuple[Cause, Cause]:
@@ -321,35 +358,44 @@ class CauseRecorder:
             return cause, cause
         if causes := _describe_stalled_disk(manager):
             return causes
+
         if stage == "path":
             cause = self._describe_unreachable(blocker)
             if manager.store.writable_masters != (first,):
                 return cause, cause
             if obstacle := _describe_obstacle(manager, manager.current_stage, NO_CAUSE):
-                return (Cause("{}, and {}", (cause, obstacle), key="and"),) * 2
+                cause = _join(cause, obstacle)
+                return cause, cause
             return cause, _describe_delay("detect", manager)
+
         if cause := self._describe_blind_check(blocker, manager):
             return cause, cause
         if stage in ("publish", "false-alarm") and (cause := self._describe_misrouting(blocker)):
             return cause, cause
         if cause := self._describe_rejection(blocker, manager):
             return cause, cause
+
         has_master = bool(manager.store.writable_masters)
         stalled = NO_CAUSE if has_master else self._describe_stalled_master(manager)
         if stage in _FAILOVER_STAGES:
             is_gone = stage == "detect" and not (first.is_master and first.process.running)
             obstacle = stalled or _describe_hung_manager(manager) or manager.partition_note
-            return obstacle, stalled if is_gone and stalled else _describe_delay(stage, manager)
-        if stage in _DELAYS:
-            is_stalled = stage == "false-alarm" and stalled
-            cause = stalled if is_stalled else _describe_delay(stage, manager)
+            if is_gone and stalled:
+                return obstacle, stalled
+            return obstacle, _describe_delay(stage, manager)
+
+        if stage == "false-alarm" and stalled:
+            cause = stalled
+        elif stage in _DELAYS:
+            cause = _describe_delay(stage, manager)
         elif stalled and self._is_refused(blocker, manager):
             cause = stalled
         else:
             cause = _describe_obstacle(manager, stage, stalled) or stalled
-        cause = cause or Cause(
-            f"{manager.title} does not replace the master", key=f"not-replaced/{manager.title}"
-        )
+
+        if not cause:
+            text = f"{manager.title} does not replace $the_master"
+            cause = master_cause(text, key=f"not-replaced/{manager.title}")
         return cause, cause
 
     def _is_refused(self, blocker: Blocker, manager: Manager) -> bool:
@@ -366,6 +412,7 @@ class CauseRecorder:
         assert isinstance(pool, Pool)
         if not manager.store.writable_masters:
             return NO_CAUSE
+
         for relay, server in zip(pool.resolution.relays, pool.resolution.servers, strict=False):
             is_passing = isinstance(relay, CheckedServer) and relay.check.current_result == "passes"
             if is_passing and server.process.running and not server.is_master:
@@ -375,32 +422,38 @@ class CauseRecorder:
 
     def _describe_rejection(self, blocker: Blocker, manager: Manager) -> Cause:
         """Return why a pool does not use the store's master although it runs, if so."""
-        pool, masters = blocker.needs, manager.store.writable_masters
+        pool = blocker.needs
         assert isinstance(pool, Pool)
+
+        masters = manager.store.writable_masters
         if masters and all(master.refuses_logins for master in masters):
             if len(manager.store.co_writers(masters[0])) > 1:
                 return self._describe_misrouting(blocker)
-            text = f"the master on {{}} refuses logins, and {manager.title} does not replace it"
-            return Cause(
-                text, (_host(masters[0]),), key=f"refused-logins/{manager.title}", kind="undetected"
-            )
+            text = f"the $master on {{}} refuses logins, and {manager.title} does not replace it"
+            key = f"refused-logins/{manager.title}"
+            return master_cause(text, (_host(masters[0]),), key=key, kind="undetected")
+
         if blocker.stage == "stuck" and pool.reached_server is not self._first_master(manager):
             return Cause(
                 "clients connect to a read-only replica, and keep those connections",
                 key="connected-to-replica",
             )
-        successors = (master for master in masters if not manager.is_superseded(master))
-        if blocker.stage == "false-alarm" and {*successors} & {*pool.resolution.servers}:
-            return _describe_delay("reconnect", manager)
+
+        if blocker.stage == "false-alarm":
+            successors = {master for master in masters if not manager.is_superseded(master)}
+            if successors.intersection(pool.resolution.servers):
+                return _describe_delay("reconnect", manager)
         return NO_CAUSE
 
     def _describe_misrouting(self, blocker: Blocker) -> Cause:
         """Return why a pool cannot reach a writable master, unless it is only waiting."""
-        pool, route = blocker.needs, self._world.network.route
+        pool = blocker.needs
         assert isinstance(pool, Pool)
-        masters, proxy = self._world.stores[pool.store].writable_masters, pool.resolution.proxy
+        masters = self._world.stores[pool.store].writable_masters
+        proxy = pool.resolution.proxy
         if not masters:
             return NO_CAUSE
+
         if stale_arp := describe_stale_arp(self._world, [pool]):
             return stale_arp
         if pool.spec.keeps_slots:
@@ -408,6 +461,7 @@ class CauseRecorder:
                 "clients never refresh the slot map, and do not follow the failover",
                 key="stale-slot-map",
             )
+
         if proxy is None:
             is_fixed = pool.spec.resolver == "fixed" and not pool.spec.haproxy
             if is_fixed and not resolves_to_master(self._world, pool):
@@ -416,21 +470,21 @@ class CauseRecorder:
                     key="fixed-address",
                 )
             return describe_stale_master_name(self._world, pool)
-        client = Cause(
-            f"{blocker.instance.name} on {{}}",
-            (pool.process.host.name,),
-            key=f"process/{blocker.instance.name}",
-        )
+
+        route = self._world.network.route
+        client = _name_program(blocker.instance.name, pool.process.host.name)
         if not route(pool.process.host.name, proxy.host.name).open:
             return Cause("{} cannot reach {}", (client, self._name(proxy)), key="unreachable")
         if not any(route(proxy.host.name, _host(master)).open for master in masters):
             return self._describe_partition(client, pool)
+
         for server in pool.resolution.servers:
             if server.process.alive and (not server.process.running or server.refuses_logins):
-                state = "refuses logins" if server.process.running else "hangs"
-                key = "routes-to-refusing" if server.process.running else "routes-to-hung"
                 names = self._name(proxy), self._name(server.process)
-                return Cause(f"{{}} still routes to {{}}, which {state}", names, key=key)
+                if server.process.running:
+                    text = "{} still routes to {}, which refuses logins"
+                    return Cause(text, names, key="routes-to-refusing")
+                return Cause("{} still routes to {}, which hangs", names, key="routes-to-hung")
         return NO_CAUSE
 
     def _describe_stalled_master(self, manager: Manager) -> Cause:
@@ -452,99 +506,98 @@ class CauseRecorder:
             if server.is_master and server.process.running and server.listening
         ]
         if first.process.disk_full and all(master is first for master in masters):
-            text = "the master on {} has a full disk, and is not replaced"
-            return Cause(text, (_host(first),), key="full-disk", kind="undetected")
+            text = "the $master on {} has a full disk${not_replaced}"
+            return master_cause(text, (_host(first),), key="full-disk", kind="undetected")
         if not masters:
             return NO_CAUSE
+
         master = min(
             masters,
             key=lambda server: (manager.is_superseded(server), len(unreachable_from(server))),
         )
         host = _host(master)
         refusal = master.refusal
+        refuses = f"the $master on {{}} {refusal.reason}"
+        refusal_cause = master_cause(refuses, (host,), key=f"refusal/{refusal.key}")
         if master.refuses_for_other_shards:
-            return Cause(
-                f"the master on {{}} {refusal.reason}", (host,), key=f"refusal/{refusal.key}"
-            )
-        if hosts := tuple(unreachable_from(master)):
-            text = "the master on {} acknowledges no writes while it waits for {}"
-            key = "waits-for-peers"
-            if not (refusal.option or manager.stall_option):
-                text = f"the master on {{}} {refusal.reason} while it cannot reach {{}}"
+            return refusal_cause
+
+        unreachable = tuple(unreachable_from(master))
+        if unreachable:
+            if refusal.option or manager.stall_option:
+                text = "the $master on {} acknowledges no writes while it waits for {}"
+                key = "waits-for-peers"
+            else:
+                text = refuses + " while it cannot reach {}"
                 key = f"isolated-refusal/{refusal.key}"
-            return Cause(text, (host, hosts), key=key).suspecting(manager.stall_option)
+            return master_cause(text, (host, unreachable), key=key).suspecting(manager.stall_option)
+
         if refusal.option:
-            return Cause(
-                f"the master on {{}} {refusal.reason}", (host,), key=f"refusal/{refusal.key}"
-            ).suspecting(refusal.option)
-        return Cause(
-            "the master on {} runs but serves no writes, and is not replaced",
-            (host,),
-            key="stalled-master",
-        )
+            return refusal_cause.suspecting(refusal.option)
+        text = "the $master on {} runs but serves no writes${not_replaced}"
+        return master_cause(text, (host,), key="stalled-master")
 
     def _describe_unreachable(self, blocker: Blocker) -> Cause:
         """Return why an application instance, or a process that it needs, does not answer."""
         stage, instance, needs = blocker
-        name = Cause(
-            f"{instance.name} on {{}}",
-            (instance.process.host.name,),
-            key=f"process/{instance.name}",
-        )
+        name = _name_program(instance.name, instance.process.host.name)
+
         if isinstance(needs, Pool):
             if stage == "path":
                 return self._describe_partition(name, needs)
             needs = needs.resolution.proxy
+
         if isinstance(needs, Process):
             if stage == "backend":
                 return self._describe_halted(needs)
             return Cause("{} cannot reach {}", (name, self._name(needs)), key="unreachable")
-        if stage == "publish" and (agent := describe_halted_agent(self._world, instance.process)):
+
+        if stage != "publish":
+            return self._describe_failed_instance(instance, stage)
+
+        if agent := describe_halted_agent(self._world, instance.process):
             return Cause("{} cannot resolve names, because {}", (name, agent), key="cannot-resolve")
-        if stage == "publish":
-            unrouted = Cause(
-                f"the name or proxy that {instance.name} calls routes to no backend",
-                key=f"no-backend/{instance.name}",
-            )
-            return describe_stale_arp(self._world, instance.calls) or unrouted
-        sole = partial(Cause, kind="sole-instance", subject=instance.name)
+        if stale_arp := describe_stale_arp(self._world, instance.calls):
+            return stale_arp
+        text = f"the name or proxy that {instance.name} calls routes to no backend"
+        return Cause(text, key=f"no-backend/{instance.name}")
+
+    def _describe_failed_instance(self, instance: Application, stage: Stage) -> Cause:
+        """Return why an application instance itself does not serve its users."""
+        name = instance.name
+        sole = partial(Cause, kind="sole-instance", subject=name)
+
         if stage == "path":
-            return sole(
-                f"users cannot reach any instance of {instance.name}",
-                key=f"instances-unreachable/{instance.name}",
-            )
+            text = f"users cannot reach any instance of {name}"
+            return sole(text, key=f"instances-unreachable/{name}")
         if stage == "reconnect":
-            return Cause(
-                f"the load balancer waits for {instance.name} to pass its readiness check",
-                key=f"not-ready/{instance.name}",
-            )
+            text = f"the load balancer waits for {name} to pass its readiness check"
+            return Cause(text, key=f"not-ready/{name}")
         if instance.process.running:
-            return Cause(
-                f"the remaining instances of {instance.name} are overloaded",
-                key=f"overloaded/{instance.name}",
-            )
-        if any(other.process.running for other in self._world.service.applications[instance.name]):
+            text = f"the remaining instances of {name} are overloaded"
+            return Cause(text, key=f"overloaded/{name}")
+
+        peers = self._world.service.applications[name]
+        if any(peer.process.running for peer in peers):
             return self._describe_halted(instance.process)
         if instance.process.alive:
-            return sole(
-                "{} hangs, and no other instance is running", (name,), key="sole-instance-hung"
-            )
-        return sole(
-            f"no instance of {instance.name} is running", key=f"instances-down/{instance.name}"
-        )
+            text = "{} hangs, and no other instance is running"
+            hung = _name_program(name, instance.process.host.name)
+            return sole(text, (hung,), key="sole-instance-hung")
+        return sole(f"no instance of {name} is running", key=f"instances-down/{name}")
 
     def _describe_partition(self, client: Cause, pool: Pool) -> Cause:
         """Describe the broken link to the master, from the pool's proxy or else from its client."""
         masters = tuple(map(_host, self._world.stores[pool.store].writable_masters))
-        if (proxy := pool.resolution.proxy) is not None:
+        proxy = pool.resolution.proxy
+        if proxy is not None:
             route = partial(self._world.network.route, proxy.host.name)
             if not any(route(host).open for host in masters):
                 client = self._name(proxy)
-        return Cause(
-            "{} cannot reach the master on {}",
-            (client, masters),
-            key="client-partition",
-            kind="client-partition",
+
+        text = "{} cannot reach the $master on {}"
+        return master_cause(
+            text, (client, masters), key="client-partition", kind="client-partition"
         )
 
     def _describe_halted(self, process: Process) -> Cause:
@@ -554,17 +607,24 @@ class CauseRecorder:
             f"{program.process}@{program.host}": (program.system, program.group)
             for program in design.programs()
         }
-        is_alone = sum(group == groups.get(process.path) for group in groups.values()) == 1
-        text = f"{{}} {'hangs' if process.alive else 'is down'}, and "
-        text += "has no redundant instance" if is_alone else "still gets requests"
+        own_group = groups.get(process.path)
+        is_alone = sum(group == own_group for group in groups.values()) == 1
+
         state = "hung" if process.alive else "down"
-        role = "sole" if is_alone else "still-used"
-        cause = Cause(text, (self._name(process),), key=f"{state}/{role}")
+        failure = "{} hangs" if process.alive else "{} is down"
+        details = (self._name(process),)
+        if is_alone:
+            cause = Cause(f"{failure}, and has no redundant instance", details, key=f"{state}/sole")
+        else:
+            cause = Cause(f"{failure}, and still gets requests", details, key=f"{state}/still-used")
+
         for vrrp in design.keepalived.values():
+            if process.host.name not in vrrp.hosts:
+                continue
             checks = {script.asks for script in vrrp.track_script.values()}
-            if process.host.name in vrrp.hosts and not checks:
+            if not checks:
                 return cause.suspecting("track-script", "keepalived has no track_script")
-            if process.host.name in vrrp.hosts and checks == {"alive"} and process.alive:
+            if checks == {"alive"} and process.alive:
                 hint = "keepalived only asks whether the process exists"
                 return cause.suspecting("track-script", hint)
         return cause
@@ -574,7 +634,7 @@ class CauseRecorder:
         name, _, host = process.path.partition("@")
         if any(instance.process is process for instance in self._world.instances):
             return Cause("{} on {}", (name, host), key="instance")
-        return Cause(f"{name} on {{}}", (host,), key=f"process/{name}")
+        return _name_program(name, host)
 
     # Split brain and lost writes ---------------------------------------------------------------
 
@@ -587,6 +647,7 @@ class CauseRecorder:
         )
         if len(factors) < 2:
             return splits[names[0]].cause if names else NO_CAUSE
+
         first, *others = (factor.cause for factor in factors)
         # A second mechanism says more than the same one in another store.
         second = min(others, key=lambda cause: cause.mechanism == first.mechanism)
@@ -599,6 +660,7 @@ class CauseRecorder:
         """
         harms = self.measure_stores(trial)
         harms.sort(key=attrgetter("is_total", "lost"), reverse=True)
+
         causes: dict[str, Cause] = {}
         for harm in harms:
             name = self._names.get(harm.store, harm.store)
@@ -606,10 +668,20 @@ class CauseRecorder:
                 has_failed_over = self.failover_s(trial, harm.store) is not None
                 store = self._stores[harm.store]
                 causes[name] = store.explain_loss(trial, harm, has_failed_over=has_failed_over)
+
         main = next(iter(causes.values()), NO_CAUSE)
         if len(causes) < 2:
             return main
-        return main._replace(factors=tuple(starmap(Factor, causes.items())))
+        factors = tuple(Factor(name, cause) for name, cause in causes.items())
+        return main._replace(factors=factors)
+
+
+def _name_program(name: str, host: str) -> Cause:
+    return Cause(f"{name} on {{}}", (host,), key=f"process/{name}")
+
+
+def _join(first: Cause, second: Cause) -> Cause:
+    return Cause("{}, and {}", (first, second), key="and")
 
 
 def _describe_read_only_successor(manager: Manager, first_master: Server) -> Cause:
@@ -617,13 +689,13 @@ def _describe_read_only_successor(manager: Manager, first_master: Server) -> Cau
     store = manager.store
     if any(not manager.is_superseded(server) for server in store.writable_masters):
         return NO_CAUSE
+
     for server in store.servers.values():
         is_promoted = server.is_master and server is not first_master
         if is_promoted and server.process.running and server.read_only:
             text = f"{manager.title} promotes {{}}, but leaves it read-only"
-            return Cause(
-                text, (_host(server),), key=f"read-only-successor/{manager.title}"
-            ).suspecting(server.refusal.option)
+            cause = Cause(text, (_host(server),), key=f"read-only-successor/{manager.title}")
+            return cause.suspecting(server.refusal.option)
     return NO_CAUSE
 
 
@@ -632,48 +704,46 @@ def _describe_stalled_disk(manager: Manager) -> tuple[Cause, Cause] | None:
     store = manager.store
     if store.writable_masters:
         return None
+
     for master in store.servers.values():
         is_current = master.is_master and master.process.alive and not manager.is_superseded(master)
-        if not is_current or not (host := master.blocking_disk):
+        if not is_current:
             continue
+        host = master.blocking_disk
+        if not host:
+            continue
+
         if not master.process.running:
-            cause = Cause(
-                "the master hangs while the disk of {} stalls", (host,), key="disk-hangs-master"
-            )
-            return cause, Cause(
-                "{}, and {}", (cause, _describe_delay("detect", manager)), key="and"
-            )
+            text = "$the_master hangs while the disk of {} stalls"
+            cause = master_cause(text, (host,), key="disk-hangs-master")
+            return cause, _join(cause, _describe_delay("detect", manager))
+
         cause = Cause("commits wait for the stalled disk of {}", (host,), key="disk-blocks-commits")
         if not (manager.programs or manager.needs_bootstrap):
             return cause, cause
-        return Cause(
-            f"{{}}, and {manager.title} does not detect it",
-            (cause,),
-            key=f"undetected/{manager.title}",
-            kind="undetected",
-        ), cause
+
+        text = f"{{}}, and {manager.title} does not detect it"
+        undetected = Cause(text, (cause,), key=f"undetected/{manager.title}", kind="undetected")
+        return undetected, cause
     return None
 
 
 def _describe_hung_manager(manager: Manager) -> Cause:
     """Report that a hung failover manager prevents the failover, if one is hung."""
     processes = (program.process for program in manager.programs)
-    hosts = sorted(
-        {process.host.name for process in processes if process.alive and not process.running}
-    )
+    hosts = {process.host.name for process in processes if process.alive and not process.running}
     if not hosts:
         return NO_CAUSE
-    return Cause(
-        f"no failover takes place while {manager.title} hangs on {{}}",
-        (tuple(hosts),),
-        key=f"hung-manager/{manager.title}",
-    )
+
+    text = f"no failover takes place while {manager.title} hangs on {{}}"
+    return Cause(text, (tuple(sorted(hosts)),), key=f"hung-manager/{manager.title}")
 
 
 def _choose_blocker(ranked: Sequence[Blocker]) -> Blocker:
     """Return the blocker that is furthest from recovery."""
+    furthest = (blocker for blocker in ranked if blocker.stage == ranked[0].stage)
     # A shard that still has its master may only be waiting for another shard.
-    return min((each for each in ranked if each.stage == ranked[0].stage), key=_reaches_master)
+    return min(furthest, key=_reaches_master)
 
 
 def _reaches_master(blocker: Blocker) -> bool:
@@ -687,16 +757,21 @@ def _describe_delay(stage: Stage, manager: Manager) -> Cause:
     key = "delay/detect" if is_detecting else f"delay/{stage}"
     if is_detecting or stage == "false-alarm":
         key += f"/{manager.title}"
+
     if is_detecting and manager.detection_gap:
         return Cause(f"{text}: {{}}", (manager.detection_gap,), key=f"slow-{key}", kind="failover")
-    return Cause(text, key=key, kind="failover" if stage in _FAILOVER_STAGES else "")
+    return master_cause(text, key=key, kind="failover" if stage in _FAILOVER_STAGES else "")
 
 
 def _describe_obstacle(manager: Manager, stage: Stage, stalled: Cause) -> Cause:
     """Return why failover is impossible, unless it is possible or ``stalled`` is the cause."""
     store = manager.store
+    servers = store.servers.values()
+    if stage == "repair":
+        return manager.obstacle
     if stage != "no-spare":
-        return manager.obstacle if stage == "repair" else NO_CAUSE
+        return NO_CAUSE
+
     if any(not server.is_master for server in store.spares):
         return Cause(
             f"the settings of {manager.title} exclude all remaining replicas from promotion",
@@ -704,24 +779,25 @@ def _describe_obstacle(manager: Manager, stage: Stage, stalled: Cause) -> Cause:
         )
     if len(store.servers) == 1:
         return Cause(f"{store.name} has no replica", key=f"no-replica/{store.name}")
-    hosts = (server.process.host for server in store.servers.values())
+
+    hosts = [server.process.host for server in servers]
     if manager.needs_bootstrap and all(host.running for host in hosts):
         return Cause(
             f"{manager.title} does not recover by itself: an operator must bootstrap the cluster",
             key=f"needs-bootstrap/{manager.title}",
         )
+
     if stalled:
         return NO_CAUSE
-    if not any(server.process.host.running for server in store.servers.values()):
+    if not any(host.running for host in hosts):
         return Cause(f"all hosts of {store.name} are down", key=f"all-hosts-down/{store.name}")
-    has_replica = any(
-        each.process.running and not each.is_master for each in store.servers.values()
-    )
+
+    has_replica = any(server.process.running and not server.is_master for server in servers)
     if has_replica and manager.has_manual_failover and not manager.programs:
         return manager.obstacle
-    return manager.partition_note or Cause(
-        f"no replica of {store.name} can be promoted", key=f"no-candidate/{store.name}"
-    )
+    if note := manager.partition_note:
+        return note
+    return Cause(f"no replica of {store.name} can be promoted", key=f"no-candidate/{store.name}")
 
 
 def _host(server: Server) -> str:

@@ -37,16 +37,18 @@ class EventLog:
 
     def find_all(self, name: str, /, *, entity: str = "", **fields: object) -> list[Event]:
         """Return the events with this name, optionally filtered by entity and field values."""
-        return [
-            event
-            for event in self._by_name.get(name, ())
-            if (not entity or event.entity == entity)
-            and all(event.words.get(key) == value for key, value in fields.items())
-        ]
+        matches = []
+        for event in self._by_name.get(name, ()):
+            if entity and event.entity != entity:
+                continue
+            if all(event.words.get(key) == value for key, value in fields.items()):
+                matches.append(event)
+        return matches
 
     def first(self, name: str, /, *, entity: str = "", **fields: object) -> Event | None:
         """Return the first matching event, or None."""
-        return next(iter(self.find_all(name, entity=entity, **fields)), None)
+        matches = self.find_all(name, entity=entity, **fields)
+        return matches[0] if matches else None
 
 
 def as_events(records: Iterable[Record], start_ns: int) -> list[dict[str, object]]:
@@ -63,4 +65,6 @@ def as_events(records: Iterable[Record], start_ns: int) -> list[dict[str, object
 
 
 def _to_plain_value(value: object) -> object:
-    return value if isinstance(value, (bool, int, float, str)) or value is None else str(value)
+    if value is None or isinstance(value, (bool, int, float, str)):
+        return value
+    return str(value)

@@ -59,6 +59,7 @@ _KEYWORDS: Final[dict[str, tuple[str, ...]]] = {
     # Scripted faults page nobody.
     "noticed": (),
 }
+_ALL_KEYWORDS: Final = frozenset({"for", "after"}).union(*_KEYWORDS.values())
 _TAKES_VALUE: Final = frozenset({"for", "after", "by", "fsync", "p", "share", "every"})
 _TIMED: Final = frozenset({"for", "after", "fsync", "every"})
 _CLAUSE_EXAMPLES: Final[dict[str, str]] = {
@@ -102,6 +103,7 @@ class FaultCommand:
         lasts_ns = self.lasts_ns
         if lasts_ns is None and FAULT_KINDS[self.kind].duration == "a boot":
             lasts_ns = boot_time_ns(targets, self.target)
+
         board.schedule_scripted(ScriptedFault(self.kind, self.target, self.at_ns, lasts_ns), effect)
 
 
@@ -119,13 +121,19 @@ def parse_fault(text: str, names: TargetNames) -> FaultCommand:
 
 def usage(kind: str, target_type: TargetType) -> str:
     """Return an example command for a fault kind, with optional clauses in brackets."""
-    fault_kind, duration_keyword = FAULT_KINDS[kind], _duration_keyword(kind)
-    clauses = [(duration_keyword, fault_kind.duration == "needed")] if duration_keyword else []
-    clauses += [(option, (option,) in fault_kind.needs) for option in fault_kind.options]
+    fault_kind = FAULT_KINDS[kind]
+    is_required = {}
+    if duration_keyword := _duration_keyword(kind):
+        is_required[duration_keyword] = fault_kind.duration == "needed"
+    for option in fault_kind.options:
+        is_required[option] = (option,) in fault_kind.needs
+
     words = [kind, _example(kind, target_type), "at 60s"]
-    for name, needed in clauses:
-        if text := _CLAUSE_EXAMPLES.get(name, "|".join(_KEYWORDS.get(name, ()))):
-            words.append(text if needed else f"[{text}]")
+    for name, required in is_required.items():
+        keywords = "|".join(_KEYWORDS.get(name, ()))
+        clause = _CLAUSE_EXAMPLES.get(name, keywords)
+        if clause:
+            words.append(clause if required else f"[{clause}]")
     return " ".join(words)
 
 
@@ -134,21 +142,23 @@ def format_options(options: FaultOptions) -> str:
     words = []
     for option in options.non_default_names():
         value = getattr(options, option)
+        keywords = _KEYWORDS[option]
         if isinstance(value, str):
-            words += [value] if value in _KEYWORDS[option] else []
+            if value in keywords:
+                words.append(value)
         elif isinstance(value, bool):
-            words += _KEYWORDS[option]
+            words += keywords
+        elif option.endswith("_ns"):
+            words += [*keywords, format_duration(value)]
         else:
-            words += [
-                *_KEYWORDS[option],
-                format_duration(value) if option.endswith("_ns") else value,
-            ]
-    return " ".join(map(str, words))
+            words += [*keywords, str(value)]
+    return " ".join(words)
 
 
 def _parse(words: list[str], names: TargetNames) -> FaultCommand:
     if not words:
         raise ValueError("the fault is empty; example: kill redis@a01 at 60s")
+
     verb, *rest = words
     if verb not in FAULT_KINDS:
         suggestion = did_you_mean(verb, sorted(FAULT_KINDS))
@@ -156,10 +166,12 @@ def _parse(words: list[str], names: TargetNames) -> FaultCommand:
         if verb in _SYNONYMS:
             hint = f"; write {_SYNONYMS[verb]}"
         raise ValueError(f"unknown verb '{verb}'{hint}")
+
     if not rest or rest[0] == "at":
         example = _example(verb, next(iter(FAULT_KINDS[verb].rows)))
         raise ValueError(f"{verb} needs a target; example: {verb} {example} at 60s")
     target = _check_target(verb, rest[0], names)
+
     if len(rest) == 1:
         raise ValueError(f"the time is missing; example: {verb} {rest[0]} at 60s")
     if rest[1] != "at":
@@ -167,12 +179,15 @@ def _parse(words: list[str], names: TargetNames) -> FaultCommand:
     if len(rest) == 2:
         raise ValueError("'at' needs a time, such as 60s")
     at_ns = _parse_duration("at", rest[2])
+
     clauses = _parse_clauses(verb, rest[3:])
-    lasts_ns, options = _parse_fault_duration(verb, clauses), _parse_options(verb, clauses)
+    lasts_ns = _parse_fault_duration(verb, clauses)
+    options = _parse_options(verb, clauses)
     if options.period_ns and (lasts_ns or 0) > MAX_CYCLES * options.period_ns:
         raise ValueError(f"a link can flap at most {MAX_CYCLES:,} times; make 'every' longer")
     check_applier(target, options, names)
-    return FaultCommand(verb, target, at_ns, lasts_ns, options)
+
+    return FaultCommand(kind=verb, target=target, at_ns=at_ns, lasts_ns=lasts_ns, options=options)
 
 
 def _check_target(verb: str, text: str, names: TargetNames) -> str:
@@ -180,6 +195,7 @@ def _check_target(verb: str, text: str, names: TargetNames) -> str:
     alias = names.find_leader_alias(text)
     if alias is None:
         return resolve_target(verb, text, names).text
+
     errors = []
     for host in names.leaders[alias]:
         try:
@@ -208,41 +224,40 @@ def _parse_clauses(verb: str, words: list[str]) -> dict[str, str]:
     """Parse the clauses after the time; a keyword without a value maps to an empty string."""
     duration_keyword = _duration_keyword(verb)
     valid_keywords = [duration_keyword] if duration_keyword else []
-    valid_keywords += [
-        keyword for option in FAULT_KINDS[verb].options for keyword in _KEYWORDS[option]
-    ]
-    all_keywords = {
-        "for",
-        "after",
-        *(keyword for keywords in _KEYWORDS.values() for keyword in keywords),
-    }
+    for option in FAULT_KINDS[verb].options:
+        valid_keywords += _KEYWORDS[option]
+
     clauses: dict[str, str] = {}
     remaining = list(words)
     while remaining:
         keyword = remaining.pop(0)
         if keyword not in valid_keywords:
-            options_hint = (
-                f"valid options: {', '.join(valid_keywords)}"
-                if valid_keywords
-                else "this fault has no options"
-            )
-            if keyword in all_keywords:
-                raise ValueError(f"'{keyword}' cannot be used with {verb}; {options_hint}")
-            hint = did_you_mean(keyword, sorted(valid_keywords)) or f"; {options_hint}"
-            raise ValueError(f"unknown word '{keyword}'{hint}")
+            raise ValueError(_describe_invalid_keyword(verb, keyword, valid_keywords))
         if keyword in clauses:
             raise ValueError(f"'{keyword}' is given twice")
+
         clauses[keyword] = ""
         if keyword in _TAKES_VALUE:
-            if not remaining or remaining[0] in all_keywords:
-                raise ValueError(
-                    f"'{keyword}' needs a value, such as {_clause_example(verb, keyword)}"
-                )
+            if not remaining or remaining[0] in _ALL_KEYWORDS:
+                example = _clause_example(verb, keyword)
+                raise ValueError(f"'{keyword}' needs a value, such as {example}")
             clauses[keyword] = remaining.pop(0)
         if keyword in _TIMED:
             # Parse now, so that "10 min" is reported as a missing unit, not as an unknown word.
             _parse_duration(keyword, clauses[keyword])
     return clauses
+
+
+def _describe_invalid_keyword(verb: str, keyword: str, valid_keywords: list[str]) -> str:
+    if valid_keywords:
+        options_hint = f"valid options: {', '.join(valid_keywords)}"
+    else:
+        options_hint = "this fault has no options"
+
+    if keyword in _ALL_KEYWORDS:
+        return f"'{keyword}' cannot be used with {verb}; {options_hint}"
+    hint = did_you_mean(keyword, sorted(valid_keywords)) or f"; {options_hint}"
+    return f"unknown word '{keyword}'{hint}"
 
 
 def _clause_example(verb: str, keyword: str) -> str:
@@ -264,15 +279,18 @@ def _parse_fault_duration(verb: str, clauses: dict[str, str]) -> int | None:
 
 def _parse_options(verb: str, clauses: dict[str, str]) -> FaultOptions:
     kind = FAULT_KINDS[verb]
-    missing = [
-        " or ".join(f"'{_CLAUSE_EXAMPLES[need]}'" for need in group)
-        for group in kind.needs
-        if not any(keyword in clauses for need in group for keyword in _KEYWORDS[need])
-    ]
+    missing = []
+    for alternatives in kind.needs:
+        keywords = {keyword for option in alternatives for keyword in _KEYWORDS[option]}
+        if keywords.isdisjoint(clauses):
+            examples = [f"'{_CLAUSE_EXAMPLES[option]}'" for option in alternatives]
+            missing.append(" or ".join(examples))
+
     if missing:
         raise ValueError(f"{verb} needs options, such as {' and '.join(missing)}")
     if "inbound" in clauses and "outbound" in clauses:
         raise ValueError("for both directions, omit 'inbound' and 'outbound'")
+
     readers: dict[str, Callable[[str, str], object]] = {
         "refuse": _parse_flag,
         "direction": lambda keyword, _: keyword,
@@ -286,12 +304,12 @@ def _parse_options(verb: str, clauses: dict[str, str]) -> FaultOptions:
         "applier": _parse_flag,
         "period_ns": _parse_positive_duration,
     }
-    values = {
-        option: readers[option](keyword, clauses[keyword])
-        for option in kind.options
-        for keyword in _KEYWORDS[option]
-        if keyword in clauses
-    }
+
+    values = {}
+    for option in kind.options:
+        for keyword in _KEYWORDS[option]:
+            if keyword in clauses:
+                values[option] = readers[option](keyword, clauses[keyword])
     return FaultOptions(**values)  # type: ignore[arg-type]
 
 
@@ -326,11 +344,12 @@ def _parse_number(keyword: str, value: str) -> float:
 
 
 def _parse_probability(keyword: str, value: str) -> float:
-    digits, divisor = (value[:-1], 100.0) if value.endswith("%") else (value, 1.0)
+    divisor = 100.0 if value.endswith("%") else 1.0
     try:
-        p = float(digits) / divisor
+        p = float(value.removesuffix("%")) / divisor
     except ValueError:
         p = -1.0
+
     if not 0 < p <= 1:
         raise ValueError(f"'{keyword}' needs a probability, such as 30% or 0.3, not '{value}'")
     return p

@@ -11,6 +11,7 @@ from typing import Final, NamedTuple
 
 from sengu.experiments.simulation.trials.trial import Trial
 from sengu.experiments.spec.phrases import join_words
+from sengu.models.base.network.server import Server
 from sengu.models.base.stores.failover import Manager
 from sengu.models.base.stores.store import Store
 from sengu.sim.clock import to_seconds
@@ -69,23 +70,25 @@ _NO_LOSSES: Final = Losses()
 
 def harm_of(trial: Trial) -> list[Harm]:
     """Return the harm to each data store in a finished trial; a cluster counts as one store."""
-    managers, design = trial.world.managers, trial.config.design
-    parts = {name: design.parts_of(name) for name in design.stores}
-    return [
-        _merge_shards(name, [measure_store(trial, managers[shard]) for shard in shards])
-        for name, shards in parts.items()
-    ]
+    design = trial.config.design
+    managers = trial.world.managers
+
+    harms = []
+    for name in design.stores:
+        shards = [measure_store(trial, managers[shard]) for shard in design.parts_of(name)]
+        harms.append(_merge_shards(name, shards))
+    return harms
 
 
 def _merge_shards(name: str, parts: Sequence[Harm]) -> Harm:
     only_on = {address: count for part in parts for address, count in part.only_on.items()}
     return Harm(
-        name,
-        max(part.two_masters_s for part in parts),
-        sum(part.lost for part in parts),
-        sum(part.lost_at_worst for part in parts),
-        only_on,
-        "; ".join(part.where for part in parts if part.where),
+        store=name,
+        two_masters_s=max(part.two_masters_s for part in parts),
+        lost=sum(part.lost for part in parts),
+        lost_at_worst=sum(part.lost_at_worst for part in parts),
+        only_on=only_on,
+        where="; ".join(part.where for part in parts if part.where),
         is_total=any(part.is_total for part in parts),
     )
 
@@ -93,67 +96,82 @@ def _merge_shards(name: str, parts: Sequence[Harm]) -> Harm:
 def measure_store(trial: Trial, manager: Manager, earlier: Losses = _NO_LOSSES) -> Harm:
     """Return the harm to one data store or shard in a finished trial, less ``earlier`` losses."""
     store = manager.store
-    masters = [server for server in store.writable_masters if not manager.is_superseded(server)]
-    divergent = _divergent_writes(store) if store.writable_masters and len(masters) != 1 else {}
-    if not store.writable_masters:
-        # A new master has replaced the old one even if it refuses writes for now.
-        running = (server for server in store.servers.values() if server.process.running)
-        masters = [
-            server for server in running if server.is_master and not manager.is_superseded(server)
-        ]
+    masters = _find_current_masters(manager)
+    is_contested = bool(store.writable_masters) and len(masters) != 1
+    divergent = _divergent_writes(store) if is_contested else {}
+
     survivors = masters or store.spares
-    stranded = divergent or (store.stranded_writes(survivors) if survivors else {})
-    surviving = (max(divergent.values()), min(divergent.values())) if divergent else (0.0, 0.0)
+    stranded: Mapping[str, float] = divergent
+    if survivors and not divergent:
+        stranded = store.stranded_writes(survivors)
+
+    min_lost = max_lost = store.lost_writes - earlier.writes
     already_counted = store.master_is_authoritative or not (store.writable_masters or masters)
-    lost = store.lost_writes - earlier.writes
-    min_lost, max_lost = (
-        lost + (0.0 if already_counted else sum(stranded.values()) - count) for count in surviving
-    )
+    if not already_counted:
+        # Of divergent masters, one keeps its writes; which one is not known yet.
+        total_stranded = sum(stranded.values())
+        min_lost += total_stranded - max(divergent.values(), default=0.0)
+        max_lost += total_stranded - min(divergent.values(), default=0.0)
+
     acked = sum(
         trial.servers[address].count_acked(trial.start_ns, trial.end_ns)
         for address in store.servers
     )
     only_on = {address: count for address, count in stranded.items() if count >= _MIN_REPORTED}
-    counts = {
-        address: f"{round(count):,} are only on {address}" for address, count in only_on.items()
-    }
-    if divergent:
-        where = (
-            f"{join_words([*counts.values()])}, and only one of the masters can keep its writes"
-            if counts
-            else ""
-        )
-    else:
-        where = "; ".join(
-            f"{text}, {_describe_fate(store, address, replaced=bool(masters))}"
-            for address, text in counts.items()
-        )
+    where = _describe_stranded(store, only_on, is_divergent=bool(divergent), replaced=bool(masters))
+    split_ns = trial.recorder.two_masters[store.name].totals_ns.get(True, 0)
+
     return Harm(
-        store.name,
-        to_seconds(trial.recorder.two_masters[store.name].totals_ns.get(True, 0)),
-        min(min_lost, acked),
-        min(max_lost, acked),
-        only_on,
-        where,
+        store=store.name,
+        two_masters_s=to_seconds(split_ns),
+        lost=min(float(min_lost), acked),
+        lost_at_worst=min(float(max_lost), acked),
+        only_on=only_on,
+        where=where,
         is_total=store.total_losses > earlier.total,
     )
 
 
+def _find_current_masters(manager: Manager) -> list[Server]:
+    """Return the masters that have not been replaced."""
+    store = manager.store
+    masters: list[Server] = list(store.writable_masters)
+    if not masters:
+        # A new master has replaced the old one even if it refuses writes for now.
+        servers = store.servers.values()
+        masters = [server for server in servers if server.process.running and server.is_master]
+    return [master for master in masters if not manager.is_superseded(master)]
+
+
 def _divergent_writes(store: Store) -> dict[str, float]:
     """Return the writes that only one master has, for each current or former master."""
-    exclusive = {
-        server.address: store.count_exclusive_writes(
-            server, [other for other in store.servers.values() if other is not server]
-        )
-        for server in store.servers.values()
-        if server.is_master or server in store.writable_masters
-    }
-    accepting = {server.address for server in store.writable_masters}
-    return {
-        address: count
-        for address, count in exclusive.items()
-        if address in accepting or count >= _MIN_REPORTED
-    }
+    counts = {}
+    for server in store.servers.values():
+        is_writable = server in store.writable_masters
+        if not (server.is_master or is_writable):
+            continue
+
+        others = [other for other in store.servers.values() if other is not server]
+        count = store.count_exclusive_writes(server, others)
+        if is_writable or count >= _MIN_REPORTED:
+            counts[server.address] = count
+    return counts
+
+
+def _describe_stranded(
+    store: Store, only_on: Mapping[str, float], *, is_divergent: bool, replaced: bool
+) -> str:
+    """Describe the writes that exist on a single server; empty if there are none."""
+    clauses = []
+    for address, count in only_on.items():
+        clause = f"{round(count):,} are only on {address}"
+        if not is_divergent:
+            clause += f", {_describe_fate(store, address, replaced=replaced)}"
+        clauses.append(clause)
+
+    if is_divergent and clauses:
+        return f"{join_words(clauses)}, and only one of the masters can keep its writes"
+    return "; ".join(clauses)
 
 
 def _describe_fate(store: Store, address: str, *, replaced: bool) -> str:
@@ -176,6 +194,7 @@ class AffectedApplications:
         """Start recording."""
         service = trial.world.service
         self._all = frozenset(service.applications)
+
         initial: tuple[str, ...] = ()
         meter = StateMeter(
             trial.world.kernel,
@@ -200,18 +219,21 @@ def _format_count(lost: float, sign: str = "") -> str:
 
 def describe_lost_writes(harm: Sequence[Harm]) -> str:
     """Describe the lost writes of a trial: how many, in which store, and on which server."""
-    min_lost, max_lost = (
-        sum(store.lost for store in harm),
-        sum(store.lost_at_worst for store in harm),
-    )
-    text = (
-        _format_count(min_lost)
-        if max_lost - min_lost < _MIN_REPORTED
-        else f"{min_lost:.0f} to {max_lost:.0f}"
-    )
+    min_lost = sum(store.lost for store in harm)
+    max_lost = sum(store.lost_at_worst for store in harm)
+    if max_lost - min_lost < _MIN_REPORTED:
+        text = _format_count(min_lost)
+    else:
+        text = f"{min_lost:.0f} to {max_lost:.0f}"
     text += " acknowledged writes lost"
+
     if len(harm) > 1 and max_lost > _ROUNDING_ERROR:
         per_store = [f"{_format_count(store.lost, ',')} of {store.store}" for store in harm]
         text += f" ({', '.join(per_store)})"
+
     where = "; ".join(store.where for store in harm if store.where)
-    return f"{text}{':' if max_lost >= 1 else ', but'} {where}" if where else text
+    if not where:
+        return text
+    if max_lost >= 1:
+        return f"{text}: {where}"
+    return f"{text}, but {where}"

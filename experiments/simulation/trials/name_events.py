@@ -19,8 +19,10 @@ def list_resolved_names(design: DesignSpec) -> list[tuple[str, str]]:
     for application in design.applications.values():
         uses = [(target, use.resolver, use.lookup) for target, use in application.stores.items()]
         uses += [(target, use.resolver, use.lookup) for target, use in application.calls.items()]
+
         for target, resolver, lookup in uses:
-            service, name = design.service_of(target), lookup
+            service = design.service_of(target)
+            name = lookup
             if name is None and service is not None and design.consul is not None:
                 name = design.consul.format_dns_name(service)
             if name is not None and resolver in ("consul", "system"):
@@ -40,7 +42,8 @@ def trace_names(trial: Trial) -> None:
 
 def _trace_name(trial: Trial, host: str, name: str) -> None:
     world = trial.world
-    consul, names = world.consul, world.names
+    consul = world.consul
+    names = world.names
 
     def trace(entity: str, event: str, read: Callable[[], dict[str, str]]) -> None:
         def record(fields: dict[str, str]) -> None:

@@ -30,6 +30,7 @@ def failure_without_faults(design: DesignSpec) -> Failure | None:
     world = run_trial(TrialConfig(design, (), _LASTS_NS)).world
     if world.service.availability_class not in ("down", "split-brain"):
         return None
+
     reasons = describe_failures(world)
     for name, instances in world.applications.items():
         for instance in instances:
@@ -45,9 +46,13 @@ def is_protected_without_faults(design: DesignSpec) -> bool:
 
 def splits_without_faults(design: DesignSpec) -> bool:
     """Return whether clients cause a split brain merely by renewing their connections."""
-    uses = (use for each in design.applications.values() for use in each.stores.values())
-    if not (lifetime_ns := max((use.max_lifetime or 0 for use in uses), default=0)):
+    lifetime_ns = 0
+    for application in design.applications.values():
+        for use in application.stores.values():
+            lifetime_ns = max(lifetime_ns, use.max_lifetime or 0)
+    if not lifetime_ns:
         return False
+
     world = build_idle_trial(TrialConfig(design, (), _RENEWALS * lifetime_ns)).world
     for renewal in range(1, _RENEWALS + 1):
         world.kernel.run_until(renewal * lifetime_ns)
@@ -59,6 +64,7 @@ def splits_without_faults(design: DesignSpec) -> bool:
 def _failure(
     world: World, design: DesignSpec, name: str, instance: Application, reason: str
 ) -> Failure:
+    """Attribute the failure of an instance to a store, a callee or the application itself."""
     for pool in instance.pools:
         if pool.write_target is None:
             server = pool.server or pool.blocking_server
@@ -68,13 +74,16 @@ def _failure(
                 f"{name} cannot write to {pool.store}: {reason}",
                 path or ("applications", name, "stores", pool.store),
             )
+
     for call in instance.calls:
         if not call.shares:
             path = "applications", name, "calls", call.callee
             return Failure(f"{name} cannot serve requests: {reason}", path)
+
     calls = (spec.calls[name] for spec in design.applications.values() if name in spec.calls)
     has_idle_peer = any(not peer.load_per_s for peer in world.applications[name])
-    if instance.is_overloaded and has_idle_peer and any(c.resolver == "system" for c in calls):
+    uses_first_address = any(call.resolver == "system" for call in calls)
+    if instance.is_overloaded and has_idle_peer and uses_first_address:
         reason = (
             f"one instance {reason} while another is idle, because callers use the first address "
             "of a name. Spread them with a load balancer or 'resolver: consul'"

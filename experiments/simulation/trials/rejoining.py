@@ -20,26 +20,21 @@ def list_reaped_checks(world: World) -> list[Check]:
 
 def describe_absent_servers(world: World) -> Iterator[Cause]:
     """Yield each reason why something that runs adds no redundancy."""
-    if hosts := {
-        check.process.host.name for check in list_reaped_checks(world) if not check.status
-    }:
+    hosts = {check.process.host.name for check in list_reaped_checks(world) if not check.status}
+    if hosts:
         text = "Consul has deregistered the service on {}, and only a reload registers it again"
-        yield Cause(text, (tuple(sorted(hosts)),), key="deregistered").suspecting(
-            "deregister_critical_service_after"
-        )
+        cause = Cause(text, (tuple(sorted(hosts)),), key="deregistered")
+        yield cause.suspecting("deregister_critical_service_after")
+
     for name, manager in world.managers.items():
         store = manager.store
-        if len(store.writable_masters) == 1 and not manager.is_protected:
-            (master,) = store.writable_masters
-            members = {master, *store.in_sync_replicas(master)}
-            absent = tuple(
-                server.process.host.name
-                for server in store.servers.values()
-                if server.process.running and server not in members
-            )
-            if absent:
-                yield Cause(
-                    f"the server of {name} on {{}} runs, but does not rejoin",
-                    (absent,),
-                    key=f"not-rejoined/{name}",
-                )
+        if len(store.writable_masters) != 1 or manager.is_protected:
+            continue
+
+        (master,) = store.writable_masters
+        members = {master, *store.in_sync_replicas(master)}
+        running = (server for server in store.servers.values() if server.process.running)
+        absent = tuple(server.process.host.name for server in running if server not in members)
+        if absent:
+            text = f"the server of {name} on {{}} runs, but does not rejoin"
+            yield Cause(text, (absent,), key=f"not-rejoined/{name}")

@@ -37,9 +37,9 @@ class TrialRunner:
         """Run the next trial; raises ValueError for a fault whose target does not exist."""
         trial = self.reset()
         collect_after_trial()
-        return inject_faults(
-            replace(trial, config=replace(self._config, faults=faults, until_ns=until_ns))
-        )
+
+        config = replace(self._config, faults=faults, until_ns=until_ns)
+        return inject_faults(replace(trial, config=config))
 
 
 def _build_settled_trial(config: TrialConfig, *attach: Attach) -> Trial:

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable
 from typing import get_args
 
+from sengu.experiments.simulation.trials.master_terms import master_cause
 from sengu.experiments.simulation.world.world import World
 from sengu.models.application.call import Call
 from sengu.models.application.pool import Pool
@@ -17,7 +18,8 @@ from sengu.models.base.stores.failover import describe_lost_majority
 
 def describe_stale_name(world: World, backend: Process) -> Cause:
     """Return why callers still use ``backend`` while they reach a healthy instance, if so."""
-    for call in (call for caller in world.instances for call in caller.calls):
+    calls = (call for caller in world.instances for call in caller.calls)
+    for call in calls:
         is_used = any(target.share and target.backend.process is backend for target in call.shares)
         has_alternative = any(
             peer.process is not backend and peer.process.running and peer.success_share == 1.0
@@ -26,6 +28,7 @@ def describe_stale_name(world: World, backend: Process) -> Cause:
         )
         if not (is_used and has_alternative and call.spec.resolver in ("consul", "system")):
             continue
+
         if cause := _describe_failed_fallback(world, call, backend):
             return cause
         if _uses_static_hosts_file(world, call):
@@ -59,6 +62,7 @@ def describe_stale_master_name(world: World, pool: Pool) -> Cause:
     """Return why the name that a pool looks up is not that of the writable master, if so."""
     if pool.spec.resolver not in ("consul", "system") or resolves_to_master(world, pool):
         return NO_CAUSE
+
     name = f"the name of {pool.store}"
     if pool.spec.runtime == "nginx":
         return Cause(
@@ -70,22 +74,28 @@ def describe_stale_master_name(world: World, pool: Pool) -> Cause:
             f"the hosts file still lists the old master of {pool.store}",
             key=f"hosts-file-old-master/{pool.store}",
         )
-    state = "still points to the old master" if pool.resolution.servers else "does not resolve"
-    text = f"a master accepts writes, but {name} {state}"
-    key = f"stale-name/{pool.store}" if pool.resolution.servers else f"empty-name/{pool.store}"
+
+    if pool.resolution.servers:
+        text = f"a $master accepts writes, but {name} still points to the old master"
+        key = f"stale-name/{pool.store}"
+    else:
+        text = f"a $master accepts writes, but {name} does not resolve"
+        key = f"empty-name/{pool.store}"
+
     if agent := describe_halted_agent(world, pool.process):
-        return Cause(f"{text}, because {{}}", (agent,), key=f"{key}/agent")
+        return master_cause(text + ", because {}", (agent,), key=f"{key}/agent")
+
     gap = _describe_consul_gap(world, pool.process)
-    group = world.service.design.mysql.get(pool.store)
+    if not gap:
+        return master_cause(text, key=key)
+
     # Without any leader, the one attempt to register the new master fails too.
-    has_hook = group and group.published and world.consul and world.consul.leader is None
-    who = "its clients and the scripts that register it" if has_hook else "its clients"
-    blocked = "hooks" if has_hook else "clients"
-    return (
-        Cause(f"{text}, because {who} {{}}", (gap,), key=f"{key}/{blocked}")
-        if gap
-        else Cause(text, key=key)
-    )
+    group = world.service.design.mysql.get(pool.store)
+    has_hook = group and group.published
+    if has_hook and world.consul and world.consul.leader is None:
+        text += ", because its clients and the scripts that register it {}"
+        return master_cause(text, (gap,), key=f"{key}/hooks")
+    return master_cause(text + ", because its clients {}", (gap,), key=f"{key}/clients")
 
 
 def describe_stale_arp(world: World, clients: Iterable[Pool | Call]) -> Cause:
@@ -119,6 +129,7 @@ def describe_lost_naming(world: World, pool: Pool) -> Cause:
     is_needed = pool.spec.resolver in ("consul", "system") and not pool.spec.haproxy
     if world.consul is None or not is_needed or _uses_static_hosts_file(world, pool):
         return NO_CAUSE
+
     servers = [server.process for server in world.consul.servers.values()]
     hosts = [server.host.name for server in servers if server.running]
     for host in hosts:
@@ -143,24 +154,30 @@ def _is_lost(world: World, backend: Process) -> bool:
 
     A backend beyond a partition may stay in the catalogue even if its callers reach the leader.
     """
+    if not backend.running:
+        return True
+
     host = backend.host.name
-    return not backend.running or not any(
-        world.network.route(other, host).open for other in world.hosts if other != host
-    )
+    others = (other for other in world.hosts if other != host)
+    return not any(world.network.route(other, host).open for other in others)
 
 
 def _uses_static_hosts_file(world: World, client: Call | Pool) -> bool:
     hosts_file = world.service.design.hosts_file
-    name = client.spec.lookup or (client.store if isinstance(client, Pool) else client.callee)
-    return (
-        hosts_file is not None and name in hosts_file.entries and client.spec.resolver == "system"
-    )
+    if hosts_file is None or client.spec.resolver != "system":
+        return False
+
+    target = client.store if isinstance(client, Pool) else client.callee
+    name = client.spec.lookup or target
+    return name in hosts_file.entries
 
 
 def _describe_consul_gap(world: World, client: Process) -> Cause:
     """Return why Consul cannot update a client's names, as a predicate, if it cannot."""
-    if (consul := world.consul) is None:
+    consul = world.consul
+    if consul is None:
         return NO_CAUSE
+
     reachable = [
         server
         for server in consul.servers.values()
@@ -168,7 +185,9 @@ def _describe_consul_gap(world: World, client: Process) -> Cause:
     ]
     if consul.leader in reachable:
         return NO_CAUSE
-    total, majority = len(consul.servers), len(consul.servers) // 2 + 1
+
+    total = len(consul.servers)
+    majority = total // 2 + 1
     if len(reachable) >= majority:
         return Cause("cannot reach a Consul leader", key="no-consul-leader")
     text = "cannot reach a Consul leader: they reach {} of {} servers, and a quorum is {}"
@@ -177,7 +196,9 @@ def _describe_consul_gap(world: World, client: Process) -> Cause:
 
 def _describe_failed_fallback(world: World, call: Call, backend: Process) -> Cause:
     """Return why a caller that knows other addresses, or knew them, stays with ``backend``."""
-    spec, name = call.spec, call.callee
+    spec = call.spec
+    name = call.callee
+
     if spec.tries_next_address and len(call.resolve()) > 1:
         if End(call.process, world.network).call(backend) == "hung":
             text = (
@@ -185,13 +206,13 @@ def _describe_failed_fallback(world: World, call: Call, backend: Process) -> Cau
                 "next address"
             )
             if spec.library.fail_timeout_ns:
-                return Cause(f"{text} in time", key=f"late-fallback/{name}").suspecting(
-                    "read-timeout"
-                )
+                cause = Cause(f"{text} in time", key=f"late-fallback/{name}")
+                return cause.suspecting("read-timeout")
             return Cause(text, key=f"no-fallback/{name}")
         if call.dial.blocker is not None:
             text = f"requests time out before they try the next address of {name}"
             return Cause(text, key=f"timeout-before-fallback/{name}").suspecting("connect-timeout")
+
     if spec.runtime == "nginx" and not _uses_static_hosts_file(world, call):
         return Cause(
             f"callers resolve the name of {name} only at start-up",

@@ -21,62 +21,73 @@ def describe_failures(world: World) -> dict[str, str]:
     """
     if world.service.availability_class not in FAILING:
         return {}
-    reasons = {
-        instance.process.path: _describe_failure(world, instance) for instance in world.instances
-    }
-    masters = {
-        server.address: "both accept writes"
-        for store in world.stores.values()
-        for server in (store.writable_masters if len(store.writable_masters) > 1 else ())
-    }
-    return masters | {path: reason for path, reason in reasons.items() if reason}
+
+    reasons = {}
+    for store in world.stores.values():
+        if len(store.writable_masters) > 1:
+            for master in store.writable_masters:
+                reasons[master.address] = "both accept writes"
+
+    for instance in world.instances:
+        if reason := _describe_failure(world, instance):
+            reasons[instance.process.path] = reason
+    return reasons
 
 
 def _describe_failure(world: World, instance: Application) -> str:
     if not instance.process.running:
         return "not running"
-    reasons = (_describe_pool_failure(world, pool) for pool in instance.pools)
-    if reason := next(filter(None, reasons), ""):
-        return reason
+
+    for pool in instance.pools:
+        if reason := _describe_pool_failure(world, pool):
+            return reason
+
     if instance.is_overloaded:
         return "receives more requests than it can serve"
+
     for call in instance.calls:
         if call.success_share_for(()) < 1.0:
             lookup = instance.spec.calls[call.callee].lookup
-            return (
-                _describe_unknown_name(world, call.callee, lookup) or f"calls to {call.callee} fail"
-            )
+            unknown_name = _describe_unknown_name(world, call.callee, lookup)
+            return unknown_name or f"calls to {call.callee} fail"
     return ""
 
 
 def _describe_unknown_name(world: World, target: str, lookup: str | None) -> str:
     """Return why the name ``lookup`` never resolves, or an empty string if the name is valid."""
-    design, consul = world.service.design, world.consul
-    if lookup is None or consul is None or consul.dns.answer(lookup, min(consul.agents)).addresses:
+    design = world.service.design
+    consul = world.consul
+    if lookup is None or consul is None:
         return ""
+
+    answer = consul.dns.answer(lookup, min(consul.agents))
+    if answer.addresses:
+        return ""
+
     service = design.service_of(target)
     if service is None or design.consul is None:
         text = f"the name {lookup} does not resolve; Consul has no service for {target}"
         return text if ".service." in lookup else ""
+
     correct_name = design.consul.format_dns_name(service)
-    return (
-        "" if lookup == correct_name else f"the name {lookup} does not resolve; use {correct_name}"
-    )
+    if lookup == correct_name:
+        return ""
+    return f"the name {lookup} does not resolve; use {correct_name}"
 
 
 def _describe_pool_failure(world: World, pool: Pool) -> str:
     if blocking := pool.blocking_server:
         return f"{blocking.address} {blocking.refusal.reason}"
+
     server = pool.server
     if server is None:
         if unknown := _describe_unknown_name(world, pool.store, pool.spec.lookup):
             return unknown
         addresses = " or ".join(candidate.address for candidate in pool.resolution.servers)
-        return (
-            f"no connection to {addresses}"
-            if addresses
-            else f"cannot find a master of {pool.store}"
-        )
+        if addresses:
+            return f"no connection to {addresses}"
+        return f"cannot find a master of {pool.store}"
+
     if pool.write_target is not None:
         replaced = world.managers[pool.store].is_superseded(server)
         return f"writes to {server.address}, which has been replaced" if replaced else ""

@@ -7,6 +7,7 @@ from itertools import groupby
 from typing import Final, NamedTuple
 
 from sengu.experiments.simulation.trials.harm import Harm, Losses
+from sengu.experiments.simulation.trials.master_terms import master_cause
 from sengu.experiments.simulation.trials.trial import Trial
 from sengu.models.base.network.server import Server
 from sengu.models.base.stores.cause import NO_CAUSE, Cause
@@ -126,32 +127,33 @@ class StoreHistory:
                 "the old master becomes master again, but lacks the writes of its successor",
                 key="failback",
             )
+
         split = self.find_longest_split().cause
         is_written = split and trial.recorder.written.totals_ns.get(True, 0) > self._written_ns
         if stale := self._describe_stale_promotion(trial):
             return Cause("{}; {}", (stale, split), key="both") if is_written else stale
+
         alone_ns = sum(end - start for state, start, end in self._replication if state.is_alone)
         was_alone = alone_ns > NS_PER_S
         if split and (was_alone or is_written):
             return split
         if not has_failed_over:
             return self._describe_rollback()
+
         if was_alone:
-            text = "the master keeps acknowledging writes that reach no replica"
-            return Cause(
-                f"{text}, and is then replaced",
-                key="unreplicated-writes",
-                kind="partitioned-master",
+            text = (
+                "$the_master keeps acknowledging writes that reach no replica, and is then replaced"
             )
+            return master_cause(text, key="unreplicated-writes", kind="partitioned-master")
         text = "the promoted replica had not received the last writes"
         return Cause(text, key="replication-lag", kind="replication-lag")
 
     def _describe_total_loss(self) -> Cause:
-        text = "the master restarts without data"
+        text = "$the_master restarts without data"
         if len(self._store.servers) > 1:
             text += ", and its replicas copy the empty data set"
-            return Cause(text, key="empty-restart-replicated")
-        return Cause(text, key="empty-restart")
+            return master_cause(text, key="empty-restart-replicated")
+        return master_cause(text, key="empty-restart")
 
     def _describe_rollback(self) -> Cause:
         """Return why writes are lost although no replica was promoted."""
@@ -159,14 +161,10 @@ class StoreHistory:
             text = "members diverge, and one side's writes are dropped: {}"
             return Cause(text, (self._manager.fencing_gap,), key="diverged-members")
         if len(self._store.servers) == 1:
-            return Cause(
-                "the server restarts without the writes that it had not saved to disk",
-                key="unsaved-writes",
-            )
-        return Cause(
-            "the master restarts with stale or no data, and its replicas resynchronise from it",
-            key="stale-restart",
-        )
+            text = "the server restarts without the writes that it had not saved to disk"
+            return Cause(text, key="unsaved-writes")
+        text = "$the_master restarts with stale or no data, and its replicas resynchronise from it"
+        return master_cause(text, key="stale-restart")
 
     def _describe_stale_promotion(self, trial: Trial) -> Cause:
         """Report the promotion of a replica that was already stale when the last fault began."""
@@ -195,7 +193,8 @@ class StoreHistory:
             for server in self._store.servers.values()
             if server.process.alive and not server.process.running
         )
-        return _StoreState(accepting, hung, self._read_split() if len(accepting) > 1 else None)
+        split = self._read_split() if len(accepting) > 1 else None
+        return _StoreState(accepting=accepting, hung=hung, split=split)
 
     def _read_split(self) -> _SplitBrain:
         first = self.first_master
@@ -218,6 +217,7 @@ class StoreHistory:
         store = self._store
         if len(store.servers) == 1:
             return _Replication()
+
         replicas = {master: [*store.in_sync_replicas(master)] for master in store.writable_masters}
         current = set(replicas).union(*replicas.values())
         return _Replication(
@@ -234,29 +234,35 @@ def _describe_split(manager: Manager, states: Sequence[_StoreState], settled: _S
     """
     onset = states[-1].split
     assert onset is not None and settled.split is not None
-    old, new, gap = settled.split.old, settled.split.new, settled.split.fencing_gap
+    old = settled.split.old
+    new = settled.split.new
+    gap = settled.split.fencing_gap
     if manager.needs_bootstrap:  # Such a cluster promotes no one without a majority.
         return Cause("{} and {} both accept writes: {}", (old, new, gap), key="two-primaries")
+
     promotion = states[-1]
     for state in reversed(states):
         if new not in state.accepting:
             break
         promotion = state
+
     promotes = f"{manager.title} promotes {{}}"
     if old in promotion.hung:
-        text = promotes + " while {} hangs, {} resumes as a master, and {}"
-        return Cause(text, (new, old, old, gap), key=f"resumed-master/{manager.title}")
+        text = promotes + " while {} hangs, {} resumes as a $master, and {}"
+        return master_cause(text, (new, old, old, gap), key=f"resumed-master/{manager.title}")
+
     # A server may restart before the failover is complete, or after it.
-    if old in onset.restarted and not (onset.is_partitioned and old in promotion.accepting):
-        text = promotes + ", {} restarts as a master, and {}"
-        return Cause(
-            text, (new, old, gap), key=f"restarted-master/{manager.title}", kind="restarted-master"
-        )
+    was_only_partitioned = onset.is_partitioned and old in promotion.accepting
+    if old in onset.restarted and not was_only_partitioned:
+        text = promotes + ", {} restarts as a $master, and {}"
+        key = f"restarted-master/{manager.title}"
+        return master_cause(text, (new, old, gap), key=key, kind="restarted-master")
+
     if onset.is_partitioned:
         text = promotes + " while {} is unreachable, and {}"
         return Cause(text, (new, old, gap), key=f"unreachable-master/{manager.title}")
-    text = promotes + " while {} is still a master, and {}"
-    return Cause(text, (new, old, gap), key=f"running-master/{manager.title}")
+    text = promotes + " while {} is still a $master, and {}"
+    return master_cause(text, (new, old, gap), key=f"running-master/{manager.title}")
 
 
 def _host(server: Server) -> str:

@@ -78,7 +78,8 @@ class ServerMeter:
             return sum(pool.offered_per_s(server) for pool in pools if server.accepts_writes)
 
         acks = StateMeter(kernel, f"inject/{server.address}/acks", acked_per_s, initial=0.0)
-        self._accepts, self._acked = accepts.record_intervals(), acks.record_intervals()
+        self._accepts = accepts.record_intervals()
+        self._acked = acks.record_intervals()
         self._meters = accepts, acks
 
     def close(self) -> None:
@@ -109,8 +110,10 @@ class ServerMeter:
 
 def _next_positive_ns(at_ns: int, intervals: Iterable[tuple[float, int, int]]) -> int | None:
     """Return when a meter's value was first positive at or after ``at_ns``, or None."""
-    later = (start_ns for value, start_ns, end_ns in intervals if value > 0 and end_ns > at_ns)
-    return next((max(start_ns, at_ns) for start_ns in later), None)
+    for value, start_ns, end_ns in intervals:
+        if value > 0 and end_ns > at_ns:
+            return max(start_ns, at_ns)
+    return None
 
 
 @dataclass(frozen=True)
@@ -137,8 +140,9 @@ class Trial:
     @property
     def store(self) -> Store | None:
         """The store that the milestones describe, which is of the design's first kind."""
-        stores = [*self.world.stores.values()]
-        return self.pick_store([store for store in stores if type(store) is type(stores[0])])
+        stores = list(self.world.stores.values())
+        of_first_kind = [store for store in stores if type(store) is type(stores[0])]
+        return self.pick_store(of_first_kind)
 
     def pick_store(self, stores: list[Store]) -> Store | None:
         """Return the first store whose master is the target of a fault, or else the first one."""
@@ -179,9 +183,8 @@ class Trial:
         for availability_class, start_ns, end_ns in self.classes:
             overlap_ns = min(end_ns, self.end_ns) - max(start_ns, self.start_ns)
             if overlap_ns > 0:
-                seconds[availability_class] = seconds.get(availability_class, 0.0) + to_seconds(
-                    overlap_ns
-                )
+                seconds.setdefault(availability_class, 0.0)
+                seconds[availability_class] += to_seconds(overlap_ns)
         return seconds
 
 
@@ -204,8 +207,11 @@ def list_targets(design: DesignSpec) -> TargetNames:
 
 def settle_time_ns(design: DesignSpec, command: FaultCommand) -> int:
     """Return the extra time that a trial allows for a rolling update or full restart to finish."""
+    if command.kind == "stop-all":
+        return _RESTART_NS
     if command.kind != "rolling-update":
-        return _RESTART_NS if command.kind == "stop-all" else 0
+        return 0
+
     servers = (program for program in design.programs() if program.system.stores_data)
     return _RESTART_NS * sum(server.group == command.target for server in servers)
 
@@ -224,13 +230,27 @@ def run_trial(config: TrialConfig, *attach: Attach) -> Trial:
 def build_idle_trial(config: TrialConfig, *attach: Attach) -> Trial:
     """Build a trial with its meters, without scheduling any fault."""
     profile = no_faults().model_copy(update={"people": config.people})
-    numbers = config.seed, config.replication
-    run = RunConfig("", config.design, "", profile, *numbers, engine=config.engine)
+    run = RunConfig(
+        design_name="",
+        design=config.design,
+        profile_name="",
+        profile=profile,
+        seed=config.seed,
+        replication=config.replication,
+        engine=config.engine,
+    )
     world, recorder = build_run(run, traced=True)
-    kernel = world.kernel
-    rest_ns = kernel.stream("inject", "rest").between(0, REST_NS)
-    servers = attach_server_meters(world)
-    trial = Trial(config, world, recorder, servers, rest_ns, recorder.classes.record_intervals())
+
+    rest_ns = world.kernel.stream("inject", "rest").between(0, REST_NS)
+    trial = Trial(
+        config=config,
+        world=world,
+        recorder=recorder,
+        servers=attach_server_meters(world),
+        start_ns=rest_ns,
+        classes=recorder.classes.record_intervals(),
+    )
+
     _trace_calls(world)
     for hook in attach:
         hook(trial)
@@ -251,12 +271,16 @@ def _trace_calls(world: World) -> None:
 
     def listen(instance: Application, call: Call) -> None:
         def failure_share() -> float:
-            return round(1.0 - call.success_share_for(()), 3) if instance.process.running else 0.0
+            if not instance.process.running:
+                return 0.0
+            return round(1.0 - call.success_share_for(()), 3)
 
         def record(share: float) -> None:
-            event = "calls-fail" if share else "calls-succeed"
-            fields = {"to": call.callee} | ({"share": share} if share else {})
-            world.trace.add(world.kernel.now, instance.process.path, event, **fields)
+            entity = instance.process.path
+            if share:
+                world.trace.add(world.kernel.now, entity, "calls-fail", to=call.callee, share=share)
+            else:
+                world.trace.add(world.kernel.now, entity, "calls-succeed", to=call.callee)
 
         path = f"inject/{instance.process.path}/{call.callee}"
         Watch(world.kernel, path, failure_share, record, initial=0.0)
@@ -269,16 +293,22 @@ def _trace_calls(world: World) -> None:
 def inject_faults(trial: Trial) -> Trial:
     """Schedule the trial's faults, and run it to its end."""
     world = trial.world
-    faults, names = [*trial.config.faults], world.targets.names
-    aliases = [names.find_leader_alias(fault.target) for fault in faults]
+    faults = list(trial.config.faults)
+    aliases = [world.targets.names.find_leader_alias(fault.target) for fault in faults]
+
     for fault, alias in zip(faults, aliases, strict=True):
         if alias is None:
             _schedule(trial, fault)
-    for index in sorted(range(len(faults)), key=lambda index: faults[index].at_ns):
+
+    # A leader is known only when its fault is due, so these faults advance the clock.
+    chronological = sorted(range(len(faults)), key=lambda index: faults[index].at_ns)
+    for index in chronological:
         if alias := aliases[index]:
             faults[index] = _schedule_on_leader(trial, faults[index], alias)
     if any(aliases):
-        trial = replace(trial, config=replace(trial.config, faults=tuple(faults)))
+        config = replace(trial.config, faults=tuple(faults))
+        trial = replace(trial, config=config)
+
     world.kernel.run_until(trial.end_ns)
     trial.recorder.close()
     for meter in trial.servers.values():
@@ -297,19 +327,25 @@ def _schedule_on_leader(trial: Trial, fault: FaultCommand, alias: str) -> FaultC
     Returns the fault with its actual target and time. It is returned unchanged, and not injected,
     if no leader is elected or the leader is the other end of the link to cut.
     """
-    kernel, targets = trial.world.kernel, trial.world.targets
-    due_ns = at_ns = max(trial.start_ns + fault.at_ns, kernel.now)
+    kernel = trial.world.kernel
+    targets = trial.world.targets
+    due_ns = max(trial.start_ns + fault.at_ns, kernel.now)
+
+    at_ns = due_ns
     while at_ns < trial.end_ns:
         kernel.run_until(at_ns)
-        if host := targets.leaders[alias].current():
-            try:
-                target = resolve_target(
-                    fault.kind, fault.target.replace(alias, host), targets.names
-                )
-            except ValueError:
-                break
-            fault = replace(fault, target=target.text, at_ns=at_ns - trial.start_ns)
-            _schedule(trial, fault)
-            break
-        at_ns += max(_ELECTION_POLL_NS, (at_ns - due_ns) // 100)
+        host = targets.leaders[alias].current()
+        if not host:
+            waited_ns = at_ns - due_ns
+            at_ns += max(_ELECTION_POLL_NS, waited_ns // 100)
+            continue
+
+        try:
+            target = resolve_target(fault.kind, fault.target.replace(alias, host), targets.names)
+        except ValueError:
+            return fault
+
+        resolved = replace(fault, target=target.text, at_ns=at_ns - trial.start_ns)
+        _schedule(trial, resolved)
+        return resolved
     return fault

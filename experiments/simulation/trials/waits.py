@@ -29,9 +29,8 @@ FAILURE_DURATION_S: Final = 1800.0
 
 def find_master_hosts(design: DesignSpec) -> list[str]:
     """Return the hosts of the masters that have a replica, or all hosts if there are none."""
-    return sorted(
-        {program.copies for program in design.programs() if program.copies} or design.hosts
-    )
+    replicated = {program.copies for program in design.programs() if program.copies}
+    return sorted(replicated or design.hosts)
 
 
 def measure_wait_s(design: DesignSpec, profile: ProfileSpec, seed: int, trial: int) -> float:
@@ -50,22 +49,32 @@ def measure_waits_s(
     design: DesignSpec, profile: ProfileSpec, seed: int, trial: int, hosts: Sequence[str]
 ) -> list[float]:
     """Return the outage after each of the hosts fails alone."""
-    config = RunConfig("", design, "", profile, seed, trial)
+    config = RunConfig(
+        design_name="",
+        design=design,
+        profile_name="",
+        profile=profile,
+        seed=seed,
+        replication=trial,
+    )
     start = Resettable(partial(build_run, config, driven=True), once=len(hosts) == 1)
     streams = Streams(seed, trial)
-    return [
-        _measure_outage_s(
-            start.reset(), host, streams.stream("tuning", "death", host).between(0, REST_NS)
-        )
-        for host in hosts
-    ]
+
+    outages_s = []
+    for host in hosts:
+        run = start.reset()
+        failure_ns = streams.stream("tuning", "death", host).between(0, REST_NS)
+        outages_s.append(_measure_outage_s(run, host, failure_ns))
+    return outages_s
 
 
 def _measure_outage_s(run: DrivenWorld, host: str, at_ns: int) -> float:
     world, recorder = run
     world.kernel.run_until(at_ns)
+
     failure = parse_fault(f"down {host} at 0s", world.targets.names)
     replace(failure, at_ns=at_ns).schedule(world.board, world.targets)
+
     world.kernel.run_until(at_ns + from_seconds(FAILURE_DURATION_S))
     recorder.close()
     return recorder.class_seconds("down")

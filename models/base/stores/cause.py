@@ -46,6 +46,7 @@ class Cause(NamedTuple):
         brief: the mechanism in a few words, if the template is long or needs its context.
         key: identifies the mechanism, whatever its wording. Each known cause has one. Anything else
             that distinguishes two mechanisms, such as the data store, follows a slash.
+        peer_template: the template for a data store without a master, if that differs.
     """
 
     template: str = ""
@@ -57,6 +58,7 @@ class Cause(NamedTuple):
     factors: tuple[Factor, ...] = ()
     brief: str = ""
     key: str = ""
+    peer_template: str = ""
 
     def __bool__(self) -> bool:
         return bool(self.template)
@@ -78,11 +80,14 @@ class Cause(NamedTuple):
                 f"for {stores}, {text}" if stores else text
                 for stores, text in self.describe_factors(settings)
             )
+
         first, *pieces = self.template.split("{}")
         words = [_describe_detail(detail) for detail in self.details]
         hints = ", ".join(filter(None, (self.hint or self.option, *settings)))
         if not self.option and (last := self._final) is not None:
-            words[-1], hints = last.describe(settings), ""
+            words[-1] = last.describe(settings)
+            hints = ""
+
         clause = first + "".join(word + piece for word, piece in zip(words, pieces, strict=True))
         return f"{clause} ({hints})" if hints else clause
 
@@ -97,6 +102,7 @@ class Cause(NamedTuple):
         for factor in self.factors:
             key = factor.cause.mechanism if is_long else factor.cause
             groups.setdefault(key, []).append(factor)
+
         clauses: list[tuple[str, str]] = []
         all_stores = {factor.store for factor in self.factors}
         for group in groups.values():
@@ -104,11 +110,13 @@ class Cause(NamedTuple):
             stores = _describe_detail(
                 tuple(name for name, cause in group if name and cause == first)
             )
+
             own = {}
             for label, owners in settings.items():
                 is_own = any(factor.store in owners for factor in group)
                 if is_own or (not clauses and all_stores.isdisjoint(owners)):
                     own[label] = owners
+
             text = first.describe(own)
             if others := tuple(name for name, cause in group if name and cause != first):
                 text += f"; likewise for {_describe_detail(others)}"
@@ -161,8 +169,18 @@ class Cause(NamedTuple):
         cause = self._replace(details=details, factors=factors)
         return cause if self.option and matters(self.option) else cause._replace(option="", hint="")
 
+    def for_peers(self) -> Cause:
+        """Return the cause as it applies to a cluster without a master, such as Galera."""
+        details = tuple(
+            detail.for_peers() if isinstance(detail, Cause) else detail for detail in self.details
+        )
+        cause = self._replace(details=details)
+        if not self.peer_template:
+            return cause
+        return cause._replace(template=self.peer_template, peer_template="", key=f"peer/{self.key}")
+
     def reword(self, words: Mapping[str, str]) -> Cause:
-        """Return the same cause in the terms of another system."""
+        """Return the same cause with some words replaced, for display."""
         template = reduce(lambda text, pair: text.replace(*pair), words.items(), self.template)
         details = (each.reword(words) if isinstance(each, Cause) else each for each in self.details)
         return self._replace(template=template, details=tuple(details))
