@@ -86,7 +86,9 @@ class DrivenWorld(NamedTuple):
         """
         source = self.world.sources[number]
         if quantile is not None and (duration_source := source.random_duration_source):
-            duration_source[1].put(quantile)
+            _, stream = duration_source
+            stream.put(quantile)
+
         source.trigger()
         self.kernel.settle()
 
@@ -108,6 +110,7 @@ def build_run(
         config.design, config.profile, kernel, faults=faults, traced=traced, driven=driven
     )
     recorder = Recorder(world)
+
     for _ in range(config.earlier_runs):
         kernel.run_until(kernel.now + config.horizon_ns)
         recorder.close()

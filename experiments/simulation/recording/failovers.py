@@ -29,8 +29,17 @@ _GRACE_NS = from_seconds(60)
 
 
 TRANSIENT_KINDS: Final = (
-    *("hang", "slow", "disk-stall", "isolate", "cut", "loss", "delay", "starve", "detour"),
-    *("partition", "flap"),
+    "hang",
+    "slow",
+    "disk-stall",
+    "isolate",
+    "cut",
+    "loss",
+    "delay",
+    "starve",
+    "detour",
+    "partition",
+    "flap",
 )
 """The transient kinds of fault: no process dies, and the system resumes afterwards."""
 
@@ -51,6 +60,7 @@ class FailoverCounter:
         self._needless = NeedlessFailovers(world)
 
         def notify(store: Store, old_master: Server | None) -> None:
+
             self._needless.failover()
             on_failover(store, old_master)
 
@@ -88,20 +98,25 @@ class NeedlessFailovers:
 
     def __init__(self, world: World) -> None:
         self.needless = 0
-        self._latest, self._was_short = 0, False
-        self._pending = dict[int, int]()
+        self._latest = 0
+        self._was_short = False
+        self._pending: dict[int, int] = {}
         """The number of failovers attributed to each active fault, keyed by fault number."""
         self._kernel = world.kernel
         world.board.listen(self._on_fault)
 
     def _on_fault(self, fault: Fault, began: bool) -> None:
         if began:
-            self._latest, self._was_short = fault.number, False
+            self._latest = fault.number
+            self._was_short = False
             self._pending[fault.number] = 0
             return
-        is_short = fault.kind in TRANSIENT_KINDS and self._kernel.now - fault.start_ns <= SHORT_NS
+
+        lasted_ns = self._kernel.now - fault.start_ns
+        is_short = fault.kind in TRANSIENT_KINDS and lasted_ns <= SHORT_NS
         failovers = self._pending.pop(fault.number, 0)
-        self.needless += failovers * is_short
+        if is_short:
+            self.needless += failovers
         if fault.number == self._latest:
             self._was_short = is_short
 
@@ -109,8 +124,8 @@ class NeedlessFailovers:
         """Record a failover."""
         if self._latest in self._pending:
             self._pending[self._latest] += 1
-        else:
-            self.needless += self._was_short
+        elif self._was_short:
+            self.needless += 1
 
 
 class _StoreFailovers:
@@ -119,12 +134,16 @@ class _StoreFailovers:
     def __init__(
         self, kernel: Kernel, manager: Manager, runbook: Runbook, on_failover: FailoverCallback
     ) -> None:
-        self.store = store = manager.store
+        store = manager.store
+        self.store = store
         self.on_failover = on_failover
         self.runbook = runbook
-        self.true = self.false = self.missed = 0
+        self.true = 0
+        self.false = 0
+        self.missed = 0
         self.kernel = kernel
         self._limit_ns = _GRACE_NS + manager.detection_ns
+
         path = f"meter/{store.name}"
         self._deadline = Alarm(kernel, f"{path}/missed")
         store.on_role_change(self._on_role_change)
@@ -138,12 +157,15 @@ class _StoreFailovers:
         return not self.store.writable_masters and not self.runbook.planned
 
     def _on_role_change(self) -> None:
-        previous_masters, self._masters = self._masters, self.store.masters
+        previous_masters = self._masters
+        self._masters = self.store.masters
         if self.runbook.planned:
             return
+
         for address in self._masters - previous_masters:
             if not self.store.was_promoted(address):
                 continue
+
             others = (self.store.servers[name] for name in previous_masters if name != address)
             serving_master = next((other for other in others if other.accepts_writes), None)
             if serving_master is not None:

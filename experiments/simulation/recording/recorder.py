@@ -97,9 +97,11 @@ class RecoveryDebt(Entity):
     def update(self, availability_class: AvailabilityClass) -> None:
         """Update the meter for a new availability class."""
         if availability_class in ("down", "split-brain"):
-            self.outage_seen, self.owed = True, False
+            self.outage_seen = True
+            self.owed = False
         elif availability_class == "good":
-            self.outage_seen = self.owed = False
+            self.outage_seen = False
+            self.owed = False
         else:
             self.owed = self.outage_seen
 
@@ -135,10 +137,10 @@ def _meter_backend(world: World, backend: Application) -> BackendLoad:
         return 0.0 if all(peer.process.alive for peer in peers) else backend.load_per_s
 
     return BackendLoad(
-        backend,
-        meter("requests", lambda instance: instance.load_per_s),
-        meter("overload", lambda instance: float(instance.is_overloaded)),
-        StateMeter(world.kernel, f"{path}/takeover", takeover_per_s, 0.0),
+        backend=backend,
+        requests=meter("requests", lambda instance: instance.load_per_s),
+        overloaded_s=meter("overload", lambda instance: float(instance.is_overloaded)),
+        takeover=StateMeter(world.kernel, f"{path}/takeover", takeover_per_s, initial=0.0),
     )
 
 
@@ -160,36 +162,40 @@ class Recorder:
 
     def __init__(self, world: World) -> None:
         self.world = world
-        kernel, service = world.kernel, world.service
-        self.outage = stage = OutageStage(kernel, service, world.runbooks)
-        self.failovers = FailoverCounter(world, stage.record_failover)
+        kernel = world.kernel
+        service = world.service
+
+        self.outage = OutageStage(kernel, service, world.runbooks)
+        self.failovers = FailoverCounter(world, self.outage.record_failover)
         self.split_brains = 0
         self.incidents: list[Incident] = []
         self.open: Incident | None = None
+
+        # Availability classes, outage stages and names
         initial_class: AvailabilityClass = "good"
         self.classes = StateMeter(
             kernel, "meter/class", lambda: service.availability_class, initial_class
         )
         self.classes.listen(self._add_class_time)
         not_down: Stage | None = None
-        self.stages = StateMeter(kernel, "meter/stage", stage.now, not_down)
+        self.stages = StateMeter(kernel, "meter/stage", self.outage.now, not_down)
         self.stages.listen(self._add_stage_time)
         self.names = StateMeter(kernel, "meter/name", lambda: service.names, service.names)
+
+        # What clients experience during a split brain
         self.written = StateMeter(
             kernel, "meter/written", lambda: service.has_split_writes, initial=False
         )
         self.unserved = StateMeter(
-            kernel,
-            "meter/split-unserved",
-            lambda: (
-                service.availability_class == "split-brain" and bool(service.failing_applications)
-            ),
-            initial=False,
+            kernel, "meter/split-unserved", self._is_split_and_unserved, initial=False
         )
         self.unserved.listen(self._add_split_unserved_time)
+
         self._escalation = world.escalation
         self.escalated = StateMeter(kernel, "meter/escalated", self._awaits_escalation, False)
         self.escalated.listen(self._add_escalated_time)
+
+        # The split brains of each store
         self.two_masters = {
             name: StateMeter(
                 kernel, f"meter/{name}/two-masters", partial(_has_two_masters, store), False
@@ -199,6 +205,8 @@ class Recorder:
         self._episodes = {name: SplitEpisode() for name in world.stores}
         for name, meter in self.two_masters.items():
             meter.listen(partial(self._add_split_time, name))
+
+        # Requests, writes and the return of redundancy
         self.success = Integral(kernel, "meter/success", lambda: service.success_share)
         self.loads = backend_loads(world)
         self.recovery = RecoveryDebt(kernel)
@@ -211,9 +219,12 @@ class Recorder:
         )
         self.debt = StateMeter(kernel, "meter/debt", lambda: self.recovery.owed, initial=False)
         self.acked = _meter_acked_writes(world)
+
+        # The start and end of incidents
         self.counts = FaultCount(kernel, "meter/faults")
         Watch(kernel, "meter/nominal", self._status, self._on_status_change, initial=(True, 0))
         world.board.listen(self._on_fault)
+
         self.start_ns = kernel.now
         self.earlier_runs = 0
         self._baseline: dict[str, float] = {}
@@ -233,23 +244,21 @@ class Recorder:
         An incident that is in progress continues as the first one of the new run.
         """
         kernel = self.world.kernel
-        self.start_ns, self._baseline = kernel.now, self._counters()
+        self.start_ns = kernel.now
+        self._baseline = self._counters()
         self._earlier_controls = kernel.controls.values(kernel.now)
         self.earlier_runs += 1
         self._episodes = {name: SplitEpisode() for name in self._episodes}
-        for meter in (
-            self.classes,
-            self.stages,
-            self.unserved,
-            self.names,
-            self.written,
-            self.debt,
-        ):
+
+        meters = (self.classes, self.stages, self.unserved, self.names, self.written, self.debt)
+        for meter in meters:
             meter.totals_ns.clear()
         for load in self.loads:
             load.takeover.close()
             load.takeover.totals_ns.clear()
-        previous, self.incidents = self.incidents, []
+
+        previous = self.incidents
+        self.incidents = []
         if previous and not self._is_nominal():
             self._begin_incident(previous[-1].cause, previous[-1].target)
 
@@ -269,10 +278,14 @@ class Recorder:
 
     def _counters(self) -> dict[str, float]:
         """Return the counters since the world was built; most are named after their column."""
-        world, names = self.world, self.world.names
+        world = self.world
+        names = world.names
         pools = (pool for instance in world.instances for pool in instance.pools)
         buffers = [pool.buffer for pool in pools if pool.buffer is not None]
         checks = world.consul.checks if world.consul is not None else ()
+        crew_fixes = sum(crew.fixes for crew in world.crews)
+        operator_acts = sum(operator.acts for operator in world.operators)
+
         counters: dict[str, float] = {
             "served_s": self.success.total(),
             "failovers_true": self.failovers.true_count,
@@ -286,8 +299,7 @@ class Recorder:
             "writes_acked": self.acked.total(),
             "writes_lost": self.writes_lost,
             "pages": sum(crew.pages for crew in world.crews),
-            "interventions": sum(crew.fixes for crew in world.crews)
-            + sum(operator.acts for operator in world.operators),
+            "interventions": crew_fixes + operator_acts,
             "hosts_rewrites": names.hosts_file_writes if names is not None else 0,
             "dnsmasq_restarts": names.dnsmasq_restarts if names is not None else 0,
             "false_removals": sum(check.false_removals for check in checks),
@@ -297,6 +309,7 @@ class Recorder:
             "faults": self.counts.begun,
             "kernel_events": world.kernel.events,
         }
+
         for load in self.loads:
             counters[f"requests {load.backend.process.path}"] = load.requests.total()
             counters[f"overloaded_s {load.backend.process.path}"] = load.overloaded_s.total()
@@ -308,6 +321,7 @@ class Recorder:
             store.close()
         for meter in (self.names, self.written, self.debt):
             meter.close()
+
         self._close_incident_meters()
         self._end_incident()
         self._attribute_lost_writes()
@@ -324,7 +338,8 @@ class Recorder:
 
     def _on_class_change(self, availability_class: AvailabilityClass) -> None:
         self.recovery.update(availability_class)
-        self.split_brains += availability_class == "split-brain"
+        if availability_class == "split-brain":
+            self.split_brains += 1
 
     def _is_nominal(self) -> bool:
         """Return whether no fault is active and all requests are served.
@@ -332,16 +347,15 @@ class Recorder:
         An *unprotected* design counts as nominal: it may never regain its redundancy, and for users
         the incident is over.
         """
-        service = self.world.service
-        return self.world.board.active == 0 and service.availability_class in (
-            "good",
-            "unprotected",
-        )
+        if self.world.board.active:
+            return False
+        return self.world.service.availability_class in ("good", "unprotected")
 
     def _on_fault(self, fault: Fault, began: bool) -> None:
         if not began:
             self._record_fault_end(fault)
             return
+
         self.counts.begun += 1
         if self.open is None:
             self._begin_incident(fault.cause, fault.target)
@@ -353,11 +367,14 @@ class Recorder:
         incident = self.open
         if incident is None:
             return
+
         # A dormant fault is older than its incident.
-        lasts_s = to_seconds(self.world.kernel.now - max(fault.start_ns, incident.start_ns))
+        start_ns = max(fault.start_ns, incident.start_ns)
+        lasts_s = to_seconds(self.world.kernel.now - start_ns)
         incident.longest_fault_s = max(incident.longest_fault_s, lasts_s)
         if lasts_s < LONG_FAULT_S:
             return
+
         backlog = 0.0
         for store in read_redundancy(self.world):
             if store.has_stale_replica:
@@ -376,15 +393,17 @@ class Recorder:
 
     def _begin_incident(self, cause: str, target: str) -> None:
         self._close_incident_meters()
+        writes_lost = self._attribute_lost_writes()
+
         self.open = Incident(
-            self.world.kernel.now,
-            cause,
-            target,
-            self._attribute_lost_writes(),
-            self._lost_by_store(),
-            self.failovers.true_count,
-            self.failovers.false_count,
-            self._restorations,
+            start_ns=self.world.kernel.now,
+            cause=cause,
+            target=target,
+            writes_lost_before=writes_lost,
+            lost_before_by_store=self._lost_by_store(),
+            true_before=self.failovers.true_count,
+            false_before=self.failovers.false_count,
+            restorations_before=self._restorations,
         )
 
     def _on_status_change(self, status: tuple[bool, int]) -> None:
@@ -402,8 +421,11 @@ class Recorder:
     def _end_incident(self) -> None:
         if self.open is None:
             return
+
         self._close_incident_meters()
-        incident, self.open = self.open, None
+        incident = self.open
+        self.open = None
+
         incident.end_ns = self.world.kernel.now
         incident.failovers_true = self.failovers.true_count - incident.true_before
         incident.failovers_false = self.failovers.false_count - incident.false_before
@@ -445,6 +467,7 @@ class Recorder:
         if self.open is not None and is_split:
             totals_ns = self.open.split_ns
             totals_ns[store] = totals_ns.get(store, 0) + end_ns - start_ns
+
             episode = self._episodes[store]
             episode.add(start_ns, end_ns)
             longest_ns = self.open.episode_ns
@@ -460,9 +483,13 @@ class Recorder:
 
     def _awaits_escalation(self) -> bool:
         team = self._escalation
-        return (
-            team is not None and team.is_awaited and bool(self.world.service.failing_applications)
-        )
+        if team is None or not team.is_awaited:
+            return False
+        return bool(self.world.service.failing_applications)
+
+    def _is_split_and_unserved(self) -> bool:
+        service = self.world.service
+        return service.availability_class == "split-brain" and bool(service.failing_applications)
 
     @property
     def _restorations(self) -> int:

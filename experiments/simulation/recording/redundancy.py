@@ -46,9 +46,14 @@ def _read_store(store: Store, writes_per_s: float) -> Redundancy:
     current = set(writers)
     for master in writers:
         current.update(store.in_sync_replicas(master))
-    behind = [server for server in store.servers.values() if writers and server not in current]
+
+    behind = []
+    if writers:
+        behind = [server for server in store.servers.values() if server not in current]
+
+    masters = {master.address for master in writers} or store.masters
     return Redundancy(
-        masters=tuple(sorted({master.address for master in writers} or store.masters)),
+        masters=tuple(sorted(masters)),
         writes_per_s=writes_per_s,
         has_stale_replica=any(server.process.running for server in behind),
         has_dead_server=any(not server.process.running for server in behind),

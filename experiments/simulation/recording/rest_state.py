@@ -27,7 +27,9 @@ class RestState(NamedTuple):
 
     def distance_to(self, other: RestState) -> tuple[int, int]:
         """Count the masters and the other details that differ between two states."""
-        return len({*self.masters} ^ {*other.masters}), len({*self.details} ^ {*other.details})
+        masters = set(self.masters) ^ set(other.masters)
+        details = set(self.details) ^ set(other.details)
+        return len(masters), len(details)
 
 
 def read_rest_state(world: World, subjects: Container[str] | None = None) -> RestState:
@@ -39,8 +41,12 @@ def read_rest_state(world: World, subjects: Container[str] | None = None) -> Res
     def counts(subject: str) -> bool:
         return subjects is None or subject in subjects
 
+    details = []
+    if subjects is None:
+        details.append(f"service {world.service.availability_class}")
+
+    # Data stores and their monitors
     managers = {store: manager for store, manager in world.managers.items() if counts(store)}
-    details = [f"service {world.service.availability_class}"] * (subjects is None)
     monitored: set[str] = set()
     for store, manager in managers.items():
         views = manager.retained_state
@@ -52,6 +58,8 @@ def read_rest_state(world: World, subjects: Container[str] | None = None) -> Res
         if subjects is not None:
             is_served = all(pool.success_share >= 1.0 for pool in world.service.pools[store])
             details.append(f"service {store} {manager.is_protected} {is_served}")
+
+    # Proxies, virtual IPs and other programs
     for block, front in world.frontends.items():
         entries = (front.retained_state or {}).items()
         details += (f"front {block} {name} {entry}" for name, entry in entries if counts(name))
@@ -60,13 +68,18 @@ def read_rest_state(world: World, subjects: Container[str] | None = None) -> Res
     for name, process in world.processes.items():
         if counts(name) and not process.alive and process.path not in monitored:
             details.append(f"dead {name}")
-    details += (f"not ready {each.path}" for each in world.instances if each.is_withheld)
+    for instance in world.instances:
+        if instance.is_withheld:
+            details.append(f"not ready {instance.path}")
     if world.consul and not world.stores and (leader := world.consul.leader):
         details.append(f"leader {leader.path}")
-    faults = (fault for fault in world.board.faults if counts(fault.target))
-    details += (f"dormant {fault.cause}/{fault.target}" for fault in faults)
+
+    for fault in world.board.faults:
+        if counts(fault.target):
+            details.append(f"dormant {fault.cause}/{fault.target}")
+
     masters = (address for manager in managers.values() for address in manager.store.masters)
-    return RestState(tuple(sorted(masters)), tuple(sorted(details)))
+    return RestState(masters=tuple(sorted(masters)), details=tuple(sorted(details)))
 
 
 def read_masters(world: World) -> tuple[str, ...]:

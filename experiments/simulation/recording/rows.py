@@ -12,6 +12,7 @@ from sengu.experiments.simulation.world.service_state import AvailabilityClass
 from sengu.models.base.stores.stages import STAGES
 from sengu.sim.clock import to_seconds
 
+
 Row = dict[str, Any]
 
 _CLASS_COLUMNS = cast("dict[AvailabilityClass, str]", CLASS_COLUMNS)
@@ -58,25 +59,27 @@ def run_row(point: Point, recorder: Recorder) -> Row:
 def load_rows(point: Point, recorder: Recorder) -> list[Row]:
     """Return the rows of ``loads``, one for each backend instance, sorted by name."""
     counters = recorder.totals()
-    backends = (load.backend for load in recorder.loads)
-    requests_by_backend = {
-        backend: counters[f"requests {backend.process.path}"] for backend in backends
-    }
-    totals: dict[str, float] = {}
-    for backend, requests in requests_by_backend.items():
-        totals[backend.name] = totals.get(backend.name, 0.0) + requests
-    return [
-        {
+    requests_by_application: dict[str, float] = {}
+    for load in recorder.loads:
+        backend = load.backend
+        requests_by_application.setdefault(backend.name, 0.0)
+        requests_by_application[backend.name] += counters[f"requests {backend.process.path}"]
+
+    rows = []
+    for load in recorder.loads:
+        backend = load.backend
+        requests = counters[f"requests {backend.process.path}"]
+        row = {
             **point.columns(),
-            "application": load.backend.name,
-            "backend": load.backend.process.path,
-            "requests": requests_by_backend[load.backend],
-            "share": requests_by_backend[load.backend] / max(totals[load.backend.name], 1e-9),
-            "overloaded_s": counters[f"overloaded_s {load.backend.process.path}"],
+            "application": backend.name,
+            "backend": backend.process.path,
+            "requests": requests,
+            "share": requests / max(requests_by_application[backend.name], 1e-9),
+            "overloaded_s": counters[f"overloaded_s {backend.process.path}"],
             "takeover_per_s": max([load.takeover.value, *load.takeover.totals_ns]),
         }
-        for load in recorder.loads
-    ]
+        rows.append(row)
+    return rows
 
 
 def incident_rows(point: Point, recorder: Recorder) -> list[Row]:
@@ -119,18 +122,17 @@ def cause_rows(point: Point, recorder: Recorder) -> list[Row]:
     """Return the rows of ``causes``. Each incident is attributed to its first fault."""
     sums: dict[str, Row] = {}
     for incident in recorder.incidents:
-        empty_row = {
-            "cause": incident.cause,
-            "downtime_s": 0.0,
-            "split_brain_s": 0.0,
-            "incidents": 0,
-        }
-        row = sums.setdefault(incident.cause, {**point.columns(), **empty_row, "unserved_s": 0.0})
+        row = sums.setdefault(incident.cause, _empty_cause_row(point, incident.cause))
         row["unserved_s"] += incident.unserved_s
         row["downtime_s"] += to_seconds(incident.seconds_ns.get("down", 0))
         row["split_brain_s"] += to_seconds(incident.seconds_ns.get("split-brain", 0))
         row["incidents"] += 1
     return [sums[cause] for cause in sorted(sums)]
+
+
+def _empty_cause_row(point: Point, cause: str) -> Row:
+    key = {**point.columns(), "cause": cause}
+    return {**key, "downtime_s": 0.0, "split_brain_s": 0.0, "incidents": 0, "unserved_s": 0.0}
 
 
 def store_rows(point: Point, recorder: Recorder) -> list[Row]:
@@ -139,15 +141,18 @@ def store_rows(point: Point, recorder: Recorder) -> list[Row]:
     for store in recorder.world.stores:
         sums: dict[str, Row] = {}
         for incident in recorder.incidents:
-            split_ns, lost = incident.split_ns.get(store, 0), incident.writes_lost_of[store]
-            if split_ns or lost:
-                row = sums.setdefault(
-                    incident.cause, _empty_store_row(point, store, incident.cause)
-                )
-                row["split_brain_s"] += to_seconds(split_ns)
-                row["writes_lost"] += lost
-        # An empty row distinguishes an unharmed store from a run of an earlier version.
-        rows += [sums[cause] for cause in sorted(sums)] or [_empty_store_row(point, store, "")]
+            split_ns = incident.split_ns.get(store, 0)
+            lost = incident.writes_lost_of[store]
+            if not split_ns and not lost:
+                continue
+            row = sums.setdefault(incident.cause, _empty_store_row(point, store, incident.cause))
+            row["split_brain_s"] += to_seconds(split_ns)
+            row["writes_lost"] += lost
+
+        rows += [sums[cause] for cause in sorted(sums)]
+        if not sums:
+            # An empty row distinguishes an unharmed store from a run of an earlier version.
+            rows.append(_empty_store_row(point, store, ""))
     return rows
 
 
@@ -183,6 +188,7 @@ def stage_rows(point: Point, recorder: Recorder) -> list[Row]:
             for stage in STAGES
             if stage in stage_ns
         ]
+
     down_ns = recorder.classes.totals_ns.get("down", 0)
     _check_sum("the run", (row["downtime_ns"] for row in rows), down_ns)
     return rows

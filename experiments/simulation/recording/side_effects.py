@@ -29,9 +29,11 @@ class Baseline(NamedTuple):
 def read_baseline(world: World) -> Baseline:
     """Return the present `Baseline` of a world."""
     return Baseline(
-        {name: host.resets for name, host in world.hosts.items()},
-        {name: (process.incarnation, process.alive) for name, process in world.processes.items()},
-        {name: tuple(store.masters) for name, store in world.stores.items()},
+        hosts={name: host.resets for name, host in world.hosts.items()},
+        processes={
+            name: (process.incarnation, process.alive) for name, process in world.processes.items()
+        },
+        stores={name: tuple(store.masters) for name, store in world.stores.items()},
     )
 
 

@@ -42,6 +42,7 @@ def simulate(
     world, recorder = run or build_run(config, traced=traced)
     world.kernel.run_until(config.end_ns)
     recorder.close()
+
     point = Point(config.design_name, config.profile_name, config.replication)
     rows = {
         "runs": [run_row(point, recorder)],
@@ -61,13 +62,16 @@ def simulate_all(configs: Iterable[RunConfig]) -> Iterator[RunRecord]:
     A failure becomes a row with the status "failed" and its traceback. An error in a user's script
     raises CodeError instead, because it would occur in every run.
     """
-    run, next_replication = None, 0
+    run: DrivenWorld | None = None
+    next_replication = 0
+
     for config in configs:
         try:
-            if run is not None and config.earlier_runs and config.replication == next_replication:
+            continues_life = config.earlier_runs > 0 and config.replication == next_replication
+            if run is not None and continues_life:
                 run.recorder.start_next_run()
             else:
-                run = None
+                run = None  # Release the previous world, so that it can be collected.
                 collect_after_run()
                 run = build_run(config)
             record = simulate(config, run)
@@ -76,6 +80,8 @@ def simulate_all(configs: Iterable[RunConfig]) -> Iterator[RunRecord]:
         except Exception:
             point = Point(config.design_name, config.profile_name, config.replication)
             row = {**point.columns(), "status": "failed", "error": f"run: {traceback.format_exc()}"}
-            run, record = None, RunRecord({"runs": [row]}, [])
+            record = RunRecord(rows={"runs": [row]}, trace=[])
+            run = None
+
         next_replication = config.replication + 1
         yield record

@@ -55,18 +55,23 @@ class Weights(Entity):
     def assign(self, blocks: Sequence[Block]) -> None:
         """Set the weights of a world at rest, and restart the meter."""
         numbers = {host: number for number, block in enumerate(blocks) for host in block.weights}
+
         applications = []
         for instances in self._world.applications.values():
             twins = defaultdict[object, list[Application]](list)
             for instance in instances:
                 key: object = instance
-                if (host := instance.process.host.name) in numbers:
+                host = instance.process.host.name
+                if host in numbers:
                     hosts, weights = blocks[numbers[host]]
                     _set_weight(instance, weights[host])
-                    key = numbers[host] if len(hosts) > len(weights) else instance
+                    has_omitted_hosts = len(hosts) > len(weights)
+                    if has_omitted_hosts:
+                        key = numbers[host]
                 twins[key].append(instance)
             if len(twins) < len(instances):
                 applications.append(tuple(map(tuple, twins.values())))
+
         self._twins = tuple(applications)
         self._meter.close()
         self._meter.totals_ns.clear()
@@ -75,15 +80,15 @@ class Weights(Entity):
     def have_recovered(self) -> bool:
         """Whether all weighted instances serve again; else their weights are part of the state."""
         instances = self._world.instances
-        return all(each.success_share >= 1.0 for each in instances if each.weight > 1)
+        return all(instance.success_share >= 1.0 for instance in instances if instance.weight > 1)
 
     def read_undecided(self) -> Undecided:
         """Return the totals since the weights were assigned."""
         self._meter.close()
         spans = [(rates, to_seconds(ns)) for rates, ns in self._meter.totals_ns.items()]
         return Undecided(
-            sum(rates.down_s * span_s for rates, span_s in spans),
-            sum(rates.writes * span_s for rates, span_s in spans),
+            down_s=sum(rates.down_s * span_s for rates, span_s in spans),
+            writes=sum(rates.writes * span_s for rates, span_s in spans),
         )
 
     def _read_rates(self) -> Undecided:
@@ -91,18 +96,21 @@ class Weights(Entity):
         down_s = float(any(map(self._is_downtime_undecided, self._twins)))
         if not self._twins or self._world.service.availability_class != "split-brain":
             return Undecided(down_s)
+
         stores = self._world.stores.values()
         split = {store.name for store in stores if len(store.writable_masters) > 1}
         writes = sum(_count_undecided_writes(twins, split) for twins in chain(*self._twins))
         return Undecided(down_s, writes)
 
     def _is_downtime_undecided(self, groups: tuple[Twins, ...]) -> bool:
-        limit = self._world.service.design.applications[groups[0][0].name].down_below
+        application = groups[0][0].name
+        limit = self._world.service.design.applications[application].down_below
 
         def merit(instance: Application) -> float:
             return instance.success_share if instance.is_in_rotation else limit
 
-        worst, best = ([pick(twins, key=merit) for twins in groups] for pick in (min, max))
+        worst = [min(twins, key=merit) for twins in groups]
+        best = [max(twins, key=merit) for twins in groups]
         return _success_share(groups, worst) < limit <= _success_share(groups, best)
 
 
@@ -114,24 +122,23 @@ def _count_undecided_writes(twins: Twins, split_stores: set[str]) -> float:
     """
     if all(instance.weight == 1 for instance in twins):
         return 0.0
-    by_pool: Iterable[tuple[Pool, ...]] = zip(*(each.pools for each in twins), strict=False)
-    return sum(
-        pool.spec.write_rate * pool.load_factor() / 2
-        for pools in by_pool
-        if pools[0].store in split_stores and _may_use_two_masters(pools)
-        for pool in pools
-    )
+
+    undecided: list[Pool] = []
+    for pools in zip(*(instance.pools for instance in twins), strict=False):
+        if pools[0].store in split_stores and _may_use_two_masters(pools):
+            undecided += pools
+    return sum(pool.spec.write_rate * pool.load_factor() / 2 for pool in undecided)
 
 
 def _may_use_two_masters(pools: Iterable[Pool]) -> bool:
     """Return whether some pools write to two masters, or would if they had drawn differently."""
-    masters = {
-        pool.co_writers(server)
-        for pool in pools
-        if pool.write_target is not None
-        for server in (pool.write_target, *pool.rivals)
-        if server.accepts_writes
-    }
+    masters = set()
+    for pool in pools:
+        if pool.write_target is None:
+            continue
+        for server in (pool.write_target, *pool.rivals):
+            if server.accepts_writes:
+                masters.add(pool.co_writers(server))
     return len(masters) > 1
 
 
@@ -144,9 +151,11 @@ def _set_weight(instance: Application, weight: int) -> None:
 
 def _success_share(groups: Iterable[Twins], examples: Iterable[Application]) -> float:
     """Return the share of successful requests if each group were like its example."""
-    served = total = 0.0
+    served = 0.0
+    total = 0.0
     for twins, example in zip(groups, examples, strict=True):
         if example.is_in_rotation:
             weight = sum(instance.weight for instance in twins)
-            served, total = served + weight * example.success_share, total + weight
+            served += weight * example.success_share
+            total += weight
     return served / total if served else 0.0
