@@ -64,8 +64,9 @@ def periodic_times(
     every_s: float, name: str, span: Span, downtimes: Sequence[Span]
 ) -> Iterator[float]:
     """Yield periodic times within ``span``, skipping ``downtimes``; ``name`` sets the phase."""
-    at_s = span[0] + every_s * (crc32(name.encode()) % 1000) / 1000
-    while at_s < span[1]:
+    first_s, last_s = span
+    at_s = first_s + every_s * (crc32(name.encode()) % 1000) / 1000
+    while at_s < last_s:
         if not any(start_s <= at_s < end_s for start_s, end_s in downtimes):
             yield at_s
         at_s += every_s

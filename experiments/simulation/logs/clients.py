@@ -31,21 +31,23 @@ def find_failed_writes(trial: Trial, listener: Listener) -> Iterator[FailedWrite
     """Yield the failed writes that each instance logs."""
     listener.close()
     design = trial.world.service.design
-    timeout_s = {
-        instance.process.path: max(
-            (to_seconds(pool.spec.connect_timeout) for pool in instance.pools), default=EVERY_S
-        )
-        for instance in trial.world.instances
-    }
+
+    timeout_s = {}
+    for instance in trial.world.instances:
+        timeouts_s = [to_seconds(pool.spec.connect_timeout) for pool in instance.pools]
+        timeout_s[instance.process.path] = max(timeouts_s, default=EVERY_S)
+
     for process, (kind, mode, server), start_ns, end_ns in listener.failing:
         spec = design.hosts.get(server)
         address = (spec.address if spec else None) or "10.0.0.12"
         message = DRIVER_MESSAGES[kind][mode].format(address=address)
+
+        host = process.rpartition("@")[2]
         wait_s = min(timeout_s[process], 30.0) if mode == "silent" else EVERY_S
         start_s = to_seconds(start_ns - trial.start_ns)
         end_s = to_seconds(end_ns - trial.start_ns)
         for worker in range(WORKERS):
             at_s = start_s + wait_s + EVERY_S * worker / WORKERS
             while at_s < end_s:
-                yield FailedWrite(at_s, process.rpartition("@")[2], process, worker, message)
+                yield FailedWrite(at_s, host, process, worker, message)
                 at_s += wait_s

@@ -55,7 +55,8 @@ def build_log_entries(
     trial: Trial, listener: Listener, stories: Stories = MappingProxyType({})
 ) -> list[LogEntry]:
     """Return the log lines in order; ``stories`` gives the reasons why some processes fail."""
-    return [*_EntryWriter(trial).lines(collect_events(trial, listener), stories)]
+    events = collect_events(trial, listener)
+    return list(_EntryWriter(trial).lines(events, stories))
 
 
 def find_silent_periods(
@@ -65,16 +66,17 @@ def find_silent_periods(
     since: dict[str, float] = {}
     periods: dict[str, list[Span]] = defaultdict(list)
     boots = [(entry.host, entry.at_s) for entry in entries if entry.line.event == "boots"]
+
     for record in trial.world.trace.records:
-        at_s, entity = (
-            to_seconds(record.time_ns - trial.start_ns),
-            record.entity.removeprefix("host/"),
-        )
+        at_s = to_seconds(record.time_ns - trial.start_ns)
+        entity = record.entity.removeprefix("host/")
         if record.event in (*ENDS, "hung", "down", "paused"):
             since.setdefault(entity, at_s)
         elif record.event in ("started", "resumed", "up") and entity in since:
             later_boots_s = (boot_s for host, boot_s in boots if host == entity and boot_s >= at_s)
-            periods[entity].append((since.pop(entity), min(later_boots_s, default=at_s)))
+            end_s = min(later_boots_s, default=at_s)
+            periods[entity].append((since.pop(entity), end_s))
+
     for entity, at_s in since.items():
         periods[entity].append((at_s, until_s))
     return periods
@@ -83,11 +85,13 @@ def find_silent_periods(
 class _EntryWriter:
     def __init__(self, trial: Trial) -> None:
         self._programs = programs_of(trial)
+
         hosts = trial.world.service.design.hosts
-        self._addresses = {
-            host: str(spec.address).partition("/")[0] if spec.address else f"10.0.0.{number}"
-            for number, (host, spec) in enumerate(sorted(hosts.items()), 11)
-        }
+        self._addresses: dict[str, str] = {}
+        for number, (host, spec) in enumerate(sorted(hosts.items()), start=11):
+            address = str(spec.address or f"10.0.0.{number}")
+            self._addresses[host] = address.partition("/")[0]
+
         self._leaders = {
             name: store.first_master.process.host.name for name, store in trial.world.stores.items()
         }
@@ -102,14 +106,18 @@ class _EntryWriter:
             host = record.entity.rpartition("@" if program else "/")[2]
             if host not in self._addresses:
                 continue
+
             fields = {name: _extract_host(str(value)) for name, value in record.fields}
             if record.event == "role" and fields["role"] in MASTER and program:
                 self._leaders[program.group] = host
-            is_unit = record.event.startswith(("unit ", "host "))
-            log = HOST_LOG if is_unit else program and program.system.log
-            if log is None:
+
+            if record.event.startswith(("unit ", "host ")):
+                log = HOST_LOG
+            elif program is not None and program.system.log is not None:
+                log = program.system.log
+            else:
                 continue
-            event_text = " ".join((record.event, *(f"{name}={v}" for name, v in record.fields)))
+
             story = stories.get(record.entity)
             if story == "refused" and record.event == "unit stopped":
                 yield from self._start_failure_entries(record, program, host)
@@ -121,6 +129,9 @@ class _EntryWriter:
                 yield from self._build_entries(
                     log, "slow-disk", record, program, host, {"took": "9s"}
                 )
+
+            pairs = [f"{name}={value}" for name, value in record.fields]
+            event_text = " ".join([record.event, *pairs])
             yield from self._build_entries(log, event_text, record, program, host, fields)
 
     def _start_failure_entries(
@@ -143,16 +154,33 @@ class _EntryWriter:
         lines = log.lines_at(event_text)
         if not lines:
             return
+
         group = program.group if program else ""
         leader = self._leaders.get(group, "")
         context = LogContext(host, group, leader, self._address_of)
         fields = {"event": record.event, **event_fields}
-        values = {"name": host, "address": self._address_of(host), "pid": "1407", "leader": leader}
-        values |= {"left": "1", "unit": unit_of(program) if program else ""}
-        values |= {**fields, **log.values(fields, context)}
+
+        values = {
+            "name": host,
+            "address": self._address_of(host),
+            "pid": "1407",
+            "leader": leader,
+            "left": "1",
+            "unit": unit_of(program) if program else "",
+            **fields,
+            **log.values(fields, context),
+        }
+
         for line in lines:
-            at_s = to_seconds(record.time_ns)
-            yield LogEntry(at_s, host, record.entity, log, line, values, leader == host)
+            yield LogEntry(
+                at_s=to_seconds(record.time_ns),
+                host=host,
+                process=record.entity,
+                program=log,
+                line=line,
+                values=values,
+                is_master=leader == host,
+            )
 
 
 def _extract_host(value: str) -> str:

@@ -81,12 +81,29 @@ def write_logs(trial: Trial, listener: Listener, directory: Path, layout: LogLay
     lines = [record for record in lines if record.host not in layout.left_out]
     if layout.form != "syslog":  # collectors split output into lines
         lines = [record._replace(text=text) for record in lines for text in record.text.split("\n")]
+    files = _format_files(lines, layout)
+
+    last_s = layout.began.timestamp() + (trial.end_ns - trial.start_ns) / 1e9 + layout.after_s
+    paths = []
+    for name, texts in sorted(files.items()):
+        path = directory / name
+        path.parent.mkdir(parents=True, exist_ok=True)
+        path.write_text("\n".join(texts) + "\n")
+        os.utime(path, (last_s, last_s))
+        paths.append(path)
+    return paths
+
+
+def _format_files(lines: Sequence[LogRecord], layout: LogLayout) -> dict[str, list[str]]:
+    """Return the text of each line as the collector writes it, by the path of its file."""
     files: dict[str, list[str]] = defaultdict(list)
     width = max((len(record.service + record.host) for record in lines), default=0) + 3
+
     for record in lines:
         zone = layout.zones.get(record.host, Zone())
         if layout.form not in ("syslog", "journal") and not record.service:
             continue  # container logs lack the host's own lines
+
         if layout.form == "docker":
             files["compose.log"].append(format_docker(record, width))
         elif layout.form == "kubectl":
@@ -101,26 +118,18 @@ def write_logs(trial: Trial, listener: Listener, directory: Path, layout: LogLay
         else:
             text = format_syslog(record, zone, traditional=layout.traditional)
             files[f"{record.host}/{record.file or 'syslog'}"].append(text)
-    last_s = layout.began.timestamp() + (trial.end_ns - trial.start_ns) / 1e9 + layout.after_s
-    paths = []
-    for name, texts in sorted(files.items()):
-        path = directory / name
-        path.parent.mkdir(parents=True, exist_ok=True)
-        path.write_text("\n".join(texts) + "\n")
-        os.utime(path, (last_s, last_s))
-        paths.append(path)
-    return paths
+    return files
 
 
 def write_drill_logs(config: TrialConfig, directory: Path, log_format: Form) -> list[Path]:
     """Run a trial, and write its logs as if it had happened last night."""
     listener = Listener()
     trial = run_trial(config, listener.attach)
+
     midnight = datetime.now(UTC).replace(hour=0, minute=0, second=0, microsecond=0)
     before_midnight_s = crc32(f"{config.seed} {config.faults}".encode()) % (NIGHT_S * 1000) / 1000
-    layout = LogLayout(
-        midnight - timedelta(seconds=before_midnight_s), log_format, before_s=3 * 3600.0
-    )
+    began = midnight - timedelta(seconds=before_midnight_s)
+    layout = LogLayout(began=began, form=log_format, before_s=3 * 3600.0)
     return write_logs(trial, listener, directory, layout)
 
 
@@ -128,7 +137,10 @@ class _LogGenerator:
     """A generator of all log lines of a trial, including routine lines before and after it."""
 
     def __init__(self, trial: Trial, listener: Listener, layout: LogLayout) -> None:
-        self._trial, self._listener, self._layout = trial, listener, layout
+        self._trial = trial
+        self._listener = listener
+        self._layout = layout
+
         self._end_s = (trial.end_ns - trial.start_ns) / 1e9 + layout.after_s
         self._entries = build_log_entries(trial, listener, layout.stories)
         self._failures = [*find_failed_writes(trial, listener)]
@@ -161,53 +173,76 @@ class _LogGenerator:
         for entry in self._entries:
             if entry.program.name != "host":
                 by_process[entry.process].append(entry)
-        for process, entries in by_process.items():
-            downtimes = [*self._downtimes[process], *self._downtimes[process.rpartition("@")[2]]]
-            for current, following in zip(entries, [*entries[1:], None], strict=True):
-                if current.line.repeats:
-                    start_s = current.at_s if current is not entries[0] else -self._layout.before_s
-                    until_s = following.at_s if following else self._end_s
-                    # A restart ends the repetition; a hang only pauses it.
-                    ends_s = min(
-                        (start for start, _ in downtimes if start > current.at_s), default=until_s
-                    )
-                    is_hang = any(start == ends_s for start, _ in self._find_hang_starts(process))
-                    until_s = until_s if is_hang else min(until_s, ends_s)
-                    for at_s in periodic_times(
-                        _REPEAT_S, "", (start_s + _REPEAT_S / 2, until_s), downtimes
-                    ):
-                        yield current._replace(at_s=at_s)
 
-    def _find_hang_starts(self, process: str) -> Iterator[Span]:
-        """Yield ``(start_s, 0.0)`` for each hang of a process."""
+        for process, entries in by_process.items():
+            downtimes = self._list_downtimes(process)
+            next_times_s = [entry.at_s for entry in entries[1:]] + [self._end_s]
+            for entry, next_s in zip(entries, next_times_s, strict=True):
+                if not entry.line.repeats:
+                    continue
+
+                start_s = -self._layout.before_s if entry is entries[0] else entry.at_s
+                span = start_s + _REPEAT_S / 2, self._find_repetition_end_s(entry, next_s)
+                for at_s in periodic_times(_REPEAT_S, "", span, downtimes):
+                    yield entry._replace(at_s=at_s)
+
+    def _find_repetition_end_s(self, entry: LogEntry, next_s: float) -> float:
+        """Return when a process stops repeating a line; it logs its next one at ``next_s``."""
+        downtimes = self._list_downtimes(entry.process)
+        halt_s = min((start_s for start_s, _ in downtimes if start_s > entry.at_s), default=next_s)
+
+        # A restart ends the repetition; a hang only pauses it.
+        is_hang = halt_s in self._find_hang_starts_s(entry.process)
+        return next_s if is_hang else min(next_s, halt_s)
+
+    def _list_downtimes(self, process: str) -> list[Span]:
+        """Return the silent periods of a process, and those of its host."""
+        host = process.rpartition("@")[2]
+        return [*self._downtimes[process], *self._downtimes[host]]
+
+    def _find_hang_starts_s(self, process: str) -> Iterator[float]:
         for record in self._trial.world.trace.records:
             if record.entity == process and record.event == "hung":
-                yield (record.time_ns - self._trial.start_ns) / 1e9, 0.0
+                yield (record.time_ns - self._trial.start_ns) / 1e9
 
     def _server_lines(self) -> Iterator[LogRecord]:
         for store in self._trial.world.stores.values():
             for address, server in store.servers.items():
-                host, name = server.process.host.name, address.partition("@")[0]
-                downtimes = [*self._downtimes[address], *self._downtimes[host]]
-                tenures = self._trial.servers[address].accepting_intervals
-                for every_s, text in SERVERS.get(name, ()):
-                    log = _logs_by_process(self._trial)[name]
-                    for at_s in periodic_times(every_s, address, self._time_span, downtimes):
-                        at_ns = self._trial.start_ns + max(at_s, 0.0) * 1e9
-                        is_master = any(start <= at_ns < end for start, end in tenures)
-                        yield self._format(
-                            LogEntry(at_s, host, address, log, LogLine("", text), {}, is_master)
-                        )
+                for entry in self._routine_entries(address, server.process.host.name):
+                    yield self._format(entry)
+
+    def _routine_entries(self, address: str, host: str) -> Iterator[LogEntry]:
+        """Yield the routine lines of one data server."""
+        name = address.partition("@")[0]
+        downtimes = self._list_downtimes(address)
+        tenures = self._trial.servers[address].accepting_intervals
+
+        for every_s, text in SERVERS.get(name, ()):
+            log = _logs_by_process(self._trial)[name]
+            for at_s in periodic_times(every_s, address, self._time_span, downtimes):
+                at_ns = self._trial.start_ns + max(at_s, 0.0) * 1e9
+                is_master = any(start <= at_ns < end for start, end in tenures)
+                yield LogEntry(
+                    at_s=at_s,
+                    host=host,
+                    process=address,
+                    program=log,
+                    line=LogLine("", text),
+                    values={},
+                    is_master=is_master,
+                )
 
     def _application_lines(self) -> Iterator[LogRecord]:
         for name, instances in self._trial.world.applications.items():
             for application in instances:
-                host, process = application.process.host.name, application.process.path
-                downtimes = [*self._downtimes[process], *self._downtimes[host]]
+                host = application.process.host.name
+                process = application.process.path
+                downtimes = self._list_downtimes(process)
                 own_failures = [failure for failure in self._failures if failure.process == process]
                 failure_spans = [*self._failure_spans(process)]
+
                 for every_s, level, text in APPLICATION:
-                    quiet = [*downtimes, *(failure_spans if level == "INFO" else ())]
+                    quiet = downtimes + failure_spans if level == "INFO" else downtimes
                     for at_s in periodic_times(every_s, process, self._time_span, quiet):
                         yield self._application_line(name, host, at_s, level, text, "MainThread")
                 for failure in own_failures:
@@ -233,18 +268,29 @@ class _LogGenerator:
     def _application_line(
         self, name: str, host: str, at_s: float, level: str, message: str, thread: str
     ) -> LogRecord:
-        at, zone = self._time(at_s, host), self._layout.zones.get(host, Zone())
-        local = at + timedelta(hours=zone.utc_offset_h)
-        text = (
-            f"{local:%Y-%m-%d %H:%M:%S},{at.microsecond // 1000:03d} {level} [{thread}] {message}"
-        )
+        at = self._time(at_s, host)
         if self._layout.style == "json":
             quoted = message.replace("\\", "\\\\").replace('"', '\\"')
             text = (
                 f'{{"time":"{at:%Y-%m-%dT%H:%M:%S.%f}Z","level":"{level.lower()}",'
                 f'"thread":"{thread}","message":"{quoted}"}}'
             )
-        return LogRecord(at, host, name, 777, text, f"{name}.log", True, name)
+        else:
+            zone = self._layout.zones.get(host, Zone())
+            local = at + timedelta(hours=zone.utc_offset_h)
+            stamp = f"{local:%Y-%m-%d %H:%M:%S},{at.microsecond // 1000:03d}"
+            text = f"{stamp} {level} [{thread}] {message}"
+
+        return LogRecord(
+            at=at,
+            host=host,
+            tag=name,
+            pid=777,
+            text=text,
+            file=f"{name}.log",
+            has_timestamp=True,
+            service=name,
+        )
 
 
 def _logs_by_process(trial: Trial) -> dict[str, ProgramLog]:

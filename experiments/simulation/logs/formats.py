@@ -43,14 +43,17 @@ class LogRecord(NamedTuple):
 
 def format_line(entry: LogEntry, at: datetime, zone: Zone) -> LogRecord:
     """Format a log entry as its program would write it; ``at`` is UTC."""
-    log, line = entry.program, entry.line
+    log = entry.program
+    line = entry.line
     local = at + timedelta(hours=zone.utc_offset_h)
     milliseconds = f"{at.microsecond // 1000:03d}"
     pid = 300 + sum(map(ord, entry.process)) % 900
+
     earlier = f"{local - timedelta(seconds=40):%Y-%m-%d %H:%M:%S}{zone.name}"
     text = line.text({**entry.values, "then": earlier})
     if log.ends:  # JSON: split the fields off the message
         text = _FIELD.sub(r'","\1":"\2', text)
+
     head = log.begins.format(
         at=at if "Z" in log.begins else local,
         ms=milliseconds,
@@ -59,24 +62,38 @@ def format_line(entry: LogEntry, at: datetime, zone: Zone) -> LogRecord:
         role="M" if entry.is_master else "S",
         level=line.level or log.level,
     )
+
     tag = log.tags[0] if log.tags else log.name
     service = log.name.replace("_", "-")
     if log is HOST_LOG:
         service = ""
-        tag, pid = (KERNEL, 0) if line.level == KERNEL else ("systemd", 1)
+        is_kernel = line.level == KERNEL
+        tag = KERNEL if is_kernel else "systemd"
+        pid = 0 if is_kernel else 1
+
     return LogRecord(
-        at, entry.host, tag, pid, head + text + log.ends, log.file, bool(head), service
+        at=at,
+        host=entry.host,
+        tag=tag,
+        pid=pid,
+        text=head + text + log.ends,
+        file=log.file,
+        has_timestamp=bool(head),
+        service=service,
     )
 
 
 def format_syslog(record: LogRecord, zone: Zone, *, traditional: bool = False) -> str:
     """Format a line as rsyslog does. With ``traditional``, use local time and omit the year."""
     local = record.at + timedelta(hours=zone.utc_offset_h)
-    minutes = round(zone.utc_offset_h * 60)
-    offset = f"{'-' if minutes < 0 else '+'}{abs(minutes) // 60:02d}:{abs(minutes) % 60:02d}"
-    stamp = f"{local:%b} {local.day:2d} {local:%H:%M:%S}"
-    if not traditional:
-        stamp = f"{local:%Y-%m-%dT%H:%M:%S.%f}{offset}"
+    if traditional:
+        stamp = f"{local:%b} {local.day:2d} {local:%H:%M:%S}"
+    else:
+        offset_minutes = round(zone.utc_offset_h * 60)
+        sign = "-" if offset_minutes < 0 else "+"
+        hours, minutes = divmod(abs(offset_minutes), 60)
+        stamp = f"{local:%Y-%m-%dT%H:%M:%S.%f}{sign}{hours:02d}:{minutes:02d}"
+
     pid = f"[{record.pid}]" if record.pid else ""
     return f"{stamp} {record.host} {record.tag}{pid}: {record.text}"
 
@@ -107,10 +124,9 @@ def format_kubectl(record: LogRecord) -> str:
 def format_cri(record: LogRecord) -> tuple[str, str]:
     """Return the path below ``/var/log`` and the line, as a container runtime writes them."""
     pod = f"default_{record.host}_{uuid5(NAMESPACE_DNS, record.host)}"
-    return (
-        f"pods/{pod}/{record.service}/0.log",
-        f"{_collector_timestamp(record)} stdout F {record.text}",
-    )
+    path = f"pods/{pod}/{record.service}/0.log"
+    line = f"{_collector_timestamp(record)} stdout F {record.text}"
+    return path, line
 
 
 def _collector_timestamp(record: LogRecord) -> str:

@@ -49,19 +49,18 @@ class Listener:
         world = trial.world
         design = world.service.design
         kinds = {name: block for block in DRIVER_MESSAGES for name in design.stores_in(block)}
+
         for instance in world.instances:
-            self._record_symptoms(
-                instance.process, partial(_find_failing_writes, instance, kinds), self.failing
-            )
+            read_failures = partial(_find_failing_writes, instance, kinds)
+            self._record_symptoms(instance.process, read_failures, self.failing)
+
         for program in design.programs():
-            if (
-                program.system.log is not None
-                and (notices := program.system.log.notices) is not None
-            ):
-                process = world.processes[f"{program.process}@{program.host}"]
-                self._record_symptoms(
-                    process, partial(_current_notices, notices, process.program), self.notices
-                )
+            log = program.system.log
+            if log is None or log.notices is None:
+                continue
+            process = world.processes[f"{program.process}@{program.host}"]
+            read_notices = partial(_current_notices, log.notices, process.program)
+            self._record_symptoms(process, read_notices, self.notices)
 
     def _record_symptoms(
         self, process: Process, read: Callable[[], object], symptoms: list[Symptom]
@@ -90,16 +89,25 @@ def _current_notices(
 
 
 def _find_failing_writes(instance: Application, kinds: dict[str, str]) -> FailingWrites | None:
-    for pool in instance.pools if instance.process.running else ():
-        if not pool.is_serving and (mode := _failure_mode(pool)) and pool.store in kinds:
-            resolution = pool.resolution
-            servers = (pool.server,) if pool.server is not None else resolution.servers
-            targets = [
-                *(relay.process for relay in resolution.relays),
-                *(server.process for server in servers),
-            ]
-            return FailingWrites(kinds[pool.store], mode, targets[0].host.name if targets else "")
+    if not instance.process.running:
+        return None
+
+    for pool in instance.pools:
+        if pool.is_serving:
+            continue
+        mode = _failure_mode(pool)
+        if mode and pool.store in kinds:
+            return FailingWrites(store=kinds[pool.store], mode=mode, host=_find_target_host(pool))
     return None
+
+
+def _find_target_host(pool: Pool) -> str:
+    """Return the host that a pool connects to: its proxy's, or else its server's, if any."""
+    resolution = pool.resolution
+    servers = (pool.server,) if pool.server is not None else resolution.servers
+    if resolution.relays:
+        return resolution.relays[0].process.host.name
+    return servers[0].process.host.name if servers else ""
 
 
 def _failure_mode(pool: Pool) -> WriteFailure | None:
