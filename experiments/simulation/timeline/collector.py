@@ -24,24 +24,22 @@ class Collector:
         self.groups: dict[str, str] = {}
         self._bars: dict[str, list[tuple[str, int, int]]] = {}
         self._meters: list[StateMeter[str]] = []
-        upper, lower = upper_lanes(world), lower_lanes(world)
+
+        upper = upper_lanes(world)
+        lower = lower_lanes(world)
         self._upper = [lane.name for lane in upper]
         self._lower = [lane.name for lane in lower]
         self._monitors: dict[str, list[str]] = {name: [] for name in world.stores}
         for lane in (*upper, *lower):
             self._add_lane(lane)
+
         for manager in world.managers.values():
             self._add_monitors(manager)
             # An operator may start another monitor during the run.
             path = f"timeline/monitors/{manager.store.name}"
             names = partial(_monitors, manager)
-            Watch(
-                world.kernel,
-                path,
-                names,
-                partial(self._on_monitors_changed, manager),
-                initial=names(),
-            )
+            on_change = partial(self._on_monitors_changed, manager)
+            Watch(world.kernel, path, names, on_change, initial=names())
 
     def _on_monitors_changed(self, manager: Manager, names: tuple[str, ...]) -> None:
         self._add_monitors(manager)
@@ -56,6 +54,7 @@ class Collector:
         self.kinds[lane.name] = lane.kind
         self.groups[lane.name] = lane.group or lane.name
         self._bars[lane.name] = []
+
         path = f"timeline/{lane.name}"
         # The first reading is taken when the kernel next settles, at the same simulated time.
         meter = StateMeter(self.world.kernel, path, lane.read, initial="")
@@ -64,8 +63,11 @@ class Collector:
 
     def _record(self, lane: str, state: str, start_ns: int, end_ns: int) -> None:
         bars = self._bars[lane]
-        if bars and bars[-1][0] == state and bars[-1][2] == start_ns:
-            start_ns = bars.pop()[1]
+        if bars:
+            last_state, last_start_ns, last_end_ns = bars[-1]
+            if last_state == state and last_end_ns == start_ns:
+                bars[-1] = (state, last_start_ns, end_ns)
+                return
         bars.append((state, start_ns, end_ns))
 
     def close(self) -> None:

@@ -42,50 +42,44 @@ def load_lane(instance: Application) -> str:
 
 def upper_lanes(world: World) -> list[Lane]:
     """Return the lanes above the monitors: machines, and the servers of all stores."""
-    hosts = [
-        Lane(host_lane(name), "host", _make_host_reader(world, host))
-        for name, host in world.hosts.items()
-        if name != PUBLIC
-    ]
-    return [*hosts, *(lane for store in world.stores.values() for lane in store.lanes)]
+    lanes = []
+    for name, host in world.hosts.items():
+        if name != PUBLIC:
+            lanes.append(Lane(host_lane(name), "host", _make_host_reader(world, host)))
+
+    for store in world.stores.values():
+        lanes += store.lanes
+    return lanes
 
 
 def lower_lanes(world: World) -> list[Lane]:
     """Return the lanes below the monitors: clusters, names, load, applications and users."""
     service = world.service
+    instances: list[Application] = []
+    for group in world.applications.values():
+        instances += sorted(group, key=lambda instance: natural_key(instance.process.path))
+
     lanes = world.cluster_lanes
-    instances = [
-        instance
-        for group in world.applications.values()
-        for instance in sorted(group, key=lambda instance: natural_key(instance.process.path))
-    ]
     if world.names is not None and (host := find_templated_host(world)):
         lanes.append(Lane(NAMES_PREFIX + host, "names", _make_names_reader(world.names, host)))
     for front in reversed(world.frontends.values()):
         lanes += front.lanes
-    lanes += [
-        Lane(script.process.path, "script", partial(_script_state, script))
-        for _, script in sorted(world.scripts.items())
-    ]
-    lanes += [
-        Lane(
-            load_lane(instance), "load", partial(_load_state, instance), f"load on {instance.name}"
-        )
-        for instance in instances
-        if instance.callers
-    ]
-    lanes += [
-        Lane(name_lane(name), "name", partial(_name_state, name)) for name in service.published
-    ]
-    lanes += [
-        Lane(instance.process.path, "application", _make_application_reader(world, instance))
-        for instance in instances
-    ]
-    return [
-        *lanes,
-        Lane(SPLIT_BRAIN_LANE, "split-brain", partial(_split_brain_state, world)),
-        Lane(CLASS_LANE, "class", lambda: service.user_class),
-    ]
+    for _, script in sorted(world.scripts.items()):
+        lanes.append(Lane(script.process.path, "script", partial(_script_state, script)))
+
+    for instance in instances:
+        if instance.callers:
+            read_load = partial(_load_state, instance)
+            lanes.append(Lane(load_lane(instance), "load", read_load, f"load on {instance.name}"))
+    for name in service.published:
+        lanes.append(Lane(name_lane(name), "name", partial(_name_state, name)))
+    for instance in instances:
+        read_state = _make_application_reader(world, instance)
+        lanes.append(Lane(instance.process.path, "application", read_state))
+
+    lanes.append(Lane(SPLIT_BRAIN_LANE, "split-brain", partial(_split_brain_state, world)))
+    lanes.append(Lane(CLASS_LANE, "class", lambda: service.user_class))
+    return lanes
 
 
 def _split_brain_state(world: World) -> str:
@@ -109,9 +103,11 @@ def _make_host_reader(world: World, host: Host) -> Callable[[], str]:
             return "down"
         if host.paused:
             return "frozen"
+
         closed = sum(not route.open for route in routes)
         if closed:
             return "isolated" if closed == len(routes) else "cut"
+
         if host.disk_stalls:
             return "disk stalled"
         return "slow" if host.slow_factor > 1.0 else "up"
@@ -121,7 +117,9 @@ def _make_host_reader(world: World, host: Host) -> Callable[[], str]:
 
 def _make_names_reader(names: Names, host: str) -> Callable[[], str]:
     """Return a function that reports whether dnsmasq is running and the hosts file is current."""
-    template, dnsmasq, file = names.templates[host], names.dnsmasqs[host], names.files[host]
+    template = names.templates[host]
+    dnsmasq = names.dnsmasqs[host]
+    file = names.files[host]
 
     def condition() -> str:
         if not dnsmasq.process.running:
@@ -143,6 +141,7 @@ def _load_state(instance: Application) -> str:
         return "overloaded"
     if not instance.load_per_s:
         return "none"
+
     offered_per_s = sum(call.spec.request_rate for call in instance.callers if call.process.running)
     return "all" if instance.load_per_s > 0.999 * offered_per_s else "some"
 
@@ -155,13 +154,13 @@ def _make_application_reader(world: World, instance: Application) -> Callable[[]
             return "failing"
         if instance.success_share < 1.0:
             return "some fail"
+
         # Writes to a master that has been replaced will be lost.
-        stale = any(
-            pool.write_target is not None
-            and world.managers[pool.store].is_superseded(pool.write_target)
-            for pool in instance.pools
-        )
-        return "stale" if stale else "ok"
+        for pool in instance.pools:
+            master = pool.write_target
+            if master is not None and world.managers[pool.store].is_superseded(master):
+                return "stale"
+        return "ok"
 
     return condition
 

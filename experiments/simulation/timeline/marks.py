@@ -67,6 +67,7 @@ class LaneMap:
             return target
         if target in self.targets.site_of:
             return host_lane(target)
+
         try:
             ends = self.targets.resolve(target, ("site", "pair", "group")).names
         except ValueError:
@@ -75,20 +76,23 @@ class LaneMap:
 
 
 def _check_lanes(world: World) -> dict[tuple[str, str], str]:
+    """Return the lane of each Consul check, by its host and ID."""
     consul = world.service.design.consul
+    if consul is None:
+        return {}
+
     places: dict[tuple[str, str], str] = {}
-    for service in consul.services.values() if consul is not None else ():
+    for service in consul.services.values():
         if service.check is not None:
-            for name in world.service.published:
-                if name.store.name == service.of:
-                    for address in name.store.servers:
-                        host = address.partition("@")[2]
-                        places[host, service.check.check_id] = name_lane(name)
+            names = (name for name in world.service.published if name.store.name == service.of)
+            for name in names:
+                for address in name.store.servers:
+                    host = address.partition("@")[2]
+                    places[host, service.check.check_id] = name_lane(name)
         elif service.http_check is not None:
             for instance in world.applications[service.of]:
-                places[instance.process.host.name, service.http_check.check_id] = load_lane(
-                    instance
-                )
+                host = instance.process.host.name
+                places[host, service.http_check.check_id] = load_lane(instance)
     return places
 
 
@@ -106,15 +110,23 @@ def collect_marks(
     """Return the marks for the trace records that belong to one of the ``lanes``."""
     marks = []
     for record in records:
-        fields = dict(record.fields)
-        if label := _LABELS.get(record.event):
-            place: Place = record.entity, label(record.event, fields)
-        else:
-            read = _READERS.get(record.event)
-            place = read(record, fields, places) if read is not None else None
-        if place is not None and place[0] in lanes and place[1]:
-            marks.append(MarkedEvent(place[0], record.time_ns, place[1]))
+        place = _place_record(record, places)
+        if place is None:
+            continue
+
+        lane, label = place
+        if lane in lanes and label:
+            marks.append(MarkedEvent(lane, record.time_ns, label))
     return marks
+
+
+def _place_record(record: Record, places: LaneMap) -> Place:
+    fields = dict(record.fields)
+    if label := _LABELS.get(record.event):
+        return record.entity, label(record.event, fields)
+    if read := _READERS.get(record.event):
+        return read(record, fields, places)
+    return None
 
 
 def is_marked(record: Record) -> bool:
@@ -129,8 +141,10 @@ Place = tuple[str, str] | None
 
 
 def _mark_fault(record: Record, fields: Fields, places: LaneMap) -> Place:
-    kind, target = str(fields["kind"]), str(fields["target"])
+    kind = str(fields["kind"])
+    target = str(fields["target"])
     begins = record.event == "fault-begin"
+
     if kind in ("kill", "kill-backend"):
         label = kind if begins else ""
     else:

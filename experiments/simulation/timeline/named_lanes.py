@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from collections import Counter, defaultdict
 from collections.abc import Iterable, Iterator, Mapping, Sequence
-from typing import TYPE_CHECKING, Final
+from typing import TYPE_CHECKING, Final, NamedTuple
 
 from sengu.experiments.simulation.timeline.selection import LaneInterval, is_eventful
 from sengu.models.assembly.systems import SYSTEMS
@@ -26,6 +26,15 @@ _TITLES: Final = {
 """The words for a kind of lane in a cause, where they are not the name of its system."""
 
 
+class _Candidate(NamedTuple):
+    """A lane of a named program. The fields are in order of priority; the greatest is shown."""
+
+    is_on_named_host: bool
+    marks: int
+    is_eventful: bool
+    lane: str
+
+
 def find_named_lanes(
     world: World,
     causes: Iterable[Factor],
@@ -38,18 +47,24 @@ def find_named_lanes(
     """
     mark_counts = Counter(mark.lane for mark in marks)
     named: list[str] = []
+
     for store, cause in causes:
-        foreign = {*_list_foreign_lanes(world, store)}
+        foreign = set(_list_foreign_lanes(world, store))
         candidates = defaultdict(list)
         for lane, bars in rows.items():
             if not bars or lane in foreign:
                 continue
+
             kind = bars[0].kind
-            is_exact = "@" in lane and _mentions(cause.text, re.escape(lane.replace("@", " on ")))
+            process_pattern = re.escape(lane.replace("@", " on "))
+            is_exact = "@" in lane and _mentions(cause.text, process_pattern)
             if is_exact or _mentions(cause.text, _name_program(lane, kind)):
-                candidates[kind].append((is_exact, mark_counts[lane], is_eventful(bars), lane))
-        named += (max(ranks)[-1] for ranks in candidates.values())
-    return [*dict.fromkeys(named)]
+                candidate = _Candidate(is_exact, mark_counts[lane], is_eventful(bars), lane)
+                candidates[kind].append(candidate)
+
+        for rivals in candidates.values():
+            named.append(max(rivals).lane)
+    return list(dict.fromkeys(named))
 
 
 def _list_foreign_lanes(world: World, store: str) -> Iterator[str]:
@@ -70,4 +85,7 @@ def _name_program(lane: str, kind: str) -> str:
 
 
 def _mentions(text: str, pattern: str) -> bool:
-    return bool(pattern and re.search(rf"(?<![\w-])({pattern})s?(?![\w-])", text, re.IGNORECASE))
+    if not pattern:
+        return False
+    whole_word = rf"(?<![\w-])({pattern})s?(?![\w-])"
+    return re.search(whole_word, text, re.IGNORECASE) is not None

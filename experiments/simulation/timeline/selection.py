@@ -35,14 +35,15 @@ class LaneInterval(NamedTuple):
 
 def clip_rows(collector: Collector, start_ns: int, end_ns: int) -> dict[str, list[LaneInterval]]:
     """Return the bars of each lane, clipped to a time range, with the lanes in drawing order."""
-    return {
-        lane: [
-            LaneInterval(lane, collector.kinds[lane], state, max(start, start_ns), min(end, end_ns))
+    rows = {}
+    for lane in collector.lanes:
+        kind = collector.kinds[lane]
+        rows[lane] = [
+            LaneInterval(lane, kind, state, max(start, start_ns), min(end, end_ns))
             for state, start, end in collector.bars(lane)
             if end > start_ns and start < end_ns
         ]
-        for lane in collector.lanes
-    }
+    return rows
 
 
 def select_rows(
@@ -54,6 +55,7 @@ def select_rows(
     earlier host. The lanes of one group are shown together or not at all.
     """
     lanes = [lane for lane in rows if lane != SPLIT_BRAIN_LANE or is_eventful(rows[lane])]
+
     if len(lanes) > MAX_LANES:
         eventful = {
             groups.get(lane, lane) for lane in lanes if lane in marked or is_eventful(rows[lane])
@@ -63,18 +65,16 @@ def select_rows(
         lanes = _drop_duplicate_hosts(lanes, rows, marked)
     if len(lanes) > MAX_LANES_WITH_PARTITIONS:
         lanes = [lane for lane in lanes if lane in marked or not _is_only_partitioned(rows[lane])]
+
     return [row for lane in lanes for row in rows[lane]]
 
 
 def is_eventful(rows: Sequence[LaneInterval]) -> bool:
     """Return whether a lane changes its state, is unhealthy, or is that of the users."""
-    styles = [STATES[row.kind].get(row.state) for row in rows]
-    is_calm = all(style in HEALTHY_STYLES for style in styles)
-    return (
-        any(row.kind == "class" for row in rows)
-        or len({row.state for row in rows}) > 1
-        or not is_calm
-    )
+    is_users = any(row.kind == "class" for row in rows)
+    changes_state = len({row.state for row in rows}) > 1
+    is_healthy = all(STATES[row.kind].get(row.state) in HEALTHY_STYLES for row in rows)
+    return is_users or changes_state or not is_healthy
 
 
 def _drop_duplicate_hosts(
@@ -116,26 +116,40 @@ def merge_identical_lanes(
     """
     marks = [*marks]
     labels = {lane: {mark.label for mark in marks if mark.lane == lane} for lane in rows}
+
     merged_names: dict[str, str] = {}
     for name, instances in applications.items():
-        for group in _group_equal([instance.process.path for instance in instances], rows, labels):
+        lanes = [instance.process.path for instance in instances]
+        for group in _group_equal(lanes, rows, labels):
             if len(group) >= MIN_MERGED:
                 hosts = format_host_range(lane.partition("@")[2] for lane in group)
                 merged_names |= dict.fromkeys(group, f"{name} on {hosts}")
+
     merged: dict[str, list[LaneInterval]] = {}
     for lane, lane_rows in rows.items():
         merged_lane = merged_names.get(lane, lane)
         merged.setdefault(merged_lane, [row._replace(lane=merged_lane) for row in lane_rows])
-    unique: dict[object, MarkedEvent] = {}
+
+    return merged, _merge_marks(marks, merged_names)
+
+
+def _merge_marks(
+    marks: Iterable[MarkedEvent], merged_names: Mapping[str, str]
+) -> list[MarkedEvent]:
+    """Move marks to their merged lanes, and drop the simultaneous duplicates there."""
+    kept = []
+    seen = set()
     for mark in marks:
-        merged_lane = merged_names.get(mark.lane, mark.lane)
-        moment = (
-            mark.time_ns // TOLERANCE_NS
-            if merged_lane != mark.lane
-            else (mark.time_ns, len(unique))
-        )
-        unique.setdefault((merged_lane, mark.label, moment), mark._replace(lane=merged_lane))
-    return merged, [*unique.values()]
+        if mark.lane not in merged_names:
+            kept.append(mark)
+            continue
+
+        lane = merged_names[mark.lane]
+        key = lane, mark.label, mark.time_ns // TOLERANCE_NS
+        if key not in seen:
+            seen.add(key)
+            kept.append(mark._replace(lane=lane))
+    return kept
 
 
 def _group_equal(
@@ -144,21 +158,20 @@ def _group_equal(
     """Group the lanes that have the same history and the same marks."""
     groups: list[list[str]] = []
     for lane in lanes:
-        matching_groups = (
-            candidate
-            for candidate in groups
-            if labels[candidate[0]] == labels[lane]
-            and _is_same_history(rows[candidate[0]], rows[lane])
-        )
-        if (group := next(matching_groups, None)) is None:
-            groups.append([lane])
+        for group in groups:
+            first = group[0]
+            if labels[first] == labels[lane] and _is_same_history(rows[first], rows[lane]):
+                group.append(lane)
+                break
         else:
-            group.append(lane)
+            groups.append([lane])
     return groups
 
 
 def _is_same_history(first: Sequence[LaneInterval], other: Sequence[LaneInterval]) -> bool:
-    return [row.state for row in first] == [row.state for row in other] and all(
+    if [row.state for row in first] != [row.state for row in other]:
+        return False
+    return all(
         abs(row.start_ns - other_row.start_ns) <= TOLERANCE_NS
         for row, other_row in zip(first, other, strict=True)
     )

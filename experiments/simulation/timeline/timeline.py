@@ -59,19 +59,29 @@ def record_timeline(config: TrialConfig) -> tuple[Trial, Timeline]:
     )
     (collector,) = collectors
     collector.close()
-    last_ns = max(
-        (end for lane in collector.lanes for _, _, end in collector.bars(lane)[:-1]),
-        default=trial.end_ns,
-    )
-    last_ns = max([last_ns, *(record.time_ns for record in trial.world.trace.records)])
-    after_ns = max(last_ns - trial.fault_ns, 10 * NS_PER_S)
-    start_ns = max(trial.start_ns, trial.fault_ns - after_ns // 20)
-    end_ns = min(trial.end_ns, trial.fault_ns + round(1.06 * after_ns))
+
+    start_ns, end_ns = _find_eventful_span(trial, collector)
+
     last_marks = _build_final_marks(collector, start_ns)
     if last_marks or trial.world.service.availability_class == "split-brain":
         end_ns = trial.end_ns
+
     causes = _list_causes(trial, recorders[0]) if config.faults else []
-    return trial, build_timeline(collector, start_ns, end_ns, trial.start_ns, last_marks, causes)
+    timeline = build_timeline(collector, start_ns, end_ns, trial.start_ns, last_marks, causes)
+    return trial, timeline
+
+
+def _find_eventful_span(trial: Trial, collector: Collector) -> tuple[int, int]:
+    """Return the time from the first fault to the last event, with a margin on each side."""
+    changes_ns = (end for lane in collector.lanes for _, _, end in collector.bars(lane)[:-1])
+    last_ns = max(changes_ns, default=trial.end_ns)
+    for record in trial.world.trace.records:
+        last_ns = max(last_ns, record.time_ns)
+
+    after_ns = max(last_ns - trial.fault_ns, 10 * NS_PER_S)
+    start_ns = max(trial.start_ns, trial.fault_ns - after_ns // 20)
+    end_ns = min(trial.end_ns, trial.fault_ns + round(1.06 * after_ns))
+    return start_ns, end_ns
 
 
 def _list_causes(trial: Trial, recorder: CauseRecorder) -> list[Factor]:
@@ -79,7 +89,9 @@ def _list_causes(trial: Trial, recorder: CauseRecorder) -> list[Factor]:
     causes = recorder.causes(trial)
     factors: list[Factor] = []
     if outage := causes.get("outage"):
-        factors += outage.factors or [Factor(min(recorder.blocking_stores, default=""), outage)]
+        store = min(recorder.blocking_stores, default="")
+        factors += outage.factors or [Factor(store, outage)]
+
     if split := causes.get("split brain"):
         longest = max(harm_of(trial), key=lambda harm: harm.two_masters_s)
         if longest.two_masters_s > LONG_SPLIT_BRAIN_S or longest.lost >= 1:
@@ -95,18 +107,22 @@ def _build_final_marks(collector: Collector, start_ns: int) -> list[MarkedEvent]
     reasons = describe_failures(collector.world)
     if not reasons:
         return []
+
     state = collector.world.service.availability_class
     state_lane = SPLIT_BRAIN_LANE if state == "split-brain" else CLASS_LANE
     # The servers' own bars already show that both are masters.
     clients = {
         lane: reason for lane, reason in reasons.items() if collector.kinds[lane] == "application"
     }
+
     note = f"{state.replace('-', ' ')} until the end \N{RIGHTWARDS ARROW}"
     labels = {**clients, state_lane: note}
-    return [
-        MarkedEvent(lane, max(start_ns, collector.bars(lane)[-1][1]), label)
-        for lane, label in labels.items()
-    ]
+
+    marks = []
+    for lane, label in labels.items():
+        _, last_change_ns, _ = collector.bars(lane)[-1]
+        marks.append(MarkedEvent(lane, max(start_ns, last_change_ns), label))
+    return marks
 
 
 def build_timeline(
@@ -125,9 +141,12 @@ def build_timeline(
     all_rows = clip_rows(collector, start_ns, end_ns)
     own_marks = [*collect_marks(records, collector.lanes, LaneMap.from_world(world)), *more_marks]
     all_rows, marks = merge_identical_lanes(all_rows, own_marks, world.applications)
+
     named = find_named_lanes(world, causes, all_rows, marks)
-    rows = select_rows(all_rows, collector.groups, {*named, *(mark.lane for mark in marks)})
+    required = {mark.lane for mark in marks}.union(named)
+    rows = select_rows(all_rows, collector.groups, required)
     lanes = {row.lane for row in rows}
+
     intervals = pd.DataFrame(
         [
             (lane, kind, state, to_seconds(start), to_seconds(end))
