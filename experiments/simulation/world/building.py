@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from functools import partial
 from itertools import combinations
-from typing import TYPE_CHECKING, Literal
+from typing import Literal
 
 from sengu.experiments.simulation.world.applications import build_instances, connect
 from sengu.experiments.simulation.world.callees import Callees
@@ -46,9 +46,6 @@ from sengu.sim.recorded_faults import RecordedFault
 from sengu.sim.repair import Crew
 from sengu.sim.trace import Trace
 
-if TYPE_CHECKING:
-    from sengu.experiments.simulation.world.world import World
-
 
 def build_world(
     design: DesignSpec,
@@ -65,6 +62,7 @@ def build_world(
     faults and planned work start only on request. Everything is built in a fixed order, by name, so
     the order of entries in a file has no effect. Raises ValueError for an unknown target.
     """
+    # Hosts, data stores, applications and failover managers
     infra = _build_infrastructure(kernel, design, traced=traced)
     kinds = {name: kind for kind in STORES for name in design.stores_in(kind.block)}
     stores = {name: kind.build(infra, name) for name, kind in kinds.items()}
@@ -75,17 +73,24 @@ def build_world(
         if getattr(design, name)
     }
     managers = _start_managers(infra, stores, clusters)
-    directory = _build_directory(infra, BuildContext(stores, managers, clusters, applications, {}))
+
+    # The connections of the clients
+    context = BuildContext(stores, managers, clusters, applications, fronts={})
+    directory = _build_directory(infra, context)
     connect(infra, applications, stores, directory)
     published = published_names(kernel, design, stores, applications, directory)
+
+    # Faults. Their targets refer to the world, which does not exist yet.
     board = FaultBoard(kernel, infra.trace)
     swaps: dict[str, PlannedSwaps] = {}
-    targets = _build_targets(infra, swaps, built := list[World]())
+    built: list[World] = []
+    targets = _build_targets(infra, swaps, built)
     crew, on_call = _build_crews(kernel, profile, infra.trace)
-    attach = (
-        partial(draw_faults, driven=driven) if faults is None else partial(replay_faults, faults)
-    )
-    sources, boot_sources = attach(design, profile, targets, board, crew)
+    if faults is None:
+        sources, boot_sources = draw_faults(design, profile, targets, board, crew, driven=driven)
+    else:
+        sources, boot_sources = replay_faults(faults, design, profile, targets, board, crew)
+
     world = World(
         kernel=kernel,
         trace=infra.trace,
@@ -106,6 +111,7 @@ def build_world(
         swaps=swaps,
     )
     built.append(world)
+
     _start_runbook_users(world, infra, kinds, profile, on_call)
     if not driven:
         schedule_planned_work(world, design, profile, faults)
@@ -124,12 +130,14 @@ def _start_managers(
 ) -> dict[str, Manager]:
     """Start the failover managers, and return them by store."""
     design = infra.design
-    managers = {
-        manager.store.name: manager
-        for kind in MANAGERS
-        if getattr(design, kind.block)
-        for manager in kind.start(infra, _select_stores(design, kind.of, stores), clusters)
-    }
+    managers = {}
+    for kind in MANAGERS:
+        if not getattr(design, kind.block):
+            continue
+        own_stores = _select_stores(design, kind.of, stores)
+        for manager in kind.start(infra, own_stores, clusters):
+            managers[manager.store.name] = manager
+
     return {name: managers.get(name) or ManagerOf(infra, store) for name, store in stores.items()}
 
 
@@ -151,6 +159,7 @@ def _start_runbook_users(
     runbooks = world.runbooks
     for name, kind in kinds.items():
         runbooks[name] = kind.runbook(world.stores[name], world.managers[name], world.clusters)
+
     start_operators(world, infra, profile.people, on_call)
     for name, manager in world.managers.items():
         manager.set_runbook(runbooks[name])
@@ -162,12 +171,14 @@ def _build_directory(infra: Infrastructure, context: BuildContext) -> Directory:
     names = _build_names(infra, context.clusters.get("consul"))
     stores = sorted(context.stores.items())
     static_addresses = {name: StaticAddress(infra.kernel, store) for name, store in stores}
-    if (manual := infra.design.hosts_file) is not None:
+
+    manual = infra.design.hosts_file
+    if manual is not None:
         hosts = infra.design.hosts
-        names = names or build_local_resolvers(
-            manual, infra.hosts, lambda host: hosts[host].address
-        )
+        if not names:
+            names = build_local_resolvers(manual, infra.hosts, lambda host: hosts[host].address)
         write_manual_entries(manual, names, static_addresses)
+
     for block, start in FRONTS.items():
         if getattr(infra.design, block):
             context.fronts[block] = start(infra, context)
@@ -178,6 +189,7 @@ def _settle(world: World) -> World:
     """Propagate the initial state, and clear the trace records that this produces."""
     for link in declared_links(world.service.design):
         world.network.route(*link)
+
     world.kernel.settle()
     world.network.prune_unused_paths(shared_hosts=[PUBLIC])
     world.trace.records.clear()
@@ -214,29 +226,37 @@ def _build_targets(
         may_evict=lambda pod, waited_ns: may_evict(built[0], pod, waited_ns),
         update=update,
     )
-    members: dict[str, tuple[str, ...]] = {}
-    for program in infra.design.programs():
-        if program.system.stores_data and program.group:
-            members[program.group] = (*members.get(program.group, ()), program.host)
-    begin_swap = {name: partial(begin, name) for name in infra.design.swapped_stores}
-    switchovers = {name: partial(hand_over, name) for name in infra.design.stores}
-    aliases = {
-        name: host
-        for host, spec in infra.design.hosts.items()
-        for name in spec.also
-        if name not in infra.design.hosts
-    }
+
+    design = infra.design
     return Targets(
-        infra.hosts,
-        infra.table.by_name,
-        infra.network,
-        begin_swap,
-        aliases,
-        switchovers=switchovers,
+        hosts=infra.hosts,
+        processes=infra.table.by_name,
+        network=infra.network,
+        swaps={name: partial(begin, name) for name in design.swapped_stores},
+        also=_host_aliases(design),
+        switchovers={name: partial(hand_over, name) for name in design.stores},
         pods=pods,
-        members=members,
-        leaders=_leader_aliases(infra.design, built),
+        members=_hosts_by_store(design),
+        leaders=_leader_aliases(design, built),
     )
+
+
+def _hosts_by_store(design: DesignSpec) -> dict[str, tuple[str, ...]]:
+    members: dict[str, list[str]] = {}
+    for program in design.programs():
+        if program.system.stores_data and program.group:
+            members.setdefault(program.group, []).append(program.host)
+    return {store: tuple(hosts) for store, hosts in members.items()}
+
+
+def _host_aliases(design: DesignSpec) -> dict[str, str]:
+    """Return the host behind each alternative name, unless a host has that name itself."""
+    aliases = {}
+    for host, spec in design.hosts.items():
+        for name in spec.also:
+            if name not in design.hosts:
+                aliases[name] = host
+    return aliases
 
 
 def _leader_aliases(design: DesignSpec, built: Sequence[World]) -> dict[str, LeaderAlias]:
@@ -260,6 +280,7 @@ def _build_names(infra: Infrastructure, consul: ConsulCluster | None) -> Names |
     spec = infra.design.names
     if spec is None or consul is None:
         return None
+
     hosts = infra.design.hosts
     return build_names(
         infra.kernel,
@@ -284,8 +305,11 @@ def _build_crews(
         return Crew(kernel, path, people.crew, people.acknowledge, fix, trace, fix_of)
 
     fix_of = {cause: fault.fix for cause, fault in profile.faults.items() if fault.fix is not None}
+    repair_crew = crew("crew", people.fix, fix_of)
+
     decisions = dict.fromkeys(FAILOVER_JOBS, people.manual_failover)
-    return crew("crew", people.fix, fix_of), crew("on-call", people.restart, decisions)
+    on_call = crew("on-call", people.restart, decisions)
+    return repair_crew, on_call
 
 
 def _create_script_processes(infra: Infrastructure) -> None:
@@ -304,6 +328,7 @@ def start_scripts(world: World, infra: Infrastructure, runbooks: Mapping[str, Ru
     """Start the scripts. A script may contact any host, so all routes are created."""
     if not infra.design.scripts:
         return
+
     build_request = Callees(world, runbooks).build_request
     for name, spec in sorted(infra.design.scripts.items()):
         for host in sorted(spec.hosts):
@@ -311,5 +336,6 @@ def start_scripts(world: World, infra: Infrastructure, runbooks: Mapping[str, Ru
             script = Script(process, to_function_name(name), spec, infra.network, build_request)
             world.scripts[process.path] = script
             process.start()
+
     for first, second in combinations(infra.design.hosts, 2):
         infra.network.route(first, second)

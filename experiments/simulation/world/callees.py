@@ -68,8 +68,9 @@ class Callees:
     def __init__(self, world: World, runbooks: Mapping[str, Runbook]) -> None:
         self._network = world.network
         # Later entries have more commands, and replace earlier ones of the same name.
-        groups = (_host_callees(world), _program_callees(world), _server_callees(world, runbooks))
-        self._by_name = {name: callee for group in groups for name, callee in group}
+        self._by_name = dict(_host_callees(world))
+        self._by_name.update(_program_callees(world))
+        self._by_name.update(_server_callees(world, runbooks))
 
     def build_request(self, host: str, target: str, command_line: str, via: str = "") -> Request:
         """Return the request that a script on ``host`` sends to ``target``.
@@ -78,10 +79,10 @@ class Callees:
         for an unknown target.
         """
         if via and via != host:
-            relayed = self._relay(via, target, command_line)
-            return Request(
-                f"{via} about {target}", command_line, self._find(via).host, None, *relayed
-            )
+            send, acts = self._relay(via, target, command_line)
+            relay_host = self._find(via).host
+            return Request(f"{via} about {target}", command_line, relay_host, None, send, acts)
+
         callee = self._find(host if target == LOCALHOST else target)
         command, arguments = parse_command(command_line, (*callee.table, CONNECT), target)
         process = None if command is CONNECT else callee.process
@@ -116,44 +117,48 @@ class Callees:
 
 
 def _host_callees(world: World) -> Iterator[tuple[str, Callee]]:
-    consul, static_addresses = world.consul, world.directory.static_addresses
+    consul = world.consul
+    static_addresses = world.directory.static_addresses
+
     for name, host in world.hosts.items():
         if name == PUBLIC:
             continue
+
         dig = None
         if consul is not None:
             dig = consul.name_servers.get(name) or partial(consul.dns.answer, from_host=name)
+
         addresses = _assignable_addresses(name, world.frontends.get("address"))
         subject = HostContext(host, world.processes, world.stores, static_addresses, dig, addresses)
-        yield name, Callee(host, None, HOSTS, subject, lambda: True)
+        yield name, Callee(host, process=None, table=HOSTS, subject=subject, listens=lambda: True)
 
 
 def _assignable_addresses(host: str, front: Front | None) -> dict[str, MovedAddress]:
     """Return the virtual IPs that scripts may assign to a host."""
-    addresses = front if isinstance(front, Addresses) else {}
-    return {
-        name: holder
-        for name, address in addresses.items()
-        for holder in address.holders
-        if isinstance(holder, MovedAddress) and holder.host == host
-    }
+    if not isinstance(front, Addresses):
+        return {}
+
+    assignable = {}
+    for name, address in front.items():
+        for holder in address.holders:
+            if isinstance(holder, MovedAddress) and holder.host == host:
+                assignable[name] = holder
+    return assignable
 
 
 def _server_callees(world: World, runbooks: Mapping[str, Runbook]) -> Iterator[tuple[str, Callee]]:
     for kind in STORES:
         for name in world.service.design.stores_in(kind.block):
             for address, server in world.stores[name].servers.items():
-                yield (
-                    address,
-                    Callee(
-                        server.process.host,
-                        server.process,
-                        kind.commands,
-                        ServerTarget(server, runbooks[name]),
-                        partial(getattr, server, "listening"),
-                        partial(_check_login, server),
-                    ),
+                callee = Callee(
+                    host=server.process.host,
+                    process=server.process,
+                    table=kind.commands,
+                    subject=ServerTarget(server, runbooks[name]),
+                    listens=partial(getattr, server, "listening"),
+                    check_login=partial(_check_login, server),
                 )
+                yield address, callee
 
 
 def _check_login(server: Server) -> None:
@@ -168,13 +173,13 @@ def _program_callees(world: World) -> Iterator[tuple[str, Callee]]:
         yield path, Callee.program(process, (), None)
     for program in world.instances:
         yield program.process.path, Callee.program(program.process, APPLICATION_COMMANDS, program)
+
     for manager in world.managers.values():
         for program in manager.programs:
             listens = partial(manager.is_listening, program)
-            yield (
-                program.process.path,
-                Callee.program(program.process, manager.commands, program, listens),
-            )
+            callee = Callee.program(program.process, manager.commands, program, listens)
+            yield program.process.path, callee
+
     for cluster in world.clusters.values():
         for program in cluster.programs:
             yield program.process.path, Callee.program(program.process, cluster.commands, program)

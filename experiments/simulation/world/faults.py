@@ -35,9 +35,15 @@ class _Group(NamedTuple):
     effects: list[tuple[str, Effect]]
     crew: Crew | None
 
+    @property
+    def first_target(self) -> str:
+        """The name of the first target."""
+        target, _ = self.effects[0]
+        return target
+
     def find_host(self, targets: Targets) -> Host:
         """Return the host at whose boot an at-boot fault may occur."""
-        return target_host(self.spec.fault, self.effects[0][0], targets)
+        return target_host(self.spec.fault, self.first_target, targets)
 
 
 def draw_faults(
@@ -54,20 +60,22 @@ def draw_faults(
     They are sorted by cause and target. If ``driven``, only at-boot faults occur without a request.
     Raises ValueError for a target that is not in the design.
     """
-    sources, boot_sources = [], {}
+    sources = []
+    boot_sources = {}
+
     for group in _build_groups(design, profile, targets, crew):
-        cause, spec = group.cause, group.spec
+        spec = group.spec
         if spec.every is not None:
             source = FaultSource(
                 board.kernel,
                 board,
-                group.path,
-                cause,
-                spec.fault,
-                group.effects,
-                spec.every,
-                _duration(spec, design, group.effects[0][0]),
-                group.crew,
+                path=group.path,
+                cause=group.cause,
+                kind=spec.fault,
+                members=group.effects,
+                every=spec.every,
+                lasts=_duration(spec, design, group.first_target),
+                crew=group.crew,
                 driven=driven,
                 threshold_ns=_min_effective_ns(spec, design),
             )
@@ -76,24 +84,27 @@ def draw_faults(
             boot_source = TriggeredSource(
                 board.kernel,
                 board,
-                group.path,
-                cause,
-                spec.fault,
-                group.effects[0],
-                spec.at_boot,
-                _duration(spec, design, group.effects[0][0]),
-                group.crew,
+                path=group.path,
+                cause=group.cause,
+                kind=spec.fault,
+                member=group.effects[0],
+                p_trigger=spec.at_boot,
+                lasts=_duration(spec, design, group.first_target),
+                crew=group.crew,
             )
             host = group.find_host(targets)
             host.at_boot(boot_source.on_trigger)
             boot_sources[boot_source] = host.name
+
     return tuple(sources), boot_sources
 
 
 def _duration(spec: FaultSpec, design: DesignSpec, target: str) -> Distribution | None:
     """Return the distribution of a fault's duration; a reboot defaults to the host's boot time."""
     is_reboot = FAULT_KINDS[spec.fault].duration == "a boot" and spec.repaired_by is None
-    return design.hosts[target].boot if is_reboot and spec.lasts is None else spec.lasts
+    if is_reboot and spec.lasts is None:
+        return design.hosts[target].boot
+    return spec.lasts
 
 
 def _min_effective_ns(spec: FaultSpec, design: DesignSpec) -> int:
@@ -117,6 +128,7 @@ def replay_faults(
     """
     # Planned work still follows its schedule.
     recorded = [fault for fault in recorded if fault.cause not in profile.planned]
+
     matched = 0
     for group in _build_groups(design, profile, targets, crew):
         members = dict(group.effects)
@@ -124,19 +136,21 @@ def replay_faults(
             fault for fault in recorded if fault.cause == group.cause and fault.target in members
         ]
         matched += len(faults)
+
         source = RecordedSource(
             board.kernel,
             board,
-            group.path,
-            group.effects,
-            faults,
-            group.crew,
-            _min_effective_ns(group.spec, design),
+            path=group.path,
+            members=group.effects,
+            recorded=faults,
+            crew=group.crew,
+            threshold_ns=_min_effective_ns(group.spec, design),
         )
         if group.spec.at_boot is None:
             source.schedule_all()
         else:
             group.find_host(targets).at_boot(source.on_trigger)
+
     if matched != len(recorded):
         raise ValueError(f"{len(recorded) - matched} recorded faults match no fault of the profile")
     return (), {}
@@ -148,7 +162,11 @@ def _build_groups(
     for cause in sorted(profile.faults):
         spec = profile.faults[cause]
         names = resolve_targets(spec, design)
-        groups = {cause: names} if spec.together and names else {name: (name,) for name in names}
+        if spec.together and names:
+            groups = {cause: names}
+        else:
+            groups = {name: (name,) for name in names}
+
         for name, members in groups.items():
             effects = [
                 (target, build_effect(cause, spec.fault, target, targets, spec.options))
@@ -163,16 +181,19 @@ def resolve_targets(spec: FaultSpec | PlannedSpec, design: DesignSpec) -> tuple[
     targets = _select_targets(spec, design)
     if not isinstance(spec, FaultSpec):
         return targets
+
     if spec.fault == STOP_REPLICATION and spec.on in ("mysql", "stores"):
         # These groups include servers that replicate otherwise, such as those of Galera.
         programs = FAULT_KINDS[STOP_REPLICATION].programs
         servers = design.processes_of(*(system for system in SYSTEMS if system.name in programs))
         return tuple(target for target in targets if target in servers)
+
     if spec.fault != "partition":
         return targets
     if spec.on == "sites" and len(targets) == 1:
         return ()
-    if len(design.sites) == 2 and {*design.sites} <= {*targets} and not spec.one_way:
+    has_both_sites = len(design.sites) == 2 and set(design.sites) <= set(targets)
+    if has_both_sites and not spec.one_way:
         # Either site names the same partition.
         return tuple(target for target in targets if target != design.sites[1])
     return targets
@@ -181,9 +202,11 @@ def resolve_targets(spec: FaultSpec | PlannedSpec, design: DesignSpec) -> tuple[
 def _select_targets(spec: FaultSpec | PlannedSpec, design: DesignSpec) -> tuple[str, ...]:
     if not isinstance(spec.on, str):
         return tuple(sorted(spec.on))
+
     targets_stores = isinstance(spec, FaultSpec) and "store" in FAULT_KINDS[spec.fault].rows
     if spec.on == "stores" and targets_stores:
         return tuple(sorted(design.stores))
+
     if spec.on == "hosts":
         return tuple(sorted(design.hosts))
     if spec.on == "busy-hosts":
@@ -192,36 +215,48 @@ def _select_targets(spec: FaultSpec | PlannedSpec, design: DesignSpec) -> tuple[
         return design.sites
     if spec.on == "site-paths":
         return tuple(f"{first}-{second}" for first, second in combinations(design.sites, 2))
+
     if spec.on == "stores":
-        stores = (system for system in SYSTEMS if system.stores_data)
-        return tuple(process for system in stores for process in design.processes_of(system))
-    if systems := [system for system in SYSTEMS if system.selector == spec.on]:
+        return _list_servers(design)
+    systems = [system for system in SYSTEMS if system.selector == spec.on]
+    if systems:
         return design.processes_of(*systems)
+
     for system in SYSTEMS:
         if spec.on == system.host_selector:
-            return tuple(
-                sorted({program.host for program in design.programs() if program.system is system})
-            )
+            hosts = {program.host for program in design.programs() if program.system is system}
+            return tuple(sorted(hosts))
     raise ValueError(f"unknown group of targets '{spec.on}'")
+
+
+def _list_servers(design: DesignSpec) -> tuple[str, ...]:
+    stores = (system for system in SYSTEMS if system.stores_data)
+    return tuple(process for system in stores for process in design.processes_of(system))
 
 
 def first_store_host(design: DesignSpec) -> str:
     """Return the host of the first server of a data store, or any host if there is no store."""
-    stores = (system for system in SYSTEMS if system.stores_data)
-    servers = (process for system in stores for process in design.processes_of(system))
-    return next((name.partition("@")[2] for name in servers), min(design.hosts))
+    servers = _list_servers(design)
+    if not servers:
+        return min(design.hosts)
+    return servers[0].partition("@")[2]
 
 
 def find_unkilled_stores(design: DesignSpec, profile: ProfileSpec) -> list[System]:
     """Return the kinds of store that no ``kill`` fault targets, if the profile has such faults."""
     kills = [spec for spec in profile.faults.values() if spec.fault == "kill"]
+    if not kills:
+        return []
+
     killed = {name for spec in kills for name in resolve_targets(spec, design)}
-    stores = (system for system in SYSTEMS if system.stores_data) if kills else ()
-    return [
-        system
-        for system in stores
-        if (servers := design.processes_of(system)) and killed.isdisjoint(servers)
-    ]
+    unkilled = []
+    for system in SYSTEMS:
+        if not system.stores_data:
+            continue
+        servers = design.processes_of(system)
+        if servers and killed.isdisjoint(servers):
+            unkilled.append(system)
+    return unkilled
 
 
 def unsupervised_kill_targets(
@@ -230,7 +265,9 @@ def unsupervised_kill_targets(
     """Return, for each cause, the unsupervised processes that would stay down after a kill."""
     by_cause = {}
     for cause, spec in sorted(profile.faults.items()):
-        names = resolve_targets(spec, design) if spec.fault == "kill" else ()
+        if spec.fault != "kill":
+            continue
+        names = resolve_targets(spec, design)
         unsupervised = [name for name in names if processes[name].is_unsupervised]
         if unsupervised:
             by_cause[cause] = unsupervised

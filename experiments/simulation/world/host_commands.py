@@ -71,6 +71,7 @@ def _restart(context: HostContext, unit: str) -> None:
 def _run_dig(context: HostContext, name: str) -> tuple[str, ...]:
     if context.dig is None:
         raise ValueError("this design has no DNS, because it has no consul block")
+
     answer = context.dig(name)
     if answer.status == "timeout":
         raise TimeoutError
@@ -83,9 +84,11 @@ def _write_hosts(context: HostContext, name: str, host: str) -> None:
     if name not in context.static_addresses:
         known = ", ".join(context.static_addresses)
         raise ValueError(f"unknown store '{name}'; the stores are {known}")
+
     server = context.stores[name].server_on(host)
     if server is None:
         raise ValueError(f"'{host}' does not run a server of {name}")
+
     context.static_addresses[name].write(context.host.name, server)
 
 

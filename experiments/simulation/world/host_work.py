@@ -30,17 +30,19 @@ def reboot_commands(design: DesignSpec, host: str) -> tuple[str, ...]:
     """
     if not design.hosts[host].pod:
         return f"ssh {host} systemctl reboot", f"ssh {host} {_AWAIT_BOOT}"
-    single_instances = [
-        name for name in design.cloudnative_pg if design.postgresql[name].hosts == (host,)
-    ]
-    budget = "kubectl patch clusters.postgresql.cnpg.io %s --type merge -p '%s'"
-    budgeted = [name for name in single_instances if design.hosts[host].hands_over]
+
+    disable_budgets = []
+    enable_budgets = []
+    for name in design.cloudnative_pg:
+        is_single_instance = design.postgresql[name].hosts == (host,)
+        if is_single_instance and design.hosts[host].hands_over:
+            disable = _budget_command(name, "false")
+            disable_budgets.append(f"{disable}   # otherwise the drain waits forever")
+            enable_budgets.append(_budget_command(name, "true"))
+
     boot = "$(kubectl get node $NODE -o jsonpath='{.status.nodeInfo.bootID}')"
     return (
-        *(
-            f"{budget % (name, _PDB % 'false')}   # otherwise the drain waits forever"
-            for name in budgeted
-        ),
+        *disable_budgets,
         f"NODE=$(kubectl get pod {host} -o jsonpath='{{.spec.nodeName}}')",
         "kubectl cordon $NODE",
         "kubectl drain $NODE --ignore-daemonsets --delete-emptydir-data",
@@ -51,8 +53,13 @@ def reboot_commands(design: DesignSpec, host: str) -> tuple[str, ...]:
         "kubectl wait --for=condition=Ready node/$NODE --timeout=15m",
         "kubectl uncordon $NODE",
         f"kubectl wait --for=condition=Ready pod/{host} --timeout=15m",
-        *(budget % (name, _PDB % "true") for name in budgeted),
+        *enable_budgets,
     )
+
+
+def _budget_command(cluster: str, enabled: str) -> str:
+    patch = _PDB % enabled
+    return f"kubectl patch clusters.postgresql.cnpg.io {cluster} --type merge -p '{patch}'"
 
 
 def find_package_processes(design: DesignSpec, process: str) -> tuple[str, ...]:
@@ -66,29 +73,27 @@ def find_package_processes(design: DesignSpec, process: str) -> tuple[str, ...]:
 def upgrade_commands(design: DesignSpec, process: str) -> Iterator[str]:
     """Yield the commands that download and upgrade a program. Patroni restarts its PostgreSQL."""
     name, _, host = process.partition("@")
-    systems = {
-        program.process: program.system for program in design.programs() if program.host == host
-    }
-    system, packages = systems[name], _packages(design, process)
+    systems = _systems_on(design, host)
+    system = systems[name]
     runner = next((other.process for other in systems.values() if other.runs == name), "")
     unit = runner or _unit(system, name)
-    several = len(find_package_processes(design, process)) > 1
-    install = f"apt-get install --only-upgrade {' '.join(packages)}"
+
+    packages = " ".join(_packages(design, process))
+    install = f"apt-get install --only-upgrade {packages}"
     if system.upgrade == "stop":
         yield f"ssh {host} 'apt-get update && {install} --download-only'"
-        stops_directly = system.stops and not runner
-        yield (
-            f'ssh {host} "systemctl stop {system.stops}"'
-            if stops_directly
-            else (f"ssh {host} systemctl stop {unit}")
-        )
+        if system.stops and not runner:
+            yield f'ssh {host} "systemctl stop {system.stops}"'
+        else:
+            yield f"ssh {host} systemctl stop {unit}"
         yield f"ssh {host} '{install}'"
         yield f"ssh {host} systemctl start {unit}"
         return
+
     yield f"ssh {host} 'apt-get update && {install}'"
     if system.upgrade == "restart":
         yield f"ssh {host} systemctl restart {unit}"
-    elif several:
+    elif len(find_package_processes(design, process)) > 1:
         # The package restarts only its own unit, not the instances of a template unit.
         yield f"ssh {host} \"systemctl restart '{unit}@*'\""
 
@@ -98,16 +103,22 @@ def downgrade_command(design: DesignSpec, process: str) -> str:
     # A package pattern works for an upgrade, but cannot take a version.
     names = ("PACKAGE" if "*" in package else package for package in _packages(design, process))
     packages = " ".join(f"{name}=VERSION" for name in names)
-    return f"ssh {process.partition('@')[2]} apt-get install --allow-downgrades {packages}"
+    host = process.partition("@")[2]
+    return f"ssh {host} apt-get install --allow-downgrades {packages}"
+
+
+def _systems_on(design: DesignSpec, host: str) -> dict[str, System]:
+    """Return the system of each program on a host, by the name of its process."""
+    programs = (program for program in design.programs() if program.host == host)
+    return {program.process: program.system for program in programs}
 
 
 def _packages(design: DesignSpec, process: str) -> list[str]:
     name, _, host = process.partition("@")
-    systems = {
-        program.process: program.system for program in design.programs() if program.host == host
-    }
+    systems = _systems_on(design, host)
     dependents = (system for system in systems.values() if system.upgraded_with == name)
-    return [*dict.fromkeys(_package(system, name) for system in (systems[name], *dependents))]
+    packages = [_package(system, name) for system in (systems[name], *dependents)]
+    return list(dict.fromkeys(packages))
 
 
 def _unit(system: System, name: str) -> str:

@@ -81,6 +81,7 @@ class Directory:
         block = {"router": "mysql_router", "proxysql": "proxysql"}.get(use.resolver)
         if block is None:
             return None
+
         proxies = self.fronts[block]
         assert isinstance(proxies, RoutingProxies)
         proxy: RoutingProxy = proxies.nearest_proxy(store.name, process.host.name)
@@ -88,11 +89,9 @@ class Directory:
 
     def master_name(self, store: str, use: StoreUseSpec) -> str:
         """Return the name that an instance looks up to find the master of a store."""
-        return (
-            store
-            if use.resolver == "endpoint"
-            else self.design.lookup_name(store, use.resolver, use.lookup)
-        )
+        if use.resolver == "endpoint":
+            return store
+        return self.design.lookup_name(store, use.resolver, use.lookup)
 
     def make_lookup(
         self, resolver: str, name: str, process: Process, runtime: Runtime = "libc"
@@ -104,6 +103,7 @@ class Directory:
         elif resolver == "consul":
             name_service = self._agent_names(process.host)
         assert name_service is not None
+
         cached = name_service.cached_name(process, name, runtime)
         return lambda: cached.answer
 
@@ -112,6 +112,7 @@ class Directory:
         names = {"consul": self.agent_names, "system": self.names}.get(use.resolver)
         if names is None or use.haproxy is not None:
             return None
+
         name = self.master_name(store, use)
         if use.resolver == "system" and self.design.has_hosts_entry(name):
             return None
@@ -120,7 +121,8 @@ class Directory:
     def _agent_names(self, host: Host) -> Names:
         """Return the name service of the programs that query the Consul agent on their host."""
         assert self.consul is not None
-        resolvers, hosts = self.agent_names.resolvers, self.design.hosts
+        resolvers = self.agent_names.resolvers
+        hosts = self.design.hosts
         if host.name not in resolvers:
             resolvers[host.name] = AgentResolver(
                 host, self.consul.dns, lambda name: hosts[name].address
@@ -140,6 +142,7 @@ class Directory:
             return store_resolver(section, store, End(process, self.network), use)
         if proxy := self._routing_proxy(store, use, process):
             return proxy.make_resolver(End(process, self.network), use)
+
         if use.resolver == "fixed":
             static_address = self.static_addresses[store.name]
             return lambda: Resolution((static_address.read(process.host.name),))
@@ -149,11 +152,18 @@ class Directory:
             return self.managers[store.name].subscribe(process, to_all=use.subscribes_to == "all")
         if use.resolver in ("sentinel", "cluster"):
             return partial(self.managers[store.name].ask, process.host.name)
+
         if use.resolver == "hosts":
             return partial(self._resolve_host_list, store, use, End(process, self.network))
         if use.resolver == "first-host":
             first = partial(self.static_addresses[store.name].read, process.host.name)
             return partial(_resolve_first_host, store, use, End(process, self.network), first)
+        return self._name_resolver(store, use, process)
+
+    def _name_resolver(
+        self, store: Store, use: StoreUseSpec, process: Process
+    ) -> Callable[[], Resolution]:
+        """Return a function that finds the master of a store by looking up its name."""
         name = self.master_name(store.name, use)
         lookup = self.make_lookup(use.resolver, name, process, use.runtime)
         virtual_ip = self._floating_endpoint(store, use)
@@ -167,18 +177,21 @@ class Directory:
                 if server is not None:
                     servers.append(server)
                     shares.append(share)
-            wait_ns = answer.wait_ns
+
             return Resolution(
-                tuple(servers), shares=tuple(shares), wait_ns=wait_ns, address=virtual_ip
+                tuple(servers), shares=tuple(shares), wait_ns=answer.wait_ns, address=virtual_ip
             )
 
         return resolve_name
 
     def _resolve_static_slots(self, store: Store, process: Process) -> Resolution:
         """Resolve to the initial master until it is demoted and starts to reply with MOVED."""
-        initial, host = self.static_addresses[store.name].read(process.host.name), process.host.name
+        host = process.host.name
+        initial = self.static_addresses[store.name].read(host)
         moved = not initial.is_master and End(process, self.network).receives_from(initial.process)
-        return self.managers[store.name].ask(host) if moved else Resolution((initial,))
+        if moved:
+            return self.managers[store.name].ask(host)
+        return Resolution((initial,))
 
     def _floating_endpoint(self, store: Store, use: StoreUseSpec) -> Address | None:
         """Return the endpoint of a store if clients connect through its floating address."""
@@ -193,20 +206,25 @@ class Directory:
         Known client libraries try the hosts in order, starting with the initial master. A master
         that is blocking commits while it waits for a replica still reports itself as the master.
         """
-        masters, timeouts = _reachable_masters(store, client) or _writable_servers(store), 0
-        if use.client is not None:
-            servers = sorted(
-                store.servers.values(), key=lambda server: server is not store.first_master
-            )
-            if len(masters) > 1:
-                reachable = (
-                    server for server in servers if client.attempt(server, True, 1).succeeds
-                )
-                masters = tuple(server for server in reachable if server in masters)[:1] or masters
-            skipped = takewhile(lambda server: server not in masters, servers)
-            timeouts = sum(client.attempt(server, True, 1).takes_ns for server in skipped)
-            if timeouts and not use.passes_silent_hosts:
-                masters, timeouts = (), 1
+        masters = _reachable_masters(store, client) or _writable_servers(store)
+        if use.client is None:
+            return Resolution(masters, checks_role=True, wait_ns=0, silent_first=0)
+
+        servers = list(store.servers.values())
+        servers.sort(key=lambda server: server is not store.first_master)
+        if len(masters) > 1:
+            accepting = (server for server in servers if client.attempt(server, True, 1).succeeds)
+            accepting_masters = [server for server in accepting if server in masters]
+            if accepting_masters:
+                masters = (accepting_masters[0],)
+
+        # With a timeout of 1 ns, the durations of the attempts count the timeouts.
+        skipped = takewhile(lambda server: server not in masters, servers)
+        timeouts = sum(client.attempt(server, True, 1).takes_ns for server in skipped)
+        if timeouts and not use.passes_silent_hosts:
+            masters = ()
+            timeouts = 1
+
         wait_ns = timeouts * use.connect_timeout
         return Resolution(masters, checks_role=True, wait_ns=wait_ns, silent_first=timeouts)
 
@@ -216,18 +234,16 @@ class Directory:
         """Return a function that finds the servers that an instance can read from."""
         listen = use.reads.haproxy if use.reads is not None else None
         if listen is not None:
-            if use.resolver in get_args(VipProvider) and self._listens_on_all_holders(
-                self.address(use), listen
-            ):
+            uses_virtual_ip = use.resolver in get_args(VipProvider)
+            if uses_virtual_ip and self._listens_on_all_holders(self.address(use), listen):
                 return self._virtual_ip_resolver(store, use, process, listen)
             section = self.proxies.nearest_section(listen, process.host.name)
             return store_resolver(section, store, End(process, self.network), use)
 
         def find() -> Resolution:
             listening = tuple(server for server in store.servers.values() if server.listening)
-            return Resolution(
-                tuple(server for server in listening if not server.is_master) or listening
-            )
+            replicas = tuple(server for server in listening if not server.is_master)
+            return Resolution(replicas or listening)
 
         return find
 
@@ -245,17 +261,19 @@ class Directory:
         """
         entry = self.address(use).get_arp_entry(process.host.name)
         client = End(process, self.network)
-        resolvers = {
-            section.process.host: store_resolver(section, store, client, use)
-            for section in (self.proxies.sections[listen] if listen else ())
-        }
+        resolvers = {}
+        if listen:
+            for section in self.proxies.sections[listen]:
+                resolvers[section.process.host] = store_resolver(section, store, client, use)
 
         def resolve_address() -> Resolution:
             host = entry.host
             if host is None:
                 return Resolution(wait_ns=use.connect_timeout, address=entry)
             if resolvers:
-                return resolvers[host]()._replace(address=entry)
+                resolution = resolvers[host]()
+                return resolution._replace(address=entry)
+
             server = store.server_on(host.name)
             return Resolution(() if server is None else (server,), address=entry)
 
@@ -278,9 +296,11 @@ class Directory:
         if proxy := self._routing_proxy(store, use, process):
             names = proxy.target_addresses or (store.first_master.address,)
             return [(store.servers[name], proxy.lines[name], None) for name in names]
+
         relay, address = self._initial_route(store, use, process)
         if use.haproxy is None or len(store.co_writers(store.first_master)) == 1:
             return [(store.first_master, relay, address)]
+
         lines = self.proxies.nearest_section(use.haproxy, process.host.name).active_servers
         return [(store.servers[line.address], line, address) for line in lines]
 
@@ -288,10 +308,13 @@ class Directory:
         self, store: Store, use: StoreUseSpec, process: Process
     ) -> tuple[Relay | None, Address | None]:
         """Return the proxy and the virtual IP of the connection to the initial master."""
-        host, address = process.host.name, self._floating_endpoint(store, use)
+        host = process.host.name
+        address = self._floating_endpoint(store, use)
         if use.resolver in get_args(VipProvider):
             virtual_ip = self.address(use)
-            host, address = virtual_ip.first.host, virtual_ip.get_arp_entry(host)
+            address = virtual_ip.get_arp_entry(host)
+            host = virtual_ip.first.host
+
         if use.haproxy is None:
             return None, address
         lines = self.proxies.nearest_section(use.haproxy, host).lines
@@ -307,10 +330,9 @@ class Directory:
         if call.resolver in get_args(VipProvider):
             return self._virtual_ip_backends(callee, call, process)
         if call.haproxy is not None:
-            return backend_resolver(
-                self.proxies.nearest_section(call.haproxy, process.host.name),
-                self.applications[callee],
-            )
+            section = self.proxies.nearest_section(call.haproxy, process.host.name)
+            return backend_resolver(section, self.applications[callee])
+
         name = self.design.lookup_name(callee, call.resolver, call.lookup)
         answer = self.make_lookup(call.resolver, name, process, call.runtime)
         by_host = {instance.process.host.name: instance for instance in self.applications[callee]}
@@ -332,13 +354,14 @@ class Directory:
         """Return a function that finds backends through a virtual IP, with or without HAProxy."""
         entry = self.address(call).get_arp_entry(process.host.name)
         instances = self.applications[callee]
-        resolvers = {
-            section.process.host: backend_resolver(section, instances)
-            for section in (self.proxies.sections[call.haproxy] if call.haproxy else ())
-        }
+        resolvers = {}
+        if call.haproxy:
+            for section in self.proxies.sections[call.haproxy]:
+                resolvers[section.process.host] = backend_resolver(section, instances)
 
         def resolve() -> tuple[BackendShare, ...]:
-            if (host := entry.host) is None:
+            host = entry.host
+            if host is None:
                 return ()
             if resolvers:
                 return resolvers[host]()
@@ -353,13 +376,14 @@ def _resolve_first_host(
     store: Store, use: StoreUseSpec, client: End, first: Callable[[], Server]
 ) -> Resolution:
     """Resolve to the first server that accepts the client, starting with the configured master."""
+    servers = sorted(store.servers.values(), key=lambda server: server is not first())
+
     timeouts = 0
-    for server in sorted(store.servers.values(), key=lambda candidate: candidate is not first()):
+    for server in servers:
         attempt = client.attempt(server, False, 1)
         if attempt.succeeds:
-            return Resolution(
-                (server,), wait_ns=timeouts * use.connect_timeout, silent_first=timeouts
-            )
+            wait_ns = timeouts * use.connect_timeout
+            return Resolution((server,), wait_ns=wait_ns, silent_first=timeouts)
         timeouts += attempt.takes_ns
     return Resolution(wait_ns=timeouts * use.connect_timeout)
 
@@ -369,7 +393,8 @@ def _reachable_masters(store: Store, client: End) -> tuple[Server, ...]:
     masters: list[Server] = []
     for master in store.writable_masters:
         peers = store.co_writers(master)
-        masters.append(next((peer for peer in peers if client.receives_from(peer.process)), master))
+        reachable = (peer for peer in peers if client.receives_from(peer.process))
+        masters.append(next(reachable, master))
     return tuple(masters)
 
 
@@ -405,11 +430,15 @@ class PublishedName(Entity):
     def state(self) -> NameState:
         """The result of resolving the name: "empty", "double", "right" or "wrong"."""
         lookups = (lookup for client, lookup in self.client_lookups if client.process.running)
-        hosts = next(lookups, self.client_lookups[0][1])().addresses
+        _, first_lookup = self.client_lookups[0]
+        lookup = next(lookups, first_lookup)
+
+        hosts = lookup().addresses
         if not hosts:
             return "empty"
         if len(hosts) > 1:
             return "double"
+
         server = self.store.server_on(hosts[0])
         return "right" if server in self.store.writable_masters else "wrong"
 
@@ -429,12 +458,15 @@ def published_names(
             for store, use in sorted(instance.spec.stores.items()):
                 if use.resolver not in ("consul", "system", "endpoint"):
                     continue
+
                 dns_name = directory.master_name(store, use)
                 if use.resolver == "system" and design.has_hosts_entry(dns_name):
                     continue  # nothing publishes a hand-written entry
+
                 lookup = directory.make_lookup(use.resolver, dns_name, instance.process)
                 clients.setdefault(dns_name, []).append((instance, lookup))
                 store_of[dns_name] = stores[store]
+
     return tuple(
         PublishedName(kernel, name, store_of[name], tuple(clients[name]))
         for name in sorted(clients)

@@ -52,6 +52,7 @@ class RedundancyRestorer:
         self.runbook = runbook
         self.operator = operator
         self.busy = False
+
         no_servers: tuple[str, ...] = ()
         path = f"{operator.path}/astray"
         Watch(
@@ -80,6 +81,7 @@ class RedundancyRestorer:
         if can_restore:
             self.operator.record("restores", what=" ".join(broken))
             self.runbook.reconfigure()
+
         if self.runbook.misconfigured_servers():
             self._schedule()
         return can_restore
@@ -93,20 +95,21 @@ def start_operators(
     spec = infra.design.operator or (DEFAULT_OPERATOR if crew is not None else None)
     if spec is None:
         return
-    on_call, restore = None, spec.restore_redundancy
+
+    on_call = None
+    restore = spec.restore_redundancy
     if people is not None and crew is not None and spec.on_call:
         on_call = OnCall(crew, spec, infra.trace, world.board, [])
         restore = restore or DAILY_CHECK
         _attend_dead_programs(world, on_call, restore)
-        find_harm, last_resort = partial(_find_harm, world.service), partial(restore_service, world)
-        awaits_repair = partial(_awaits_repair, world)
-        team = Escalation(on_call, people.escalation, find_harm, last_resort, awaits_repair)
-        world.operators.append(team)
+        _start_escalation_team(world, on_call, people)
         if world.consul is not None:
             add_deregistration_alert(on_call, world.consul)
+
     for name, runbook in sorted(runbooks.items()):
         runbook.manager.access.pools = world.service.pools[name]
         world.operators.extend(runbook.manager.assign_operators(infra, on_call))
+
     for name, runbook in sorted(runbooks.items()):
         if on_call is not None:
             _attend_clients(world, on_call, runbook)
@@ -114,16 +117,17 @@ def start_operators(
             add_promotion_alert(on_call, world.service.pools[name], runbook)
             if not runbook.manager.demotes_second_master:
                 add_split_brain_alert(on_call, runbook)
+
         if restore is not None:
             RedundancyRestorer(restore, runbook, _add_operator(world, f"restorer/{name}"))
         if spec.swaps is not None and name in spec.swaps.stores:
             world.swaps[name] = PlannedSwaps(
-                spec.swaps,
-                runbook,
-                world.service.pools[name],
-                crew,
-                _add_operator(world, f"swaps/{name}"),
-                partial(_is_master_published, world, name),
+                spec=spec.swaps,
+                runbook=runbook,
+                pools=world.service.pools[name],
+                crew=crew,
+                operator=_add_operator(world, f"swaps/{name}"),
+                is_name_published=partial(_is_master_published, world, name),
             )
 
 
@@ -133,15 +137,24 @@ def switch_over(world: World, name: str, fenced: bool) -> None:
         endpoint = world.service.design.endpoint.get(name)
         failover_time = endpoint.failover if endpoint is not None else None
         world.switchovers[name] = Switchovers(
-            f"switchovers/{name}",
-            failover_time or _SCRIPTED_SWITCHOVER,
-            world.runbooks[name],
-            world.service.pools[name],
-            _add_operator(world, f"switchovers/{name}"),
-            partial(_is_master_published, world, name),
+            path=f"switchovers/{name}",
+            takes=failover_time or _SCRIPTED_SWITCHOVER,
+            runbook=world.runbooks[name],
+            pools=world.service.pools[name],
+            operator=_add_operator(world, f"switchovers/{name}"),
+            is_name_published=partial(_is_master_published, world, name),
             is_attended=world.escalation is not None,
         )
+
     world.switchovers[name].request_switchover(fenced=fenced)
+
+
+def _start_escalation_team(world: World, on_call: OnCall, people: PeopleSpec) -> None:
+    find_harm = partial(_find_harm, world.service)
+    last_resort = partial(restore_service, world)
+    awaits_repair = partial(_awaits_repair, world)
+    team = Escalation(on_call, people.escalation, find_harm, last_resort, awaits_repair)
+    world.operators.append(team)
 
 
 def _attend_clients(world: World, on_call: OnCall, runbook: Runbook) -> None:
@@ -156,6 +169,7 @@ def _attend_clients(world: World, on_call: OnCall, runbook: Runbook) -> None:
         (master,) = store.writable_masters
         if runbook.manager.is_superseded(master):
             return
+
         reachable = {instance.process for instance in world.instances if instance.is_reachable}
         for pool in pools:
             if not pool.is_failing or pool.process not in reachable:
@@ -171,28 +185,31 @@ def _attend_clients(world: World, on_call: OnCall, runbook: Runbook) -> None:
 
 def _attend_dead_programs(world: World, on_call: OnCall, routine: RestoreSpec) -> None:
     """Start dead programs: after a page if users are affected, and otherwise as routine work."""
-    runbooks, operator = tuple(world.runbooks.values()), _add_operator(world, "starter")
-    add_dead_program_alert(
-        on_call, world.processes, runbooks, partial(_is_user_visible, world.service)
-    )
+    runbooks = tuple(world.runbooks.values())
+    operator = _add_operator(world, "starter")
+    is_user_visible = partial(_is_user_visible, world.service)
+    add_dead_program_alert(on_call, world.processes, runbooks, is_user_visible)
+
     programs = tuple(world.processes.values())
 
     def find_dead() -> dict[str, Process]:
         dead = {program.path: program for program in programs if program.needs_manual_start}
         if not dead:
             return dead
+
         # A monitor needs the current topology, which the restorer of its store supplies.
         for runbook in runbooks:
             for path in runbook.misconfigured_servers():
                 dead.pop(path, None)
         return dead
 
+    def start_dead() -> bool:
+        return start_dead_programs(operator, find_dead(), runbooks)
+
     def on_change(has_dead: bool) -> None:
         operator.cancel()
         if has_dead:
-            operator.do_after(
-                routine.after, lambda: start_dead_programs(operator, find_dead(), runbooks)
-            )
+            operator.do_after(routine.after, start_dead)
 
     Watch(world.kernel, f"{operator.path}/dead", lambda: bool(find_dead()), on_change, False)
 
@@ -205,12 +222,14 @@ def _awaits_repair(world: World) -> bool:
     kinds = set(world.board.active_kinds)
     if kinds != {STOP_REPLICATION}:
         return bool(kinds)
-    return any(
-        server.is_healthy_master and not server.read_only
-        for store in world.stores.values()
-        if store.broken_replicas and not store.writable_masters
-        for server in store.servers.values()
-    )
+
+    for store in world.stores.values():
+        if not store.broken_replicas or store.writable_masters:
+            continue
+        for server in store.servers.values():
+            if server.is_healthy_master and not server.read_only:
+                return True
+    return False
 
 
 def _find_harm(service: ServiceState) -> str:

@@ -40,7 +40,8 @@ def build_maintenance(targets: tuple[str, ...], lasts: Distribution | None) -> W
 def begin_round(world: World, cause: str, spec: PlannedSpec, targets: tuple[str, ...]) -> Round:
     """Start one round of planned work now."""
     policy = CAREFUL if spec.care else CARELESS
-    started = Round(world, build_maintenance(targets, spec.lasts), policy, cause)
+    work = build_maintenance(targets, spec.lasts)
+    started = Round(world, work, policy, cause)
     started.begin()
     return started
 
@@ -81,29 +82,37 @@ class PatchDays:
         targets: tuple[str, ...],
         recorded: Sequence[RecordedFault] | None,
     ) -> None:
-        self.world, self.cause, self.spec, self.recorded = world, cause, spec, recorded
+        self.world = world
+        self.cause = cause
+        self.spec = spec
+        self.recorded = recorded
         self.work: Final = build_maintenance(targets, spec.lasts)
         self.round: Round | None = None
-        kernel = world.kernel
+
+        rank = world.kernel.claim_rank(f"planned/{cause}/dates")
         self._call_at: Final[Callable[[int], object]] = partial(
-            kernel.call_at, rank=kernel.claim_rank(f"planned/{cause}/dates"), call=self._on_date
+            world.kernel.call_at, rank=rank, call=self._on_date
         )
         self._call_at(spec.first_ns)
 
     def _on_date(self) -> None:
         self._call_at(self.world.kernel.now + self.spec.every)
-        if (targets := self._targets()) and (self.round is None or self.round.over):
+
+        targets = self._targets()
+        is_busy = self.round is not None and not self.round.over
+        if targets and not is_busy:
             self.round = begin_round(self.world, self.cause, self.spec, targets)
 
     def _targets(self) -> tuple[str, ...]:
         """Return the targets of the current maintenance window."""
         if self.recorded is None:
             return self.work.targets
-        window = range(self.world.kernel.now, self.world.kernel.now + self.spec.every)
-        steps = (
-            fault
-            for fault in self.recorded
-            if fault.cause == self.cause and fault.start_ns in window
-        )
-        worked_on = {step.target for step in steps if step.kind == self.work.kind}
+
+        now = self.world.kernel.now
+        window = range(now, now + self.spec.every)
+        worked_on = set()
+        for fault in self.recorded:
+            is_own_step = fault.cause == self.cause and fault.kind == self.work.kind
+            if is_own_step and fault.start_ns in window:
+                worked_on.add(fault.target)
         return tuple(target for target in self.work.targets if target in worked_on)

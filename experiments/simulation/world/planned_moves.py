@@ -26,14 +26,19 @@ def move_leader(world: World, target: str, remaining: Sequence[str]) -> Iterator
     The leader at maintenance time is not known in advance, so the command is issued for every
     member.
     """
-    etcd, host = world.clusters.get("etcd"), target.rpartition("@")[2]
+    etcd = world.clusters.get("etcd")
+    host = target.rpartition("@")[2]
     if etcd is None or host not in etcd.members or target not in (host, f"etcd@{host}"):
         return
-    member, pending_hosts = etcd.members[host], {name.rpartition("@")[2] for name in remaining}
+
+    member = etcd.members[host]
     if not member.others or world.service.design.hosts[host].pod:
         return
+
+    pending_hosts = {name.rpartition("@")[2] for name in remaining}
     successor = min(reversed(member.others), key=lambda other: other.host in pending_hosts)
     member.move_leader(successor)
+
     successor_id = f"$(ssh {successor.host} etcdctl endpoint status | cut -d, -f2)"
     yield f'ssh {host} etcdctl move-leader {successor_id}   # "no leader endpoint given" is as good'
 
@@ -45,20 +50,20 @@ def preemption_commands(world: World, target: str) -> Iterator[str]:
     """
     for instance in _vrrp_instances(world):
         loses_address = target in (instance.host, instance.process.path) and instance.has_address
-        if (
-            loses_address
-            and not instance.spec.nopreempt
-            and all(instance.priority > other.priority for other in instance.others)
-        ):
+        if not loses_address or instance.spec.nopreempt:
+            continue
+        if all(instance.priority > other.priority for other in instance.others):
             yield _AWAIT_ADDRESS.format(instance.host)
 
 
 def _vrrp_instances(world: World) -> list[VrrpInstance]:
-    fronts = (front for front in world.frontends.values() if isinstance(front, Addresses))
-    holders = (
-        holder for front in fronts for address in front.values() for holder in address.holders
-    )
-    return [holder for holder in holders if isinstance(holder, VrrpInstance)]
+    instances = []
+    for front in world.frontends.values():
+        if not isinstance(front, Addresses):
+            continue
+        for address in front.values():
+            instances += [holder for holder in address.holders if isinstance(holder, VrrpInstance)]
+    return instances
 
 
 class ManualAddressMoves:
@@ -69,7 +74,8 @@ class ManualAddressMoves:
     """
 
     def __init__(self, world: World, cause: str) -> None:
-        self.world, self.cause = world, cause
+        self.world = world
+        self.cause = cause
         self._vrrp_instances: Final = _vrrp_instances(world)
         self._stopped: dict[VrrpInstance, tuple[str, Callable[[], object]]] = {}
 
@@ -88,33 +94,39 @@ class ManualAddressMoves:
 
         The address may move first, to a read-only replica that is still being promoted.
         """
-        instances, servers = self._find_store_instances(store), self.world.stores[store]
-        by_host, runbook = (
-            {instance.host: instance for instance in instances},
-            self.world.runbooks[store],
-        )
-        previous, new = by_host.get(old.process.host.name), by_host.get(successor.process.host.name)
+        servers = self.world.stores[store]
+        runbook = self.world.runbooks[store]
+        by_host = {instance.host: instance for instance in self._find_store_instances(store)}
+        previous = by_host.get(old.process.host.name)
+        new = by_host.get(successor.process.host.name)
         if previous is None or new is None:
             return
+
         was_stopped = new in self._stopped
         if successor.read_only and not servers.writable_masters:
             self._move(store, new)
         while {*servers.writable_masters} <= {old}:
             yield
-        new = by_host.get(servers.writable_masters[0].process.host.name, new)
+
+        # The promoted server need not be the intended one.
+        promoted = servers.writable_masters[0]
+        new = by_host.get(promoted.process.host.name, new)
         self._move(store, new)
         runbook.execute(lambda: None, _AWAIT_ADDRESS.format(new.host))
+
         undo = f"{_systemctl(previous, 'start')}; {_systemctl(new, 'stop')}"
         runbook.undoes = f"{runbook.undoes}; {undo}" if runbook.undoes else undo
+
         while not new.has_address:
             yield
         for other in new.others:
             if other.spec.nopreempt or other.priority <= new.priority:
                 self._start(other)
-        disable_commands = [
-            _systemctl(other, "disable") for other in new.others if other in self._stopped
-        ]
-        runbook.execute(lambda: None, *disable_commands, *[_systemctl(new, "enable")] * was_stopped)
+
+        commands = [_systemctl(other, "disable") for other in new.others if other in self._stopped]
+        if was_stopped:
+            commands.append(_systemctl(new, "enable"))
+        runbook.execute(lambda: None, *commands)
 
     def _move(self, store: str, new: VrrpInstance) -> None:
         """Stop every instance that holds the address or outranks ``new``."""
@@ -133,29 +145,30 @@ class ManualAddressMoves:
         uses = (pool.spec for pool in self.world.service.pools.get(store, ()))
         if not any(use.resolver == "keepalived" and use.haproxy is None for use in uses):
             return []
-        return [
-            instance
-            for instance in self._vrrp_instances
-            if self.world.stores[store].server_on(instance.host) is not None
-            if all(script.spec.asks != "role:master" for script in instance.scripts)
-        ]
+
+        instances = []
+        for instance in self._vrrp_instances:
+            has_server = self.world.stores[store].server_on(instance.host) is not None
+            tracks_master = any(script.spec.asks == "role:master" for script in instance.scripts)
+            if has_server and not tracks_master:
+                instances.append(instance)
+        return instances
 
     def _stop(self, store: str, instance: VrrpInstance) -> None:
-        board, path = self.world.board, instance.process.path
+        board = self.world.board
+        path = instance.process.path
         effect = build_effect(self.cause, "down", path, self.world.targets)
-        self._stopped[instance] = (
-            store,
-            partial(board.end, board.begin(self.cause, "down", path, effect)),
-        )
+        fault = board.begin(self.cause, "down", path, effect)
+
+        self._stopped[instance] = store, partial(board.end, fault)
         self.world.runbooks[store].execute(lambda: None, _systemctl(instance, "stop"))
 
     def _start(self, instance: VrrpInstance) -> None:
         if instance in self._stopped:
             store, end_fault = self._stopped.pop(instance)
             end_fault()
-            self.world.runbooks[store].execute(
-                instance.process.start, _systemctl(instance, "start")
-            )
+            runbook = self.world.runbooks[store]
+            runbook.execute(instance.process.start, _systemctl(instance, "start"))
 
 
 def _systemctl(instance: VrrpInstance, verb: str) -> str:

@@ -6,7 +6,6 @@ for determine whether writes stop for seconds or for minutes.
 
 from __future__ import annotations
 
-import itertools
 from collections.abc import Generator, Sequence
 from typing import TYPE_CHECKING, Any, Final, Literal, NamedTuple
 
@@ -142,10 +141,16 @@ class Round:
         self, world: World, work: Work, policy: RolloutPolicy, cause: str = SCRIPT
     ) -> None:
         """Prepare a round whose consequences are attributed to ``cause``."""
-        self.world, self.work, self.policy, self.cause = world, work, policy, cause
+        self.world = world
+        self.work = work
+        self.policy = policy
+        self.cause = cause
+
         self.steps: list[StartedStep] = []
-        self.over = self.given_up = False
+        self.over = False
+        self.given_up = False
         self.ended_ns = 0
+
         self.addresses: Final = ManualAddressMoves(world, cause)
         self.path: Final = f"planned/{cause}"
         self.env: Final = Environment(world.kernel, self.path)
@@ -158,30 +163,34 @@ class Round:
 
     def _run(self) -> _Activity:
         """Run the round, attributing all downtime to it until it ends."""
-        board, no_effect = self.world.board, Effect(lambda: None, lambda: None)
+        board = self.world.board
+        no_effect = Effect(lambda: None, lambda: None)
         round_fault = board.begin(self.cause, "planned-work", self.work.kind, no_effect)
         remaining = sorted(
             self.work.targets, key=lambda name: (not self.find_affected_masters(name), name)
         )
         yield from self._pause(True)
+
         while remaining and not self.given_up:
-            target = (
-                remaining[0]
-                if self.policy.masters_first
-                else self._pick_least_disruptive(remaining)
-            )
+            if self.policy.masters_first:
+                target = remaining[0]
+            else:
+                target = self._pick_least_disruptive(remaining)
             step_targets = self._step_targets(target)
             remaining = [name for name in remaining if name not in step_targets]
+
             for name in self.find_affected_masters(target):
                 yield from self._hand_over(name, target)
             if not self.given_up:
                 yield from self._maintain(target, remaining)
             for name in self.addresses.waiting_stores():
                 yield from self._hand_over(name, target)
+
         self.addresses.start_all()
         yield from self._pause(False)
         board.end(round_fault)
-        self.over, self.ended_ns = True, self.world.kernel.now
+        self.over = True
+        self.ended_ns = self.world.kernel.now
 
     def _pick_least_disruptive(self, remaining: Sequence[str]) -> str:
         """Return the least disruptive target. Leaders go last, so that each moves only once.
@@ -191,15 +200,12 @@ class Round:
         """
         programs = self.world.service.design.programs()
         agents = {f"{program.process}@{program.host}" for program in programs if not program.text}
-        return min(
-            remaining,
-            key=lambda name: (
-                name in agents,
-                len(self.find_affected_masters(name)),
-                self._count_roles(name),
-                name,
-            ),
-        )
+
+        def disruption(target: str) -> tuple[bool, int, int, str]:
+            masters = self.find_affected_masters(target)
+            return target in agents, len(masters), self._count_roles(target), target
+
+        return min(remaining, key=disruption)
 
     def _count_roles(self, target: str) -> int:
         """Count the virtual IPs on a target's host, plus 1 if it has the Consul leader.
@@ -209,10 +215,11 @@ class Round:
         host = target.rpartition("@")[2]
         fronts = [front for front in self.world.frontends.values() if isinstance(front, Addresses)]
         holders = [holder for front in fronts for vip in front.values() for holder in vip.holders]
-        has_leader = int(consul_leader_host(self.world) == host)
-        return has_leader + len(
-            [holder for holder in holders if holder.has_address and holder.host == host]
-        )
+
+        roles = sum(1 for holder in holders if holder.has_address and holder.host == host)
+        if consul_leader_host(self.world) == host:
+            roles += 1
+        return roles
 
     def _step_targets(self, target: str) -> tuple[str, ...]:
         """Return the targets of one step: a host, or all its processes from the same package."""
@@ -222,70 +229,80 @@ class Round:
 
     def _pause(self, paused: bool) -> _Activity:
         """Put the managers into maintenance mode, or take them out of it."""
-        for name, manager in sorted(self.world.managers.items() if self.policy.paused else ()):
+        if not self.policy.paused:
+            return
+
+        for name, manager in sorted(self.world.managers.items()):
             if commands := manager.pause(paused):
-                self._add_step("pause" if paused else "resume", name, (), commands)
+                self._add_step("pause" if paused else "resume", name, masters=(), typed=commands)
                 yield from self._wait(name)
 
     def _hand_over(self, name: str, target: str) -> _Activity:
-        runbook, mode = self.world.runbooks[name], self.policy.switchover_mode(name)
+        """Switch a store over before the work on ``target``, if the policy and the store allow."""
+        runbook = self.world.runbooks[name]
+        manager = self.world.managers[name]
+        mode = self.policy.switchover_mode(name)
         candidate = runbook.candidate()
-        if (
-            self.given_up
-            or candidate is None
-            or mode == "no"
-            or len(runbook.store.writable_masters) != 1
-        ):
+
+        if self.given_up or mode == "no":
             return
-        if self.work.kind == "down" and not self.world.managers[name].can_switch_to_newer:
+        if candidate is None or len(runbook.store.writable_masters) != 1:
             return
-        fenced = mode == "safely" and not self.world.managers[name].has_lossless_switchover
-        options, targets = FaultOptions(fenced=fenced), self.world.targets
+        if self.work.kind == "down" and not manager.can_switch_to_newer:
+            return
+
         (old,) = runbook.store.writable_masters
         runbook.undoes = ""
-        self._add_step("switchover", name, (name,), (), old.address, candidate.address)
-        effect = build_effect(self.cause, "switchover", name, targets, options)
+        self._add_step("switchover", name, masters=(name,), old=old.address, to=candidate.address)
+
+        options = FaultOptions(fenced=mode == "safely" and not manager.has_lossless_switchover)
+        effect = build_effect(self.cause, "switchover", name, self.world.targets, options)
         fault = self.world.board.begin(self.cause, "switchover", name, effect, 0)
+
         deadline_s = self.env.now + _REPAIR_AFTER_S
         for _ in self.addresses.move_address(name, old, candidate):
             if self.env.now > deadline_s:
                 break
             yield self.env.timeout(_FAST_POLL_S)
+
         yield from self._wait(target)
         self.steps[-1] = self.steps[-1]._replace(back=runbook.undoes)
         self.world.board.end(fault)
 
     def _maintain(self, target: str, remaining: Sequence[str]) -> _Activity:
         """Stop the target, wait until it has exited, and start it again when the work is done."""
-        kind, board, design = self.work.kind, self.world.board, self.world.service.design
-        commands = [
-            *(
-                reboot_commands(design, target)
-                if kind == "reboot"
-                else upgrade_commands(design, target)
-            )
-        ]
+        kind = self.work.kind
+        board = self.world.board
+        design = self.world.service.design
+
+        if kind == "reboot":
+            commands = list(reboot_commands(design, target))
+        else:
+            commands = list(upgrade_commands(design, target))
         if not self.policy.masters_first:
             commands = [
                 *move_leader(self.world, target, remaining),
                 *commands,
                 *preemption_commands(self.world, target),
             ]
+
         step_targets = self._step_targets(target)
-        self._add_step(
-            kind, " and ".join(step_targets), self.find_affected_masters(target), tuple(commands)
-        )
+        masters = self.find_affected_masters(target)
+        self._add_step(kind, " and ".join(step_targets), masters, typed=tuple(commands))
         if kind != "reboot":
             self.steps[-1] = self.steps[-1]._replace(back=downgrade_command(design, target))
+
         effects = {
             name: build_effect(self.cause, kind, name, self.world.targets) for name in step_targets
         }
         faults = [board.begin(self.cause, kind, name, effect) for name, effect in effects.items()]
         while kind != "reload" and any(map(self._is_up, step_targets)):
             yield self.env.timeout(_FAST_POLL_S)
+
         stream = self.world.kernel.stream(self.path, target, "lasts")
         lasts = self.work.lasts or design.hosts[target].boot
         yield self.env.timeout(to_seconds(lasts.sample_ns(stream)))
+
         for fault in faults:
             board.end(fault)
         yield from self._wait(target)
@@ -299,27 +316,35 @@ class Round:
         old: str = "",
         to: str = "",
     ) -> None:
-        self.steps.append(StartedStep(kind, target, self.world.kernel.now, masters, old, to, typed))
+        now = self.world.kernel.now
+        step = StartedStep(kind, target, at_ns=now, masters=masters, old=old, to=to, typed=typed)
+        self.steps.append(step)
 
     # Between two steps -------------------------------------------------------------------------
 
     def _wait(self, target: str) -> _Activity:
         """Wait until the next step may start, and record any commands issued in the meantime."""
         yield from self._poll(target)
-        typed = (runbook.take_commands() for _, runbook in sorted(self.world.runbooks.items()))
+
         step = self.steps[-1]
-        self.steps[-1] = step._replace(typed=(*step.typed, *itertools.chain(*typed)))
+        typed = list(step.typed)
+        for _, runbook in sorted(self.world.runbooks.items()):
+            typed += runbook.take_commands()
+        self.steps[-1] = step._replace(typed=tuple(typed))
 
     def _poll(self, target: str) -> _Activity:
-        begun_s, has_repaired = self.env.now, False
+        begun_s = self.env.now
+        has_repaired = False
         if self.policy.waits == "answers":
             draw = self.world.kernel.stream(self.path, target, "looks").uniform()
             yield self.env.timeout(2 * _POLL_S * draw)
+
         while not self._may_continue(target):
             waited_s = self.env.now - begun_s
             if waited_s > STEP_TIMEOUT_S:
                 self.given_up = True
                 return
+
             if waited_s > _REPAIR_AFTER_S and not has_repaired and self.policy.waits != "answers":
                 has_repaired = True
                 self._repair_replicas()
@@ -333,11 +358,9 @@ class Round:
     def _may_continue(self, target: str) -> bool:
         if self.policy.waits == "answers":
             return self._is_up(target)
-        if not (
-            self._is_everything_running()
-            and self._are_stores_in_sync()
-            and self.addresses.is_settled
-        ):
+
+        has_recovered = self._is_everything_running() and self._are_stores_in_sync()
+        if not has_recovered or not self.addresses.is_settled:
             return False
         return self.policy.waits == "in-step" or self._are_clients_served()
 
@@ -347,19 +370,17 @@ class Round:
 
     def _is_everything_running(self) -> bool:
         """Return whether all enabled programs run and all clusters are healthy."""
-        is_healthy = all(
-            _STYLES[lane.kind][lane.read()] in HEALTHY_STYLES for lane in self.world.cluster_lanes
-        )
+        styles = (_STYLES[lane.kind][lane.read()] for lane in self.world.cluster_lanes)
+        if any(style not in HEALTHY_STYLES for style in styles):
+            return False
+
         # Autopilot removes a server after a long absence, and restores its vote only later.
         consul = self.world.clusters.get("consul")
-        all_vote = consul is None or all(
-            server.suffrage == "voter" for server in consul.servers.values()
-        )
-        return (
-            is_healthy
-            and all_vote
-            and all(_is_running_if_enabled(process) for process in self.world.processes.values())
-        )
+        servers = consul.servers.values() if consul is not None else ()
+        if any(server.suffrage != "voter" for server in servers):
+            return False
+
+        return all(_is_running_if_enabled(process) for process in self.world.processes.values())
 
     def _are_stores_in_sync(self) -> bool:
         """Return whether each store has exactly one master, with all other servers in sync."""
@@ -368,19 +389,19 @@ class Round:
     def _is_in_sync(self, store: Store) -> bool:
         if len(store.writable_masters) != 1 or self.world.runbooks[store.name].planned:
             return False
-        (master,) = store.writable_masters
         if not self.world.managers[store.name].reports_all_healthy:
             return False
-        return (
-            len({replica.address for replica in store.in_sync_replicas(master)})
-            == len(store.servers) - 1
-        )
+
+        (master,) = store.writable_masters
+        in_sync = {replica.address for replica in store.in_sync_replicas(master)}
+        return len(in_sync) == len(store.servers) - 1
 
     def _are_clients_served(self) -> bool:
         """Return whether each client can write, and would reconnect to the same server."""
         for pools in self.world.service.pools.values():
             for pool in pools:
-                resolution, server = pool.resolution, pool.write_target
+                resolution = pool.resolution
+                server = pool.write_target
                 resolves_to_server = resolution.checks_role or {*resolution.servers} == {server}
                 if pool.process.running and (server is None or not resolves_to_server):
                     return False
@@ -391,25 +412,22 @@ class Round:
     def find_affected_masters(self, target: str) -> tuple[str, ...]:
         """Return the sorted names of the stores whose master would stop with the target."""
         step_targets = self._step_targets(target)
-        stores = sorted(self.world.stores)
-        return tuple(
-            name
-            for name in stores
-            if any(self._stops_master(name, member) for member in step_targets)
-        )
+        affected = []
+        for name in sorted(self.world.stores):
+            if any(self._stops_master(name, member) for member in step_targets):
+                affected.append(name)
+        return tuple(affected)
 
     def _stops_master(self, name: str, target: str) -> bool:
         for server in self.world.stores[name].writable_masters:
             process = server.process
             if target in (process.host.name, process.path):
                 return True
+
             managers = [program.process for program in self.world.managers[name].programs]
-            stopped_managers = [
-                manager
-                for manager in managers
-                if manager.host is process.host and manager.path == target
-            ]
-            if process.boot is None and stopped_managers:
+            local_managers = {manager.path for manager in managers if manager.host is process.host}
+            is_started_by_manager = process.boot is None
+            if is_started_by_manager and target in local_managers:
                 return True
         return False
 
@@ -417,7 +435,9 @@ class Round:
 def consul_leader_host(world: World) -> str:
     """Return the host of the Consul leader, or an empty string if there is none."""
     consul = world.clusters.get("consul")
-    return consul.leader.process.host.name if consul is not None and consul.leader else ""
+    if consul is None or consul.leader is None:
+        return ""
+    return consul.leader.process.host.name
 
 
 def _is_running_if_enabled(process: Process) -> bool:

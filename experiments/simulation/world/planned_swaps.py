@@ -75,6 +75,7 @@ class Swaps(Entity):
         self.operator = operator
         self.is_name_published = is_name_published
         self.rank = kernel.claim_rank(self.path)
+
         Watch(kernel, f"{self.path}/name", self._is_new_master_published, self._finish, False)
         Watch(
             kernel,
@@ -108,10 +109,12 @@ class Swaps(Entity):
             self.skipped += 1
             self.operator.record("swap-skipped")
             return
+
         self._open_swap(self.runbook.store.writable_masters[0])
         self.operator.acts += 1
         self.operator.record("swap-begins", number=self.number)
         self.runbook.stop_writes()
+
         stream = self.kernel.stream(self.path, "takes")
         self._schedule(self.takes.sample_ns(stream), self._promote_if_ready)
 
@@ -122,6 +125,7 @@ class Swaps(Entity):
         if self.runbook.store.writable_masters or candidate is None or not ready:
             self._abandon()
             return
+
         draw = self.kernel.stream(self.path, "goes-wrong").uniform_at(self.number)
         if draw < self.p_goes_wrong:
             self.wrong += 1
@@ -129,6 +133,7 @@ class Swaps(Entity):
             if self.crew is not None:
                 self.crew.call(f"{self.path}/{self.number}", self._repair)
             return
+
         self._promote(candidate)
 
     def _abandon(self) -> None:
@@ -145,6 +150,7 @@ class Swaps(Entity):
         if candidate is not None and not self.runbook.store.writable_masters:
             self._promote(candidate)
             return
+
         if not self.runbook.store.writable_masters:
             self.runbook.resume_writes()
         self.runbook.planned = False
@@ -169,6 +175,7 @@ class Swaps(Entity):
         """Roll back if the new master does not work or was never promoted."""
         if number != self.number:
             return
+
         if self.runbook.is_promoting:
             self._schedule_verification()
         elif self.runbook.store.writable_masters:
@@ -181,9 +188,11 @@ class Swaps(Entity):
         if self.runbook.is_resynchronising:  # Another promotion would only restart the copy.
             self._schedule_verification()
             return
+
         self.operator.record("swap-back")
         self._set_proven(True)
         self.runbook.resume_writes()
+
         fallback = self.runbook.candidate()
         if self.runbook.store.writable_masters or fallback is None:
             self.runbook.planned = False
@@ -191,7 +200,8 @@ class Swaps(Entity):
             self._hand_over(fallback)
 
     def _is_new_master_published(self) -> bool:
-        masters, manager = self.runbook.store.writable_masters, self.runbook.manager
+        masters = self.runbook.store.writable_masters
+        manager = self.runbook.manager
         is_new = (
             len(masters) == 1
             and masters[0] is not self.old_master
@@ -227,15 +237,22 @@ class PlannedSwaps(Swaps):
         operator: Operator,
         is_name_published: Callable[[], bool],
     ) -> None:
-        path = f"swaps/{runbook.store.name}"
-        p_wrong = spec.p_goes_wrong
         super().__init__(
-            path, spec.takes, p_wrong, runbook, pools, crew, operator, is_name_published
+            path=f"swaps/{runbook.store.name}",
+            takes=spec.takes,
+            p_goes_wrong=spec.p_goes_wrong,
+            runbook=runbook,
+            pools=pools,
+            crew=crew,
+            operator=operator,
+            is_name_published=is_name_published,
         )
         self.spec = spec
+
         # Stagger the stores over the period: one operator cannot swap them all at once.
         index = spec.stores.index(runbook.store.name)
-        self._schedule(spec.every + spec.every * index // len(spec.stores), self._on_date)
+        offset_ns = spec.every * index // len(spec.stores)
+        self._schedule(spec.every + offset_ns, self._on_date)
 
     def _on_date(self) -> None:
         self._schedule(self.spec.every, self._on_date)
@@ -265,8 +282,18 @@ class Switchovers(Swaps):
         *,
         is_attended: bool,
     ) -> None:
-        super().__init__(path, takes, 0.0, runbook, pools, None, operator, is_name_published)
+        super().__init__(
+            path=path,
+            takes=takes,
+            p_goes_wrong=0.0,
+            runbook=runbook,
+            pools=pools,
+            crew=None,
+            operator=operator,
+            is_name_published=is_name_published,
+        )
         self.is_attended = is_attended
+
         initial: Server | None = None
         Watch(self.kernel, f"{self.path}/new", self._new_master, self._demote_old_master, initial)
 
@@ -274,12 +301,11 @@ class Switchovers(Swaps):
         """Return the server that has replaced the fenced master."""
         if self.is_delegated or not self.waits_for_name:
             return None
-        others = (
-            server
-            for server in self.runbook.store.writable_masters
-            if server is not self.old_master
-        )
-        return next(filter(self.runbook.manager.reports_as_master, others), None)
+
+        for server in self.runbook.store.writable_masters:
+            if server is not self.old_master and self.runbook.manager.reports_as_master(server):
+                return server
+        return None
 
     def _demote_old_master(self, new: Server | None) -> None:
         if new is not None and self.old_master is not None:
@@ -293,12 +319,14 @@ class Switchovers(Swaps):
             self.skipped += 1
             self.operator.record("switchover-refused")
             return
+
         (self.old_master,) = runbook.store.writable_masters
         self.begun_ns = self.kernel.now
         self.is_delegated = not fenced and runbook.request_switchover(candidate)
         if not self.is_delegated:
             self.begin()
             return
+
         self._open_swap(self.old_master)
         self.operator.record("switchover", to=candidate.address)
         self.waits_for_name = True
@@ -347,17 +375,20 @@ class Switchovers(Swaps):
         if old_master is not self.last_serving:  # An operator has rolled back.
             super()._restart_clients()
             return
+
         if old_master is None or not old_master.process.running:
             return
-        if (
-            self.is_delegated and not old_master.accepts_writes
-        ):  # a Galera node keeps accepting writes
+        # A Galera node keeps accepting writes.
+        if self.is_delegated and not old_master.accepts_writes:
             return
+
         host = old_master.process.host.name
-        relays = {
-            relay.process.path: f"{relay.state_command}   # until {host} {relay.removed_label}"
-            for pool in self.pools
-            for relay in pool.resolution.relays
-        }
-        self.runbook.execute(lambda: None, *(relays[path] for path in sorted(relays)))
+        command_by_proxy = {}
+        for pool in self.pools:
+            for relay in pool.resolution.relays:
+                command = f"{relay.state_command}   # until {host} {relay.removed_label}"
+                command_by_proxy[relay.process.path] = command
+
+        commands = [command_by_proxy[path] for path in sorted(command_by_proxy)]
+        self.runbook.execute(lambda: None, *commands)
         self.runbook.drop_clients(old_master)

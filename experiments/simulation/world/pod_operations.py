@@ -48,10 +48,11 @@ def _uses_hook(world: World, pod: str, runbook: Runbook) -> bool:
     """Return whether a hook does the switchover (Redis), not a Kubernetes operator (PostgreSQL)."""
     design = world.service.design
     mode = design.hosts[pod].hands_over
+    if not mode:
+        return False
+
     is_shard = runbook.store.name in design.stores_in("redis_cluster")
-    return mode == "plain" or bool(
-        mode and (is_shard or not runbook.manager.has_lossless_switchover)
-    )
+    return mode == "plain" or is_shard or not runbook.manager.has_lossless_switchover
 
 
 def _replicated_runbooks(world: World, pod: str) -> list[Runbook]:
@@ -69,22 +70,30 @@ def _master_hosts(runbook: Runbook) -> list[str]:
 
 def may_evict(world: World, pod: str, waited_ns: int) -> bool:
     """Return whether the pod may be stopped now, and start any switchover that must come first."""
-    mode, is_allowed = world.service.design.hosts[pod].hands_over, True
-    for runbook in _replicated_runbooks(world, pod) if mode else ():
-        manager, is_hook = runbook.manager, _uses_hook(world, pod, runbook)
+    mode = world.service.design.hosts[pod].hands_over
+    if not mode:
+        return True
+
+    is_allowed = True
+    for runbook in _replicated_runbooks(world, pod):
+        manager = runbook.manager
+        is_hook = _uses_hook(world, pod, runbook)
         if waited_ns < _BUDGET_NS and _is_last_spare_replica(world, pod, runbook):
             return False
+
         has_moved = any(
             master.process.host.name != pod and manager.reports_as_master(master)
             for master in runbook.store.writable_masters
         )
-        if has_moved or waited_ns >= (_HOOK_NS if is_hook else _BUDGET_NS):
+        limit_ns = _HOOK_NS if is_hook else _BUDGET_NS
+        if has_moved or waited_ns >= limit_ns:
             continue
+
         is_allowed = False
-        if not (is_hook and waited_ns):  # a hook runs only once
-            _switch_over(
-                runbook, pod, fenced=mode == "safely" and not manager.has_lossless_switchover
-            )
+        has_run_hook = is_hook and waited_ns > 0  # A hook runs only once.
+        if not has_run_hook:
+            fenced = mode == "safely" and not manager.has_lossless_switchover
+            _switch_over(runbook, pod, fenced=fenced)
     return is_allowed
 
 
@@ -95,6 +104,7 @@ def _is_last_spare_replica(world: World, pod: str, runbook: Runbook) -> bool:
     """
     if runbook.store.name not in world.service.design.cloudnative_pg:
         return False
+
     servers = runbook.store.on_hosts
     unavailable = {
         host
@@ -111,12 +121,14 @@ def _switch_over(runbook: Runbook, pod: str, *, fenced: bool) -> None:
     replica = next(filter(manager.accepts, runbook.in_sync_replicas()), None)
     if _master_hosts(runbook) != [pod] or replica is None or manager.is_promoting:
         return
+
     if manager.request_switchover(replica) and fenced:
-        saved_commands = runbook.typed, runbook.final_commands
+        # Keep the hook's commands out of the runbook.
+        typed = runbook.typed
+        final_commands = runbook.final_commands
         runbook.stop_writes()
-        runbook.typed, runbook.final_commands = (
-            saved_commands  # keep the hook's commands out of the runbook
-        )
+        runbook.typed = typed
+        runbook.final_commands = final_commands
 
 
 class RollingUpdate:
@@ -130,7 +142,8 @@ class RollingUpdate:
     """
 
     def __init__(self, world: World, store: str) -> None:
-        self.world, self.runbook = world, world.runbooks[store]
+        self.world = world
+        self.runbook = world.runbooks[store]
         self.path = f"rolling-update/{store}"
         self.env = Environment(world.kernel, self.path)
         self.is_running = False
@@ -145,54 +158,62 @@ class RollingUpdate:
         remaining = [*self.runbook.store.servers.values()]
         cluster = self.world.service.design.cloudnative_pg.get(self.runbook.store.name)
         is_supervised = cluster is not None and cluster.primary_update_strategy == "supervised"
+
         while remaining:
             server = max(remaining, key=lambda pod: (not pod.is_master, pod.address))
             remaining.remove(server)
             if server.is_master and is_supervised:
                 server.record("awaits-supervised-switchover")
                 break
-            if not (yield from self._replace(server, cause)):
+            became_ready = yield from self._replace(server, cause)
+            if not became_ready:
                 break
+
         self.is_running = False
 
     def _replace(self, server: Server, cause: str) -> Generator[Any, Any, bool]:
         """Replace the pod of a server, and return whether the new one became ready."""
-        world, runbook, host = self.world, self.runbook, server.process.host
+        world = self.world
+        runbook = self.runbook
+        host = server.process.host
 
         def has_moved() -> bool:
             _switch_over(runbook, host.name, fenced=False)
-            return (
-                _master_hosts(runbook) not in ([], [host.name]) and not runbook.manager.is_promoting
-            )
+            is_elsewhere = _master_hosts(runbook) not in ([], [host.name])
+            return is_elsewhere and not runbook.manager.is_promoting
 
         def is_ready() -> bool:
             is_in_sync = server in runbook.in_sync_replicas() and runbook.manager.accepts(server)
             return is_in_sync or server in runbook.store.writable_masters
 
         is_replicated_master = server.is_master and len(runbook.store.servers) > 1
-        if (
-            is_replicated_master
-            and self._prepare_master_deletion(host.name)
-            and not (yield from self._wait_until(has_moved))
-        ):
-            return False
+        if is_replicated_master and self._prepare_master_deletion(host.name):
+            has_switched_over = yield from self._wait_until(has_moved)
+            if not has_switched_over:
+                return False
+
         eviction = build_effect(cause, "evict", host.name, world.targets)
         fault = world.board.begin(cause, "evict", host.name, eviction)
         yield from self._wait_until(lambda: not host.running)
+
         boot = world.service.design.hosts[host.name].boot
-        yield self.env.timeout(to_seconds(boot.sample_ns(world.kernel.stream(self.path, "boot"))))
+        boot_ns = boot.sample_ns(world.kernel.stream(self.path, "boot"))
+        yield self.env.timeout(to_seconds(boot_ns))
         world.board.end(fault)
+
         became_ready = yield from self._wait_until(is_ready)
         yield self.env.timeout(_READINESS_DELAY_S)
         return became_ready
 
     def _prepare_master_deletion(self, pod: str) -> bool:
         """Prepare to delete the master's pod; return whether its operator switches over first."""
-        design, name = self.world.service.design, self.runbook.store.name
+        design = self.world.service.design
+        name = self.runbook.store.name
         if name not in design.cloudnative_pg:
             return name in design.patroni
         if design.cloudnative_pg[name].primary_update_method == "switchover":
             return True
+
         instance = self.world.processes[f"instance-manager@{pod}"].program
         assert isinstance(instance, Instance)
         instance.expect_restart()

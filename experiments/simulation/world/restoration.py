@@ -26,14 +26,20 @@ def restore_service(world: World, team: Escalation) -> None:
     If that has not helped, later attempts also restart the programs that hold no data.
     """
     start_dead_programs(team, world.processes, world.runbooks.values())
+
     for name, runbook in sorted(world.runbooks.items()):
         runbook.restore_from_authoritative()
-        if (master := runbook.authoritative_server()) is not None:
+        master = runbook.authoritative_server()
+        if master is not None:
             team.record("restores-service", server=master.address)
             world.directory.static_addresses[name].write_all(master)
     _assign_addresses(world)
-    failing = [instance.process for instance in world.instances if instance.success_share < 1.0]
-    for process in (*(_intermediaries(world) if team.attempts and failing else ()), *failing):
+
+    suspects = [instance.process for instance in world.instances if instance.success_share < 1.0]
+    if team.attempts and suspects:
+        suspects = _intermediaries(world) + suspects
+
+    for process in suspects:
         if process.running:
             team.restart(process)
         elif process.enabled and not process.alive and team.attempts:
@@ -46,11 +52,13 @@ def _assign_addresses(world: World) -> None:
     for address, hosts in _address_targets(world):
         holders = [holder for holder in address.holders if isinstance(holder, MovedAddress)]
         eligible = [holder for holder in holders if holder.host in hosts]
-        if eligible:
-            target = max(eligible, key=lambda holder: holder.has_address)
-            for holder in holders:
-                holder.set(False)
-            target.take()
+        if not eligible:
+            continue
+
+        target = max(eligible, key=lambda holder: holder.has_address)
+        for holder in holders:
+            holder.set(False)
+        target.take()
 
 
 def _address_targets(world: World) -> Iterator[tuple[VirtualAddress, set[str]]]:
@@ -61,6 +69,7 @@ def _address_targets(world: World) -> Iterator[tuple[VirtualAddress, set[str]]]:
         for name, use in sorted(uses.items()):
             if use.resolver != "address":
                 continue
+
             if use.haproxy is not None:
                 processes = [section.process for section in directory.proxies.sections[use.haproxy]]
             elif name in world.stores:
@@ -74,12 +83,13 @@ def _address_targets(world: World) -> Iterator[tuple[VirtualAddress, set[str]]]:
 
 def _intermediaries(world: World) -> list[Process]:
     """Return the programs between clients and servers: proxies, address daemons, name caches."""
-    programs = (
-        *world.instances,
-        *(server for store in world.stores.values() for server in store.servers.values()),
-        *(program for manager in world.managers.values() for program in manager.programs),
-        *(program for cluster in world.clusters.values() for program in cluster.programs),
-        *world.scripts.values(),
-    )
-    others = {program.process for program in programs}
+    others = {instance.process for instance in world.instances}
+    others.update(script.process for script in world.scripts.values())
+    for store in world.stores.values():
+        others.update(server.process for server in store.servers.values())
+    for manager in world.managers.values():
+        others.update(program.process for program in manager.programs)
+    for cluster in world.clusters.values():
+        others.update(program.process for program in cluster.programs)
+
     return [process for _, process in sorted(world.processes.items()) if process not in others]

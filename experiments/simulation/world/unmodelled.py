@@ -29,6 +29,7 @@ def describe_unmodelled_faults(
         for symptom in find_symptoms(fault.fault, fault.options):
             if SYMPTOMS[symptom].default is None:
                 reached[symptom].update(_find_reached_systems(design, fault, names))
+
     clauses = []
     for symptom, systems in reached.items():
         programs = [
@@ -36,9 +37,11 @@ def describe_unmodelled_faults(
             for system in SYSTEMS
             if system in systems and get_status(system, symptom) == "not modelled"
         ]
-        if programs:
-            listed = f"{len(programs)} programs" if programs[_MAX_NAMED:] else join_words(programs)
-            clauses.append(f"{SYMPTOMS[symptom].text} on {listed}")
+        if len(programs) > _MAX_NAMED:
+            clauses.append(f"{SYMPTOMS[symptom].text} on {len(programs)} programs")
+        elif programs:
+            clauses.append(f"{SYMPTOMS[symptom].text} on {join_words(programs)}")
+
     if not clauses:
         return ""
     return f"the figures omit the effect of {'; '.join(clauses)}"
@@ -51,9 +54,14 @@ def _find_reached_systems(
     targets = [resolve_target(fault.fault, text, names) for text in resolve_targets(fault, design)]
     ends = {name for target in targets for name in target.names}
     hosts = {host for end in ends for host in names.hosts_of(end)}
+
     for program in design.programs():
-        if program.host in hosts or f"{program.process}@{program.host}" in ends:
-            # A block may add a system of its own to its programs, as Redis Cluster does.
-            block = program.place[0] if program.place else ""
-            yield program.system
-            yield from (each for each in SYSTEMS if each.name == block != program.system.name)
+        is_reached = program.host in hosts or f"{program.process}@{program.host}" in ends
+        if not is_reached:
+            continue
+        yield program.system
+
+        # A block may add a system of its own to its programs, as Redis Cluster does.
+        block = program.place[0] if program.place else ""
+        if block != program.system.name:
+            yield from (system for system in SYSTEMS if system.name == block)
