@@ -60,7 +60,6 @@ class FailoverCounter:
         self._needless = NeedlessFailovers(world)
 
         def notify(store: Store, old_master: Server | None) -> None:
-
             self._needless.failover()
             on_failover(store, old_master)
 

@@ -12,7 +12,6 @@ from sengu.experiments.simulation.world.service_state import AvailabilityClass
 from sengu.models.base.stores.stages import STAGES
 from sengu.sim.clock import to_seconds
 
-
 Row = dict[str, Any]
 
 _CLASS_COLUMNS = cast("dict[AvailabilityClass, str]", CLASS_COLUMNS)

@@ -5,6 +5,7 @@ Each Galera node accepts writes: none is the master, and none is replaced.
 
 from __future__ import annotations
 
+from functools import lru_cache
 from string import Template
 from typing import Final
 
@@ -26,8 +27,14 @@ def master_cause(
     kind: CauseKind = "",
 ) -> Cause:
     """Return a cause whose ``text`` may have placeholders for terms, such as ``$master``."""
+    template, peer_template = _fill_terms(text)
+    return Cause(template, details, key=key, kind=kind, peer_template=peer_template)
+
+
+@lru_cache
+def _fill_terms(text: str) -> tuple[str, str]:
+    """Return the text for a master, and that for peers; the latter is empty if it is the same."""
     template = Template(text)
-    cause = Cause(template.safe_substitute(_MASTER_TERMS), details, key=key, kind=kind)
     if not template.get_identifiers():
-        return cause
-    return cause._replace(peer_template=template.safe_substitute(_PEER_TERMS))
+        return text, ""
+    return template.safe_substitute(_MASTER_TERMS), template.safe_substitute(_PEER_TERMS)

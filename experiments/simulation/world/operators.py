@@ -203,8 +203,8 @@ def _attend_dead_programs(world: World, on_call: OnCall, routine: RestoreSpec) -
                 dead.pop(path, None)
         return dead
 
-    def start_dead() -> bool:
-        return start_dead_programs(operator, find_dead(), runbooks)
+    def start_dead() -> None:
+        start_dead_programs(operator, find_dead(), runbooks)
 
     def on_change(has_dead: bool) -> None:
         operator.cancel()
