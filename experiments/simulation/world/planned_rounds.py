@@ -434,7 +434,7 @@ class Round:
 
 def consul_leader_host(world: World) -> str:
     """Return the host of the Consul leader, or an empty string if there is none."""
-    consul = world.clusters.get("consul")
+    consul = world.consul
     if consul is None or consul.leader is None:
         return ""
     return consul.leader.process.host.name

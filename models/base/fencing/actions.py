@@ -263,7 +263,7 @@ class Fencing(Entity):
         return False
 
 
-_LIMITS: Final = {
+_LIMITS: Final[dict[str, str]] = {
     POWER_OFF: "takes effect only later",
     SET_READ_ONLY: "has no effect on a server that refuses connections or restarts",
 }
