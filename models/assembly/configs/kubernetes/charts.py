@@ -61,8 +61,13 @@ Checked against ``values.yaml`` and the templates of ``redis`` 23.1.1 and ``redi
 """
 
 _REDIS_HA_UNREAD: Final = (
-    *("redis.customConfig", "redis.customCommand", "redis.customArgs", "redis.disableCommands"),
-    *("sentinel.customConfig", "sentinel.customCommand", "sentinel.customArgs"),
+    "redis.customConfig",
+    "redis.customCommand",
+    "redis.customArgs",
+    "redis.disableCommands",
+    "sentinel.customConfig",
+    "sentinel.customCommand",
+    "sentinel.customArgs",
     "sentinel.config.parallel-syncs",
 )
 """Nested keys that replace or change the configuration."""
@@ -82,18 +87,25 @@ _VOLATILE: Final = "disabled persistence: a deleted pod restarts without its dat
 
 def _full_name(values: Directive, release: str, chart: str) -> str:
     """Return the prefix of the pods' names (``common.names.fullname``)."""
-    joined = release if chart in release else "-".join(filter(None, (release, chart)))
-    return as_name(values.text("fullnameOverride") or joined)
+    if override := values.text("fullnameOverride"):
+        return as_name(override)
+    if chart in release:
+        return as_name(release)
+    return as_name(f"{release}-{chart}" if release else chart)
 
 
 def _bitnami_pods(name: str, section: Directive, key: str, default: int) -> PodSet:
     """Return a set of Bitnami pods. A custom ``affinity`` replaces the preset."""
     pods = numbered_pod_set("redis", name, section, key, default)
-    preset = section.last("podAntiAffinityPreset")
-    presets: dict[str, Spread] = {"soft": PREFERS_NODES, "hard": ((NODE, "required"),)}
-    anti_affinity = (
-        () if section.inside_of("affinity") else presets.get(preset.value if preset else "soft", ())
-    )
+
+    anti_affinity: Spread = ()
+    if not section.inside_of("affinity"):
+        preset = section.last("podAntiAffinityPreset")
+        if preset is None or preset.value == "soft":
+            anti_affinity = PREFERS_NODES
+        elif preset.value == "hard":
+            anti_affinity = ((NODE, "required"),)
+
     return replace(
         pods,
         name_pattern=rf"(?:.+-)?{pods.name_pattern}",
@@ -106,19 +118,31 @@ def _bitnami_pods(name: str, section: Directive, key: str, default: int) -> PodS
 
 def _describe_persistence(*sections: Directive) -> tuple[str, ...]:
     """Return a note if any of these sections disables the data volume."""
-    switches = filter(None, (section.at("persistence", "enabled") for section in sections))
-    return () if all(map(is_enabled, switches)) else (_VOLATILE,)
+    if any(_is_disabled(section.at("persistence", "enabled")) for section in sections):
+        return (_VOLATILE,)
+    return ()
+
+
+def _is_disabled(switch: Directive | None) -> bool:
+    """Return whether a switch is present and off."""
+    return switch is not None and not is_enabled(switch)
 
 
 def _bitnami_redis_files(values: Directive, release: str) -> Iterator[PodFile]:
-    sentinel, is_valkey = values.section("sentinel"), values.last("primary") is not None
-    chart, first = ("valkey", "primary") if is_valkey else ("redis", "master")
-    name, replica = _full_name(values, release, chart), values.section("replica")
+    """Yield the files of the ``redis`` or ``valkey`` chart, with or without Sentinel."""
+    is_valkey = values.last("primary") is not None
+    first = "primary" if is_valkey else "master"
+    name = _full_name(values, release, "valkey" if is_valkey else "redis")
+    replica = values.section("replica")
+    sentinel = values.section("sentinel")
+
     defaults = directive(values.mark, "commonConfiguration", 'appendonly yes\nsave ""')
     common = parse_redis_lines(values.last("commonConfiguration") or defaults)
+
     sections = (values, values.section(first), replica, sentinel)
     unknown = [key for section in sections for key in unknown_keys(section, _BITNAMI_KEYS)]
     unknown += enabled_paths(values, "sentinel.persistence.enabled", "sentinel.configuration")
+
     is_standalone = values.values("architecture") == ("standalone",)
     if is_standalone or not is_enabled(sentinel.last("enabled")):
         master = _bitnami_pods(f"{name}-{first}", values.section(first), "count", 1)
@@ -132,25 +156,25 @@ def _bitnami_redis_files(values: Directive, release: str) -> Iterator[PodFile]:
             budget=None,
             unsimulated=(*_describe_persistence(*servers), *unknown),
         )
-        yield from pod_files.redis_files(
-            pods, [*common, *parse_redis_lines(values.at(first, "configuration"))]
-        )
+        settings = common + parse_redis_lines(values.at(first, "configuration"))
+        yield from pod_files.redis_files(pods, settings)
         return
+
     pods = _bitnami_pods(f"{name}-node", replica, "replicaCount", 3)
-    pods = replace(pods, hands_over="safely", unsimulated=(*pods.unsimulated, *unknown))
     pods = replace(
-        pods, sentinel_version=pod_files.parse_tag_version(sentinel.text("image", "tag"))
+        pods,
+        hands_over="safely",
+        unsimulated=(*pods.unsimulated, *unknown),
+        sentinel_version=pod_files.parse_tag_version(sentinel.text("image", "tag")),
     )
     policy = replica.last("podManagementPolicy")
-    if (
-        policy
-        and policy.value == "Parallel"
-        and not is_enabled(sentinel.at("persistence", "enabled"))
-    ):
+    starts_in_parallel = policy and policy.value == "Parallel"
+    if starts_in_parallel and not is_enabled(sentinel.at("persistence", "enabled")):
         pods = replace(pods, parallel_start=policy)
-    yield from pod_files.redis_files(
-        pods, [*common, *parse_redis_lines(replica.last("configuration"))]
-    )
+
+    settings = common + parse_redis_lines(replica.last("configuration"))
+    yield from pod_files.redis_files(pods, settings)
+
     options = {
         "quorum": sentinel.last("quorum") or 2,
         "down-after-milliseconds": sentinel.last("downAfterMilliseconds") or 60000,
@@ -164,8 +188,9 @@ def _bitnami_redis_files(values: Directive, release: str) -> Iterator[PodFile]:
 def _bitnami_hostname_lines(values: Directive) -> Iterator[Directive]:
     """Yield the options with which Sentinel uses the pods' names (``scripts-configmap.yaml``)."""
     switch = values.last("useHostnames")
-    if switch is not None and not is_enabled(switch):
+    if _is_disabled(switch):
         return
+
     mark = (switch or values.section("sentinel")).mark
     for option in ("resolve-hostnames", "announce-hostnames"):
         if f"sentinel {option} no" not in values.text("sentinel", "configuration"):
@@ -173,57 +198,63 @@ def _bitnami_hostname_lines(values: Directive) -> Iterator[Directive]:
 
 
 def _bitnami_redis_cluster_files(values: Directive, release: str) -> Iterator[PodFile]:
-    cluster, name = values.section("cluster"), _full_name(values, release, "redis-cluster")
-    count, replicas = (
-        pod_count(cluster.last("nodes"), 6),
-        max(read_int(cluster.last("replicas"), 1), 0),
-    )
-    pods = replace(_bitnami_pods(name, values.section("redis"), "", count), mark=cluster.mark)
-    pods = replace(pods, unsimulated=_describe_persistence(values))
+    name = _full_name(values, release, "redis-cluster")
+    cluster = values.section("cluster")
+    count = pod_count(cluster.last("nodes"), 6)
+    replicas = max(read_int(cluster.last("replicas"), 1), 0)
+    pods = _bitnami_pods(name, values.section("redis"), key="", default=count)
+    pods = replace(pods, mark=cluster.mark, unsimulated=_describe_persistence(values))
+
     server = values.last("valkey") or values.section("redis")
     switch = server.last("useAOFPersistence") or directive(cluster.mark, "useAOFPersistence", "yes")
     appendonly = directive(switch.mark, "appendonly", "yes" if is_enabled(switch) else "no")
     settings = [*parse_redis_lines(server.last("configmap")), appendonly]
+
     masters = max(count // (replicas + 1), 1)
     yield from pod_files.redis_cluster_files(pods, masters, dict.fromkeys(pods.pods, settings))
 
 
-def _redis_ha_files(values: Directive, release: str) -> Iterator[PodFile]:
-    """Yield the files of the ``redis-ha`` chart, whose master rejects writes without a replica."""
-    mark, hard = values.mark, values.last("hardAntiAffinity")
-    servers = replace(
-        values, inside=tuple(entry for entry in values.inside if entry.words[0] != "haproxy")
-    )
-    pods = numbered_pod_set(
-        "redis", f"{_full_name(values, release, 'redis-ha')}-server", servers, "replicas", 3
-    )
-    spread = values.at("topologySpreadConstraints", "enabled")
-    volume = values.at("persistentVolume", "enabled")
-    pods = replace(
+def _redis_ha_pods(values: Directive, release: str) -> PodSet:
+    name = _full_name(values, release, "redis-ha")
+    without_haproxy = tuple(entry for entry in values.inside if entry.words[0] != "haproxy")
+    servers = replace(values, inside=without_haproxy)
+    pods = numbered_pod_set("redis", f"{name}-server", servers, "replicas", 3)
+
+    is_soft = _is_disabled(values.last("hardAntiAffinity"))
+    spread: Spread = ((NODE, "preferred" if is_soft else "required"),)
+    if not _is_disabled(values.at("topologySpreadConstraints", "enabled")):
+        spread += pods.spread
+
+    unsimulated = list(unknown_keys(values, _REDIS_HA_KEYS))
+    unsimulated += enabled_paths(values, *_REDIS_HA_UNREAD)
+    if _is_disabled(values.at("persistentVolume", "enabled")):
+        unsimulated.append(_VOLATILE)
+
+    return replace(
         pods,
         name_pattern=rf"(?:.+-)?{pods.name_pattern}",
-        spread=(
-            (NODE, "required" if hard is None or is_enabled(hard) else "preferred"),
-            *(pods.spread if spread is None or is_enabled(spread) else ()),
-        ),
+        spread=spread,
         remedy="hardAntiAffinity: true",
         hands_over="plain",
         budget=values.last("podDisruptionBudget"),
         guesses=(_NO_HAPROXY,) if is_enabled(values.at("haproxy", "enabled")) else (),
-        unsimulated=(
-            *unknown_keys(values, _REDIS_HA_KEYS),
-            *enabled_paths(values, *_REDIS_HA_UNREAD),
-            *(() if volume is None or is_enabled(volume) else (_VOLATILE,)),
-        ),
+        unsimulated=tuple(unsimulated),
     )
+
+
+def _redis_ha_files(values: Directive, release: str) -> Iterator[PodFile]:
+    """Yield the files of the ``redis-ha`` chart, whose master rejects writes without a replica."""
+    pods = _redis_ha_pods(values, release)
+
     defaults = {"min-replicas-to-write": "1", "min-replicas-max-lag": "5", "save": "900 1"}
-    server = {key: directive(mark, key, value) for key, value in defaults.items()}
+    server = {key: directive(values.mark, key, value) for key, value in defaults.items()}
     server |= {line.words[0]: line for line in values.section("redis", "config").inside}
-    texts = (
-        directive(entry.mark, key, f"{key} " + (entry.value or '""'))
-        for key, entry in server.items()
-    )
+    texts = []
+    for key, entry in server.items():
+        value = entry.value or '""'
+        texts.append(directive(entry.mark, key, f"{key} {value}"))
     yield from pod_files.redis_files(pods, parse_redis_lines(*texts))
+
     config = values.section("sentinel", "config")
     options = {
         "quorum": values.at("sentinel", "quorum") or 2,
@@ -243,19 +274,19 @@ def _cloudnative_pg_files(values: Directive, release: str) -> Iterator[PodFile]:
     zones = directive(mark, "topologyKey", ZONE)
     affinity = directive(mark, "affinity", inside=(zones, *cluster.inside_of("affinity")))
     spec = directive(mark, "spec", inside=(*defaults, *forwarded, affinity))
+
     metadata = directive(mark, "metadata", inside=cluster.each("annotations"))
     resource = directive(mark, inside=[metadata, spec])
+
+    known_keys = f"{_CLUSTER_KEYS}|{_OTHER_CLUSTER_KEYS}"
+    dropped = tuple(line for line in cluster.inside if not re.fullmatch(known_keys, line.words[0]))
     for file in cloudnative_pg_files(resource, spec, _full_name(values, release, "cluster")):
         assert file.pod_set is not None
-        dropped = tuple(
-            line
-            for line in cluster.inside
-            if not re.fullmatch(f"{_CLUSTER_KEYS}|{_OTHER_CLUSTER_KEYS}", line.words[0])
-        )
         unsimulated = file.pod_set.unsimulated
         if values.text("mode") == "replica":
             unsimulated += ("mode: replica, which accepts no writes",)
         yield file._replace(pod_set=replace(file.pod_set, dropped=dropped, unsimulated=unsimulated))
+
     for entry in values.each("poolers"):
         if entry.inside:
             yield pooler_file(entry, "instances", 1)
@@ -277,8 +308,9 @@ def _refuse_repmgr(values: Directive, release: str) -> Iterator[PodFile]:
 
 def _bitnami_mysql_files(values: Directive, release: str) -> Iterator[PodFile]:
     """Yield the files of a primary and its replicas. The ``mariadb`` chart has the same values."""
-    name, primary = _full_name(values, release, "mysql"), values.section("primary")
-    first = _bitnami_pods(f"{name}-primary", primary, "", 1)
+    name = _full_name(values, release, "mysql")
+    primary = values.section("primary")
+    first = _bitnami_pods(f"{name}-primary", primary, key="", default=1)
     replicas = _bitnami_pods(f"{name}-secondary", values.section("secondary"), "replicaCount", 1)
     pods = replace(
         replicas,
@@ -288,9 +320,12 @@ def _bitnami_mysql_files(values: Directive, release: str) -> Iterator[PodFile]:
         unsimulated=first.unsimulated or replicas.unsimulated,
         budget=None,
     )
+
     yield next(pod_files.mysql_files(pods, primary.last("configuration")))
-    options, source_option = values.at("secondary", "configuration"), f"master-host={first.pods[0]}"
-    yield from [*pod_files.mysql_files(pods, options, source_option)][1:]
+
+    options = values.at("secondary", "configuration")
+    _, *replica_files = pod_files.mysql_files(pods, options, f"master-host={first.pods[0]}")
+    yield from replica_files
 
 
 def _refuse_without_failover(values: Directive, release: str) -> Iterator[PodFile]:
@@ -312,46 +347,55 @@ _BY_NAME: Final[dict[str, Chart]] = {
 
 def _detect_chart(values: Directive) -> Chart | None:
     """Detect the chart that these values belong to. A subchart's values are under its name."""
-    name, keys = "".join(values.words[:1]), {line.words[0] for line in values.inside}
-    cluster = {line.words[0] for line in values.inside_of("cluster")}
+    name = values.words[0] if values.words else ""
+    keys = {line.words[0] for line in values.inside}
+    cluster_keys = {line.words[0] for line in values.inside_of("cluster")}
+    if cluster_keys & {"instances", "postgresql"}:
+        return _cloudnative_pg_files
+    if "pgpool" in keys:
+        return _refuse_repmgr
+
+    has_galera_keys = values.at("galera", "mariabackup") or {"galera", "rootUser"} <= keys
+    if name == "mariadb-galera" or has_galera_keys:
+        return _bitnami_galera_files
+
+    # An application's settings list the nodes; the chart counts them.
+    counts_nodes = values.text("cluster", "nodes").isdecimal()
+    if counts_nodes or (cluster_keys - {"nodes"} and "redis" in keys):
+        return _bitnami_redis_cluster_files
+
+    has_mysql_keys = "secondary" in keys or values.at("auth", "rootPassword")
+    is_mysql = has_mysql_keys or re.match("mysql|maria", name)
+    if is_mysql and values.text("architecture") == "replication":
+        return _bitnami_mysql_files
+
+    is_replicated = values.values("architecture") == ("replication",)
+    is_standalone = values.values("architecture") == ("standalone",)
     login = {line.words[0] for line in values.inside_of("auth")} & {"database", "postgresPassword"}
     is_sql = login or keys & {"readReplicas", "secondary"} or re.match("postgres|mysql|maria", name)
-    is_bitnami = values.values("architecture") in (("replication",), ("standalone",))
+    if is_sql and (is_replicated or is_standalone):
+        return _refuse_without_failover
+
+    has_redis_ha_keys = "hardAntiAffinity" in keys or values.at("redis", "masterGroupName")
+    has_sentinel_config = "replicas" in keys and values.at("sentinel", "config")
+    if name == "redis-ha" or has_redis_ha_keys or has_sentinel_config:
+        return _redis_ha_files
+
+    has_bitnami_keys = values.at("sentinel", "enabled") or values.at("replica", "replicaCount")
     is_redis = {"master", "replica", "sentinel"} & keys or name in ("redis", "valkey")
-    evidence: dict[Chart, object] = {
-        _cloudnative_pg_files: cluster & {"instances", "postgresql"},
-        _refuse_repmgr: "pgpool" in keys,
-        _bitnami_galera_files: name == "mariadb-galera"
-        or values.at("galera", "mariabackup")
-        or {"galera", "rootUser"} <= keys,
-        # An application's settings list the nodes; the chart counts them.
-        _bitnami_redis_cluster_files: values.text("cluster", "nodes").isdecimal()
-        or (cluster - {"nodes"} and "redis" in keys),
-        _bitnami_mysql_files: values.text("architecture") == "replication"
-        and (
-            "secondary" in keys
-            or re.match("mysql|maria", name)
-            or values.at("auth", "rootPassword")
-        ),
-        _refuse_without_failover: is_sql and is_bitnami,
-        _redis_ha_files: name == "redis-ha"
-        or "hardAntiAffinity" in keys
-        or values.at("redis", "masterGroupName")
-        or ("replicas" in keys and values.at("sentinel", "config")),
-        _bitnami_redis_files: values.at("sentinel", "enabled")
-        or values.at("replica", "replicaCount")
-        or (is_bitnami and (is_redis or values.values("architecture") == ("replication",))),
-    }
-    return next((chart for chart, is_evident in evidence.items() if is_evident), None)
+    if has_bitnami_keys or is_replicated or (is_standalone and is_redis):
+        return _bitnami_redis_files
+    return None
 
 
 def find_charts(values: Directive, name: str = "") -> Iterator[tuple[Chart, Directive]]:
     """Yield each known Helm chart with its values; ``name`` is the chart's name, if given."""
-    if (enabled := values.last("enabled")) is not None and not is_enabled(enabled):
+    if _is_disabled(values.last("enabled")):
         return
     if chart := _detect_chart(values) or _BY_NAME.get(name):
         yield chart, values
         return
+
     for line in values.inside:
         yield from find_charts(line)
 
@@ -362,26 +406,30 @@ def read_release_charts(resource: Directive) -> Iterator[tuple[str, Directive]]:
     for source in (spec, *spec.each("source"), *spec.each("sources")):
         chart = source.text("chart", "spec", "chart") or source.text("chart")
         helm = source.last("helm") or source
-        values = next(
-            filter(None, map(helm.last, ("valuesObject", "valuesContent", "values"))), None
-        )
+        values = helm.last("valuesObject") or helm.last("valuesContent") or helm.last("values")
         if values is not None and values.value:
             texts = read_documents(values.value, values.mark.source, values.mark.line)
             values = next(iter(texts), None)
-        files = [
-            root for name in helm.values("valueFiles") for root in _read_values_file(name, helm)
-        ]
-        if files:
-            values = reduce(overlay_settings, [*files, *filter(None, [values])])
+
+        layers = []
+        for name in helm.values("valueFiles"):
+            layers += _read_values_file(name, helm)
+        if values is not None:
+            layers.append(values)
+        if layers:
+            values = reduce(overlay_settings, layers)
+
         if chart or values is not None:
             yield chart.rpartition("/")[2], values or directive(source.mark)
 
 
 def _read_values_file(name: str, section: Directive) -> list[Directive]:
     """Read a ``$values/path`` file of Argo CD, whose path is relative to the repository root."""
-    directories = (
-        Path(section.mark.source).parents if name.startswith("$") and ".." not in name else ()
-    )
-    files = (directory / name.partition("/")[2] for directory in directories)
-    file = str(next(filter(Path.is_file, files), ""))
+    file = ""
+    if name.startswith("$") and ".." not in name:
+        relative_path = name.partition("/")[2]
+        for directory in Path(section.mark.source).parents:
+            if (directory / relative_path).is_file():
+                file = str(directory / relative_path)
+                break
     return read_documents(read_text_or_empty(file), file)[:1]

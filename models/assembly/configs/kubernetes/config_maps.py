@@ -23,13 +23,17 @@ def include_config_maps(configs: Sequence[Config], manifests: Sequence[Manifest]
     included = []
     for config in configs:
         reference = config.root.last(INCLUDE) if config.pod_set else None
-        if reference and (lines := _read_config_map(reference, manifests)):
-            included.append(lines)
-            index = config.root.inside.index(reference)
-            inside = (*config.root.inside[:index], *lines, *config.root.inside[index + 1 :])
-            expanded.append(replace(config, root=replace(config.root, inside=inside)))
-        else:
+        lines = _read_config_map(reference, manifests) if reference else ()
+        if not lines:
             expanded.append(config)
+            continue
+
+        included.append(lines)
+        inside = config.root.inside
+        index = inside.index(reference)
+        root = replace(config.root, inside=inside[:index] + lines + inside[index + 1 :])
+        expanded.append(replace(config, root=root))
+
     return [config for config in expanded if config.pod_set or config.root.inside not in included]
 
 
@@ -38,9 +42,11 @@ def _read_config_map(reference: Directive, manifests: Sequence[Manifest]) -> tup
     named = [manifest for manifest in manifests if manifest.key == ("ConfigMap", reference.value)]
     if not named:
         return ()
+
     nearest = max(named, key=lambda file: shared_path_depth(file.name, reference.mark.source))
     entry = nearest.root.section("data", INCLUDED_KEY)
     text = scalar_lines(entry.value, entry.mark, nearest.lines)
+
     try:
         files = parse_lines(text, INCLUDED_KEY, partial(parse_as, REDIS_FILES))
     except SpecError:

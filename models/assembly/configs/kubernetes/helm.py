@@ -77,22 +77,31 @@ def render(text: str, path: str, *, report_gaps: bool = True) -> Text | None:
 
     If ``report_gaps`` is false, actions that fail are not reported as gaps.
     """
-    if (directory := find_chart_directory(path)) is None:
+    directory = find_chart_directory(path)
+    if directory is None:
         return None
+
     files = ChartFiles(directory)
     if report_gaps:
         files.report_if_ignored(path)
     if "{{" not in text:
         return None
-    chart, lines, number = _Chart(files), [], 1
+
+    chart = _Chart(files)
+    lines = []
+    number = 1
     try:
-        for line in chart.run(_parse(text, marked=True)).split("\n"):
-            number = int(marker[1]) if (marker := _LINE_MARKER.search(line)) else number
+        output = chart.run(_parse(text, marked=True))
+        for line in output.split("\n"):
+            if marker := _LINE_MARKER.search(line):
+                number = int(marker[1])
             lines.append(Span(_LINE_MARKER.sub("", line), Mark(path, number, 1)))
     except RecursionError:
         chart.record_skipped("a template that includes itself")
-    for subject, number in chart.skipped.items() if report_gaps else ():
-        files.report_unevaluated(subject, Mark(path, number, 1))
+
+    if report_gaps:
+        for subject, number in chart.skipped.items():
+            files.report_unevaluated(subject, Mark(path, number, 1))
     return tuple(lines) or None
 
 
@@ -102,21 +111,34 @@ def _parse(text: str, *, marked: bool = False) -> list[_Node]:
     top: list[_Node] = []
     # The open blocks, each with the branch that is being filled.
     blocks: list[tuple[list[_Node], _Node | None]] = [(top, None)]
-    parts, number = [*_TAG.split(text), "", ""], 1  # the last text has no tag after it
+    parts = [*_TAG.split(text), "", ""]  # the last text has no tag after it
+    number = 1
+
+    # Each text is followed by the three groups of a tag.
     for position in range(0, len(parts), 4):
         preceding_text, trims, action = parts[position : position + 3]
-        plain = preceding_text.lstrip() if position and parts[position - 1] else preceding_text
+        previous_tag_trims = position > 0 and parts[position - 1]
+        plain = preceding_text.lstrip() if previous_tag_trims else preceding_text
         first_line = number + preceding_text.count("\n") - plain.count("\n")
         if trims:
             plain = plain.rstrip()
         if marked and not any(block and block.action.startswith("define") for _, block in blocks):
             plain = _add_line_markers(plain, first_line)
+
         branch, parent = blocks[-1]
-        branch.append(_Node("", plain, [], []))
+        branch.append(_Node(action="", text=plain, body=[], otherwise=[]))
         number += preceding_text.count("\n")
+
         keyword, rest = _split_keyword(action)
-        node = _Node(rest if keyword == "else" else action, "", [], [], number if marked else 0)
+        node = _Node(
+            action=rest if keyword == "else" else action,
+            text="",
+            body=[],
+            otherwise=[],
+            line=number if marked else 0,
+        )
         number += action.count("\n")
+
         if keyword in ("else", "end") and parent:
             blocks.pop()
             if rest:  # "else if" nests a block in the other branch
@@ -141,6 +163,22 @@ def _split_keyword(action: str) -> tuple[str, str]:
     return keyword, "".join(rest)
 
 
+def _assign(assignment: re.Match[str], value: Any, variables: ChainMap[str, Any]) -> list[str]:
+    """Set the variables of an assignment, and return their names.
+
+    ``:=`` declares a variable in the innermost scope; ``=`` changes it where it was declared.
+    """
+    targets, colon = assignment.groups()
+    names = re.findall(r"\$\w*", targets)
+    for name in names:
+        owners = [scope for scope in variables.maps if name in scope]
+        if owners and not colon:
+            owners[0][name] = value
+        else:
+            variables[name] = value
+    return names
+
+
 class _Chart:
     """The evaluator of a chart's templates.
 
@@ -149,9 +187,12 @@ class _Chart:
     """
 
     def __init__(self, files: ChartFiles) -> None:
-        self.directory, self.steps = files.directory, 0
+        self.directory = files.directory
+        self.steps = 0
         self.skipped: dict[str, int] = {}
-        self._line, self._is_cosmetic = 1, False
+        self._line = 1
+        self._is_cosmetic = False
+
         top = files
         while top.parent:
             top = top.parent
@@ -163,23 +204,32 @@ class _Chart:
                 "AppVersion": files.metadata.get("appVersion"),
             },
             "Release": {
-                **{"Name": top.name, "Namespace": "default", "Service": "Helm"},
-                **{"IsInstall": True, "IsUpgrade": False},
+                "Name": top.name,
+                "Namespace": "default",
+                "Service": "Helm",
+                "IsInstall": True,
+                "IsUpgrade": False,
             },
         }
+
         # Named templates are global; the chart's own are loaded last, so they take precedence.
         libraries = sorted(
             top.directory.glob("**/templates/_*"),
             key=lambda file: file.parents[1] == files.directory,
         )
-        blocks = (
-            node for file in libraries for node in _parse(read_text_or_empty(file)) if node.body
-        )
-        self.named_templates = {node.action.split()[-1].strip('"'): node.body for node in blocks}
+        self.named_templates: dict[str, list[_Node]] = {}
+        for file in libraries:
+            for node in _parse(read_text_or_empty(file)):
+                if node.body:
+                    name = node.action.split()[-1].strip('"')
+                    self.named_templates[name] = node.body
+
         self.functions = FUNCTIONS | {
-            **dict.fromkeys(("include", "template"), self._include),
+            "include": self._include,
+            "template": self._include,
             "tpl": lambda text, dot: self.run(_parse(text), dot),
-            **dict.fromkeys((".Files.Get", "$.Files.Get"), self._read_file),
+            ".Files.Get": self._read_file,
+            "$.Files.Get": self._read_file,
             "semverCompare": self._assume_version_matches,
         }
 
@@ -197,12 +247,12 @@ class _Chart:
         return read_text_or_empty(file) if file.is_relative_to(self.directory.resolve()) else ""
 
     def _include(self, name: str, dot: Any = None) -> str:
-        if name not in self.named_templates and name.endswith("name"):
+        if name in self.named_templates:
+            return self.run(self.named_templates[name], dot)
+        if name.endswith("name"):
             # Assume that a missing library chart defines this template.
             return as_text(self.root["Release"]["Name"])
-        if name not in self.named_templates:
-            raise _UnsupportedError(f"the template {name}")
-        return self.run(self.named_templates[name], dot)
+        raise _UnsupportedError(f"the template {name}")
 
     def run(self, nodes: list[_Node], dot: Any = None) -> str:
         """Return the output of a template."""
@@ -220,43 +270,37 @@ class _Chart:
             if not node.action:
                 yield node.text
                 continue
+
             keyword, rest = _split_keyword(node.action)
             is_block = keyword in _BLOCKS
             source = rest if is_block else node.action
             preceding_text = nodes[position - 1].text
             if node.line:
                 last_line = preceding_text.rpartition("\n")[2]
-                self._line, self._is_cosmetic = (
-                    node.line,
-                    bool(_COSMETIC.search(last_line + source)),
-                )
-            assigned = _ASSIGNMENT.match(source)
-            names = re.findall(r"\$\w*", assigned[1]) if assigned else []
+                self._line = node.line
+                self._is_cosmetic = bool(_COSMETIC.search(last_line + source))
+
             # A placeholder on a line of its own would break the YAML.
             is_on_own_line = re.search(r"(?:^|\n) *(?:\0\d+\0)?$", preceding_text)
             fallback = "" if is_block or is_on_own_line or "indent" in source else "<value>"
-            value = self._evaluate(
-                source[assigned.end() if assigned else 0 :], dot, variables, fallback
-            )
+            assignment = _ASSIGNMENT.match(source)
+            pipeline = source[assignment.end() :] if assignment else source
+            value = self._evaluate(pipeline, dot, variables, fallback)
+
             inner = variables.new_child() if is_block else variables
-            for name in names:
-                owners = (
-                    scope
-                    for scope in inner.maps
-                    if name in scope and not (assigned and assigned[2])
-                )
-                next(owners, inner)[name] = value
+            names = _assign(assignment, value, inner) if assignment else []
+
             if keyword == "define":
                 self.named_templates[as_text(value)] = node.body
             elif keyword == "range" and value:
-                for pair in self._range_items(value):
-                    inner.update(zip(reversed(names), reversed(pair), strict=False))
-                    yield from self._render_nodes(node.body, pair[1], inner.new_child())
+                for key, item in self._range_items(value):
+                    # A single variable gets the item; two get the key and the item.
+                    inner.update(zip(reversed(names), (item, key), strict=False))
+                    yield from self._render_nodes(node.body, item, inner.new_child())
             elif is_block:
                 subject = value if value and keyword == "with" else dot
-                yield from self._render_nodes(
-                    node.body if value else node.otherwise, subject, inner
-                )
+                branch = node.body if value else node.otherwise
+                yield from self._render_nodes(branch, subject, inner)
             elif not names:
                 yield self._format(value)
 
@@ -289,22 +333,36 @@ class _Chart:
         piped: list[Any] = []
         while True:
             function = self.functions.get(tokens[-1])
-            words, end = [], ""
             if function:
                 tokens.pop()
             prints_values = len(tokens) > 1 and tokens[-2].startswith(".Values")
-            while tokens and not (end := tokens.pop()).startswith(("|", ")")):
+
+            words = []
+            end = ""
+            while tokens:
+                end = tokens.pop()
+                if end.startswith(("|", ")")):
+                    break
                 if end == "(":
                     words.append(self._evaluate_pipeline(tokens, dot, variables))
                 else:
                     words.append(self._evaluate_operand(end, dot, variables))
+
             if function is FUNCTIONS["printf"] and prints_values and "%d" in str(words[:1]):
                 self.record_skipped("%d with a number from the values, which is a float")
-            (value,) = [function(*words, *piped)] if function else words
+
+            if function:
+                value = function(*words, *piped)
+            else:
+                (value,) = words  # ValueError unless there is exactly one operand
             if isinstance(value, str | list) and len(value) > MAX_SIZE:
                 raise ValueError
+
+            if end.startswith(")"):
+                fields = end.split(".")[1:]
+                return index(value, *fields)
             if end != "|":
-                return index(value, *end.split(".")[1:]) if end.startswith(")") else value
+                return value
             piped = [value]
 
     def _evaluate_operand(self, token: str, dot: Any, variables: ChainMap[str, Any]) -> Any:
@@ -319,12 +377,12 @@ class _Chart:
             raise _UnsupportedError(f"the function {token}")
         if token[0] not in ".$":
             return json.loads(token)
+
         name, *keys = token.split(".")
         value = variables[name] if name else dot
+        builtins = (self.root, self.root["Chart"], self.root["Release"])
         for key in filter(None, keys):
-            is_builtin = any(
-                value is table for table in (self.root, self.root["Chart"], self.root["Release"])
-            )
+            is_builtin = any(value is table for table in builtins)
             if is_builtin and key not in value:
                 self.record_skipped(token)
             value = index(value, key)

@@ -36,18 +36,21 @@ def find_chart_directory(template: str) -> Path | None:
     """Return the directory of the chart that contains this template, or None."""
     parents = Path(template).absolute().parents
     templates = next((parent for parent in parents if parent.name == "templates"), None)
-    if templates is None or not any(
-        os.path.isfile(templates.with_name(name)) for name in (VALUES, "Chart.yaml")
-    ):
+    if templates is None or not _is_chart(templates.parent):
         return None
     return templates.parent if os.path.isabs(template) else Path(os.path.relpath(templates.parent))
 
 
 def find_production_values(directory: Path) -> Path | None:
     """Return a chart's values file for production, which is applied over its defaults."""
-    return next(
-        (file for file in _find_values_files(directory) if _PRODUCTION.search(file.name)), None
-    )
+    for file in _find_values_files(directory):
+        if _PRODUCTION.search(file.name):
+            return file
+    return None
+
+
+def _is_chart(directory: Path) -> bool:
+    return os.path.isfile(directory / VALUES) or os.path.isfile(directory / "Chart.yaml")
 
 
 def _find_values_files(directory: Path) -> list[Path]:
@@ -67,18 +70,19 @@ class ChartFiles:
     """
 
     def __init__(self, directory: Path) -> None:
-        self.directory, self.metadata = directory, _load(directory / "Chart.yaml")
+        self.directory = directory
+        self.metadata = _load(directory / "Chart.yaml")
         self.name = str(self.metadata.get("name") or directory.name)
+
         is_subchart = directory.absolute().parent.name == "charts"
         outer = Path(os.path.normpath(directory / "../.."))
-        has_parent = is_subchart and any(
-            map(os.path.isfile, (outer / VALUES, outer / "Chart.yaml"))
-        )
-        self.parent = ChartFiles(outer) if has_parent else None
+        self.parent = ChartFiles(outer) if is_subchart and _is_chart(outer) else None
         self.top: Path = self.parent.top if self.parent else directory
+
         production = find_production_values(self.top)
         options = ("-f", str(production)) if production else ()
         self.remedy = f"helm template {join((str(self.top), *options))} | sengu check -"
+
         inherited = self.parent.values if self.parent else {}
         self.values: dict[str, Any] = merge_values(
             {"global": inherited.get("global") or {}},
@@ -95,7 +99,8 @@ class ChartFiles:
 
     def report_if_ignored(self, template: str) -> None:
         """Report a template that a pattern of ``.helmignore`` may exclude."""
-        file, inner = self.directory / ".helmignore", os.path.relpath(template, self.directory)
+        file = self.directory / ".helmignore"
+        inner = os.path.relpath(template, self.directory)
         for number, line in enumerate(read_text_or_empty(file).split("\n"), 1):
             pattern = line.strip().strip("/")
             if pattern and any(fnmatch(name, pattern) for name in (inner, *Path(inner).parts)):
@@ -103,20 +108,23 @@ class ChartFiles:
 
     def _load_overrides(self) -> dict[str, Any]:
         """Return the production values, or else the values that all environments share."""
-        files, overrides = _find_values_files(self.directory), {}
+        files = _find_values_files(self.directory)
+        if not files:
+            return {}
+
         if production := find_production_values(self.directory):
-            overrides, guess = _load(production), f"that {production.name} is applied"
+            overrides = _load(production)
+            guess = f"that {production.name} is applied"
         elif len(files) > 1:
             first, *others = map(_load, files)
             agreed = (key for key in first if all(other.get(key) == first[key] for other in others))
             overrides = {key: first[key] for key in agreed}
-            guess = (
-                f"that the values shared by {', '.join(file.name for file in files)} are applied"
-            )
-        elif files:
-            guess = f"that {files[0].name} is not applied"
+            names = ", ".join(file.name for file in files)
+            guess = f"that the values shared by {names} are applied"
         else:
-            return {}
+            overrides = {}
+            guess = f"that {files[0].name} is not applied"
+
         is_minor = bool(production) or not overrides
         scope = (str(self.top),)
         report_gap(Gap(guess, f"chart {self.name}", self.remedy, scope, is_minor=is_minor))
@@ -127,9 +135,12 @@ class ChartFiles:
         legacy = _load(self.directory / "requirements.yaml")
         declared = self.metadata.get("dependencies") or legacy.get("dependencies")
         mark = Mark(str(self.directory / "Chart.yaml"), 1, 1)
-        for dependency in declared if isinstance(declared, list) else ():
+
+        dependencies = declared if isinstance(declared, list) else []
+        for dependency in dependencies:
             if not isinstance(dependency, dict):
                 continue
+
             name = str(dependency.get("name"))
             directory = self.directory / "charts" / name
             if os.path.isdir(directory):
@@ -137,7 +148,8 @@ class ChartFiles:
                     self.report_unevaluated(f"{key} of the dependency {name}", mark, str(directory))
             elif PROGRAM_NAMES.search(name) and not _KNOWN_REPOSITORIES.search(str(dependency)):
                 self.report_unevaluated(f"the dependency {name}, which is not unpacked", mark)
-        names = str(declared)
+
         for archive in sorted(self.directory.glob("charts/*.tgz")):
-            if PROGRAM_NAMES.search(archive.name) and archive.name.rpartition("-")[0] not in names:
+            is_declared = archive.name.rpartition("-")[0] in str(declared)
+            if PROGRAM_NAMES.search(archive.name) and not is_declared:
                 self.report_unevaluated("a packed chart", Mark(str(archive), 1, 1))

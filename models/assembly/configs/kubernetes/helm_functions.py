@@ -38,16 +38,17 @@ def _plain_copy(value: Any, convert_large: Callable[[Any], Any] = lambda number:
         return convert_large(value)
     if isinstance(value, dict):
         return {as_text(key): _plain_copy(item, convert_large) for key, item in value.items()}
-    return (
-        [_plain_copy(item, convert_large) for item in value] if isinstance(value, list) else value
-    )
+    if isinstance(value, list):
+        return [_plain_copy(item, convert_large) for item in value]
+    return value
 
 
 def _dump(value: Any) -> str:
     from ruamel.yaml import YAML
 
-    yaml, stream = YAML(typ="safe", pure=True), io.StringIO()
+    yaml = YAML(typ="safe", pure=True)
     yaml.default_flow_style = False
+    stream = io.StringIO()
     yaml.dump(_plain_copy(value, int), stream)
     return stream.getvalue().removesuffix("...\n").strip()
 
@@ -56,11 +57,16 @@ def as_text(value: Any) -> str:
     """Format a value as a Go template would print it."""
     if value is None:
         return ""
-    if isinstance(value, float) and value.is_integer():
-        mantissa, _, exponent = f"{value:.15e}".partition("e")
-        is_large = value >= _SCIENTIFIC_FROM
-        return f"{mantissa.rstrip('0').rstrip('.')}e{exponent}" if is_large else str(int(value))
-    return str(value).lower() if isinstance(value, bool) else str(value)
+    if isinstance(value, bool):
+        return str(value).lower()
+    if not isinstance(value, float) or not value.is_integer():
+        return str(value)
+    if value < _SCIENTIFIC_FROM:
+        return str(int(value))
+
+    mantissa, _, exponent = f"{value:.15e}".partition("e")
+    mantissa = mantissa.rstrip("0").rstrip(".")
+    return f"{mantissa}e{exponent}"
 
 
 def _has_kind(kind: str, value: Any) -> bool:
@@ -74,18 +80,19 @@ def _has_kind(kind: str, value: Any) -> bool:
 def _printf(form: str, *values: Any) -> str:
     if re.search(r"%[^sdv%]", form.replace("%%", "")):
         raise ValueError
-    return re.sub(r"%[sdv%]", lambda verb: "%%" if verb[0] == "%%" else "%s", form) % (
-        *map(as_text, values),
-    )
+
+    python_form = re.sub(r"%[sdv%]", lambda verb: "%%" if verb[0] == "%%" else "%s", form)
+    return python_form % tuple(as_text(value) for value in values)
 
 
 def _merge(target: dict[str, Any], *sources: dict[str, Any]) -> dict[str, Any]:
     """Fill in the missing and empty values of a mapping, in place."""
-    for key, value in (pair for source in sources for pair in [*source.items()]):
-        if isinstance(value, dict) and isinstance(target.get(key), dict):
-            _merge(target[key], value)
-        elif not target.get(key):
-            target[key] = _plain_copy(value)
+    for source in sources:
+        for key, value in list(source.items()):
+            if isinstance(value, dict) and isinstance(target.get(key), dict):
+                _merge(target[key], value)
+            elif not target.get(key):
+                target[key] = _plain_copy(value)
     return _check_size(target)  # type: ignore[no-any-return]
 
 
@@ -117,15 +124,23 @@ def merge_values(first: Any, *others: Any) -> Any:
     """Merge mappings recursively; earlier ones take precedence."""
     if not isinstance(first, dict):
         return first
+
     tables = [table for table in (first, *others) if isinstance(table, dict)]
     keys = dict.fromkeys(key for table in tables for key in table)
-    return {key: merge_values(*(table[key] for table in tables if key in table)) for key in keys}
+    merged = {}
+    for key in keys:
+        values = [table[key] for table in tables if key in table]
+        merged[key] = merge_values(*values)
+    return merged
 
 
 def index(value: Any, *keys: Any) -> Any:
     """Look up nested keys or indices; return None for a missing key."""
     for key in keys:
-        value = value.get(key) if isinstance(value, dict) else value and value[key]
+        if isinstance(value, dict):
+            value = value.get(key)
+        elif value:
+            value = value[key]
     return value
 
 
@@ -133,42 +148,60 @@ def _indent(count: int, text: str) -> str:
     return re.sub("(?m)^", " " * min(count, 99), text)
 
 
-# fmt: off
 FUNCTIONS: Final[dict[str, Callable[..., Any]]] = {
-    "default": lambda default, value=None: value or default, "required": _required,
+    # Logic and comparison.
+    "default": lambda default, value=None: value or default,
+    "required": _required,
     **dict.fromkeys(("or", "coalesce"), lambda *values: next(filter(None, values), values[-1])),
     "and": lambda *values: next((value for value in values if not value), values[-1]),
     **dict.fromkeys(("not", "empty"), lambda value: not value),
     "ternary": lambda yes, no, condition: yes if condition else no,
-    "eq": lambda a, *others: a in others, "ne": lambda a, b: a != b,
-    "lt": lambda a, b: a < b, "le": lambda a, b: a <= b,
-    "gt": lambda a, b: a > b, "ge": lambda a, b: a >= b,
+    "eq": lambda a, *others: a in others,
+    "ne": lambda a, b: a != b,
+    "lt": lambda a, b: a < b,
+    "le": lambda a, b: a <= b,
+    "gt": lambda a, b: a > b,
+    "ge": lambda a, b: a >= b,
+    # Numbers.
     **dict.fromkeys(("int", "int64", "atoi"), lambda value: int(value or 0)),
     "float64": lambda value: float(value or 0),
-    "add": lambda *numbers: sum(map(int, numbers)), "add1": lambda a: int(a) + 1,
-    "sub": lambda a, b: int(a) - int(b), "div": lambda a, b: int(a) // int(b),
+    "add": lambda *numbers: sum(map(int, numbers)),
+    "add1": lambda a: int(a) + 1,
+    "sub": lambda a, b: int(a) - int(b),
+    "div": lambda a, b: int(a) // int(b),
     "mul": lambda *numbers: math.prod(map(int, numbers)) % 2**63,
-    "until": lambda end: [*range(end)[:1000]], "untilStep": lambda *ends: [*range(*ends)[:1000]],
-    "toString": as_text, "print": lambda *values: "".join(map(as_text, values)),
+    "until": lambda end: [*range(end)[:1000]],
+    "untilStep": lambda *ends: [*range(*ends)[:1000]],
+    # Strings.
+    "toString": as_text,
+    "print": lambda *values: "".join(map(as_text, values)),
     "printf": _printf,
     "quote": lambda value: json.dumps(as_text(value)),
     "squote": lambda value: f"'{as_text(value)}'",
     "toYaml": _dump,
-    "toJson": lambda value: json.dumps(_plain_copy(value, int)), "fromYaml": load_values,
-    "indent": _indent, "nindent": lambda count, text: "\n" + _indent(count, text),
-    "lower": str.lower, "upper": str.upper, "trim": str.strip,
+    "toJson": lambda value: json.dumps(_plain_copy(value, int)),
+    "fromYaml": load_values,
+    "indent": _indent,
+    "nindent": lambda count, text: "\n" + _indent(count, text),
+    "lower": str.lower,
+    "upper": str.upper,
+    "trim": str.strip,
     "trunc": lambda count, text: text[:count] if count >= 0 else text[count:],
-    "trimSuffix": lambda end, text: text.removesuffix(end), "contains": lambda a, b: a in b,
+    "trimSuffix": lambda end, text: text.removesuffix(end),
+    "contains": lambda a, b: a in b,
     "replace": _replace,
     "b64enc": lambda text: base64.b64encode(as_text(text).encode()).decode(),
-    "list": lambda *items: _check_size([*items]), "len": len, "merge": _merge,
+    # Lists and mappings.
+    "list": lambda *items: _check_size([*items]),
+    "len": len,
+    "merge": _merge,
     "append": lambda items, item: _check_size([*items, item]),
     "dict": lambda *items: _check_size(dict(zip(items[::2], items[1::2], strict=False))),
     **dict.fromkeys(("typeIs", "kindIs"), _has_kind),
     "omit": lambda mapping, *keys: {key: mapping[key] for key in mapping if key not in keys},
     "pick": lambda mapping, *keys: {key: mapping[key] for key in mapping if key in keys},
-    "index": index, "get": lambda mapping, key: mapping.get(key, ""),
+    "index": index,
+    "get": lambda mapping, key: mapping.get(key, ""),
     "hasKey": lambda mapping, key: key in mapping,
     "join": _join,
 }
-# fmt: on

@@ -82,139 +82,161 @@ class _Build:
     def read_kustomization(self, file: str) -> tuple[dict[str, list[Patch]], list[Patch]]:
         """Return a kustomization's resource files with all their patches, and its own patches."""
         self.used.add(file)
-        root, directory = read_yaml(read_text(Path(file)), file), Path(file).parent
+        root = read_yaml(read_text(Path(file)), file)
+        directory = Path(file).parent
         self.skipped += unknown_keys(root)
+
         resources: dict[str, list[Patch]] = {}
         patches: list[Patch] = []
-        for line in (
-            line for key in ("resources", "bases", "components") for line in root.each(key)
-        ):
+        for line in (*root.each("resources"), *root.each("bases"), *root.each("components")):
             path = os.path.normpath(directory / line.value)
             inner = (os.path.normpath(os.path.join(path, name)) for name in _NAMES)
             nested_file = next(filter(os.path.isfile, inner), None)
             if nested_file is not None and nested_file not in self.used:
                 nested, nested_patches = self.read_kustomization(nested_file)
                 resources |= nested
-                patches += nested_patches if line.words[0] == "components" else ()
+                if line.words[0] == "components":
+                    patches += nested_patches
             elif os.path.isfile(path):
                 resources[path] = []
             else:
                 reason = "is included twice" if nested_file else "was not found"
                 self.skipped.append((f"{line.value}, which {reason}", line.mark))
+
         patches += self._read_patches(root, directory)
         return {path: [*earlier, *patches] for path, earlier in resources.items()}, patches
 
     def _read_patches(self, root: Directive, directory: Path) -> Iterator[Patch]:
-        for entry in (entry for key in _PATCHES for entry in root.each(key)):
-            inline = entry.last("patch") or (entry if "\n" in entry.value else None)
-            if inline is not None:
-                text, name, offset = inline.value, inline.mark.source, inline.mark.line
-            else:
-                name, offset = os.path.normpath(directory / (entry.value or entry.text("path"))), 0
-                text = read_text(Path(name))
-                self.used.add(name)
-            if start := _OPERATIONS.match(text):
-                offset += start[0].count("\n") - 1
-                text = "ops:\n" + textwrap.indent(text[start[0].rfind("\n") + 1 :], " ")
-            exact = read_documents(text, name, offset, exact=True)
-            self.skipped += (gap for body in exact for gap in find_unknown_in_patch(entry, body))
-            for body in read_documents(text, name, offset):
-                target = entry.last("target")
-                selected = target.text("name") if target else body.text("metadata", "name")
-                yield Patch((target or body).text("kind"), selected, body, self.top)
+        for key in _PATCHES:
+            for entry in root.each(key):
+                yield from self._read_patch(entry, directory)
+
         for entry in root.each("replicas"):
             count = replace(entry.section("count"), words=("replicas", entry.text("count")))
-            body = directive(entry.mark, inside=[directive(entry.mark, "spec", inside=[count])])
-            yield Patch("", entry.text("name"), body, self.top)
+            spec = directive(entry.mark, "spec", inside=[count])
+            body = directive(entry.mark, inside=[spec])
+            yield Patch(kind="", name=entry.text("name"), body=body, overlay=self.top)
+
+    def _read_patch(self, entry: Directive, directory: Path) -> Iterator[Patch]:
+        """Yield a patch for each document of an entry, which is inline or names a file."""
+        inline = entry.last("patch") or (entry if "\n" in entry.value else None)
+        if inline is not None:
+            name = inline.mark.source
+            text = inline.value
+            offset = inline.mark.line
+        else:
+            name = os.path.normpath(directory / (entry.value or entry.text("path")))
+            text = read_text(Path(name))
+            offset = 0
+            self.used.add(name)
+
+        # A JSON Patch is a list; nest it under a key, without changing its line numbers.
+        if preamble := _OPERATIONS.match(text):
+            offset += preamble[0].count("\n") - 1
+            list_start = preamble[0].rfind("\n") + 1
+            text = "ops:\n" + textwrap.indent(text[list_start:], " ")
+
+        for body in read_documents(text, name, offset, exact=True):
+            self.skipped += find_unknown_in_patch(entry, body)
+
+        target = entry.last("target")
+        for body in read_documents(text, name, offset):
+            kind = (target or body).text("kind")
+            selected = target.text("name") if target else body.text("metadata", "name")
+            yield Patch(kind=kind, name=selected, body=body, overlay=self.top)
 
     def report_gaps(self, files: Sequence[str]) -> None:
         """Report skipped constructs, and nearby manifests not listed in any kustomization."""
         directories = {os.path.dirname(file) for file in self.used if Path(file).name in _NAMES}
         for file in files:
-            if os.path.dirname(file) in directories and file not in self.resources:
-                text = read_text_or_empty(file)
-                if re.search(r"(?m)^kind:", text) and PROGRAM_NAMES.search(text):
-                    self.skipped.append(
-                        ("a manifest that no kustomization lists", Mark(file, 1, 1))
-                    )
+            if os.path.dirname(file) not in directories or file in self.resources:
+                continue
+            text = read_text_or_empty(file)
+            if re.search(r"(?m)^kind:", text) and PROGRAM_NAMES.search(text):
+                self.skipped.append(("a manifest that no kustomization lists", Mark(file, 1, 1)))
+
+        affected = (*self.resources, *sorted(directory or "." for directory in directories))
         for subject, mark in self.skipped:
-            report_unevaluated(
-                subject,
-                mark,
-                self.top,
-                (*self.resources, *sorted(directory or "." for directory in directories)),
-            )
+            report_unevaluated(subject, mark, self.top, affected)
+
+    def may_differ_from(self, other: _Build) -> bool:
+        """Return whether this build has gaps, or either one patches a resource of ``other``."""
+        if self.skipped:
+            return True
+        return any(self.resources.get(name) or patches for name, patches in other.resources.items())
 
 
 def read_overlays(files: Sequence[str]) -> Overlays:
     """Resolve each top-level kustomization to its resource files and their patches."""
-    overlays, files = Overlays(), [*map(os.path.normpath, files)]
-    builds: dict[str, _Build] = {}
-    for file in (file for file in files if Path(file).name in _NAMES):
-        build = _Build(file)
-        try:
-            build.resources = build.read_kustomization(file)[0]
-            builds[file] = build
-        except SpecError as error:
-            mark = Mark(error.file, error.line or 1, 1)
-            report_unevaluated("a kustomization with an unreadable file", mark, file, ())
+    files = [os.path.normpath(file) for file in files]
+    builds = _read_builds(files)
     included = {other for file, build in builds.items() for other in build.used - {file}}
     known = {file for build in builds.values() for file in (*build.used, *build.resources)}
+
+    overlays = Overlays()
     chosen: dict[str, _Build] = {}
     for file in sort_production_first(builds.keys() - included):
         build = builds[file]
-        conflicting = [chosen[name] for name in build.resources if name in chosen]
-        if conflicting and (
-            build.skipped
-            or any(
-                build.resources.get(name) or patches
-                for name, patches in conflicting[0].resources.items()
-            )
-        ):
+        rival = next((chosen[name] for name in build.resources if name in chosen), None)
+        if rival and build.may_differ_from(rival):
             overlays.skipped[file] = (
                 "another overlay of the same resources; to read it, pass only its directory"
             )
-            guess = f"that the overlay {Path(conflicting[0].top).parent} is deployed"
-            report_gap(
-                Gap(
-                    guess,
-                    "to choose another, pass only that overlay",
-                    scope=(*build.resources,),
-                    is_minor=True,
-                )
-            )
+            guess = f"that the overlay {Path(rival.top).parent} is deployed"
+            hint = "to choose another, pass only that overlay"
+            report_gap(Gap(guess, hint, scope=tuple(build.resources), is_minor=True))
         else:
             chosen |= dict.fromkeys(build.resources, build)
             overlays.patches |= build.resources
             build.report_gaps([file for file in files if file not in known])
-        overlays.used |= build.used if build.resources else set()
-    unused = (
-        name for file in overlays.skipped for name in builds[file].resources if name not in chosen
-    )
-    overlays.skipped |= dict.fromkeys([*unused], "a resource of another overlay")
+        if build.resources:
+            overlays.used |= build.used
+
+    for file in list(overlays.skipped):
+        for name in builds[file].resources:
+            if name not in chosen:
+                overlays.skipped[name] = "a resource of another overlay"
     return overlays
+
+
+def _read_builds(files: Sequence[str]) -> dict[str, _Build]:
+    """Read the kustomizations among these files, and report those that cannot be read."""
+    builds = {}
+    for file in files:
+        if Path(file).name not in _NAMES:
+            continue
+
+        build = _Build(file)
+        try:
+            build.resources, _ = build.read_kustomization(file)
+        except SpecError as error:
+            mark = Mark(error.file, error.line or 1, 1)
+            report_unevaluated("a kustomization with an unreadable file", mark, file, ())
+        else:
+            builds[file] = build
+    return builds
 
 
 def apply_patches(resource: Directive, patches: Sequence[Patch]) -> Directive:
     """Apply the patches that select a resource, and return the result."""
-    kind, name = resource.text("kind"), resource.text("metadata", "name")
+    kind = resource.text("kind")
+    name = resource.text("metadata", "name")
     for patch in patches:
         if patch.kind not in ("", kind) or patch.name not in ("", ".*", name):
             continue
+
         if not patch.body.last("ops"):
             spec = (line for line in patch.body.inside if line.words[0] != "metadata")
             body = replace(patch.body, inside=tuple(spec))
             is_custom = "." in resource.text("apiVersion").replace(".k8s.io", "")
             for line in _find_ambiguous_lists(resource, body, is_custom=is_custom):
-                report_unevaluated(
-                    f"a patch of the list {line.words[0]}",
-                    line.mark,
-                    patch.overlay,
-                    (resource.mark.source,),
-                )
+                subject = f"a patch of the list {line.words[0]}"
+                report_unevaluated(subject, line.mark, patch.overlay, (resource.mark.source,))
             resource = _merge_patch(resource, body)
+
         for operation in patch.body.each("ops"):
-            resource = _apply_operation(resource, operation.text("path").split("/")[1:], operation)
+            path = operation.text("path").split("/")[1:]
+            resource = _apply_operation(resource, path, operation)
     return resource
 
 
@@ -223,18 +245,22 @@ def _find_ambiguous_lists(
 ) -> Iterator[Directive]:
     """Yield the lists that `_merge_patch` merges by ``name`` but Kustomize does not."""
     for key in dict.fromkeys(line.words[0] for line in patch.inside):
-        old, new = [*base.each(key)], [*patch.each(key)]
+        old = list(base.each(key))
+        new = list(patch.each(key))
         if not old or not all(line.inside for line in (*old, *new)):
             continue
-        is_list = max(len(old), len(new)) > 1 or key.endswith(
-            ("Mounts", "From", "Terms", "Execution")
-        )
+
+        has_several_items = len(old) > 1 or len(new) > 1
+        has_list_name = key.endswith(("Mounts", "From", "Terms", "Execution"))
+        is_custom_list = is_custom and new[0].last("name") and key.endswith("s")
         if key in MERGED_BY_NAME and not is_custom:
             items = {line.text("name"): line for line in old}
-            for line in (line for line in new if line.text("name") in items):
-                yield from _find_ambiguous_lists(items[line.text("name")], line, is_custom=False)
-        elif is_list or (is_custom and new[0].last("name") and key.endswith("s")):
-            yield from new[: key not in ("ports", "tolerations", "volumeClaimTemplates")]
+            for line in new:
+                if item := items.get(line.text("name")):
+                    yield from _find_ambiguous_lists(item, line, is_custom=False)
+        elif has_several_items or has_list_name or is_custom_list:
+            if key not in ("ports", "tolerations", "volumeClaimTemplates"):
+                yield new[0]
         else:
             yield from _find_ambiguous_lists(old[0], new[0], is_custom=is_custom)
 
@@ -246,34 +272,45 @@ def _merge_patch(base: Directive, patch: Directive) -> Directive:
     """
     inside = [*base.inside]
     for key in dict.fromkeys(line.words[0] for line in patch.inside):
-        old, new = [*base.each(key)], [*patch.each(key)]
+        merged = _merge_items(list(base.each(key)), list(patch.each(key)))
         inside = [line for line in inside if line.words[0] != key]
-        items = {line.text("name"): line for line in old}
-        if len(items) == len(old) and all(line.inside for line in (*old, *new)):
-            for line in new:
-                name = (
-                    line.text("name") if len(old) != 1 or line.last("name") else next(iter(items))
-                )
-                items[name] = _merge_patch(items[name], line) if name in items else line
-            new = [*items.values()]
-        inside += (line for line in new if line.value not in ("null", "~"))
+        inside += [line for line in merged if line.value not in ("null", "~")]
     return replace(base, inside=tuple(inside))
+
+
+def _merge_items(old: list[Directive], new: list[Directive]) -> list[Directive]:
+    items = {line.text("name"): line for line in old}
+    have_unique_names = len(items) == len(old)
+    if not have_unique_names or not all(line.inside for line in old + new):
+        return new
+
+    for line in new:
+        # An item without a name patches the only existing one.
+        patches_only_item = len(old) == 1 and not line.last("name")
+        name = old[0].text("name") if patches_only_item else line.text("name")
+        items[name] = _merge_patch(items[name], line) if name in items else line
+    return list(items.values())
 
 
 def _apply_operation(base: Directive, path: Sequence[str], operation: Directive) -> Directive:
     """Apply one JSON Patch operation; a number in its path selects a list item."""
     if not path or operation.text("op") not in ("add", "replace", "remove"):
         return base
+
     key, *rest = path
     items = [*base.each(key)]
     chosen = slice(None)
     if rest and (rest[0].isdecimal() or rest[0] == "-"):
         index = len(items) if rest[0] == "-" else int(rest[0])
         rest = rest[1:]
-        chosen = slice(index, index + (bool(rest) or operation.text("op") != "add"))
+        is_insertion = not rest and operation.text("op") == "add"
+        chosen = slice(index, index) if is_insertion else slice(index, index + 1)
+
     if rest:
         items[chosen] = [_apply_operation(item, rest, operation) for item in items[chosen]]
     else:
         values = operation.each("value")
         items[chosen] = [replace(line, words=(key, *line.words[1:])) for line in values]
-    return replace(base, inside=(*(line for line in base.inside if line.words[0] != key), *items))
+
+    others = [line for line in base.inside if line.words[0] != key]
+    return replace(base, inside=tuple(others + items))

@@ -33,9 +33,10 @@ _OPERATIONS: Final = ("add", "replace", "remove", "test")
 
 def report_unevaluated(subject: str, mark: Mark, overlay: str, files: tuple[str, ...]) -> None:
     """Report a construct of an overlay that may change any setting in these files."""
-    remedy = f"kubectl kustomize {quote(str(Path(overlay).parent))} | sengu check -"
+    directory = quote(str(Path(overlay).parent))
+    gap = unevaluated_gap(subject, mark, f"kubectl kustomize {directory} | sengu check -")
     scope = () if PROGRAM_NAMES.search(subject) else files
-    report_gap(replace(unevaluated_gap(subject, mark, remedy), scope=scope, affects=files))
+    report_gap(replace(gap, scope=scope, affects=files))
 
 
 def unknown_keys(kustomization: Directive) -> Iterator[tuple[str, Mark]]:
@@ -45,10 +46,12 @@ def unknown_keys(kustomization: Directive) -> Iterator[tuple[str, Mark]]:
         if key == "images":
             is_harmless = not PROGRAM_NAMES.search(f"{line.text('name')} {line.text('newName')}")
         elif key == "secretGenerator":
-            has_files = any(map(line.last, ("files", "envs", "env")))
-            is_harmless = not has_files and all(map(_CREDENTIAL.match, line.values("literals")))
+            has_files = any(line.last(source) for source in ("files", "envs", "env"))
+            has_only_credentials = all(_CREDENTIAL.match(text) for text in line.values("literals"))
+            is_harmless = not has_files and has_only_credentials
         else:
             is_harmless = _KEYS.fullmatch(key) is not None
+
         if not is_harmless:
             yield key, line.mark
 
@@ -58,14 +61,20 @@ def find_unknown_in_patch(entry: Directive, body: Directive) -> Iterator[tuple[s
     for line in entry.inside:
         if line.words[0] not in ("path", "patch", "target"):
             yield f"{line.words[0]} of a patch", line.mark
+
     for line in entry.inside_of("target"):
-        is_literal = line.words[0] in ("kind", "name") and re.fullmatch(r"[\w-]+|\.\*", line.value)
-        if not (is_literal or line.words[0] in ("group", "version")):
-            yield f"the selector {line.words[0]}", line.mark
+        key = line.words[0]
+        is_literal = key in ("kind", "name") and re.fullmatch(r"[\w-]+|\.\*", line.value)
+        if not is_literal and key not in ("group", "version"):
+            yield f"the selector {key}", line.mark
+
     for operation in body.each("ops"):
+        verb = operation.text("op")
         path = operation.text("path")
-        if operation.text("op") not in _OPERATIONS or ("~" in path and "/metadata/" not in path):
-            yield f"the operation {operation.text('op')} {path}", operation.mark
+        has_relevant_escape = "~" in path and "/metadata/" not in path
+        if verb not in _OPERATIONS or has_relevant_escape:
+            yield f"the operation {verb} {path}", operation.mark
+
     for line in body.everywhere():
         if line.words and (line.words[0].startswith("$") or line.value == "[]"):
             yield f"{line.words[0]}: {line.value}", line.mark

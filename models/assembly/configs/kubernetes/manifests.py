@@ -49,6 +49,7 @@ _SEARCHED_KINDS: Final = re.compile(
 )
 """Kinds that are searched for settings."""
 
+_POD_KINDS: Final = "ConfigMap|Secret|Service|Pod|Job|StatefulSet|Deployment.*|Replica.+"
 _WORKLOADS: Final = "StatefulSet|Deployment.*|Replica(?:Set|tionController)|Job"
 _RELEASES: Final = ("HelmRelease", "HelmChart", "Application")
 _PATCHES: Final = ("patches", "patchesStrategicMerge", "patchesJson6902", "replicas", "helmCharts")
@@ -73,50 +74,60 @@ class Manifest(Config):
 
 def pod_manifests(resources: Iterable[Directive], name: str, text: str) -> list[Config]:
     """Return the workloads in a file, and the objects that they may refer to."""
-    lines, kinds = (
-        text.split("\n"),
-        "ConfigMap|Secret|Service|Pod|Job|StatefulSet|Deployment.*|Replica.+",
-    )
-    # The pods and ReplicaSets of a running workload are counted with that workload.
-    return [
-        Manifest(MANIFESTS, name, resource, lines=lines)
-        for resource in resources
-        if re.fullmatch(kinds, resource.text("kind")) and resource.last("metadata")
-        if not re.fullmatch(_WORKLOADS, resource.text("metadata", "ownerReferences", "kind"))
-    ]
+    lines = text.split("\n")
+    manifests: list[Config] = []
+    for resource in resources:
+        is_relevant = re.fullmatch(_POD_KINDS, resource.text("kind")) and resource.last("metadata")
+        # The pods and ReplicaSets of a running workload are counted with that workload.
+        is_owned = re.fullmatch(_WORKLOADS, resource.text("metadata", "ownerReferences", "kind"))
+        if is_relevant and not is_owned:
+            manifests.append(Manifest(MANIFESTS, name, resource, lines=lines))
+    return manifests
 
 
 def render_documents(
     text: str, name: str, unread: list[SpecError]
 ) -> tuple[list[Directive], int | None]:
     """Return the documents of a file, and the line number of the first unresolved template tag."""
-    errors: list[SpecError] = []
     kinds = IS_MANIFEST.findall(text)
-    if output := render(
-        text, name, report_gaps=not (kinds and all(map(_IRRELEVANT_KINDS.fullmatch, kinds)))
-    ):
-        documents = [
-            _restore_source_lines(part, output)
-            for part in parse_documents(join_lines(output), name, errors)
-        ]
-        if not errors:
-            unresolved_lines = (
-                line.mark.line for line in output if re.match(r"(?!.*checksum).*<value>", line.text)
-            )
-            return documents or [_make_stub(Mark(name, 1, 1), "List")], next(unresolved_lines, None)
-        if directory := find_chart_directory(name):
-            ChartFiles(directory).report_unevaluated(
-                "a template whose output is not valid YAML", Mark(name, 1, 1)
-            )
+    is_irrelevant = bool(kinds) and all(_IRRELEVANT_KINDS.fullmatch(kind) for kind in kinds)
+    output = render(text, name, report_gaps=not is_irrelevant)
+    if not output:
+        return _parse_unrendered(text, name, unread)
+
+    errors: list[SpecError] = []
+    parsed = parse_documents(join_lines(output), name, errors)
+    documents = [_restore_source_lines(document, output) for document in parsed]
+    start = Mark(name, 1, 1)
+    if not errors:
+        return documents or [_make_stub(start, "List")], _find_unresolved_line(output)
+
+    if directory := find_chart_directory(name):
+        ChartFiles(directory).report_unevaluated("a template whose output is not valid YAML", start)
+    return _parse_unrendered(text, name, unread)
+
+
+def _find_unresolved_line(output: Text) -> int | None:
+    for line in output:
+        if re.match(r"(?!.*checksum).*<value>", line.text):
+            return line.mark.line
+    return None
+
+
+def _parse_unrendered(
+    text: str, name: str, unread: list[SpecError]
+) -> tuple[list[Directive], int | None]:
+    """Like `render_documents`, but strip any template tags instead of evaluating them."""
     # Flux and envsubst fill in the default of a variable that the cluster does not set.
-    stripped, template = strip_template(
-        re.sub(r"(?m)(?<=: )\"?\$\{\w+:[-=](\d+)\}\"?$", r"\1", text)
-    )
+    with_defaults = re.sub(r"(?m)(?<=: )\"?\$\{\w+:[-=](\d+)\}\"?$", r"\1", text)
+    stripped, template_line = strip_template(with_defaults)
+    documents = list(parse_documents(stripped, name, unread))
+
     # A template often wraps the whole file in a condition.
-    texts = (stripped, strip_template(text, keep_conditionals=True).text)
-    return next(
-        filter(None, ([*parse_documents(part, name, unread)] for part in texts)), []
-    ), template
+    if not documents:
+        with_conditionals = strip_template(text, keep_conditionals=True).text
+        documents = list(parse_documents(with_conditionals, name, unread))
+    return documents, template_line
 
 
 def _make_stub(mark: Mark, kind: str) -> Directive:
@@ -124,10 +135,10 @@ def _make_stub(mark: Mark, kind: str) -> Directive:
 
 
 def _restore_source_lines(line: Directive, output: Text) -> Directive:
-    mark = replace(line.mark, line=output[min(line.mark.line, len(output)) - 1].mark.line)
-    return Directive(
-        line.words, mark, tuple(_restore_source_lines(inner, output) for inner in line.inside)
-    )
+    output_line = output[min(line.mark.line, len(output)) - 1]
+    mark = replace(line.mark, line=output_line.mark.line)
+    children = tuple(_restore_source_lines(child, output) for child in line.inside)
+    return Directive(line.words, mark, children)
 
 
 def expand_items(manifest: Directive) -> list[Directive]:
@@ -158,21 +169,31 @@ def parse_documents(text: str, name: str, errors: list[SpecError]) -> Iterator[D
 def build_pod_files(resource: Directive) -> Iterator[PodFile]:
     """Yield the files of a resource's pods, or the resource itself if it configures other pods."""
     yield from translate_resource(resource)
-    kind, words = kind_of(resource)[1], [line.words for line in resource.everywhere() if line.words]
+
     release = resource.text("spec", "releaseName") or resource_name(resource)
     for chart, values in _find_release_charts(resource):
         yield from chart(values, release)
-    images = (line[-1] for line in words if line[0] == "image")
-    if (
-        kind in ("PodDisruptionBudget", "StatefulSet", "Pooler")
-        or (kind == "Deployment" and any(map(_STORE_IMAGES.search, images)))
-        or any(_OPERATOR_KEYS.fullmatch(line[0]) for line in words)
-    ):
+
+    if _affects_other_pods(resource):
         yield PodFile(MANIFESTS, resource)
 
 
+def _affects_other_pods(resource: Directive) -> bool:
+    kind = resource.text("kind")
+    if kind in ("PodDisruptionBudget", "StatefulSet", "Pooler"):
+        return True
+
+    settings = [line.words for line in resource.everywhere() if line.words]
+    images = (words[-1] for words in settings if words[0] == "image")
+    if kind == "Deployment" and any(_STORE_IMAGES.search(image) for image in images):
+        return True
+    return any(_OPERATOR_KEYS.fullmatch(words[0]) for words in settings)
+
+
 def _find_release_charts(resource: Directive) -> Iterator[tuple[Chart, Directive]]:
-    for name, values in read_release_charts(resource) if kind_of(resource)[1] in _RELEASES else ():
+    if resource.text("kind") not in _RELEASES:
+        return
+    for name, values in read_release_charts(resource):
         yield from find_charts(values, name)
 
 
@@ -180,18 +201,16 @@ def find_unknown_kinds(documents: Iterable[Directive]) -> list[str]:
     """List the distinct kinds that are not read but could change a result."""
     kinds: dict[str, None] = {}
     for document in documents:
-        kind = kind_of(document)[1]
+        kind = document.text("kind")
+        is_standard = _IRRELEVANT_KINDS.fullmatch(kind) or _SEARCHED_KINDS.fullmatch(kind)
         if kind in ("Kustomization", "Component"):
             if any(map(document.last, _PATCHES)):
                 kinds["patches of a Kustomization: pass the output of kubectl kustomize"] = None
         elif kind in _RELEASES:
             if not any(_find_release_charts(document)):
                 kinds[f"{kind}s of unsupported charts"] = None
-        elif not (
-            kind_of(document) in RESOURCES
-            or _IRRELEVANT_KINDS.fullmatch(kind)
-            or _SEARCHED_KINDS.fullmatch(kind)
-        ):
+        elif not is_standard and kind_of(document) not in RESOURCES:
             kinds[kind] = None
+
         kinds |= dict.fromkeys(find_unknown_kinds(document.each("items")))
     return [*kinds]

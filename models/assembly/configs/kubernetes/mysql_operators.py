@@ -53,31 +53,37 @@ def percona_files(resource: Directive, spec: Directive, name: str) -> Iterator[P
     """
     pxc = spec.section("pxc")
     pods = numbered_pod_set("mysql", f"{name}-pxc", pxc, "size", 3)
-    if not (
-        is_enabled(spec.last("allowUnsafeConfigurations"))
-        or is_enabled(spec.at("unsafeFlags", "pxcSize"))
-    ):
-        pods = replace(pods, pods=pod_names(pods.group, 3 if len(pods.pods) < 4 else 5))
+    unsafe_switches = (spec.last("allowUnsafeConfigurations"), spec.at("unsafeFlags", "pxcSize"))
+    if not any(is_enabled(switch) for switch in unsafe_switches):
+        safe_size = 3 if len(pods.pods) < 4 else 5
+        pods = replace(pods, pods=pod_names(pods.group, safe_size))
+
     key = pxc.text("affinity", "antiAffinityTopologyKey") or NODE
     if key != "none" and not pxc.at("affinity", "advanced"):
         pods = replace(pods, spread=(*pods.spread, (key, "required")))
-    unknown = (key for section in (spec, pxc) for key in unknown_keys(section, _HARMLESS))
-    haproxy, proxysql = spec.section("haproxy"), spec.section("proxysql")
-    custom = (
-        f"{proxy.words[0]}.configuration"
-        for proxy in (haproxy, proxysql)
-        if proxy.last("configuration")
-    )
-    yield from galera_files(
-        replace(pods, unsimulated=(*unknown, *custom), guesses=_RECOVERY), pxc.last("configuration")
-    )
+
+    unsimulated = [*unknown_keys(spec, _HARMLESS), *unknown_keys(pxc, _HARMLESS)]
+    for proxy in ("haproxy", "proxysql"):
+        if spec.at(proxy, "configuration"):
+            unsimulated.append(f"{proxy}.configuration")
+    pods = replace(pods, unsimulated=tuple(unsimulated), guesses=_RECOVERY)
+
+    yield from galera_files(pods, pxc.last("configuration"))
+    yield from _percona_proxy_files(spec, name, pods)
+
+
+def _percona_proxy_files(spec: Directive, name: str, pods: PodSet) -> Iterator[PodFile]:
+    haproxy = spec.section("haproxy")
+    proxysql = spec.section("proxysql")
+
     first, *backups = pods.pods
     if is_enabled(haproxy.last("enabled")):
         servers = "".join(f"server {pod} {pod}:3306 backup\n" for pod in reversed(backups))
         text = f"{_HAPROXY}server {first} {first}:3306 on-marked-up shutdown-backup-sessions\n"
         yield from proxy_files(HAPROXY_FILES, text + servers, f"{name}-haproxy", haproxy, "size")
     elif is_enabled(proxysql.last("enabled")):
-        text = "mysql_servers=(" + ",".join(f'{{address="{pod}"}}' for pod in pods.pods) + ")"
+        servers = ",".join(f'{{address="{pod}"}}' for pod in pods.pods)
+        text = f"mysql_servers=({servers})"
         yield from proxy_files(PROXYSQL_FILES, text, f"{name}-proxysql", proxysql, "size")
 
 
@@ -88,31 +94,36 @@ def innodb_cluster_files(resource: Directive, spec: Directive, name: str) -> Ite
     """
     servers = replace(spec, inside=tuple(line for line in spec.inside if line.words != ("router",)))
     pods = numbered_pod_set("mysql", name, servers, "instances", 1)
-    seeds = f"group_replication_group_seeds={','.join(f'{pod}:3306' for pod in pods.pods)}"
-    aborts = "group_replication_exit_state_action=ABORT_SERVER"
     pods = replace(pods, unsimulated=unknown_keys(spec, _HARMLESS), guesses=_RECOVERY)
-    yield from pod_files.mysql_files(
-        pods, spec.last("mycnf"), seeds, aborts, "super_read_only=${SHELL}"
+
+    seeds = ",".join(f"{pod}:3306" for pod in pods.pods)
+    defaults = (
+        f"group_replication_group_seeds={seeds}",
+        "group_replication_exit_state_action=ABORT_SERVER",
+        "super_read_only=${SHELL}",
     )
-    if (router := spec.section("router")).text("instances") != "0":
-        yield from proxy_files(
-            ROUTER_FILES, "[metadata_cache:group]", f"{name}-router", router, "instances"
-        )
+    yield from pod_files.mysql_files(pods, spec.last("mycnf"), *defaults)
+
+    router = spec.section("router")
+    if router.text("instances") != "0":
+        text = "[metadata_cache:group]"
+        yield from proxy_files(ROUTER_FILES, text, f"{name}-router", router, "instances")
 
 
 def mariadb_files(resource: Directive, spec: Directive, name: str) -> Iterator[PodFile]:
     """Yield the files of a mariadb-operator resource. Only Galera mode is simulated."""
     if not is_enabled(spec.at("galera", "enabled")):
         raise spec.mark.error("mariadb-operator is simulated only with galera.enabled")
+
     pods = numbered_pod_set("mysql", name, spec, "replicas", 1)
-    if is_enabled(
-        spec.at("affinity", "antiAffinityEnabled") or spec.at("affinity", "enableAntiAffinity")
-    ):
+    affinity = spec.section("affinity")
+    if is_enabled(affinity.last("antiAffinityEnabled") or affinity.last("enableAntiAffinity")):
         pods = replace(pods, spread=(*pods.spread, (NODE, "required")))
+
     guess = "that clients try each Galera node (its primary Service and MaxScale are not simulated)"
     pods = replace(pods, unsimulated=unknown_keys(spec, _HARMLESS), guesses=(guess, *_RECOVERY))
-    options = ";".join(
-        "=".join(line.words) for line in spec.section("galera").inside_of("providerOptions")
-    )
+
+    option_lines = spec.section("galera").inside_of("providerOptions")
+    options = ";".join("=".join(line.words) for line in option_lines)
     provider = [f'wsrep_provider_options="{options}"'] if options else []
     yield from galera_files(pods, spec.last("myCnf"), *provider)

@@ -65,24 +65,32 @@ Sources: ``PostgresSpec`` in Zalando's ``postgresql_type.go``, ``PostgresCluster
 def cloudnative_pg_files(resource: Directive, spec: Directive, name: str) -> Iterator[PodFile]:
     """Yield the file of a CloudNativePG cluster. By default, pods prefer separate nodes."""
     pods = numbered_pod_set("postgresql", name, spec, "instances", 1, first=1)
+
     affinity = spec.section("affinity")
     anti_affinity: Spread = ()
-    if (switch := affinity.last("enablePodAntiAffinity")) is None or is_enabled(switch):
+    switch = affinity.last("enablePodAntiAffinity")
+    if switch is None or is_enabled(switch):
         is_required = affinity.values("podAntiAffinityType") == ("required",)
         key = (NODE, *affinity.values("topologyKey"))[-1]  # a chart's default comes first
         anti_affinity = ((key, "required" if is_required else "preferred"),)
-    budget = spec.last("enablePDB")
+
     running = resource.values("status", "instanceNames")
     primaries = resource.values("status", "currentPrimary")
     names = running if len(running) == len(pods.pods) else pods.pods
+    primary_first = sorted(map(as_name, names), key=lambda pod: pod not in primaries)
+
+    scale_up_setting = pods.scale_up_setting
+    if scale_up_setting:
+        scale_up_setting += "; or, only to drain its node, enablePDB: false"
+
+    budget = spec.last("enablePDB")
     pods = replace(
         pods,
-        pods=tuple(sorted(map(as_name, names), key=lambda pod: pod not in primaries)),
+        pods=tuple(primary_first),
         spread=(*pods.spread, *anti_affinity),
         remedy="affinity: {enablePodAntiAffinity: true, podAntiAffinityType: required}",
         hands_over="safely" if budget is None or is_enabled(budget) else "",
-        scale_up_setting=pods.scale_up_setting
-        and f"{pods.scale_up_setting}; or, only to drain its node, enablePDB: false",
+        scale_up_setting=scale_up_setting,
         labels={"cnpg.io/cluster": name},
         unsimulated=enabled_paths(resource, *UNSIMULATED),
     )
@@ -92,16 +100,15 @@ def cloudnative_pg_files(resource: Directive, spec: Directive, name: str) -> Ite
 def _patroni_files(pods: PodSet, dynamic: list[Directive]) -> Iterator[PodFile]:
     """Yield Patroni's files. All three operators enable ``pg_rewind``."""
     mark = pods.mark
-    postgresql = [
-        line for section in dynamic if section.words[0] == "postgresql" for line in section.inside
-    ]
-    postgresql_section = directive(
-        mark, "postgresql", inside=[directive(mark, "use_pg_rewind", "true"), *postgresql]
-    )
-    dcs = directive(mark, "dcs", inside=[*dynamic, postgresql_section])
-    return pod_files.patroni_files(
-        pods, [directive(mark, "kubernetes"), directive(mark, "bootstrap", inside=[dcs])]
-    )
+    settings = [directive(mark, "use_pg_rewind", "true")]
+    for section in dynamic:
+        if section.words[0] == "postgresql":
+            settings += section.inside
+
+    postgresql = directive(mark, "postgresql", inside=settings)
+    dcs = directive(mark, "dcs", inside=[*dynamic, postgresql])
+    bootstrap = directive(mark, "bootstrap", inside=[dcs])
+    return pod_files.patroni_files(pods, [directive(mark, "kubernetes"), bootstrap])
 
 
 def _zalando_files(resource: Directive, spec: Directive, name: str) -> Iterator[PodFile]:
@@ -112,10 +119,13 @@ def _zalando_files(resource: Directive, spec: Directive, name: str) -> Iterator[
         labels={"application": "spilo", "cluster-name": name},
         unsimulated=unknown_keys(spec, _ZALANDO_KEYS),
     )
+
     # ``TEMPLATE`` in Spilo's ``configure_spilo.py``; Patroni's own default is 1 MiB.
     lag = directive(pods.mark, "maximum_lag_on_failover", 32 * 2**20)
     yield from _patroni_files(pods, [lag, *spec.inside_of("patroni"), *spec.each("postgresql")])
-    switch, section = spec.last("enableConnectionPooler"), spec.last("connectionPooler")
+
+    switch = spec.last("enableConnectionPooler")
+    section = spec.last("connectionPooler")
     if is_enabled(switch) or (switch is None and section is not None):
         yield pooler_file(section or switch or spec, "numberOfInstances", 2)
 
@@ -124,50 +134,59 @@ def pooler_file(section: Directive, key: str, default: int) -> PodFile:
     """Represent a PgBouncer deployment as a CloudNativePG ``Pooler`` resource."""
     mark = (section.last(key) or section).mark
     count = directive(mark, "instances", read_int(section.last(key), default))
-    inside = directive(mark, "kind", "Pooler"), directive(mark, "spec", inside=[count])
-    return PodFile(MANIFESTS, directive(mark, inside=inside))
+    kind = directive(mark, "kind", "Pooler")
+    spec = directive(mark, "spec", inside=[count])
+    return PodFile(MANIFESTS, directive(mark, inside=[kind, spec]))
 
 
 def _crunchy_files(resource: Directive, spec: Directive, name: str) -> Iterator[PodFile]:
     """Yield the files of a Crunchy cluster. The operator sets ``ttl`` and ``loop_wait`` itself."""
-    sets = [*spec.each("instances")] or [spec]
     overwritten = {"ttl": "leaderLeaseDurationSeconds", "loop_wait": "syncPeriodSeconds"}
     patroni = spec.section("patroni")
-    written = patroni.inside_of("dynamicConfiguration")
-    dynamic = [item for item in written if item.words[0] not in overwritten]
+
+    dynamic = []
+    unsimulated = list(unknown_keys(spec, _CRUNCHY_KEYS))
+    for setting in patroni.inside_of("dynamicConfiguration"):
+        key = setting.words[0]
+        if field := overwritten.get(key):
+            unsimulated.append(f"{key}, which the operator overwrites with patroni.{field}")
+        else:
+            dynamic.append(setting)
     for key, field in overwritten.items():
-        dynamic += (directive(line.mark, key, line.value) for line in patroni.each(field))
-    spread: Spread = (*PREFERS_NODES, (ZONE, "preferred"))
-    pods = PodSet(
-        "postgresql",
-        name,
-        pod_names(name, sum(pod_count(pod_set.last("replicas"), 1) for pod_set in sets)),
-        (sets[0].last("replicas") or sets[0]).mark,
+        dynamic += [directive(line.mark, key, line.value) for line in patroni.each(field)]
+
+    pods = _crunchy_pods(spec, name, tuple(unsimulated))
+    yield from _patroni_files(pods, dynamic)
+    if section := spec.at("proxy", "pgBouncer"):
+        yield pooler_file(section, "replicas", 1)
+
+
+def _crunchy_pods(spec: Directive, name: str, unsimulated: tuple[str, ...]) -> PodSet:
+    """Return the pods of all instance sets of a Crunchy cluster."""
+    sets = list(spec.each("instances")) or [spec]
+    count = sum(pod_count(entry.last("replicas"), 1) for entry in sets)
+
+    spread: Spread = tuple(pair for entry in sets for pair in read_spread(entry))
+    if not is_enabled(spec.last("disableDefaultPodScheduling")):
+        spread = (*spread, *PREFERS_NODES, (ZONE, "preferred"))
+
+    are_all_pinned = all(read_allowed_zones(entry) for entry in sets)
+    zones = read_allowed_zones(directive(spec.mark, inside=sets)) if are_all_pinned else ()
+
+    return PodSet(
+        store="postgresql",
+        group=name,
+        pods=pod_names(name, count),
+        mark=(sets[0].last("replicas") or sets[0]).mark,
         name_pattern=rf"{re.escape(name)}-(?!repo-host)[\w-]+-[a-z0-9]{{4}}-0",
-        spread=(
-            *(pair for pod_set in sets for pair in read_spread(pod_set)),
-            *(() if is_enabled(spec.last("disableDefaultPodScheduling")) else spread),
-        ),
-        zones=read_allowed_zones(directive(spec.mark, inside=sets))
-        if all(map(read_allowed_zones, sets))
-        else (),
+        spread=spread,
+        zones=zones,
         scale_up_setting="replicas: 3",
         is_guess=not all((entry.text("replicas") or "1").isdecimal() for entry in sets),
         labels={"postgres-operator.crunchydata.com/cluster": name},
         budget=sets[0] if len(sets) == 1 else None,
-        unsimulated=(
-            *unknown_keys(spec, _CRUNCHY_KEYS),
-            *(
-                f"{item.words[0]}, which the operator overwrites with "
-                f"patroni.{overwritten[item.words[0]]}"
-                for item in written
-                if item.words[0] in overwritten
-            ),
-        ),
+        unsimulated=unsimulated,
     )
-    yield from _patroni_files(pods, dynamic)
-    if section := spec.at("proxy", "pgBouncer"):
-        yield pooler_file(section, "replicas", 1)
 
 
 def _spotahome_files(resource: Directive, spec: Directive, name: str) -> Iterator[PodFile]:
@@ -181,26 +200,28 @@ def _spotahome_files(resource: Directive, spec: Directive, name: str) -> Iterato
         custom = () if section.last("affinity") else PREFERS_NODES
         return replace(pods, group=name, spread=(*pods.spread, *custom))
 
-    redis, sentinel = (spec.section(key) for key in ("redis", "sentinel"))
+    redis = spec.section("redis")
     notes = [REDIS_OPERATOR]
     if redis.at("storage", "persistentVolumeClaim") is None:  # see getRedisDataVolume
         notes.append(NO_VOLUME)
     servers = replace(make_pod_set(redis, "rfr"), hands_over="plain", unsimulated=tuple(notes))
+
     saves = [directive(servers.mark, "save", *rule) for rule in ((900, 1), (300, 10))]
-    yield from pod_files.redis_files(
-        servers, [*saves, *parse_redis_lines(*redis.each("customConfig"))]
-    )
+    settings = saves + parse_redis_lines(*redis.each("customConfig"))
+    yield from pod_files.redis_files(servers, settings)
+
+    sentinel = spec.section("sentinel")
     sentinel_pods = replace(
         make_pod_set(sentinel, "rfs"),
         name_pattern=rf"rfs-{re.escape(name)}-\w+-\w+",
         scale_up_setting="",
     )
+
     custom = {line.words[0]: line for line in parse_redis_lines(*sentinel.each("customConfig"))}
-    down_ms, failover_ms = (1000, 3000) if custom else (5000, 10000)
     options: dict[str, Directive | int] = {
         "quorum": len(sentinel_pods.pods) // 2 + 1,
-        "down-after-milliseconds": down_ms,
-        "failover-timeout": failover_ms,
+        "down-after-milliseconds": 1000 if custom else 5000,
+        "failover-timeout": 3000 if custom else 10000,
         **custom,
     }
     yield from pod_files.sentinel_files(sentinel_pods, servers.pods[0], "mymaster", options)

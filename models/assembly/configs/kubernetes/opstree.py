@@ -54,15 +54,16 @@ def redis_files(resource: Directive, spec: Directive, name: str) -> Iterator[Pod
         hands_over="" if sentinel is None else "plain",
         scale_up_setting="a RedisReplication with clusterSize: 3, and Sentinels",
     )
+
     claim = spec.section("storage", "volumeClaimTemplate", "spec")
     persistence = claim if claim.inside else None
     pods = _note_omissions(pods, has_volume=persistence is not None)
     yield from pod_files.redis_files(pods, _list_settings(spec, spec, persistence))
+
     if sentinel is not None:
         sentinel_pods = numbered_pod_set("redis", f"{name}-s", sentinel, "size", 3)
-        yield from _configure_sentinels(
-            sentinel_pods, name, "mymaster", sentinel, sentinel.text("image")
-        )
+        image = sentinel.text("image")
+        yield from _configure_sentinels(sentinel_pods, name, "mymaster", sentinel, image)
 
 
 def cluster_files(resource: Directive, spec: Directive, name: str) -> Iterator[PodFile]:
@@ -71,14 +72,22 @@ def cluster_files(resource: Directive, spec: Directive, name: str) -> Iterator[P
     switch = spec.last("persistenceEnabled")
     persistence = switch if is_enabled(switch) and spec.last("storage") else None
     implied = parse_redis_lines(directive(spec.mark, "cluster", _CLUSTER))
+
     settings = {}
     for role in ("leader", "follower"):
         section = spec.section(f"redis{role.title()}")
-        for pod in pod_names(f"{name}-{role}", pod_count(section.last("replicas"), size)):
+        count = pod_count(section.last("replicas"), size)
+        for pod in pod_names(f"{name}-{role}", count):
             settings[pod] = [*implied, *_list_settings(spec, section, persistence)]
-    pattern = rf"{re.escape(name)}-(?:leader|follower)-\d+"
+
     pods = PodSet(
-        "redis", name, (*settings,), spec.mark, pattern, read_spread(spec), hands_over="safely"
+        store="redis",
+        group=name,
+        pods=tuple(settings),
+        mark=spec.mark,
+        name_pattern=rf"{re.escape(name)}-(?:leader|follower)-\d+",
+        spread=read_spread(spec),
+        hands_over="safely",
     )
     pods = _note_omissions(pods, has_volume=persistence is not None)
     leaders = pod_count(spec.at("redisLeader", "replicas"), size)
@@ -101,8 +110,10 @@ def _list_settings(
         persistence = variable if variable.value == "true" else None
     if persistence:
         yield from parse_redis_lines(directive(persistence.mark, "persistence", _PERSISTENCE))
+
     if config_map := role.at("redisConfig", "additionalRedisConfig"):
         yield directive(config_map.mark, INCLUDE, config_map.value)
+
     for line in parse_redis_lines(*spec.section("redisConfig").each("dynamicConfig")):
         if line.words[0] == "save":  # CONFIG SET replaces the rules, whereas a file adds to them
             yield directive(line.mark, "save", "")
@@ -115,9 +126,8 @@ def sentinel_files(resource: Directive, spec: Directive, name: str) -> Iterator[
     pods = numbered_pod_set("redis", f"{name}-sentinel", spec, "clusterSize", 3)
     replication = as_name(config.text("redisReplicationName") or name)
     image = spec.text("kubernetesConfig", "image")
-    return _configure_sentinels(
-        pods, replication, config.text("masterGroupName") or "myMaster", config, image
-    )
+    master_name = config.text("masterGroupName") or "myMaster"
+    return _configure_sentinels(pods, replication, master_name, config, image)
 
 
 def _configure_sentinels(
@@ -128,12 +138,16 @@ def _configure_sentinels(
         "down-after-milliseconds": config.last("downAfterMilliseconds") or 5000,
         "failover-timeout": config.last("failoverTimeout") or 10000,
     }
-    unsimulated = enabled_paths(config, "additionalSentinelConfig")
-    pods = replace(pods, group=replication, scale_up_setting="", unsimulated=unsimulated)
-    pods = replace(pods, sentinel_version=pod_files.parse_tag_version(image))
-    hostnames = (
-        directive(line.mark, "sentinel", f"{verb}-hostnames", line.value)
-        for verb in ("resolve", "announce")
-        for line in config.each(f"{verb}Hostnames")
+    pods = replace(
+        pods,
+        group=replication,
+        scale_up_setting="",
+        unsimulated=enabled_paths(config, "additionalSentinelConfig"),
+        sentinel_version=pod_files.parse_tag_version(image),
     )
+
+    hostnames = []
+    for verb in ("resolve", "announce"):
+        for line in config.each(f"{verb}Hostnames"):
+            hostnames.append(directive(line.mark, "sentinel", f"{verb}-hostnames", line.value))
     return pod_files.sentinel_files(pods, f"{replication}-0", name, options, hostnames)

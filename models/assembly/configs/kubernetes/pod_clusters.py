@@ -10,7 +10,6 @@ import contextlib
 import re
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
-from itertools import chain
 from pathlib import PurePath
 from typing import Final
 
@@ -60,66 +59,97 @@ def expand_pods(configs: Sequence[Config], files: Sequence[str] = ()) -> list[Co
     manifests = [config for config in configs if isinstance(config, Manifest)]
     others = [config for config in configs if not isinstance(config, Manifest)]
     others = include_config_maps(others, manifests)
-    if not (workloads := [*_find_workloads(manifests, files)]):
+    workloads = list(_find_workloads(manifests, files))
+    if not workloads:
         return others
-    # The values of a custom chart may look like those of a well-known one.
-    paths = (
-        workload.source.rpartition("templates/")
-        for workload in workloads
-        if workload_store(workload)
-    )
-    values = tuple(f"{chart}values" for chart, is_template, _ in paths if is_template)
-    others = [config for config in others if not config.name.startswith(values)]
-    clusters = [*choose_clusters(group_into_clusters(workloads), others)]
+
+    others = _drop_custom_chart_values(others, workloads)
+    clusters = list(choose_clusters(group_into_clusters(workloads), others))
     servers = [workload for cluster, _ in clusters for workload in cluster]
-    auxiliary = select_auxiliary_workloads(
-        [workload for workload in workloads if not workload_store(workload)], servers
-    )
-    containers = [
-        started.container
-        for workload in (*servers, *auxiliary)
-        for started in workload.first_pod_containers
-    ]
-    pod_configs = [
-        config for workload in auxiliary for config in _auxiliary_configs(workload, others)
-    ]
-    others += configs_from_commands(
-        [command for container in containers for command in container.commands]
-    )
+    non_servers = [workload for workload in workloads if not workload_store(workload)]
+    auxiliary = select_auxiliary_workloads(non_servers, servers)
+
+    pod_configs = []
+    for workload in auxiliary:
+        pod_configs += _auxiliary_configs(workload, others)
+    others += _read_commands(servers + auxiliary)
     for cluster, guesses in clusters:
-        pod_configs[:0] = _cluster_files(cluster, others, guesses)
+        pod_configs = [*_cluster_files(cluster, others, guesses), *pod_configs]
+    if pod_configs:
+        pod_configs[0] = _note_unread_workloads(pod_configs[0], auxiliary)
+
+    others, notes = _drop_superseded(others, pod_configs, workloads, manifests)
+    names = map_names_to_pods(servers + auxiliary, manifests)
+    resolved = [
+        replace(config, root=substitute_pod_names(config.root, names))
+        for config in pod_configs + others
+    ]
+    return attach_notes(resolved, notes)
+
+
+def _drop_custom_chart_values(configs: list[Config], workloads: Sequence[Workload]) -> list[Config]:
+    """Drop the values of a custom chart, which may look like those of a well-known one."""
+    prefixes = []
+    for workload in workloads:
+        chart, is_template, _ = workload.source.rpartition("templates/")
+        if workload_store(workload) and is_template:
+            prefixes.append(f"{chart}values")
+    return [config for config in configs if not config.name.startswith(tuple(prefixes))]
+
+
+def _read_commands(workloads: Sequence[Workload]) -> Iterator[Config]:
+    """Yield the settings that the commands in each workload's first pod make."""
+    containers = [
+        started.container for workload in workloads for started in workload.first_pod_containers
+    ]
+    commands = [command for container in containers for command in container.commands]
+    return configs_from_commands(commands)
+
+
+def _note_unread_workloads(config: Config, workloads: Sequence[Workload]) -> Config:
+    """Record the proxies and failover managers whose settings were not found."""
+    if not config.instance:
+        return config
+
     unread = tuple(
         workload.name
-        for workload in auxiliary
+        for workload in workloads
         if not workload.programs and _UNREAD.search(workload.image)
     )
-    if pod_configs and pod_configs[0].instance:
-        pod_configs[0] = replace(
-            pod_configs[0], instance=replace(pod_configs[0].instance, unread=unread)
-        )
-    # Drop the unassigned files of programs that pods run, except for their notes.
+    return replace(config, instance=replace(config.instance, unread=unread))
+
+
+def _drop_superseded(
+    others: list[Config],
+    pod_configs: list[Config],
+    workloads: Sequence[Workload],
+    manifests: Sequence[Manifest],
+) -> tuple[list[Config], list[str]]:
+    """Drop the unassigned files of programs that pods run.
+
+    Return the remaining files, and the notes of the dropped ones.
+    """
+    manifest_files = {manifest.name for manifest in manifests}
     placed = {config.program for config in pod_configs}
-    sources = {manifest.name for manifest in manifests}
-    has_store = any(config.pod_set for config in (*pod_configs, *others))
-    running = {
-        config.program for workload in workloads for config in workload.programs if has_store
-    }
-    superseded = {
-        id(config): config.unread
-        for config in filter(is_unassigned, others)
-        if config.program in (running if config.name in sources else placed) - {MANIFESTS}
-    }
-    pod_configs += (config for config in others if id(config) not in superseded)
-    names = map_names_to_pods([*servers, *auxiliary], manifests)
-    resolved = [
-        replace(config, root=substitute_pod_names(config.root, names)) for config in pod_configs
-    ]
-    return attach_notes(resolved, chain(*superseded.values()))
+    running = set()
+    if any(config.pod_set for config in pod_configs + others):
+        running = {config.program for workload in workloads for config in workload.programs}
+
+    remaining = []
+    notes: list[str] = []
+    for config in others:
+        in_pods = running if config.name in manifest_files else placed
+        if is_unassigned(config) and config.program in in_pods - {MANIFESTS}:
+            notes += config.unread
+        else:
+            remaining.append(config)
+    return remaining, notes
 
 
 def _auxiliary_configs(workload: Workload, others: Sequence[Config]) -> list[Config]:
     if "pgbouncer" in workload.image:
-        return [pod_config(pooler_file(workload.root.section("spec"), "replicas", 1))]
+        pooler = pooler_file(workload.root.section("spec"), "replicas", 1)
+        return [pod_config(pooler)]
     return [*_attach_nearest_files(workload, others)]
 
 
@@ -130,6 +160,7 @@ def _find_workloads(manifests: Sequence[Manifest], files: Sequence[str]) -> Iter
     by_key: dict[tuple[str, str], list[Manifest]] = {}
     for manifest in manifests:
         by_key.setdefault(manifest.key, []).append(manifest)
+
     for manifest in sorted(manifests, key=lambda manifest: order[manifest.name]):
         words = [word for line in manifest.root.everywhere() for word in line.words]
         if "containers" in words and PROGRAM_NAMES.search(" ".join(words)):
@@ -144,7 +175,10 @@ def _attach_nearest_files(workload: Workload, others: Sequence[Config]) -> Itera
         roles = {*ROLE.findall(workload.name)} & {*ROLE.findall(file.name)}
         return len(roles), shared_path_depth(str(PurePath(file.name).parent), workload.source)
 
-    for config in workload.configs() if workload.kind != "Job" else ():
+    if workload.kind == "Job":
+        return
+
+    for config in workload.configs():
         assert config.instance is not None
         unassigned = [
             file
@@ -154,9 +188,11 @@ def _attach_nearest_files(workload: Workload, others: Sequence[Config]) -> Itera
             and not _is_container_setting(file, workload)
         ]
         best = None if config.instance.files else max(map(rank, unassigned), default=None)
+
         # Listing a manifest among the instance's files would hide the manifest's other resources.
         adopted = replace(config, instance=replace(config.instance, files=()))
-        for file in (file for file in reversed(unassigned) if rank(file) == best):
+        nearest = [file for file in unassigned if rank(file) == best]
+        for file in reversed(nearest):
             note = f"{file.name}: assumed to configure {workload.name}, whose file was not found"
             guess = f"that {file.name} configures {workload.name}"
             report_gap(Gap(guess, "the workload's own file was not found", is_minor=True))
@@ -173,28 +209,40 @@ def _is_container_setting(file: Config, workload: Workload) -> bool:
 def _merge_pod_sets(workloads: Sequence[Workload], guesses: tuple[str, ...]) -> PodSet:
     """Merge the pods of several workloads. Pods pinned to different nodes count as anti-affine."""
     sets = [workload.pod_set for workload in workloads]
-    hooks = (line for line in workloads[0].spec.everywhere() if line.words == ("preStop",))
-    hook_commands = " ".join(line.value for hook in hooks for line in hook.everywhere()).lower()
-    specs = (workload.spec for workload in workloads)
-    selectors = ((*spec.inside_of("nodeSelector"), *spec.each("nodeName")) for spec in specs)
-    nodes = {tuple(line.words for line in lines) for lines in selectors} - {()}
     pods = tuple(pod for pod_set in sets for pod in pod_set.pods)
-    pinned = ((NODE, "required"),) if len(nodes) == len(pods) > 1 else ()
+
+    selectors = set()
+    for workload in workloads:
+        lines = (*workload.spec.inside_of("nodeSelector"), *workload.spec.each("nodeName"))
+        if lines:
+            selectors.add(tuple(line.words for line in lines))
+
+    spread = [pair for pod_set in sets for pair in pod_set.spread]
+    if len(pods) > 1 and len(selectors) == len(pods):
+        spread.append((NODE, "required"))
+
     zones = tuple(zone for pod_set in sets for zone in pod_set.zones)
     return replace(
         sets[0],
         store=workload_store(workloads[0]),
         pods=pods,
         name_pattern="|".join(pod_set.name_pattern for pod_set in sets),
-        spread=(*(pair for pod_set in sets for pair in pod_set.spread), *pinned),
+        spread=tuple(spread),
         zones=zones if all(pod_set.zones for pod_set in sets) else (),
-        hands_over=next(
-            (handover for handover, signature in _HOOKS.items() if signature.search(hook_commands)),
-            "",
-        ),
+        hands_over=_detect_handover(workloads[0]),
         is_guess=any(pod_set.is_guess for pod_set in sets),
         guesses=guesses,
     )
+
+
+def _detect_handover(workload: Workload) -> str:
+    """Return the kind of switchover in a workload's ``preStop`` hooks; empty if there is none."""
+    hooks = (line for line in workload.spec.everywhere() if line.words == ("preStop",))
+    commands = " ".join(line.value for hook in hooks for line in hook.everywhere()).lower()
+    for handover, signature in _HOOKS.items():
+        if signature.search(commands):
+            return handover
+    return ""
 
 
 def _cluster_files(
@@ -205,68 +253,82 @@ def _cluster_files(
     sentinels = [config for config in configs if config.program is SENTINEL_FILES]
     if sentinels and not sentinels[0].root.last("sentinel", "monitor"):
         guesses += ("that the Sentinel quorum is a majority (no sentinel monitor found)",)
+
     servers = [member for member in cluster if not is_sentinel_only(member)]
     pods = _merge_pod_sets(servers, guesses)
     if not all(server.has_lasting_volume for server in servers):
         pods = replace(pods, unsimulated=(NO_VOLUME,))
+
     sentinel_pods = pods
-    if sentinel_workloads := [*filter(is_sentinel_only, cluster)]:
-        sentinel_pods = replace(
-            _merge_pod_sets(sentinel_workloads, ()), group=pods.group, scale_up_setting=""
-        )
+    sentinel_workloads = [member for member in cluster if is_sentinel_only(member)]
+    if sentinel_workloads:
+        sentinel_pods = _merge_pod_sets(sentinel_workloads, guesses=())
+        sentinel_pods = replace(sentinel_pods, group=pods.group, scale_up_setting="")
+
     files: list[PodFile] = []
     if sentinels:
         hosts = tuple(config.hosts[0] for config in sentinels)
         files += _sentinel_files(sentinels, replace(sentinel_pods, pods=hosts), pods.pods[0])
+
     has_source = sentinels or any(master_line(config.root) for config in configs)
     is_created = not has_source and any(config.program is CLUSTER_NODES for config in others)
     is_sharded = is_created or runs_redis_cluster(cluster[0])
-    if pods.store == "redis" and pods.pods[1:] and not (has_source or is_sharded):
-        pods = replace(
-            pods, uncertain=(f"that {pods.pods[0]} has replicas (no file configures replication)",)
-        )
+    if pods.store == "redis" and len(pods.pods) > 1 and not (has_source or is_sharded):
+        guess = f"that {pods.pods[0]} has replicas (no file configures replication)"
+        pods = replace(pods, uncertain=(guess,))
+
     for config in configs:
-        pod, root = config.hosts[0], config.root
+        pod = config.hosts[0]
+        root = config.root
         if config.program is PATRONI_FILES:
             scope = root.text("scope")
             common = [line for line in root.inside if line.words[0] not in ("name", "restapi")]
             group = scope if scope and not is_placeholder(scope) else pods.group
             files = [*pod_files.patroni_files(replace(pods, group=group, pods=(pod,)), common)]
         elif config.program is REDIS_FILES and is_sharded:
-            root = replace(
-                root, inside=(directive(pods.mark, "cluster-enabled", "yes"), *root.inside)
-            )
+            enabled = directive(pods.mark, "cluster-enabled", "yes")
+            root = replace(root, inside=(enabled, *root.inside))
         elif config.program is REDIS_FILES:
             files += pod_files.redis_files(replace(pods, pods=(pods.pods[0], pod)), root.inside)
-        roots = (
-            file.root
-            for file in reversed(files)
-            if (file.program, file.pod) == (config.program, pod)
-        )
-        pod_set = (pods if pod in pods.pods else sentinel_pods) if config.program.store else None
-        yield replace(config, root=next(roots, root), pod_set=pod_set)
+
+        for file in reversed(files):
+            if file.program == config.program and file.pod == pod:
+                root = file.root
+                break
+
+        pod_set = None
+        if config.program.store:
+            pod_set = pods if pod in pods.pods else sentinel_pods
+        yield replace(config, root=root, pod_set=pod_set)
+
+
+def _sentinel_option(line: Directive) -> str:
+    """Return the word after ``sentinel``."""
+    return line.words[1] if len(line.words) > 1 else ""
 
 
 def _sentinel_files(configs: Sequence[Config], pods: PodSet, master: str) -> Iterator[PodFile]:
     """Build the files of the Sentinels; without ``sentinel monitor``, the quorum is a majority."""
     directives = configs[0].root.each("sentinel")
-    lines = [
-        line
-        for line in directives
-        if not re.search("known-|myid|announce-[ip]", "".join(line.words[1:2]))
-    ]
+    per_pod = re.compile("known-|myid|announce-[ip]")
+    lines = [line for line in directives if not per_pod.search(_sentinel_option(line))]
+
     options: dict[str, Directive | int] = {"quorum": len(pods.pods) // 2 + 1}
-    for line in (line for line in lines if line.value.isdecimal() and len(line.words) > 3):
-        options["quorum" if line.words[1] == "monitor" else line.words[1]] = line
+    for line in lines:
+        if line.value.isdecimal() and len(line.words) > 3:
+            option = _sentinel_option(line)
+            key = "quorum" if option == "monitor" else option
+            options[key] = line
+
     # Start scripts choose the master at run time, but the quorum is still known.
-    quorums = {line.value for line in lines if line.words[1:2] == ("monitor",)}
+    quorums = {line.value for line in lines if _sentinel_option(line) == "monitor"}
     monitor = options["quorum"]
     if isinstance(monitor, Directive) and (gap := monitor.mark.gap):
         is_certain = len(quorums) == 1 and gap.value not in quorums and not gap.hides_lines
-        options["quorum"] = replace(
-            monitor, mark=replace(monitor.mark, gap=None if is_certain else gap)
-        )
+        if is_certain:
+            options["quorum"] = replace(monitor, mark=replace(monitor.mark, gap=None))
+
     names = (line.words[2] for line in lines if len(line.words) > 3)
     name = next((word for word in names if not is_placeholder(word)), "mymaster")
-    others = [line for line in lines if "".join(line.words[1:2]) not in ("monitor", *options)]
+    others = [line for line in lines if _sentinel_option(line) not in ("monitor", *options)]
     return pod_files.sentinel_files(pods, master, name, options, others)

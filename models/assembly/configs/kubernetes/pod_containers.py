@@ -78,20 +78,25 @@ class Workload:
         others: Mapping[tuple[str, str], Sequence[Manifest]],
         files: Sequence[str],
     ) -> None:
-        self.root, self.source, self._lines = manifest.root, manifest.name, manifest.lines
-        self._others, self._files = others, files
+        self.root = manifest.root
+        self.source = manifest.name
+        self._lines = manifest.lines
+        self._others = others
+        self._files = files
         self._skipped: dict[Mark, list[tuple[str, Mark]]] = {}  # by container
-        self.name, self.kind = resource_name(manifest.root), manifest.root.text("kind")
+
+        self.name = resource_name(manifest.root)
+        self.kind = manifest.root.text("kind")
         self.namespace = manifest.root.text("metadata", "namespace")
         self._template = manifest.root.at("spec", "template") or manifest.root
         self.spec = self._template.section("spec")
         self.image = self.spec.text("containers", "image")
+
         pods = numbered_pod_set("", self.name, manifest.root.section("spec"), "replicas", 1)
         is_single = len(pods.pods) == 1 and self.kind != "StatefulSet"
         pattern = rf"{re.escape(self.name)}-(?:\d+|(?:\w+-)?\w{{5}})"
-        self.pod_set = replace(
-            pods, pods=(self.name,) if is_single else pods.pods, name_pattern=pattern
-        )
+        names = (self.name,) if is_single else pods.pods
+        self.pod_set = replace(pods, pods=names, name_pattern=pattern)
 
     @cached_property
     def container_marks(self) -> set[Mark]:
@@ -104,12 +109,17 @@ class Workload:
 
     def select_pods(self, service: Directive) -> list[str]:
         """Return the pods that a Service selects."""
-        wanted = get_labels(service, "spec", "selector").items()
-        labels = get_labels(self._template, "metadata", "labels")
-        pod_labels = {
-            pod: labels | {"statefulset.kubernetes.io/pod-name": pod} for pod in self.pods
-        }
-        return [pod for pod in self.pods if wanted and wanted <= pod_labels[pod].items()]
+        selector = get_labels(service, "spec", "selector")
+        if not selector:
+            return []
+
+        shared_labels = get_labels(self._template, "metadata", "labels")
+        selected = []
+        for pod in self.pods:
+            labels = shared_labels | {"statefulset.kubernetes.io/pod-name": pod}
+            if selector.items() <= labels.items():
+                selected.append(pod)
+        return selected
 
     @property
     def pods(self) -> tuple[str, ...]:
@@ -131,53 +141,51 @@ class Workload:
     @cached_property
     def programs(self) -> list[Config]:
         """The configuration of each program in the workload's first pod."""
-        return [
-            config
-            for processes in self.first_pod_containers
-            for config in self._build_configs(processes)
-        ]
+        configs: list[Config] = []
+        for processes in self.first_pod_containers:
+            configs.extend(self._build_configs(processes))
+        return configs
 
     def configs(self) -> list[Config]:
         """Return the configuration of each program in each pod."""
-        other_containers = (
-            processes for pod in self.pods[1:] for processes in self._start_containers(pod)
-        )
-        configs = (
-            config for processes in other_containers for config in self._build_configs(processes)
-        )
-        return [*self.programs, *configs]
+        configs = list(self.programs)
+        for pod in self.pods[1:]:
+            for processes in self._start_containers(pod):
+                configs.extend(self._build_configs(processes))
+        return configs
 
     def _build_configs(self, processes: ContainerPrograms) -> Iterator[Config]:
-        entry, image = processes.container.service, processes.container.image
+        entry = processes.container.service
+        image = processes.container.image
         ports = {port.text("containerPort") for port in entry.each("ports")}
-        name, label = image.rpartition("/")[2], f"{image} {entry.text('name')}"
-        is_web = (
-            ports and ports <= _WEB_PORTS and not processes.inline_configs
-        )  # Sentinels often use 5000
+        name = image.rpartition("/")[2]
+        label = f"{image} {entry.text('name')}"
+
+        # Sentinels often use port 5000 too, so inline settings outweigh the ports.
+        is_web = ports and ports <= _WEB_PORTS and not processes.inline_configs
         is_tool = TOOLS.search(label) or "operator" in name or is_web
         if entry.words != ("containers",) or is_tool or not image:
             return
+
         signature = " ".join((*sorted(ports), f"/{entry.text('name')}", image))
         if not processes.inline_configs and all(program.store for program in processes.programs):
             evident = [program for program, pattern in _SIGNATURES if re.search(pattern, signature)]
             is_proxy = re.search("proxy|router|scale", label)
             if evident and not is_proxy:
                 processes.programs = evident[:1]
+
         release = parse_image_release(entry.text("image"), entry.section("image"))
         scripts = tuple({command.mark.source: None for command in processes.container.commands})
-        instance = Instance(self.pod_set.mark, (), release, is_container=True, inputs=scripts)
+        instance = Instance(self.pod_set.mark, release=release, is_container=True, inputs=scripts)
+        is_server = ports & {"3306", "6379", "26379"} or _SERVERS.fullmatch(name)
+
         for config in processes.configs(instance):
             for subject, mark in self._skipped.get(entry.mark, ()):
                 gap = unevaluated_gap(subject, mark, "pass that object too")
                 report_gap(replace(gap, scope=(self.source,)))
-            implied = "\n".join(
-                text
-                for program, pattern, text in _IMPLIED
-                if program is config.program and re.search(pattern, signature)
-            )
-            lines = parse_synthetic(config.program, implied, entry.mark) if implied else ()
-            root = replace(config.root, inside=(*lines, *config.root.inside))
-            is_server = ports & {"3306", "6379", "26379"} or _SERVERS.fullmatch(name)
+
+            implied = _parse_implied_settings(config, signature, entry.mark)
+            root = replace(config.root, inside=implied + config.root.inside)
             if root.inside or is_server or not config.program.store:
                 yield replace(config, root=root)
 
@@ -189,20 +197,19 @@ class Workload:
         init_containers: list[Container] = []
         for entry in (*self.spec.each("initContainers"), *self.spec.each("containers")):
             image = self._find_image(entry.text("image"))
-            mounts = [
-                (
-                    volumes.setdefault(line.text("name"), {}),
-                    posixpath.normpath(f"/{line.text('subPath')}").rstrip("/"),
-                    line.text("mountPath").rstrip("/"),
-                )
-                for line in entry.each("volumeMounts")
-            ]
-            for volume, inner, target in mounts:
+            mounts = []
+            for line in entry.each("volumeMounts"):
+                volume = volumes.setdefault(line.text("name"), {})
+                inner = posixpath.normpath(f"/{line.text('subPath')}").rstrip("/")
+                target = line.text("mountPath").rstrip("/")
+                mounts.append((volume, inner, target))
                 image.files.written |= _move_files(volume, inner, target)
+
             container = self._build_container(entry, image, pod, tuple(init_containers))
             if entry.words == ("initContainers",):
                 init_containers.append(container)
             processes = ContainerPrograms(container, (pod,), self._lines)
+
             written = container.written_files()
             for volume, inner, target in mounts:
                 volume.update(_move_files(written, target, inner))
@@ -228,48 +235,57 @@ class Workload:
     def _build_container(
         self, entry: Directive, image: Image, pod: str, before: Sequence[Container]
     ) -> Container:
-        variables = {"HOSTNAME": _make_directive(entry, "HOSTNAME", pod)} | image.variables
-        for source in entry.each("envFrom"):
-            if (reference := source.last("configMapRef")) and not self._find_manifest(reference):
-                subject = f"the ConfigMap {reference.text('name')}, which was not found"
-                self._skipped.setdefault(entry.mark, []).append((subject, source.mark))
-            lines = self._read_entries(source.last("configMapRef") or source.section("secretRef"))
-            variables |= {source.text("prefix") + line.words[0]: line for line in lines}
-        for line in entry.each("env"):
-            name, value = (
-                line.text("name"),
-                line.last("value") or self._resolve_value_from(line, pod),
-            )
-            variables[name] = _make_directive(
-                value, name, _expand_variables(value.value, variables)
-            )
-        command, arguments = (
-            [Span(_expand_variables(line.value, variables), line.mark) for line in entry.each(key)]
-            for key in ("command", "args")
-        )
+        variables = self._read_variables(entry, image, pod)
+
+        def expand(line: Directive) -> Span:
+            return Span(_expand_variables(line.value, variables), line.mark)
+
+        command = [expand(line) for line in entry.each("command")]
+        arguments = [expand(line) for line in entry.each("args")]
         start = [*command, *arguments]
         if not command:
             start = [*image.entrypoint, *(arguments or image.command)]
+
         base = split_image(image.base or entry.text("image"))[0]
         directory = entry.text("workingDir") or image.directory
         mounts = [*self._list_mounts(entry)]
         return Container(entry, base, variables, image.files, directory, start, mounts, before)
 
+    def _read_variables(self, entry: Directive, image: Image, pod: str) -> dict[str, Directive]:
+        """Return a container's environment: the image's, then ``envFrom``, then ``env``."""
+        variables = {"HOSTNAME": _make_directive(entry, "HOSTNAME", pod)} | image.variables
+
+        for source in entry.each("envFrom"):
+            config_map = source.last("configMapRef")
+            if config_map and not self._find_manifest(config_map):
+                subject = f"the ConfigMap {config_map.text('name')}, which was not found"
+                self._skipped.setdefault(entry.mark, []).append((subject, source.mark))
+            for line in self._read_entries(config_map or source.section("secretRef")):
+                variables[source.text("prefix") + line.words[0]] = line
+
+        for line in entry.each("env"):
+            name = line.text("name")
+            value_line = line.last("value") or self._resolve_value_from(line, pod)
+            value = _expand_variables(value_line.value, variables)
+            variables[name] = _make_directive(value_line, name, value)
+        return variables
+
     def _resolve_value_from(self, variable: Directive, pod: str) -> Directive:
         """Evaluate ``valueFrom``. A pod's name is used in place of its IP address."""
         source = next(iter(variable.inside_of("valueFrom")), variable)
+        for entry in self._read_entries(source):
+            if entry.words[0] == source.text("key"):
+                return entry
+
         fields = {
-            **dict.fromkeys(("metadata.name", "status.podIP"), pod),
+            "metadata.name": pod,
+            "status.podIP": pod,
             "metadata.namespace": self.namespace or "default",
             "metadata.labels['apps.kubernetes.io/pod-index']": pod.rpartition("-")[2],
         }
         unknown = "" if source is variable else f"${{{variable.text('name')}}}"
-        entries = (
-            line for line in self._read_entries(source) if line.words[0] == source.text("key")
-        )
-        return next(
-            entries, _make_directive(source, "value", fields.get(source.text("fieldPath"), unknown))
-        )
+        value = fields.get(source.text("fieldPath"), unknown)
+        return _make_directive(source, "value", value)
 
     def _find_manifest(self, reference: Directive) -> Manifest | None:
         """Return the nearest ConfigMap or Secret that matches a reference."""
@@ -292,28 +308,25 @@ class Workload:
         parts = (volume, *volume.section("projected").each("sources"))
         sources = (part.last("configMap") or part.last("secret") for part in parts)
         for source in filter(None, sources):
+            data: dict[str, Text] = {}
             if manifest := self._find_manifest(source):
-                lines = manifest.lines
-                data = {
-                    entry.words[0]: scalar_lines(entry.value, entry.mark, lines)
-                    for entry in self._read_entries(source)
-                }
-            else:
-                data = dict(self._read_mentioned_files()) if source.words == ("configMap",) else {}
+                for entry in read_entries(manifest.root):
+                    data[entry.words[0]] = scalar_lines(entry.value, entry.mark, manifest.lines)
+            elif source.words == ("configMap",):
+                data = dict(self._read_mentioned_files())
+
             paths = {item.text("key"): item.text("path") for item in source.each("items")}
-            for key in (key for key in paths or data if key in data):
-                yield f"/{paths.get(key, key)}", data[key]
+            for key in paths or data:
+                if key in data:
+                    yield f"/{paths.get(key, key)}", data[key]
 
     def _read_mentioned_files(self) -> Iterator[tuple[str, Text]]:
         words = " ".join(line.value for line in self.spec.everywhere())
         names = {*re.findall(r"[\w-]+\.[\w.]+", words)}
-        for file in self._sort_by_proximity(
-            file for file in self._files if Path(file).name in names
-        ):
-            yield (
-                Path(file).name,
-                lines_at(read_text_or_empty(file), Mark(file, 1, 1), numbered=True),
-            )
+        mentioned = (file for file in self._files if Path(file).name in names)
+        for file in self._sort_by_proximity(mentioned):
+            lines = lines_at(read_text_or_empty(file), Mark(file, 1, 1), numbered=True)
+            yield Path(file).name, lines
 
     def _sort_by_proximity(self, files: Iterable[str]) -> list[str]:
         """Sort files by their proximity to the workload, nearest last."""
@@ -322,17 +335,24 @@ class Workload:
     def _find_image(self, reference: str) -> Image:
         """Return the image built by the Dockerfile whose directory best matches the image name."""
         name = split_image(reference)[0]
-        files = map(
-            Path,
-            self._sort_by_proximity(file for file in self._files if file.endswith("Dockerfile")),
-        )
+        dockerfiles = (file for file in self._files if file.endswith("Dockerfile"))
+        files = [Path(file) for file in self._sort_by_proximity(dockerfiles)]
         matching = [file for file in files if name.endswith(file.absolute().parent.name.lower())]
-        if matching:
-            file = max(reversed(matching), key=lambda file: len(file.parent.name))
-            image = read_dockerfile(file, file.parent, {})
-            if split_image(image.base)[0] != name:
-                return image
-        return Image()
+        if not matching:
+            return Image()
+
+        file = max(reversed(matching), key=lambda file: len(file.parent.name))
+        image = read_dockerfile(file, file.parent, {})
+        base, _ = split_image(image.base)
+        return Image() if base == name else image
+
+
+def _parse_implied_settings(config: Config, signature: str, mark: Mark) -> tuple[Directive, ...]:
+    texts = []
+    for program, pattern, text in _IMPLIED:
+        if program is config.program and re.search(pattern, signature):
+            texts.append(text)
+    return parse_synthetic(config.program, "\n".join(texts), mark) if texts else ()
 
 
 def _make_directive(source: Directive, *words: str) -> Directive:
@@ -347,8 +367,9 @@ def _move_files(files: dict[str, Text], old: str, new: str) -> dict[str, Text]:
 
 def _expand_variables(text: str, variables: dict[str, Directive]) -> str:
     """Replace ``$(NAME)``, as the kubelet does."""
-    return re.sub(
-        r"\$\((\w+)\)",
-        lambda name: variables[name[1]].value if name[1] in variables else name[0],
-        text,
-    )
+
+    def substitute(reference: re.Match[str]) -> str:
+        variable = variables.get(reference[1])
+        return variable.value if variable else reference[0]
+
+    return re.sub(r"\$\((\w+)\)", substitute, text)

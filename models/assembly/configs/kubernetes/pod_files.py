@@ -38,10 +38,16 @@ class PodFile(NamedTuple):
 
 def pod_config(file: PodFile) -> Config:
     """Return the configuration of a pod, which sengu treats as a host."""
-    hosts, mark = (file.pod,) if file.pod else (), file.root.mark
+    mark = file.root.mark
     is_declared = file.pod and (file.pod_set is None or file.program is MYSQL_FILES)
-    instance = Instance(mark, is_container=True) if is_declared else None
-    return Config(file.program, mark.source, file.root, (), hosts, file.pod_set, instance=instance)
+    return Config(
+        program=file.program,
+        name=mark.source,
+        root=file.root,
+        hosts=(file.pod,) if file.pod else (),
+        pod_set=file.pod_set,
+        instance=Instance(mark, is_container=True) if is_declared else None,
+    )
 
 
 def directive(mark: Mark, *words: object, inside: Iterable[Directive] = ()) -> Directive:
@@ -62,16 +68,18 @@ def numbered_pod_set(
 ) -> PodSet:
     """Build a set of numbered pods, reading the count (``key``) and affinity from ``section``."""
     line = section.last(key)
+    count = pod_count(line, default)
+    is_guess = line is not None and not line.value.isdecimal()
     return PodSet(
-        store,
-        name,
-        pod_names(name, pod_count(line, default), first),
-        (line or section).mark,
+        store=store,
+        group=name,
+        pods=pod_names(name, count, first),
+        mark=(line or section).mark,
         name_pattern=rf"{re.escape(name)}-\d+",
         spread=read_spread(section),
         zones=read_allowed_zones(section),
-        scale_up_setting=f"{key}: 3" if line is None or line.value.isdecimal() else "",
-        is_guess=line is not None and not line.value.isdecimal(),
+        scale_up_setting="" if is_guess else f"{key}: 3",
+        is_guess=is_guess,
     )
 
 
@@ -83,11 +91,12 @@ def parse_tag_version(image: str) -> str:
 
 def parse_redis_lines(*texts: Directive | None) -> list[Directive]:
     """Parse these values as ``redis.conf``; each line gets the position of its value."""
-    return [
-        replace(line, mark=text.mark)
-        for text in filter(None, texts)
-        for line in read_lines(text.value, text.mark.source).inside
-    ]
+    lines = []
+    for text in texts:
+        if text is not None:
+            root = read_lines(text.value, text.mark.source)
+            lines += [replace(line, mark=text.mark) for line in root.inside]
+    return lines
 
 
 def mysql_files(pods: PodSet, options: Directive | None, *defaults: str) -> Iterator[PodFile]:
@@ -95,9 +104,9 @@ def mysql_files(pods: PodSet, options: Directive | None, *defaults: str) -> Iter
     lines = parse_synthetic(MYSQL_FILES, "\n".join(("[mysqld]", *defaults)), pods.mark)
     if options:
         lines += parse_synthetic(MYSQL_FILES, f"[mysqld]\n{options.value}", options.mark)
-    return (
-        PodFile(MYSQL_FILES, directive(pods.mark, inside=lines), pods, pod) for pod in pods.pods
-    )
+
+    root = directive(pods.mark, inside=lines)
+    return (PodFile(MYSQL_FILES, root, pods, pod) for pod in pods.pods)
 
 
 def proxy_files(
@@ -106,35 +115,34 @@ def proxy_files(
     """Yield a proxy's file for as many pods as ``key`` specifies."""
     pods = numbered_pod_set("", name, section, key, 1)
     root = directive(pods.mark, inside=parse_synthetic(program, text, pods.mark))
-    return (PodFile(program, root, None, pod) for pod in pods.pods)
+    return (PodFile(program, root, pod=pod) for pod in pods.pods)
 
 
 def patroni_files(pods: PodSet, settings: Iterable[Directive]) -> Iterator[PodFile]:
     """Yield a Patroni file for each pod, adding the pod's name and address to ``settings``."""
-    mark, common = pods.mark, [*settings]
+    mark = pods.mark
+    common = list(settings)
+    sections = [section for section in common if section.words[0] == "postgresql"]
+    postgresql_settings = [line for section in sections for line in section.inside]
+
     for pod in pods.pods:
-        postgresql = directive(
-            mark, "postgresql", inside=[directive(mark, "connect_address", f"{pod}:5432")]
-        )
-        sections = [section for section in common if section.words[0] == "postgresql"]
-        postgresql = replace(
-            postgresql,
-            inside=(*(line for section in sections for line in section.inside), *postgresql.inside),
-        )
+        address = directive(mark, "connect_address", f"{pod}:5432")
         lines = [
             *common,
             directive(mark, "scope", pods.group),
             directive(mark, "name", pod),
-            postgresql,
+            directive(mark, "postgresql", inside=[*postgresql_settings, address]),
         ]
         yield PodFile(PATRONI_FILES, directive(mark, inside=lines), pods, pod)
 
 
 def redis_files(pods: PodSet, settings: Iterable[Directive]) -> Iterator[PodFile]:
     """Yield a Redis file for each pod. The first pod is the master, and the others replicate it."""
-    mark, first = pods.mark, pods.pods[0]
+    mark = pods.mark
+    first = pods.pods[0]
     per_pod = re.compile(r"(?:replica|slave)(?:of|-announce-.+)|port")
     common = [line for line in settings if not per_pod.fullmatch(line.words[0])]
+
     for pod in pods.pods:
         replicaof = [] if pod == first else [directive(mark, "replicaof", first, 6379)]
         yield PodFile(REDIS_FILES, directive(mark, inside=[*replicaof, *common]), pods, pod)
@@ -153,20 +161,21 @@ def sentinel_files(
         key: directive(mark, key, entry) if isinstance(entry, int) else entry
         for key, entry in options.items()
     }
+
     quorum = settings.pop("quorum")
     common = [directive(quorum.mark, "sentinel", "monitor", name, master, 6379, quorum.value)]
-    common += (
-        directive(entry.mark, "sentinel", key, name, entry.value) for key, entry in settings.items()
-    )
+    for key, entry in settings.items():
+        common.append(directive(entry.mark, "sentinel", key, name, entry.value))
     common += extra
-    ids = {entry: f"{index:040x}" for index, entry in enumerate(pods.pods, 1)}
-    for pod, run_id in ids.items():
-        others = (
-            directive(mark, "sentinel", "known-sentinel", name, entry, 26379, known_as)
-            for entry, known_as in ids.items()
-            if entry != pod
-        )
-        lines = [directive(mark, "sentinel", "myid", run_id), *common, *others]
+
+    run_ids = {pod: f"{index:040x}" for index, pod in enumerate(pods.pods, 1)}
+    for pod, run_id in run_ids.items():
+        peers = [
+            directive(mark, "sentinel", "known-sentinel", name, peer, 26379, peer_id)
+            for peer, peer_id in run_ids.items()
+            if peer != pod
+        ]
+        lines = [directive(mark, "sentinel", "myid", run_id), *common, *peers]
         yield PodFile(SENTINEL_FILES, directive(mark, inside=lines), pods, pod)
 
 

@@ -26,8 +26,10 @@ ROLE: Final = re.compile(
 
 def workload_store(workload: Workload) -> str:
     """Return the data store that a workload serves, or an empty string."""
-    stores = (config.program.store for config in workload.programs if workload.kind != "Job")
-    return next(filter(None, stores), "")
+    for config in workload.programs:
+        if config.program.store and workload.kind != "Job":
+            return config.program.store
+    return ""
 
 
 def is_unassigned(config: Config) -> bool:
@@ -46,13 +48,15 @@ def runs_redis_cluster(workload: Workload) -> bool:
 
 def group_into_clusters(workloads: Sequence[Workload]) -> list[list[Workload]]:
     """Group servers that differ only in their role; Sentinels join the nearest cluster."""
+
+    def primaries_first(workload: Workload) -> tuple[bool, bool]:
+        return is_sentinel_only(workload), not _PRIMARY_NAME.search(workload.name)
+
+    servers = [workload for workload in workloads if workload_store(workload)]
     clusters: list[list[Workload]] = []
-    servers = (workload for workload in workloads if workload_store(workload))
-    ordered = sorted(
-        servers, key=lambda new: (is_sentinel_only(new), not _PRIMARY_NAME.search(new.name))
-    )
-    for new in ordered:
-        if matching_clusters := [cluster for cluster in clusters if _belongs_to(new, cluster)]:
+    for new in sorted(servers, key=primaries_first):
+        matching_clusters = [cluster for cluster in clusters if _belongs_to(new, cluster)]
+        if matching_clusters:
             _nearest_cluster(matching_clusters, new).append(new)
         elif not is_sentinel_only(new):
             clusters.append([new])
@@ -71,33 +75,42 @@ def is_sentinel_only(workload: Workload) -> bool:
     return _runs_program(workload, SENTINEL_FILES) and not _runs_program(workload, REDIS_FILES)
 
 
-def _belongs_to(new: Workload, cluster: Sequence[Workload]) -> bool:
-    def have_same_stem(*words: object) -> bool:
-        return len({re.sub(r"[\W_]|sentinel", "", ROLE.sub("", str(word))) for word in words}) == 1
+def _stem(name: str | PurePath) -> str:
+    """Return a name or path without roles, numbers and punctuation."""
+    without_role = ROLE.sub("", str(name))
+    return re.sub(r"[\W_]|sentinel", "", without_role)
 
+
+def _belongs_to(new: Workload, cluster: Sequence[Workload]) -> bool:
     first = cluster[0]
-    is_near = have_same_stem(PurePath(new.source).parent, PurePath(first.source).parent)
-    if (
-        new.name in (member.name for member in cluster)
-        or len({new.namespace, first.namespace} - {""}) > 1
-    ):
+    is_duplicate = any(member.name == new.name for member in cluster)
+    is_in_other_namespace = new.namespace and first.namespace and new.namespace != first.namespace
+    if is_duplicate or is_in_other_namespace:
         return False
-    if (workload_store(new), runs_redis_cluster(new)) != (
-        workload_store(first),
-        runs_redis_cluster(first),
-    ):
+
+    is_same_store = workload_store(new) == workload_store(first)
+    is_same_mode = runs_redis_cluster(new) == runs_redis_cluster(first)
+    if not is_same_store or not is_same_mode:
         return False
+
+    is_near = _stem(PurePath(new.source).parent) == _stem(PurePath(first.source).parent)
     if is_sentinel_only(new):
         return is_near or not any(_runs_program(member, SENTINEL_FILES) for member in cluster)
-    is_replica = any(master_line(config.root) for config in new.programs)
+
     if _runs_program(new, REDIS_FILES) and _PRIMARY_NAME.search(first.name):
-        is_near &= is_replica or ROLE.search(new.name) is not None  # otherwise a separate Redis
+        is_replica = any(master_line(config.root) for config in new.programs)
+        if not is_replica and not ROLE.search(new.name):
+            return False  # a separate Redis
+
     have_roles = all(ROLE.search(member.name) for member in (new, first))
-    return is_near and (have_same_stem(new.name, first.name) or have_roles)
+    return is_near and (_stem(new.name) == _stem(first.name) or have_roles)
 
 
 def _pod_count(cluster: Sequence[Workload]) -> int:
-    return sum(len(workload.pods) + workload.pod_set.is_guess for workload in cluster)
+    """Count a cluster's pods, plus one for each workload whose size is a guess."""
+    pods = sum(len(workload.pods) for workload in cluster)
+    guessed = sum(1 for workload in cluster if workload.pod_set.is_guess)
+    return pods + guessed
 
 
 def _can_fail_over(cluster: Sequence[Workload]) -> bool:
@@ -115,28 +128,39 @@ def choose_clusters(
     and there is no other store. Output captured from a running Redis takes precedence over Redis
     manifests.
     """
-    pod_sets = (config.pod_set for config in others if config.pod_set)
-    covered_stores = {pod_set.store for pod_set in pod_sets if len(pod_set.pods) > 1}
-    for file in (file for file in others if is_unassigned(file) and not is_yaml(file.name)):
-        if file.program is CLUSTER_NODES or file.root.last("sentinel", "known-sentinel"):
-            covered_stores.add("redis")
-    large = [cluster for cluster in clusters if _pod_count(cluster) > 1]
-    small = [cluster for cluster in clusters if _pod_count(cluster) == 1 and large]
-    single = [
-        cluster for cluster in clusters if cluster[0].kind == "StatefulSet" and not covered_stores
-    ]
-    ranked = sorted(large or single, key=_can_fail_over, reverse=True)
+    covered_stores = _find_covered_stores(others)
+    candidates = [cluster for cluster in clusters if _pod_count(cluster) > 1]
+    small = []
+    if candidates:
+        small = [cluster for cluster in clusters if _pod_count(cluster) == 1]
+    elif not covered_stores:
+        candidates = [cluster for cluster in clusters if cluster[0].kind == "StatefulSet"]
+
+    ranked = sorted(candidates, key=_can_fail_over, reverse=True)
     for store in dict.fromkeys(workload_store(cluster[0]) for cluster in ranked):
         if store in covered_stores:
             continue
-        first, *alternatives = (
-            other for other in (*ranked, *small) if workload_store(other[0]) == store
-        )
-        names = [
-            f"{cluster[0].name} ({cluster[0].source})" for cluster in (first, *alternatives[:3])
-        ]
-        guess = f"that {names[0]} is the cluster to simulate, not {', '.join(names[1:])}"
-        yield first, (guess,) if alternatives else ()
+
+        of_store = [cluster for cluster in ranked + small if workload_store(cluster[0]) == store]
+        chosen, *alternatives = (f"{cluster[0].name} ({cluster[0].source})" for cluster in of_store)
+        guesses: tuple[str, ...] = ()
+        if alternatives:
+            listed = ", ".join(alternatives[:3])
+            guesses = (f"that {chosen} is the cluster to simulate, not {listed}",)
+        yield of_store[0], guesses
+
+
+def _find_covered_stores(configs: Sequence[Config]) -> set[str]:
+    """Return the stores whose cluster is known from an operator, a chart or captured output."""
+    stores = set()
+    for config in configs:
+        if config.pod_set and len(config.pod_set.pods) > 1:
+            stores.add(config.pod_set.store)
+        elif is_unassigned(config) and not is_yaml(config.name):
+            lists_sentinels = config.root.last("sentinel", "known-sentinel")
+            if config.program is CLUSTER_NODES or lists_sentinels:
+                stores.add("redis")
+    return stores
 
 
 def select_auxiliary_workloads(
@@ -149,13 +173,14 @@ def select_auxiliary_workloads(
 
     def proximity(workload: Workload) -> int:
         directories = (str(PurePath(server.source).parent) for server in servers)
-        return max(
-            (shared_path_depth(workload.source, directory) for directory in directories), default=0
-        )
+        depths = (shared_path_depth(workload.source, directory) for directory in directories)
+        return max(depths, default=0)
 
     by_name: dict[str, Workload] = {}
-    best: dict[str, int] = {}
+    best_by_image: dict[str, int] = {}
     for workload in sorted(workloads, key=proximity, reverse=True):
-        if best.setdefault(workload.image, proximity(workload)) == proximity(workload):
+        depth = proximity(workload)
+        best_depth = best_by_image.setdefault(workload.image, depth)
+        if depth == best_depth:
             by_name.setdefault(workload.name, workload)
     return [*by_name.values()]

@@ -26,15 +26,16 @@ def map_names_to_pods(
     workloads: Sequence[Workload], manifests: Sequence[Manifest]
 ) -> dict[str, list[str]]:
     """Map each pod name and Service name to the pods that it resolves to."""
-    names = {pod: [pod] for workload in workloads if workload.programs for pod in workload.pods}
-    for service in (manifest for manifest in manifests if manifest.key[0] == "Service"):
-        pods = [
-            pod
-            for workload in workloads
-            if workload.programs
-            for pod in workload.select_pods(service.root)
-        ]
-        names |= {service.key[1]: pods} if pods else {}
+    known = [workload for workload in workloads if workload.programs]
+    names = {pod: [pod] for workload in known for pod in workload.pods}
+
+    for manifest in manifests:
+        kind, name = manifest.key
+        if kind != "Service":
+            continue
+        pods = [pod for workload in known for pod in workload.select_pods(manifest.root)]
+        if pods:
+            names[name] = pods
     return names
 
 
@@ -43,15 +44,16 @@ def substitute_pod_names(line: Directive, names: Mapping[str, list[str]]) -> Dir
     key_length = 2 if line.words[:1] == ("sentinel",) else 1
     key = " ".join(line.words[:key_length])
 
-    def pod(match: re.Match[str]) -> str:
-        pods = names.get(match[1], [])
-        is_host = match[3] or _ADDRESS.search(key) or ".svc" in match[0] or key == "server"
+    def resolve(match: re.Match[str]) -> str:
+        label, _, port = match.groups()
+        pods = names.get(label, [])
+        is_host = port or _ADDRESS.search(key) or ".svc" in match[0] or key == "server"
         if is_host and pods and (len(pods) == 1 or _LIST.search(key)):
             return ",".join(pods)
         return match[0]
 
+    # The word after "server" or "sentinel monitor" is a label, not a host.
     start = {"server": 2, "sentinel monitor": 3}.get(key, 1)
-    words = (*line.words[:start], *(_HOST.sub(pod, word) for word in line.words[start:]))
-    return Directive(
-        words, line.mark, tuple(substitute_pod_names(inner, names) for inner in line.inside)
-    )
+    values = tuple(_HOST.sub(resolve, word) for word in line.words[start:])
+    children = tuple(substitute_pod_names(child, names) for child in line.inside)
+    return Directive(line.words[:start] + values, line.mark, children)

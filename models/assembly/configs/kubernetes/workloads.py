@@ -23,7 +23,9 @@ from sengu.models.kubernetes.config.reader import KUBECTL, MANIFESTS, listed_pod
 
 def resolve_pods(configs: Sequence[Config]) -> list[Config]:
     """Expand the configurations so that each pod has its own. This is idempotent."""
-    return _apply_pod_names(_apply_zalando_settings(expand_pods(configs)))
+    expanded = expand_pods(configs)
+    expanded = _apply_zalando_settings(expanded)
+    return _apply_pod_names(expanded)
 
 
 def select_first_clusters(configs: Sequence[Config]) -> tuple[list[Config], list[PodSet]]:
@@ -32,93 +34,105 @@ def select_first_clusters(configs: Sequence[Config]) -> tuple[list[Config], list
     Clusters that can fail over are preferred, then production clusters. Ties are broken by file
     name, so ``db.yaml`` precedes ``db-old.yaml``.
     """
-    sets = [*dict.fromkeys(config.pod_set for config in configs if config.pod_set)]
-    files = sort_production_first({pods.mark.source.rpartition(".")[0] for pods in sets})
-    order = {file: index for index, file in enumerate(files)}
-    sets.sort(key=lambda pods: (len(pods.pods) < 2, order[pods.mark.source.rpartition(".")[0]]))
-    first: dict[str, PodSet] = {}
-    chosen: dict[tuple[str, str], PodSet] = {}
-    omitted = {
-        pods: None
-        for pods in sets
-        if first.setdefault(pods.store, pods).group != pods.group
-        or chosen.setdefault((pods.store, pods.name_pattern), pods) is not pods
-    }
-    return [config for config in configs if config.pod_set not in omitted], [*omitted]
+    sets = _list_pod_sets(configs)
+    stems = {pods: pods.mark.source.rpartition(".")[0] for pods in sets}
+    order = {stem: index for index, stem in enumerate(sort_production_first(stems.values()))}
+    sets.sort(key=lambda pods: (len(pods.pods) < 2, order[stems[pods]]))
+
+    first_groups: dict[str, str] = {}
+    chosen: set[tuple[str, str]] = set()
+    omitted = []
+    for pods in sets:
+        first_group = first_groups.setdefault(pods.store, pods.group)
+        key = (pods.store, pods.name_pattern)
+        if pods.group == first_group and key not in chosen:
+            chosen.add(key)
+        else:
+            omitted.append(pods)
+
+    excluded = set(omitted)
+    return [config for config in configs if config.pod_set not in excluded], omitted
+
+
+def _list_pod_sets(configs: Sequence[Config]) -> list[PodSet]:
+    return list(dict.fromkeys(config.pod_set for config in configs if config.pod_set))
 
 
 def _apply_zalando_settings(configs: list[Config]) -> list[Config]:
     """Apply the anti-affinity and ``failsafe_mode`` of Zalando's operator to all its clusters."""
     roots = (config.root for config in configs if config.program is MANIFESTS)
     keys = {line.words[0]: line for root in roots for line in root.everywhere() if line.value}
-    key = keys.get("pod_antiaffinity_topology_key")
-    is_soft = is_enabled(keys.get("pod_antiaffinity_preferred_during_scheduling"))
-    anti_affinity: Spread = ((key.value if key else NODE, "preferred" if is_soft else "required"),)
-    remedy = "pod_antiaffinity_preferred_during_scheduling: false"
-    sets = {
-        pods
-        for config in configs
-        if (pods := config.pod_set) and pods.remedy == ZALANDO_ANTI_AFFINITY
-    }
-    changed = {
-        pod_set: replace(pod_set, spread=(*pod_set.spread, *anti_affinity), remedy=remedy)
-        for pod_set in sets
-        if is_enabled(keys.get("enable_pod_antiaffinity"))
-    }
+    sets = {pods for pods in _list_pod_sets(configs) if pods.remedy == ZALANDO_ANTI_AFFINITY}
+
+    changed: dict[PodSet | None, PodSet] = {}
+    if is_enabled(keys.get("enable_pod_antiaffinity")):
+        changed = {pods: _add_anti_affinity(pods, keys) for pods in sets}
+
     failsafe = keys.get("enable_patroni_failsafe_mode")
     updated = []
-    for file in configs:
-        root, pods = file.root, file.pod_set
-        dcs = root.at("bootstrap", "dcs")
-        if (
-            pods in sets
-            and dcs
-            and failsafe
-            and is_enabled(failsafe)
-            and not dcs.last("failsafe_mode")
-        ):
-            dcs = replace(
-                dcs, inside=(*dcs.inside, directive(failsafe.mark, "failsafe_mode", "true"))
-            )
-            root = replace(
-                root, inside=(*root.inside, directive(dcs.mark, "bootstrap", inside=[dcs]))
-            )
-        updated.append(replace(file, root=root, pod_set=changed.get(pods, pods) if pods else None))
+    for config in configs:
+        root = config.root
+        if config.pod_set in sets and failsafe and is_enabled(failsafe):
+            root = _enable_failsafe(root, failsafe)
+        pod_set = changed.get(config.pod_set, config.pod_set)
+        updated.append(replace(config, root=root, pod_set=pod_set))
     return updated
+
+
+def _add_anti_affinity(pods: PodSet, settings: Mapping[str, Directive]) -> PodSet:
+    key_line = settings.get("pod_antiaffinity_topology_key")
+    topology_key = key_line.value if key_line else NODE
+    is_soft = is_enabled(settings.get("pod_antiaffinity_preferred_during_scheduling"))
+    anti_affinity: Spread = ((topology_key, "preferred" if is_soft else "required"),)
+
+    remedy = "pod_antiaffinity_preferred_during_scheduling: false"
+    return replace(pods, spread=(*pods.spread, *anti_affinity), remedy=remedy)
+
+
+def _enable_failsafe(root: Directive, switch: Directive) -> Directive:
+    """Enable ``failsafe_mode`` in a Patroni file, unless the cluster sets it itself."""
+    dcs = root.at("bootstrap", "dcs")
+    if dcs is None or dcs.last("failsafe_mode"):
+        return root
+
+    setting = directive(switch.mark, "failsafe_mode", "true")
+    dcs = replace(dcs, inside=(*dcs.inside, setting))
+    bootstrap = directive(dcs.mark, "bootstrap", inside=[dcs])
+    return replace(root, inside=(*root.inside, bootstrap))
 
 
 def _apply_pod_names(configs: list[Config]) -> list[Config]:
     """Use the pod names from ``kubectl get``, primary first, if the number of pods matches."""
-    listed = [
-        pod for entry in configs if entry.program is KUBECTL for pod in listed_pods(entry.root)
-    ]
+    outputs = [config.root for config in configs if config.program is KUBECTL]
+    is_primary = {pod.name: pod.is_primary for output in outputs for pod in listed_pods(output)}
+    if not is_primary:
+        return configs
+
     names: dict[str, str] = {}
-    changed: dict[PodSet | None, PodSet] = {}
-    for pod_set in dict.fromkeys(config.pod_set for config in configs if config.pod_set and listed):
-        by_name = {
-            server.name: server
-            for server in listed
-            if re.fullmatch(pod_set.name_pattern, server.name)
-        }
-        positions = {pod: index for index, pod in enumerate(pod_set.pods)}
-        pods = sorted(
-            by_name,
-            key=lambda entry: (not by_name[entry].is_primary, positions.get(entry, len(positions))),
-        )
+    changed: dict[PodSet, PodSet] = {}
+    for pod_set in _list_pod_sets(configs):
+        pods = _match_listed_pods(pod_set, is_primary)
         if len(pods) == len(pod_set.pods):
-            names |= zip(pod_set.pods, pods, strict=True)
+            names.update(zip(pod_set.pods, pods, strict=True))
             changed[pod_set] = replace(pod_set, pods=tuple(pods))
-    return [
-        replace(
-            config,
-            root=_rename_hosts(config.root, names),
-            hosts=tuple(names.get(host, host) for host in config.hosts),
-            pod_set=changed.get(config.pod_set, config.pod_set),
-        )
-        if config.pod_set and names
-        else config
-        for config in configs
-    ]
+
+    renamed = list(configs)
+    for index, config in enumerate(configs):
+        if config.pod_set and names:
+            renamed[index] = replace(
+                config,
+                root=_rename_hosts(config.root, names),
+                hosts=tuple(names.get(host, host) for host in config.hosts),
+                pod_set=changed.get(config.pod_set, config.pod_set),
+            )
+    return renamed
+
+
+def _match_listed_pods(pod_set: PodSet, is_primary: Mapping[str, bool]) -> list[str]:
+    """Return the listed pods that belong to a set: the primary, then in the set's own order."""
+    positions = {pod: index for index, pod in enumerate(pod_set.pods)}
+    pods = [pod for pod in is_primary if re.fullmatch(pod_set.name_pattern, pod)]
+    return sorted(pods, key=lambda pod: (not is_primary[pod], positions.get(pod, len(positions))))
 
 
 def _rename_hosts(line: Directive, names: Mapping[str, str]) -> Directive:
