@@ -5,7 +5,6 @@ Source: Ansible's "How to build your inventory", "Inventory aliases".
 
 from __future__ import annotations
 
-from collections import Counter
 from dataclasses import replace
 
 from sengu.models.assembly.configs.ansible.hosts import AnsibleInventory
@@ -19,9 +18,8 @@ def find_aliases(inventory: AnsibleInventory) -> dict[tuple[str, str], list[str]
     for name, variables in inventory.host_vars.items():
         address = str(variables.get("ansible_host"))
         if is_address(address) and not is_generic_host(address):
-            by_address.setdefault((address, str(variables.get("ansible_port", 22))), []).append(
-                name
-            )
+            port = str(variables.get("ansible_port", 22))
+            by_address.setdefault((address, port), []).append(name)
     return {key: names for key, names in by_address.items() if len(names) > 1}
 
 
@@ -34,12 +32,18 @@ def merge_aliases(inventory: AnsibleInventory, configs: list[Config]) -> list[Co
     merged: dict[str, tuple[str, ...]] = {}
     for (address, _), names in find_aliases(inventory).items():
         aliased = [config for config in configs if config.hosts and config.hosts[0] in names]
-        runs = {(config.program, config.hosts[0]) for config in aliased}
-        if max(Counter(program for program, _ in runs).values(), default=0) == 1:
-            others = (word for config in aliased for word in config.hosts)
-            hosts = tuple(dict.fromkeys((aliased[0].hosts[0], address, *others, *names)))
-            merged |= dict.fromkeys(names, hosts)
-    return [
-        replace(config, hosts=merged.get(config.hosts[0], config.hosts)) if config.hosts else config
-        for config in configs
-    ]
+        processes = {(config.program, config.hosts[0]) for config in aliased}
+        programs = {program for program, _ in processes}
+        repeats_program = len(programs) < len(processes)
+        if not aliased or repeats_program:
+            continue
+
+        first_name, *other_names = (name for config in aliased for name in config.hosts)
+        hosts = tuple(dict.fromkeys((first_name, address, *other_names, *names)))
+        merged |= dict.fromkeys(names, hosts)
+
+    result = list(configs)
+    for index, config in enumerate(configs):
+        if config.hosts and config.hosts[0] in merged:
+            result[index] = replace(config, hosts=merged[config.hosts[0]])
+    return result

@@ -23,28 +23,43 @@ def is_true(value: object) -> bool:
 
 def flatten(items: Iterable[Any], levels: int = 9) -> list[Any]:
     """Flatten nested lists."""
-    parts = (
-        flatten(entry, levels - 1) if levels and isinstance(entry, list) else [entry]
-        for entry in items
-    )
-    return [item for part in parts for item in part]
+    flat = []
+    for item in items:
+        if levels and isinstance(item, list):
+            flat += flatten(item, levels - 1)
+        else:
+            flat.append(item)
+    return flat
 
 
 def _combine(*tables: Any, recursive: bool = False) -> dict[Any, Any]:
     combined: dict[Any, Any] = {}
-    for key, value in (pair for table in flatten(tables) for pair in table.items()):
-        merges = recursive and isinstance(value, dict) and isinstance(combined.get(key), dict)
-        combined[key] = _combine(combined[key], value, recursive=True) if merges else value
+    for table in flatten(tables):
+        for key, value in table.items():
+            if recursive and isinstance(value, dict) and isinstance(combined.get(key), dict):
+                combined[key] = _combine(combined[key], value, recursive=True)
+            else:
+                combined[key] = value
     return combined
 
 
 def _compare_versions(value: object, other: object, comparison: str = "eq", **kwargs: Any) -> Any:
     signs = {"<": "lt", "<=": "le", ">": "gt", ">=": "ge", "==": "eq", "=": "eq", "!=": "ne"}
     comparison = kwargs.get("operator", comparison)
-    numbers = ([*map(int, re.findall(r"\d+", str(text)))] for text in (value, other))
-    return getattr(operator, comparison if comparison in signs.values() else signs[comparison])(
-        *numbers
-    )
+    if comparison not in signs.values():
+        comparison = signs[comparison]
+
+    compare = getattr(operator, comparison)
+    return compare(_parse_version(value), _parse_version(other))
+
+
+def _parse_version(version: object) -> list[int]:
+    return [int(number) for number in re.findall(r"\d+", str(version))]
+
+
+def _regex_search(value: object, pattern: str) -> str | None:
+    match = re.search(pattern, str(value))
+    return match[0] if match else None
 
 
 def _to_json(value: object, indent: int | None = None, **_: Any) -> str:
@@ -65,8 +80,12 @@ _GROUPS: Final = {number: f"\\{number}" for number in range(1, 8)}
 
 FILTERS: Final[dict[str, Callable[..., Any]]] = {
     **TESTS,
-    **{"bool": is_true, "flatten": flatten, "combine": _combine},
-    **{"basename": posixpath.basename, "dirname": posixpath.dirname, "split": str.split},
+    "bool": is_true,
+    "flatten": flatten,
+    "combine": _combine,
+    "basename": posixpath.basename,
+    "dirname": posixpath.dirname,
+    "split": str.split,
     "splitext": posixpath.splitext,
     **dict.fromkeys(("mandatory", "ipwrap", "quote"), lambda value: value),
     **dict.fromkeys(("to_json", "to_nice_json", "to_yaml", "to_nice_yaml"), _to_json),
@@ -76,10 +95,10 @@ FILTERS: Final[dict[str, Callable[..., Any]]] = {
     "extract": lambda key, table, keys=None: reduce(operator.getitem, as_list(keys), table[key]),
     "regex_escape": lambda value: re.escape(str(value)),
     "regex_replace": lambda value, old, new="": re.sub(old, new.translate(_GROUPS), str(value)),
-    "regex_search": lambda value, pattern: (match := re.search(pattern, str(value))) and match[0],
+    "regex_search": _regex_search,
     "dict2items": lambda table: [{"key": key, "value": value} for key, value in table.items()],
     "union": lambda first, second: [*first, *(item for item in second if item not in first)],
     "difference": lambda first, second: [item for item in first if item not in second],
     "intersect": lambda first, second: [item for item in first if item in second],
-    "zip": lambda *lists: [*map(list, zip(*lists, strict=False))],
+    "zip": lambda *lists: [list(row) for row in zip(*lists, strict=False)],
 }

@@ -55,7 +55,8 @@ class AnsibleInventory:
 
     def add(self, group: str, pattern: str, variables: Variables, line: int = 1) -> None:
         """Add a host, or a range such as ``db[1:3]``."""
-        for host in expand_range(pattern) if is_range(pattern) else [pattern.partition(":")[0]]:
+        hosts = expand_range(pattern) if is_range(pattern) else [pattern.partition(":")[0]]
+        for host in hosts:
             self.marks.setdefault(host, Mark(self.file, line, 1))
             self.members.setdefault(group, []).append(host)
             self.host_vars.setdefault(host, {}).update(variables)
@@ -72,8 +73,10 @@ class AnsibleInventory:
                 hosts = [name]
             elif len(hosts) < 2:
                 size = 2 if _TWO_HOST_GROUP.search(name) else servers
-                hosts = [f"{'node' if name == 'all' else name}[1:{size}]"]
+                prefix = "node" if name == "all" else name
+                hosts = [f"{prefix}[1:{size}]"]
                 self.assumed.append(name)
+
             for host in hosts:
                 self.add(name, host, {})
 
@@ -85,18 +88,21 @@ class AnsibleInventory:
         """
         directory = Path(self.file).parent
         is_sibling = directory == Path(other.file).parent and directory.name.startswith("inventor")
-        if not is_part and (not is_sibling or self.members.keys() & other.members.keys()):
+        shares_groups = self.members.keys() & other.members.keys()
+        if not is_part and (not is_sibling or shares_groups):
             return False
-        self.marks |= {host: mark for host, mark in other.marks.items() if host not in self.marks}
-        for names, additions in ((self.members, other.members), (self.children, other.children)):
-            for group in additions:
-                names.setdefault(group, []).extend(additions[group])
-        for tables, later in (
-            (self.group_vars, other.group_vars),
-            (self.host_vars, other.host_vars),
-        ):
-            for name in later:
-                tables.setdefault(name, {}).update(later[name])
+
+        for host, mark in other.marks.items():
+            self.marks.setdefault(host, mark)
+        for group, hosts in other.members.items():
+            self.members.setdefault(group, []).extend(hosts)
+        for group, children in other.children.items():
+            self.children.setdefault(group, []).extend(children)
+
+        for group, variables in other.group_vars.items():
+            self.group_vars.setdefault(group, {}).update(variables)
+        for host, variables in other.host_vars.items():
+            self.host_vars.setdefault(host, {}).update(variables)
         return True
 
     def groups_by_precedence(self) -> list[str]:
@@ -104,12 +110,15 @@ class AnsibleInventory:
         depths = dict.fromkeys(self.groups(), 1)
         for _ in range(min(len(depths), 50)):
             for parent, children in self.children.items():
-                for child in children if parent != "all" else ():
+                if parent == "all":
+                    continue
+                for child in children:
                     depths[child] = max(depths.get(child, 1), depths[parent] + 1)
 
         def rank(group: str) -> tuple[int, int, str]:
-            priority = str(self.group_vars.get(group, {}).get("ansible_group_priority"))
-            return depths[group], int(priority) if priority.isdecimal() else 1, group
+            setting = str(self.group_vars.get(group, {}).get("ansible_group_priority"))
+            priority = int(setting) if setting.isdecimal() else 1
+            return depths[group], priority, group
 
         return sorted(depths.keys() - {"all"}, key=rank)
 
@@ -118,39 +127,57 @@ class AnsibleInventory:
         hosts_by_name = {}
         for group in dict.fromkeys((*self.children, *self.members)):
             descendants = [group]
-            for name in descendants:
-                descendants += (
-                    child for child in self.children.get(name, ()) if child not in descendants
-                )
+            for name in descendants:  # breadth first: the list grows
+                for child in self.children.get(name, ()):
+                    if child not in descendants:
+                        descendants.append(child)
+
             hosts = (host for name in descendants for host in self.members.get(name, ()))
             hosts_by_name[group] = [*dict.fromkeys(hosts)]
+
         hosts_by_name.pop("all", None)
         return {"all": [*self.marks]} | hosts_by_name
 
     def match_pattern(self, pattern: object) -> list[str]:
         """Return the hosts that match a pattern such as ``db[0]:&east:!db3``."""
         hosts_by_name = {host: [host] for host in self.marks} | self.groups()
+        terms = split_pattern(pattern)
+        unions = [term for term in terms if term[0] not in "!&"]
+        restrictions = [term for term in terms if term[0] in "!&"]
+
         hosts: list[str] = []
+        for term in unions:
+            hosts += _match_term(term, hosts_by_name)
+
         # Ansible applies intersections and exclusions last, wherever they are written.
-        for word in sorted(split_pattern(pattern), key=lambda word: word[0] in "!&"):
-            hosts = hosts or [*self.marks] * (
-                word[0] in "!&" and all(w[0] in "!&" for w in split_pattern(pattern))
-            )
-            name, _, index = word.lstrip("!&").rstrip("]").partition("[")
-            matched_hosts = [
-                host
-                for key, members in hosts_by_name.items()
-                if fnmatchcase(key, name)
-                for host in members
-            ]
-            if span := _SUBSCRIPT.fullmatch(index):
-                last = span["last"] if span["colon"] else span["first"]
-                matched_hosts = matched_hosts[int(span["first"] or 0) : int(last or -1) + 1 or None]
-            if word[0] in "!&":
-                hosts = [host for host in hosts if (host in matched_hosts) == (word[0] == "&")]
+        for term in restrictions:
+            if not unions and not hosts:
+                hosts = list(self.marks)
+            matched = _match_term(term, hosts_by_name)
+            if term.startswith("&"):
+                hosts = [host for host in hosts if host in matched]
             else:
-                hosts += matched_hosts
-        return [*dict.fromkeys(hosts)]
+                hosts = [host for host in hosts if host not in matched]
+        return list(dict.fromkeys(hosts))
+
+
+def _match_term(term: str, hosts_by_name: dict[str, list[str]]) -> list[str]:
+    """Return the hosts that one term of a pattern names, such as ``db*`` or ``db[0:1]``."""
+    wildcard, _, index = term.lstrip("!&").rstrip("]").partition("[")
+    hosts = []
+    for name, members in hosts_by_name.items():
+        if fnmatchcase(name, wildcard):
+            hosts += members
+
+    subscript = _SUBSCRIPT.fullmatch(index)
+    if subscript is None:
+        return hosts
+
+    # Unlike a slice, a subscript includes its last position.
+    last = subscript["last"] if subscript["colon"] else subscript["first"]
+    start = int(subscript["first"] or 0)
+    stop = int(last or -1) + 1
+    return hosts[start:stop] if stop else hosts[start:]
 
 
 def split_pattern(pattern: object) -> list[str]:
@@ -174,25 +201,24 @@ def read_hosts(
         elif is_resolved(text):
             _add_json_listing(inventory, text)
         elif re.search(r"(?m)^\s+\"?(?:hosts|children)\"?:", text):
-            lines = reversed([*enumerate(text.split("\n"), 1)])
-            numbers = {line.strip().partition(":")[0]: number for number, line in lines}
-            for group, content in as_mapping(load_yaml(text, file)).items():
-                _add_group(inventory, str(group), as_mapping(content), numbers)
+            _add_yaml(inventory, text)
         else:
             _add_ini(inventory, text, terraform)
     except (ValueError, RecursionError):
         return None
+
     # The test inventory of a role has only localhost.
     hosts = [host for host in inventory.marks if not is_generic_host(host)]
     if len(hosts) > _MAX_HOSTS:
         reason = f"the inventory has {len(hosts):,} hosts; the limit is {_MAX_HOSTS:,}"
-        report_gap(
-            Gap(f"the hosts of {file}", reason, "pass an inventory of the data store's hosts")
-        )
+        remedy = "pass an inventory of the data store's hosts"
+        report_gap(Gap(f"the hosts of {file}", reason, remedy))
         return None
-    return (
-        inventory if hosts or ((inventory.group_vars or inventory.children) and is_part) else None
-    )
+
+    defines_groups = inventory.group_vars or inventory.children
+    if hosts or (is_part and defines_groups):
+        return inventory
+    return None
 
 
 def is_resolved(text: str) -> bool:
@@ -203,13 +229,28 @@ def is_resolved(text: str) -> bool:
 def _add_json_listing(inventory: AnsibleInventory, text: str) -> None:
     """Read the output of ``ansible-inventory --list``, whose variables are already merged."""
     groups = json.loads(text, object_hook=lambda table: table.get("__ansible_unsafe", table))
-    variables = as_mapping(as_mapping(groups.pop("_meta", None)).get("hostvars"))
+    meta = as_mapping(groups.pop("_meta", None))
+    variables = as_mapping(meta.get("hostvars"))
     inventory.is_resolved = True
-    for group, content in groups.items():
-        inventory.children[group] = [*map(str, as_list(as_mapping(content).get("children")))]
-        inventory.group_vars[group] = as_mapping(as_mapping(content).get("vars"))
-        for host in map(str, as_list(as_mapping(content).get("hosts"))):
+
+    for group, entry in groups.items():
+        content = as_mapping(entry)
+        inventory.children[group] = [str(child) for child in as_list(content.get("children"))]
+        inventory.group_vars[group] = as_mapping(content.get("vars"))
+        for host in map(str, as_list(content.get("hosts"))):
             inventory.add(group, host, as_mapping(variables.get(host)))
+
+
+def _add_yaml(inventory: AnsibleInventory, text: str) -> None:
+    """Read a YAML inventory. A host's position is the first line that has it as a key."""
+    line_numbers: dict[str, int] = {}
+    for number, line in enumerate(text.split("\n"), 1):
+        key = line.strip().partition(":")[0]
+        line_numbers.setdefault(key, number)
+
+    groups = as_mapping(load_yaml(text, inventory.file))
+    for group, content in groups.items():
+        _add_group(inventory, str(group), as_mapping(content), line_numbers)
 
 
 def _add_group(
@@ -220,6 +261,7 @@ def _add_group(
         if re.search(r"[${]", str(host)):
             raise ValueError(host)
         inventory.add(group, str(host), as_mapping(variables), lines.get(host, 1))
+
     for child, inner in as_mapping(content.get("children")).items():
         inventory.children.setdefault(group, []).append(str(child))
         _add_group(inventory, str(child), as_mapping(inner), lines)
@@ -227,13 +269,19 @@ def _add_group(
 
 def _add_ini(inventory: AnsibleInventory, text: str, terraform: str) -> None:
     """Parse an INI inventory. Raises ValueError for an invalid line."""
-    group, kind, loop = "ungrouped", None, ""
+    group = "ungrouped"
+    kind = None
+    loop = ""
     for number, raw in enumerate(text.split("\n"), 1):
-        line = re.sub(r"\$\{[^}]*\}", "<terraform>", re.split(r"\s[#;]", raw)[0].strip())
-        if line[:1] in ("", "#", ";", "%"):
-            loop = line if line[:1] == "%" else loop
-        elif head := _GROUP.fullmatch(line):
-            group, kind = head[1], head[2]
+        without_comment = re.split(r"\s[#;]", raw)[0].strip()
+        line = re.sub(r"\$\{[^}]*\}", "<terraform>", without_comment)
+        if not line or line.startswith(("#", ";")):
+            continue
+
+        if line.startswith("%"):  # a directive of a Terraform template
+            loop = line
+        elif heading := _GROUP.fullmatch(line):
+            group, kind = heading.groups()
             inventory.children.setdefault(group, [])
         elif kind == "vars":
             inventory.group_vars.setdefault(group, {}).update(_parse_variables([line]))
@@ -245,11 +293,21 @@ def _add_ini(inventory: AnsibleInventory, text: str, terraform: str) -> None:
                 inventory.add(group, name, _parse_variables(shlex.split(line)[1:]), number)
             if not names:
                 inventory.add_assumed_hosts([group])
-        elif _HOST.fullmatch(line := re.sub(r"^<(.*?)>", r"\1", line)):
-            host, *pairs = shlex.split(re.sub(r"\{\{ *(.*?) *\}\}", r"{{\1}}", line))
-            inventory.add(group, host, _parse_variables(pairs), number)
         else:
-            raise ValueError(line)
+            host, variables = _parse_host_line(line)
+            inventory.add(group, host, variables, number)
+
+
+def _parse_host_line(line: str) -> tuple[str, Variables]:
+    """Parse ``db1 port=3306``. Raises ValueError if the line does not declare a host."""
+    line = re.sub(r"^<(.*?)>", r"\1", line)
+    if not _HOST.fullmatch(line):
+        raise ValueError(line)
+
+    # Without its spaces, {{ name }} stays one word.
+    line = re.sub(r"\{\{ *(.*?) *\}\}", r"{{\1}}", line)
+    host, *pairs = shlex.split(line)
+    return host, _parse_variables(pairs)
 
 
 def _parse_variables(pairs: Iterable[str]) -> Variables:
@@ -270,13 +328,19 @@ def _find_terraform_hosts(words: str, terraform: str) -> Iterator[str]:
     resource = re.search(rf"\b{variable[1]}\"?\s*=.*?\b(\w+_\w+)\.([\w-]+)", terraform)
     if not resource:
         return
+
     kind, label = resource.groups()
-    if not (block := re.search(rf'(?s)resource "{kind}" "{label}".*?\n\}}', terraform)):
+    block = re.search(rf'(?s)resource "{kind}" "{label}".*?\n\}}', terraform)
+    if not block:
         return
+
     count_line = re.search(r"(?m)^  (?:count|for_each) *= *(\S+)", block[0])
-    name_line = re.search(r'(?m)^  (?:host)?name *= *"(.*)"', block[0])
     count = count_line[1] if count_line else "1"
-    for index in range(min(int(count), MAX_HOSTS + 1) if count.isdecimal() else 0):
+    if not count.isdecimal():
+        return
+
+    name_line = re.search(r'(?m)^  (?:host)?name *= *"(.*)"', block[0])
+    for index in range(min(int(count), MAX_HOSTS + 1)):
         name = name_line[1].replace("${count.index}", str(index)) if name_line else ""
         name = re.sub(r"\$\{count.index *\+ *1\}", str(index + 1), name)
         yield name if re.fullmatch(r"[\w.-]+", name) else f"{label}{index + 1}"
@@ -286,20 +350,29 @@ def _add_vagrant_machines(inventory: AnsibleInventory, text: str) -> None:
     """Read the literal ``vm.define``, ``groups`` and ``host_vars`` of a Vagrantfile."""
     text = re.sub(r"(?m)^\s*#.*", "", text)
     parts = text.split(".vm.define")[1:]
-    names = [*filter(None, (re.match(r"""[ (]*["':]([\w.-]+)["',\s]""", part) for part in parts))]
-    for name in names if len(names) == len(parts) else ():  # otherwise a loop defines more
-        addresses = re.findall(r"""\bip\W+([\d.]+)["']""", name.string)[:1]
-        inventory.add("ungrouped", name[1], {"ansible_host": "".join(addresses)})
+    matches = (re.match(r"""[ (]*["':]([\w.-]+)["',\s]""", part) for part in parts)
+    names = [match[1] for match in matches if match]
+    if len(names) == len(parts):  # otherwise a loop defines more
+        for name, part in zip(names, parts, strict=True):
+            address = re.search(r"""\bip\W+([\d.]+)["']""", part)
+            inventory.add("ungrouped", name, {"ansible_host": address[1] if address else ""})
+
     tables = re.findall(r"\.(groups|host_vars) *= *(\{(?:[^{}]|\{[^{}]*\})*\})", text)
     for kind, table in tables:
-        for key, value in as_mapping(load_yaml(re.sub(r"\s*=>", ": ", table))).items():
-            group, _, part = str(key).partition(":")
-            variables = inventory.host_vars if kind == "host_vars" else inventory.group_vars
-            variables.setdefault(group, {}).update(as_mapping(value))
-            items = [*map(str, value)] if isinstance(value, list) else []
-            children = inventory.children.setdefault(group, [])
-            if part:  # "group:children"
-                children += items
-            else:
-                for host in items:
-                    inventory.add(group, host, {})
+        _add_vagrant_table(inventory, kind, table)
+
+
+def _add_vagrant_table(inventory: AnsibleInventory, kind: str, ruby_hash: str) -> None:
+    entries = as_mapping(load_yaml(re.sub(r"\s*=>", ": ", ruby_hash)))
+    variables = inventory.host_vars if kind == "host_vars" else inventory.group_vars
+    for key, value in entries.items():
+        group, _, suffix = str(key).partition(":")
+        variables.setdefault(group, {}).update(as_mapping(value))
+
+        items = [str(item) for item in value] if isinstance(value, list) else []
+        children = inventory.children.setdefault(group, [])
+        if suffix:  # "group:children"
+            children += items
+        else:
+            for host in items:
+                inventory.add(group, host, {})

@@ -38,8 +38,15 @@ _EXPRESSION: Final = re.compile(r"\{\{-?((?:(?!\{\{|\}\}).)*?)-?\}\}\n?", re.DOT
 """A template that is a single ``{{ expression }}``."""
 
 _FAILURES: Final = (
-    *(TemplateError, ArithmeticError, LookupError, TypeError, ValueError, SyntaxError),
-    *(RecursionError, AttributeError, re.error),
+    TemplateError,
+    ArithmeticError,
+    LookupError,
+    TypeError,
+    ValueError,
+    SyntaxError,
+    RecursionError,
+    AttributeError,
+    re.error,
 )
 _INTERFACE: Final = re.compile(r"(ansible_)?(?:(?:eth|en[ops]|bond)\d\w*|(?(1)<\w+>|(?!)))")
 """The name of a network interface's fact. Each interface is assumed to have the host's address."""
@@ -80,37 +87,41 @@ class Renderer:
         self.mark = Mark("", 1, 1)
         self.oversized_template = ""
         self.reads_os = False
-        self._budget = budget = Budget()
-        self.environment = environment = BoundedEnvironment(
+
+        self._budget = Budget()
+        self.environment = BoundedEnvironment(
             trim_blocks=True,
             keep_trailing_newline=True,
             optimized=False,
             loader=FunctionLoader(lambda name: include(name, self.file)),
             cache_size=0,
             undefined=_make_placeholder_class(self),
-            finalize=lambda value: "" if value is None else budget.measure(value),
+            finalize=lambda value: "" if value is None else self._budget.measure(value),
             extensions=["jinja2.ext.loopcontrols", "jinja2.ext.do"],
         )
-        environment.budget = budget
-        del environment.filters["random"], environment.globals["lipsum"]
-        tables: Any = (environment.filters, FILTERS), (environment.tests, TESTS)
-        for table, ansible_functions in tables:
-            for name, function in (table | ansible_functions).items():
-                handles_undefined = name in ("defined", "undefined")
-                table[name] = (
-                    function
-                    if handles_undefined
-                    else _propagate_undefined(budget.with_limits(name, function))
-                )
-        environment.filters |= dict.fromkeys(("default", "d"), self._apply_default)
-        environment.filters |= {
-            "ternary": FILTERS["ternary"],
-            "_measure": budget.measure,
-            "_iterate": budget.iterate,
-        }
-        environment.tests["defined"] = lambda value: not self._is_missing(value)
-        environment.tests["undefined"] = self._is_missing
+        self.environment.budget = self._budget
+        self._install_functions()
         self._compiled = cache(self._compile)
+
+    def _install_functions(self) -> None:
+        """Add Ansible's filters and tests, and put them and Jinja's own under the budget."""
+        filters: dict[str, Any] = self.environment.filters
+        tests: dict[str, Any] = self.environment.tests
+        del filters["random"]
+        del self.environment.globals["lipsum"]
+
+        for table, ansible_functions in ((filters, FILTERS), (tests, TESTS)):
+            for name, function in (table | ansible_functions).items():
+                limited = self._budget.with_limits(name, function)
+                table[name] = _propagate_undefined(limited)
+
+        # These receive undefined values too.
+        filters["default"] = filters["d"] = self._apply_default
+        filters["ternary"] = FILTERS["ternary"]
+        filters["_measure"] = self._budget.measure
+        filters["_iterate"] = self._budget.iterate
+        tests["defined"] = lambda value: not self._is_missing(value)
+        tests["undefined"] = self._is_missing
 
     def _apply_default(self, value: Any, default: Any = "", boolean: bool = False) -> Any:
         if not isinstance(value, Undefined):
@@ -126,12 +137,12 @@ class Renderer:
     def _record_runtime_value(self, value: Undefined, replacement: str) -> None:
         """Record a gap if an undefined value may be a fact or a lookup that Ansible would know."""
         name = str(value._undefined_name)
-        is_fact = name.startswith("ansible_") or (
-            isinstance(value._undefined_obj, Scope) and "os_family" in value._undefined_obj
-        )
-        if (is_fact or _is_set_at_run_time(value) or value._undefined_hint) and not _SECRET.search(
-            name
-        ):
+        owner = value._undefined_obj
+        is_in_facts = isinstance(owner, Scope) and "os_family" in owner
+        is_fact = name.startswith("ansible_") or is_in_facts
+        may_be_known = is_fact or _is_set_at_run_time(value) or value._undefined_hint
+
+        if may_be_known and not _SECRET.search(name):
             gap = unevaluated_gap(f"{name}, which is known only at run time", self.mark, REMEDY)
             self.gaps.append(replace(gap, value=replacement))
 
@@ -154,17 +165,23 @@ class Renderer:
         expression = None if marked else _EXPRESSION.fullmatch(text)
         if expression and expression[1].strip() in scope:
             return scope[expression[1].strip()]
+
         source = f"{{% set result = {expression[1]} %}}" if expression else text
         template = self._compiled(source, marked)
         values: Any = ChainMap(scope, {"vars": scope}, self.environment.globals)  # type: ignore[arg-type]
         context = template.new_context(values, shared=True)
-        parts, length = [], 0
+
+        parts = []
+        length = 0
         for part in template.root_render_func(context):
             parts.append(part)
-            if (length := length + len(part)) > MAX_SIZE:
+            length += len(part)
+            if length > MAX_SIZE:
                 raise LimitExceeded
+
         value = context.vars["result"] if expression else "".join(parts)
-        if isinstance(value, str) and value.lstrip()[:1] in ("[", "{") and not marked:
+        may_be_literal = isinstance(value, str) and value.lstrip().startswith(("[", "{"))
+        if may_be_literal and not marked:
             with contextlib.suppress(*_FAILURES):
                 return ast.literal_eval(value.strip())
         return [*value] if isinstance(value, Iterator | range | tuple) else value
@@ -178,15 +195,24 @@ class Renderer:
                 raise ValueError("unsupported template options")
             environment = environment.overlay(lstrip_blocks=strips)
             text = "{# #}" + text[header.end() :]
-        tree = environment.parse(re.sub(r"\.iter(items|keys|values)\(", r".\1(", text))  # Python 2
+
+        text = re.sub(r"\.iter(items|keys|values)\(", r".\1(", text)  # Python 2
+        tree = environment.parse(text)
+
+        # An unknown filter or test yields a placeholder.
         for node in tree.find_all((nodes.Filter, nodes.Test)):
             known: Any = environment.tests if isinstance(node, nodes.Test) else environment.filters
-            name = node.name = node.name.rpartition(".")[2]
+            name = node.name.rpartition(".")[2]
+            node.name = name
             known.setdefault(name, lambda *_, _name=name, **__: self.runtime_placeholder(_name))
-        for data in tree.find_all(nodes.TemplateData) if marked else ():
-            parts = enumerate(data.data.split("\n"), data.lineno)
-            data.data = "\n".join(f"\x1e{number}\x1f{part}" for number, part in parts)
-        return environment.from_string(Instrumenter().visit(tree).set_environment(environment))
+
+        if marked:
+            for data in tree.find_all(nodes.TemplateData):
+                parts = enumerate(data.data.split("\n"), data.lineno)
+                data.data = "\n".join(f"\x1e{number}\x1f{part}" for number, part in parts)
+
+        instrumented = Instrumenter().visit(tree).set_environment(environment)
+        return environment.from_string(instrumented)
 
 
 class Scope(Mapping[str, Any]):
@@ -199,20 +225,26 @@ class Scope(Mapping[str, Any]):
         self._gaps: dict[str, list[Gap]] = {}
 
     def __getitem__(self, name: str) -> Any:
-        if name not in self._known:
-            if name not in self._values and (fact := _INTERFACE.fullmatch(str(name))):
-                return {"ipv4": self[f"{fact[1] or ''}default_ipv4"]}
-            value, gaps = self._values[name], self._renderer.gaps
-            first = len(gaps)
+        if name in self._known:
+            self._renderer.gaps += self._gaps.get(name, ())[:3]
+        elif name not in self._values and (fact := _INTERFACE.fullmatch(str(name))):
+            prefix = fact[1] or ""
+            return {"ipv4": self[f"{prefix}default_ipv4"]}
+        else:
+            value = self._values[name]
+            gaps = self._renderer.gaps
+            first_gap = len(gaps)
             if isinstance(value, UncertainValue):
                 gaps.append(replace(value.gap, value=str(value.value)))
                 value = value.value
+
             self._known[name] = self._renderer.environment.undefined(name=name)  # breaks cycles
             self._known[name] = value if name in ("groups", "hostvars") else self.value(value)
-            self._gaps[name] = gaps[first:]
-        else:
-            self._renderer.gaps += self._gaps.get(name, ())[:3]
-        self._renderer.reads_os |= name in ("os_family", "ansible_os_family")
+            self._gaps[name] = gaps[first_gap:]
+
+        if name in ("os_family", "ansible_os_family"):
+            self._renderer.reads_os = True
+
         return self._known[name]
 
     def __contains__(self, name: object) -> bool:
@@ -240,12 +272,16 @@ class Scope(Mapping[str, Any]):
         """Evaluate a ``when`` condition; return None if the result depends on unknown values."""
         renderer = self._renderer
         text = str(self.value(condition))
+
+        # Try each truth value of the first three unknowns, until the condition is met.
         for answers in product((True, False), repeat=3):
-            renderer.undefined, renderer.truth_values = {}, chain(answers, repeat(True))
+            renderer.undefined = {}
+            renderer.truth_values = chain(answers, repeat(True))
             result = self.value(f"{{{{ {text} }}}}")
             is_met = is_true(result) if str(result).lower() in ("no", "false") else bool(result)
             if is_met or not renderer.undefined:
                 break
+
         renderer.truth_values = repeat(False)
         if re.fullmatch(r"<\w+>", text) or (is_met and renderer.undefined):
             return None
@@ -256,33 +292,41 @@ class Scope(Mapping[str, Any]):
 
         Return both results, and the names of the undefined variables.
         """
-        renderer, texts = self._renderer, []
-        renderer.undefined, renderer.file, self._known = {}, file, {}
+        renderer = self._renderer
+        renderer.undefined = {}
+        renderer.file = file
+        self._known = {}
         first_gap = len(renderer.gaps)
-        for answer in (False, True):
-            renderer.truth_values = repeat(answer)
-            try:
-                if not answer or renderer.undefined:
-                    texts.append(
-                        _extract_lines(renderer.evaluate(template, self, marked=True), file)
-                    )
-            except _FAILURES:
-                gap = unevaluated_gap(
-                    "a template that fails to render", Mark(file, 1, 1), REMEDY, hides_lines=True
-                )
-                texts.append(taint_lines(lines_at(template, Mark(file, 1, 1), numbered=True), gap))
+
+        if_false = self._render_variant(template, file, answer=False)
+        if_true = if_false
+        if renderer.undefined:
+            if_true = self._render_variant(template, file, answer=True)
         renderer.truth_values = repeat(False)
-        names = ", ".join([*renderer.undefined][:3])
-        gap, in_other_variant = (
-            unevaluated_gap(f"a condition on {names}", Mark(file, 1, 1), REMEDY),
-            {*texts[-1]},
-        )
+
+        # A line that the other variant lacks depends on an unknown condition.
+        undefined = list(renderer.undefined)
+        subject = f"a condition on {', '.join(undefined[:3])}"
+        gap = unevaluated_gap(subject, Mark(file, 1, 1), REMEDY)
+        in_other_variant = set(if_true)
         certain = tuple(
-            line if line in in_other_variant else taint_lines((line,), gap)[0] for line in texts[0]
+            line if line in in_other_variant else taint_lines((line,), gap)[0] for line in if_false
         )
+
         for gap in renderer.gaps[first_gap:][:20]:
             certain = taint_lines_with_value(certain, gap)
-        return certain, texts[-1], [*renderer.undefined]
+        return certain, if_true, undefined
+
+    def _render_variant(self, template: str, file: str, *, answer: bool) -> Text:
+        """Render a template with one answer to all unknown conditions, or return it as it is."""
+        self._renderer.truth_values = repeat(answer)
+        try:
+            marked_text = self._renderer.evaluate(template, self, marked=True)
+            return _extract_lines(marked_text, file)
+        except _FAILURES:
+            mark = Mark(file, 1, 1)
+            gap = unevaluated_gap("a template that fails to render", mark, REMEDY, hides_lines=True)
+            return taint_lines(lines_at(template, mark, numbered=True), gap)
 
 
 def taint_lines_with_value(lines: Text, gap: Gap) -> Text:
@@ -346,9 +390,11 @@ def _propagate_undefined(function: Callable[..., Any]) -> Callable[..., Any]:
 
 def _extract_lines(marked: str, file: str) -> Text:
     """Remove the line markers. Each line takes the number of the last marker before its text."""
-    lines, number = [], 1
+    lines = []
+    number = 1
     for line in marked.split("\n"):
         start = re.match(rf"(?:\s(?<![\x1e\x1f])|{_LINE.pattern})*", line)
-        number = int(start[1]) if start and start[1] else number
+        if start and start[1]:
+            number = int(start[1])
         lines.append(Span(_LINE.sub("", line), Mark(file, number, 1)))
     return tuple(lines)

@@ -70,8 +70,12 @@ class ModuleCall:
 
 
 def _copy(call: ModuleCall) -> None:
-    shell, source, target = call.host.shell, call.text("src"), call.text("dest") or "/"
-    if (content := call.arguments.get("content")) is not None:
+    shell = call.host.shell
+    source = call.text("src")
+    target = call.text("dest") or "/"
+    content = call.arguments.get("content")
+
+    if content is not None:
         text = FILTERS["to_json"](content, 2) if isinstance(content, dict) else str(content)
         shell.write(target, lines_at(text, call.mark))
     elif is_true(call.text("remote_src")):
@@ -80,10 +84,9 @@ def _copy(call: ModuleCall) -> None:
         # An unknown name is also treated as a directory; otherwise two files would get the same
         # path.
         directory = r"(?:/|\.d|>)$" if call.module == "template" else r"(?:/[^.]*|\.d)$"
-        is_directory = re.search(directory, target)
-        shell.write(
-            f"{target}/{Path(file).name}" if is_directory else target, _render_file(call, file)
-        )
+        if re.search(directory, target):
+            target = f"{target}/{Path(file).name}"
+        shell.write(target, _render_file(call, file))
     else:
         if target.endswith((".cnf", ".conf", ".cfg", ".yml")):
             call.host.unread_files.append(target)
@@ -95,6 +98,7 @@ def _copy(call: ModuleCall) -> None:
 def _render_file(call: ModuleCall, file: str) -> Text:
     if call.module != "template":
         return lines_at(call.sources.text(file), Mark(file, 1, 1), numbered=True)
+
     certain, with_conditionals, undefined = call.scope.render(call.sources.text(file), file)
     call.host.rendered[certain] = with_conditionals, undefined
     return certain
@@ -106,10 +110,13 @@ def _make_editing_module(
     """Build a module that edits a file in place. A file from a package is treated as empty."""
 
     def module(call: ModuleCall) -> None:
-        shell, path = call.host.shell, call.text("path", "dest", "destfile", "name")
+        shell = call.host.shell
+        path = call.text("path", "dest", "destfile", "name")
         is_mysql = path.endswith(".cnf") and call.module != "ini_file"
         first_line = Span("[mysqld]" if is_mysql else "", call.mark)
-        lines = [*(shell.files.get(shell.path(path)) or [first_line])]
+        existing = shell.files.get(shell.path(path))
+        lines = list(existing) if existing else [first_line]
+
         with contextlib.suppress(re.error, IndexError), warnings.catch_warnings(action="ignore"):
             edit(call, lines)
             shell.write(path, tuple(lines))
@@ -130,26 +137,38 @@ def _apply_lineinfile(call: ModuleCall, lines: list[Span]) -> None:
     """Apply ``lineinfile`` or ``blockinfile``; the latter only inserts lines."""
     new = call.text("line", "value", "block", "content")
     pattern = call.text("regexp", "regex") or re.escape(call.text("search_string"))
-    matching = _find_matching_lines(pattern, lines) or _find_matching_lines(
-        f"^{re.escape(new)}$", lines
-    )
+    uses_backrefs = is_true(call.text("backrefs"))
+    matching = _find_matching_lines(pattern, lines)
+    if not matching:
+        matching = _find_matching_lines(f"^{re.escape(new)}$", lines)
+
     if call.text("state") == "absent":
         lines[1:] = [line for index, line in enumerate(lines) if index and index not in matching]
     elif matching:
-        match = is_true(call.text("backrefs")) and re.search(pattern, lines[matching[-1]].text)
-        lines[matching[-1] : matching[-1] + 1] = lines_at(
-            match.expand(new) if match else new, call.mark
-        )
-    elif not is_true(call.text("backrefs")) or (_is_package_file(lines) and "\\" not in new):
-        after = [index + 1 for index in _find_matching_lines(call.text("insertafter"), lines)]
-        before = _find_matching_lines(call.text("insertbefore"), lines)
-        index = (before or after or [len(lines)])[-1]
+        index = matching[-1]
+        if uses_backrefs and (match := re.search(pattern, lines[index].text)):
+            new = match.expand(new)
+        lines[index : index + 1] = lines_at(new, call.mark)
+    elif not uses_backrefs or (_is_package_file(lines) and "\\" not in new):
+        index = _find_insertion_point(call, lines)
         lines[index:index] = lines_at(new, call.mark)
 
 
+def _find_insertion_point(call: ModuleCall, lines: list[Span]) -> int:
+    after = _find_matching_lines(call.text("insertafter"), lines)
+    before = _find_matching_lines(call.text("insertbefore"), lines)
+    if before:
+        return before[-1]
+    if after:
+        return after[-1] + 1
+    return len(lines)
+
+
 def _replace(call: ModuleCall, lines: list[Span]) -> None:
-    new, pattern = call.text("replace"), re.compile(call.text("regexp"), re.MULTILINE)
+    new = call.text("replace")
+    pattern = re.compile(call.text("regexp"), re.MULTILINE)
     texts = pattern.sub(new, join_lines(tuple(lines))).split("\n")
+
     if len(texts) != len(lines):
         lines[:] = [Span(text, lines[0].mark) for text in texts]
     elif _is_package_file(lines) and not _find_matching_lines(pattern.pattern, lines):
@@ -165,24 +184,33 @@ def _apply_ini_file(call: ModuleCall, lines: list[Span]) -> None:
 
 
 def _run_shell(call: ModuleCall) -> None:
-    shell, script = call.host.shell, call.text("cmd", "free_form")
+    shell = call.host.shell
+    script = call.text("cmd", "free_form")
     if call.module == "script":
         name, _, rest = script.partition(" ")
-        shell.write("/task.sh", _render_file(call, call.sources.find(name, call.directories)))
+        file = call.sources.find(name, call.directories)
+        shell.write("/task.sh", _render_file(call, file))
         script = f"sh /task.sh {rest}"
+
     shell.directory = posixpath.join("/", call.text("chdir"))
     if words := as_list(call.arguments.get("argv")):
         call.run(*map(str, words))
+
     # A placeholder in angle brackets would be parsed as a redirection.
-    shell.run(lines_at(re.sub(r"<(\w+)>", r"${\1}", script), call.mark))
+    script = re.sub(r"<(\w+)>", r"${\1}", script)
+    shell.run(lines_at(script, call.mark))
 
 
 def _run_container(call: ModuleCall) -> None:
     if call.text("state") in ("absent", "stopped") or not call.text("image"):
         return
-    arguments, command = call.arguments, call.arguments.get("command")
-    options = [f"--env={name}={value}" for name, value in as_mapping(arguments.get("env")).items()]
-    options += (f"--volume={volume}" for volume in as_list(arguments.get("volumes")))
+
+    variables = as_mapping(call.arguments.get("env"))
+    volumes = as_list(call.arguments.get("volumes"))
+    options = [f"--env={name}={value}" for name, value in variables.items()]
+    options += [f"--volume={volume}" for volume in volumes]
+
+    command = call.arguments.get("command")
     words = command.split() if isinstance(command, str) else map(str, as_list(command))
     call.run("docker", "run", "--name", call.text("name"), *options, call.text("image"), *words)
 
@@ -191,15 +219,7 @@ def _run_sql(call: ModuleCall) -> None:
     """Evaluate a MySQL or ProxySQL module as the SQL statement that it would send."""
     statement = ";".join(map(str, as_list(call.arguments.get("query"))))
     if call.text("mode") in ("changemaster", "changeprimary"):
-        host = call.text("primary_host", "master_host")
-        statement = f"CHANGE MASTER TO MASTER_HOST='{host}'"
-        if switch := call.text("primary_auto_position", "master_auto_position"):
-            value = switch if is_placeholder(switch) else int(is_true(switch))
-            statement += f", MASTER_AUTO_POSITION={value}"
-        if log_file := call.text("primary_log_file", "master_log_file"):
-            statement += f", MASTER_LOG_FILE='{log_file}'"
-        if position := call.text("primary_use_gtid", "master_use_gtid"):
-            statement += f", MASTER_USE_GTID={'no' if position == 'disabled' else position}"
+        statement = _build_change_master(call)
     elif call.module == "mysql_variables" and call.text("value"):
         statement = f"SET GLOBAL {call.text('variable')} = '{call.text('value')}'"
     elif call.module == "proxysql_global_variables" and call.text("value"):
@@ -208,9 +228,26 @@ def _run_sql(call: ModuleCall) -> None:
         row = {key: call.text(key) for key in call.arguments if _COLUMN.fullmatch(key)}
         values = ", ".join(f"'{value}'" for value in row.values())
         statement = f"INSERT INTO {_TABLES[call.module]} ({', '.join(row)}) VALUES ({values})"
+
     port = ["-P6032"] if call.module.startswith("proxysql") else []
     if statement:
         call.run("mysql", "-h", call.text("login_host") or "localhost", *port, "-e", statement)
+
+
+def _build_change_master(call: ModuleCall) -> str:
+    host = call.text("primary_host", "master_host")
+    options = [f"MASTER_HOST='{host}'"]
+
+    if switch := call.text("primary_auto_position", "master_auto_position"):
+        value = switch if is_placeholder(switch) else int(is_true(switch))
+        options.append(f"MASTER_AUTO_POSITION={value}")
+    if log_file := call.text("primary_log_file", "master_log_file"):
+        options.append(f"MASTER_LOG_FILE='{log_file}'")
+    if position := call.text("primary_use_gtid", "master_use_gtid"):
+        value = "no" if position == "disabled" else position
+        options.append(f"MASTER_USE_GTID={value}")
+
+    return f"CHANGE MASTER TO {', '.join(options)}"
 
 
 _COLUMN: Final = re.compile(r"\w*hostgroup\w*|hostname|port|weight|max_\w+|writer_is_also_reader")
@@ -223,10 +260,8 @@ _TABLES: Final = {
 MODULES: Final[dict[str, Callable[[ModuleCall], None]]] = {
     **dict.fromkeys(("template", "copy"), _copy),
     **dict.fromkeys(("lineinfile", "blockinfile"), _make_editing_module(_apply_lineinfile)),
-    **{
-        "replace": _make_editing_module(_replace),
-        "ini_file": _make_editing_module(_apply_ini_file),
-    },
+    "replace": _make_editing_module(_replace),
+    "ini_file": _make_editing_module(_apply_ini_file),
     **dict.fromkeys(("shell", "command", "raw", "script"), _run_shell),
     "docker_container": _run_container,
     **dict.fromkeys(("mysql_replication", "mysql_variables", "mysql_query"), _run_sql),

@@ -26,6 +26,7 @@ from sengu.models.base.files.containers import Container
 from sengu.models.base.files.directives import Directive
 from sengu.models.base.files.errors import SpecError
 from sengu.models.base.files.hosts import is_generic_host
+from sengu.models.base.files.programs import ConfiguredProgram
 from sengu.models.base.files.shell.files import Span, Text, join_lines
 from sengu.models.base.files.shell.utilities import Command
 from sengu.models.consul_template.config.reader import CONSUL_TEMPLATE_FILES
@@ -67,39 +68,47 @@ def collect_configs(run: PlaybookRun, parse: Parser) -> list[Config]:
     marks = {name: mark for name, mark in run.inventory.marks.items() if not is_generic_host(name)}
     configs: list[Config] = []
     for name, mark in marks.items():
-        configs += _collect_host_configs(
-            run.hosts[name], Instance(mark, inventory=run.inventory.file), parse
-        )
+        instance = Instance(mark, inventory=run.inventory.file)
+        configs += _collect_host_configs(run.hosts[name], instance, parse)
     configs += _assume_missing_roles(run, configs)
     configs = merge_aliases(run.inventory, configs)
-    commands = [
-        replace(command, host=name)
-        for name, host in run.hosts.items()
-        for command in host.shell.commands
-        if not _parse_proxysql_rows(command)
-    ]
+
+    commands = []
+    for name, host in run.hosts.items():
+        for command in host.shell.commands:
+            if not _parse_proxysql_rows(command):
+                commands.append(replace(command, host=name))
     return [*dict.fromkeys(configs), *configs_from_commands(commands)]
 
 
 def _assume_missing_roles(run: PlaybookRun, known: list[Config]) -> list[Config]:
     """Assume that a missing role installs the program it is named after, with default settings."""
     present = {config.program for config in known if config.root.inside}
-    marks = run.inventory.marks
-    configs = {
-        (program, host): Config(
-            program,
-            marks[host].source,
-            Directive((), marks[host], parse_synthetic(program, text, marks[host]) if text else ()),
-            hosts=run.hosts[host].names,
-            instance=Instance(marks[host], inventory=run.inventory.file),
-        )
-        for role, hosts in run.missing.items()
-        for pattern, program, text in _ROLES
-        if re.search(pattern, role) and program not in present and not role.endswith("ml")
-        for host in hosts
-        if host in marks
-    }
-    return [*configs.values()]
+    configs = {}
+    for role, hosts in run.missing.items():
+        if role.endswith("ml"):  # a YAML file of tasks
+            continue
+
+        known_hosts = [host for host in hosts if host in run.inventory.marks]
+        for pattern, program, settings in _ROLES:
+            if re.search(pattern, role) and program not in present:
+                for host in known_hosts:
+                    configs[program, host] = _assume_config(run, host, program, settings)
+    return list(configs.values())
+
+
+def _assume_config(
+    run: PlaybookRun, host: str, program: ConfiguredProgram, settings: str
+) -> Config:
+    mark = run.inventory.marks[host]
+    lines = parse_synthetic(program, settings, mark) if settings else ()
+    return Config(
+        program=program,
+        name=mark.source,
+        root=Directive((), mark, lines),
+        hosts=run.hosts[host].names,
+        instance=Instance(mark, inventory=run.inventory.file),
+    )
 
 
 def _parse_proxysql_rows(command: Command) -> tuple[Directive, ...]:
@@ -115,32 +124,45 @@ def collect_guesses(
     guesses = dict.fromkeys(run.inventory.guesses, False)  # True if it affects the data store
     for group in run.inventory.assumed:
         hosts = run.groups[group]
-        if stores := [config.program.store for config in configs if {*config.hosts} & {*hosts}]:
+        stores = [config.program.store for config in configs if set(config.hosts) & set(hosts)]
+        if stores:
             guesses[f"that the group {group} has {len(hosts)} hosts (no size found)"] = any(stores)
-    unread: dict[str, list[str]] = {}
-    for name, host in run.hosts.items():
-        for path in host.unread_files:
-            unread.setdefault(path, []).append(name)
-    for parts, reason in ((run.missing, "it was not found"), (unread, "it cannot be read")):
-        for name, hosts in parts.items():
-            if part := COMPONENT_NAME.search(name.replace("my.cnf", "mysql")):
-                listed = ", ".join(dict.fromkeys(hosts))
-                guesses[f"what {name} does on {listed} ({reason})"] = not part[1]
-    guesses |= {
-        f"that {later} runs last (it overwrites {path})": True for path, later in run.overwritten
-    }
+
+    guesses.update(_list_unread_parts(run))
+    for path, playbook in run.overwritten:
+        guesses[f"that {playbook} runs last (it overwrites {path})"] = True
+
     placed = {config.hosts[0] for config in configs if config.hosts}
     for (address, _), names in find_aliases(run.inventory).items():
-        if (count := len(placed.intersection(names))) > 1:
+        count = len(placed.intersection(names))
+        if count > 1:
             guesses[f"that the {count} hosts at {address} are separate machines"] = False
+
     for name in sorted(run.undefined_conditions)[:3]:
         guesses[f"that each condition on {name} is true (no file defines it)"] = True
     for name, file in [*_find_unknown_hostnames(run)][:3]:
         guesses[f"that no host is called {name} (a condition in {file})"] = False
     if run.is_exhausted:
         guesses["what the last tasks do (the playbooks are too long)"] = True
-    store_guesses = tuple(guess for guess in guesses if guesses[guess])
-    return store_guesses, tuple(guess for guess in guesses if not guesses[guess])
+
+    store_guesses = tuple(guess for guess, affects_store in guesses.items() if affects_store)
+    other_guesses = tuple(guess for guess, affects_store in guesses.items() if not affects_store)
+    return store_guesses, other_guesses
+
+
+def _list_unread_parts(run: PlaybookRun) -> Iterator[tuple[str, bool]]:
+    """Yield a guess for each missing role or unreadable file, and whether it affects the store."""
+    unread: dict[str, list[str]] = {}
+    for name, host in run.hosts.items():
+        for path in host.unread_files:
+            unread.setdefault(path, []).append(name)
+
+    for parts, reason in ((run.missing, "it was not found"), (unread, "it cannot be read")):
+        for name, hosts in parts.items():
+            if component := COMPONENT_NAME.search(name.replace("my.cnf", "mysql")):
+                listed = ", ".join(dict.fromkeys(hosts))
+                affects_store = not component[1]
+                yield f"what {name} does on {listed} ({reason})", affects_store
 
 
 def _find_unknown_hostnames(run: PlaybookRun) -> Iterator[tuple[str, str]]:
@@ -153,56 +175,64 @@ def _find_unknown_hostnames(run: PlaybookRun) -> Iterator[tuple[str, str]]:
 
 def _collect_host_configs(host: Host, instance: Instance, parse: Parser) -> list[Config]:
     """Return one configuration for each program of a host; for Redis, one for each port."""
+    files = list(_parse_files(host, parse))
+    from_commands = _collect_other_configs(host, instance, files)
+
     by_key: dict[tuple[object, ...], Config] = {}
-    files = [*_parse_files(host, parse)]
-    with_file = {config.program for config in files}
-    from_commands = [
-        config
-        for config in _parse_command_line_configs(host, files)
-        if config.program not in with_file
-    ]
-    if rows := [row for command in host.shell.commands for row in _parse_proxysql_rows(command)]:
-        root = Directive((), rows[0].mark, (*rows,))
-        from_commands.append(Config(PROXYSQL_FILES, root.mark.source, root, instance=instance))
-    for path, lines in host.shell.files.written.items():
-        if lines and re.search(r"pgbouncer[^/]*\.ini$", path):
-            from_commands.append(
-                Config(PGBOUNCER, lines[0].mark.source, Directive((), lines[0].mark))
-            )
     for config in (*files, *read_docker_runs(host.shell), *from_commands):
         program = config.program
         if config.instance and config.instance.is_container and config.hosts:
-            key: tuple[object, ...] = program, config.hosts[0]
+            key: tuple[object, ...] = (program, config.hosts[0])
+            # A container supersedes the plain files of its program.
             by_key = {
                 other_key: other
                 for other_key, other in by_key.items()
                 if other.instance or other.program is not program
             }
         elif program.store == "redis":
-            key = program, config.root.text("port") or "6379"
+            key = (program, config.root.text("port") or "6379")
+        elif program.images or program.store:
+            key = (program,)
         else:
-            key = (program,) if program.images or program.store else (program, config.name)
+            key = (program, config.name)
         by_key[key] = _combine(by_key[key], config) if key in by_key else config
+
     configs = [config for config in by_key.values() if any(config.program.machines(config.root))]
     return [_assign_host(config, host, instance, configs) for config in configs]
+
+
+def _collect_other_configs(host: Host, instance: Instance, files: list[Config]) -> list[Config]:
+    """Return the programs that only flags, SQL statements or a file's name reveal."""
+    with_file = {config.program for config in files}
+    from_flags = _parse_command_line_configs(host, files)
+    configs = [config for config in from_flags if config.program not in with_file]
+
+    rows = tuple(row for command in host.shell.commands for row in _parse_proxysql_rows(command))
+    if rows:
+        root = Directive((), rows[0].mark, rows)
+        configs.append(Config(PROXYSQL_FILES, root.mark.source, root, instance=instance))
+
+    for path, lines in host.shell.files.written.items():
+        if lines and re.search(r"pgbouncer[^/]*\.ini$", path):
+            mark = lines[0].mark
+            configs.append(Config(PGBOUNCER, mark.source, Directive((), mark)))
+    return configs
 
 
 def _assign_host(config: Config, host: Host, instance: Instance, on_host: list[Config]) -> Config:
     """Assign a program to its host, unless it runs in one of several containers there."""
     declared = config.instance
-    if (
-        declared
-        and declared.is_container
-        and sum(other.program is config.program for other in on_host) > 1
-    ):
+    same_program = [other for other in on_host if other.program is config.program]
+    if declared and declared.is_container and len(same_program) > 1:
         return config
+
     if config.program.block in ("", "applications") and not config.program.store:
         written_to = host.names if _selects_consul_agent(config) else ()
         return replace(config, instance=Instance(config.root.mark, written_to=written_to))
+
     files = (config.name, *(line.mark.source for line in config.root.everywhere()))
-    instance = replace(
-        instance, files=(*dict.fromkeys(files),), release=(declared or instance).release
-    )
+    release = (declared or instance).release
+    instance = replace(instance, files=tuple(dict.fromkeys(files)), release=release)
     return replace(config, hosts=host.names, instance=instance)
 
 
@@ -217,23 +247,29 @@ def _parse_files(host: Host, parse: Parser) -> Iterator[Config]:
     """Parse the files written to a host. Drop-in files, as in ``conf.d``, come last."""
     written = host.shell.files.written
     for path in sorted(written, key=lambda path: path if ".d/" in path else ""):
-        if _IGNORED_PATH.search(path) or join_lines(lines := written[path]).startswith("#!"):
+        lines = written[path]
+        if _IGNORED_PATH.search(path) or join_lines(lines).startswith("#!"):
             continue
-        other, names = host.rendered.get(lines, (lines, []))
-        undefined = [name for name in names if not re.search("(?i)pass|secret|token", name)]
+
         configs = _try_parse(lines, path, parse)
         if configs is None and CONFIG_NAME.search(path):
             host.unread_files.append(path)
+
+        full_lines, names = host.rendered.get(lines, (lines, []))
+        undefined = [name for name in names if not re.search("(?i)pass|secret|token", name)]
         for config in configs or ():
-            if not is_false_match(replace(config, name=path), join_lines(lines)):
-                # Included files were either written by other tasks, or come from a package.
-                notes = [note for note in config.unread if "not read" not in note]
-                if undefined:
-                    missing = ", ".join(undefined[:5])
-                    notes.append(f"{config.name}: the files do not define {missing}")
-                full_configs = _try_parse(other, path, parse) if other != lines else None
-                perhaps = full_configs[0].root if full_configs else config.perhaps
-                yield replace(config, unread=tuple(notes), perhaps=perhaps)
+            if is_false_match(replace(config, name=path), join_lines(lines)):
+                continue
+
+            # Included files were either written by other tasks, or come from a package.
+            notes = [note for note in config.unread if "not read" not in note]
+            if undefined:
+                missing = ", ".join(undefined[:5])
+                notes.append(f"{config.name}: the files do not define {missing}")
+
+            full_configs = _try_parse(full_lines, path, parse) if full_lines != lines else None
+            perhaps = full_configs[0].root if full_configs else config.perhaps
+            yield replace(config, unread=tuple(notes), perhaps=perhaps)
 
 
 def _try_parse(lines: Text, path: str, parse: Parser) -> list[Config] | None:
@@ -245,12 +281,14 @@ def _try_parse(lines: Text, path: str, parse: Parser) -> list[Config] | None:
 
 def _parse_command_line_configs(host: Host, files: list[Config]) -> Iterator[Config]:
     """Yield the configurations given as command-line flags, in a systemd unit or in a task."""
-    units = (config.root for config in files if config.program is SYSTEMD)
-    lines = filter(None, (unit.at("service", "execstart") for unit in units))
-    starts = [[Span(word, line.mark) for word in line.value.split()] for line in lines]
+    starts = []
+    for config in files:
+        if config.program is SYSTEMD and (line := config.root.at("service", "execstart")):
+            starts.append([Span(word, line.mark) for word in line.value.split()])
     for command in host.shell.commands:
         if command.name.startswith(("redis-s", "mysqlr")):  # server, Sentinel, MySQL Router
             starts.append([*command.spans])
+
     for start in filter(None, starts):
         service = Directive(host.names[:1], start[0].mark)
         container = Container(service, "host", {}, start=start)
@@ -266,7 +304,6 @@ def _combine(first: Config, second: Config) -> Config:
     """
     if not first.program.in_parts and not (second.hosts or second.instance):
         return max(second, first, key=lambda config: len([*config.root.everywhere()]))
-    unread = (*first.unread, *second.unread)
-    return replace(
-        first, root=overlay_settings(first.root, second.root), unread=unread, perhaps=None
-    )
+
+    root = overlay_settings(first.root, second.root)
+    return replace(first, root=root, unread=first.unread + second.unread, perhaps=None)

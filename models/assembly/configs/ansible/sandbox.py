@@ -25,8 +25,17 @@ _MAX_STEPS: Final = 3_000_000
 """The step limit for all templates of a repository; reaching it takes about a second."""
 
 _SIZED_BY_NUMBER: Final = {
-    *("center", "ljust", "rjust", "zfill", "expandtabs", "to_bytes", "indent", "batch", "slice"),
-    *("round", "tojson"),
+    "center",
+    "ljust",
+    "rjust",
+    "zfill",
+    "expandtabs",
+    "to_bytes",
+    "indent",
+    "batch",
+    "slice",
+    "round",
+    "tojson",
 }
 _SIZED_BY_PRODUCT: Final = {"replace", "regex_replace", "join", "translate", "indent", "wordwrap"}
 _PATTERNS: Final = {"match", "search", "regex", "regex_search", "regex_replace"}
@@ -54,7 +63,9 @@ class Budget:
         """Return the value unchanged; raise LimitExceeded if it is too large."""
         size = expanded_size(value, MAX_SIZE)
         self.spend(size // 20)
-        if size > MAX_SIZE or (isinstance(value, int) and value.bit_length() > 1024):
+
+        is_huge_number = isinstance(value, int) and value.bit_length() > 1024
+        if size > MAX_SIZE or is_huge_number:
             raise LimitExceeded
         return value
 
@@ -73,17 +84,17 @@ class Budget:
         )
         numbers = [abs(value) for value in values if isinstance(value, int)]
         texts = [value for value in values if isinstance(value, str)]
-        if (
-            (name in _SIZED_BY_NUMBER and max(numbers, default=0) > 1000)
-            or (
-                name in _SIZED_BY_PRODUCT
-                and len(sizes) > 1
-                and sizes[-1] * sizes[-2] > 50 * MAX_SIZE
-            )
-            or (name.startswith("format") and any(map(_WIDE_FIELD.search, texts[:1])))
-        ):
+
+        if name in _SIZED_BY_NUMBER and max(numbers, default=0) > 1000:
             raise LimitExceeded
-        if name in _PATTERNS and any(map(_NESTED_REPEAT.search, texts[1:2])):
+
+        largest_product = sizes[-1] * sizes[-2] if len(sizes) > 1 else 0
+        if name in _SIZED_BY_PRODUCT and largest_product > 50 * MAX_SIZE:
+            raise LimitExceeded
+
+        if name.startswith("format") and texts and _WIDE_FIELD.search(texts[0]):
+            raise LimitExceeded
+        if name in _PATTERNS and len(texts) > 1 and _NESTED_REPEAT.search(texts[1]):
             raise ValueError("a pattern that may backtrack indefinitely")
 
     def with_limits(self, name: str, function: Callable[..., Any]) -> Callable[..., Any]:
@@ -107,26 +118,27 @@ class BoundedEnvironment(SandboxedEnvironment):
         """Apply an operator, unless its result would exceed the limits."""
         if operator == "*":
             for items, count in ((left, right), (right, left)):
-                if (
-                    isinstance(items, str | bytes | list | tuple)
-                    and isinstance(count, int)
-                    and len(items) * count > MAX_SIZE
-                ):
+                is_sequence = isinstance(items, str | bytes | list | tuple)
+                if is_sequence and isinstance(count, int) and len(items) * count > MAX_SIZE:
                     raise LimitExceeded
         if operator == "**" and isinstance(right, int) and right > 1024:
             raise LimitExceeded
         if operator == "%" and isinstance(left, str):
             self.budget.check_call("format", (left,))
+
         return self.budget.measure(super().call_binop(context, operator, left, right))
 
     def call(self, context: Context, function: Any, /, *arguments: Any, **kwargs: Any) -> Any:
         """Call a function, unless its arguments or its result exceed the limits."""
         # The sandbox wraps str.format, and a placeholder has every attribute.
-        owner = getattr(getattr(function, "__wrapped__", function), "__self__", None)
+        method = getattr(function, "__wrapped__", function)
+        owner = getattr(method, "__self__", None)
         name = str(getattr(function, "__name__", ""))
         self.budget.check_call(name, (owner, *arguments, *kwargs.values()))
+
         result = super().call(context, function, *arguments, **kwargs)
-        self.budget.measure(owner if name in ("extend", "append", "update") else result)
+        changes_owner = name in ("extend", "append", "update")
+        self.budget.measure(owner if changes_owner else result)
         return result
 
 
@@ -138,6 +150,7 @@ class Instrumenter(NodeTransformer):
         node = super().generic_visit(node, *arguments, **kwargs)
         if isinstance(node, nodes.For):
             node.iter = _wrap_in_filter("_iterate", node.iter)
+
         is_built = isinstance(node, nodes.Concat | nodes.List | nodes.Dict)
         if is_built or (isinstance(node, nodes.Tuple) and node.ctx == "load"):
             return _wrap_in_filter("_measure", node)

@@ -58,24 +58,27 @@ class Sources:
         self.inventory_parts: set[str] = set()
         self.text = cache(read_text_or_empty)
         self._content: Variables = {}
+
         self._by_stem = {_ENDING.sub("", file, 1): file for file in reversed(self.files)}
         self._by_stem |= {file: file for file in self.files}
+
         self._files_by_directory: dict[str, list[str]] = {}
         for file in self.files:
             self._files_by_directory.setdefault(os.path.dirname(file), []).append(file)
         self._directories = {
             str(parent) for name in self._files_by_directory for parent in Path(name, "_").parents
         }
+
         self.yaml = [file for file in self.files if file.endswith((".yml", ".yaml"))]
         self._depth = shared_path_depth(min(self.files, default=""), max(self.files, default=""))
         directories = map(Path, self._files_by_directory)
-        self.roles = [
-            *dict.fromkeys(directory.parent for directory in directories if directory.name in _ROLE)
-        ]
+        roles = (directory.parent for directory in directories if directory.name in _ROLE)
+        self.roles = list(dict.fromkeys(roles))
 
     def is_test(self, file: str) -> bool:
         """Return whether a file is in a test directory below the directory that the user passed."""
-        return bool({"test", "tests", "molecule"} & {*Path(file).parts[self._depth : -1]})
+        directories = Path(file).parts[self._depth : -1]
+        return any(name in ("test", "tests", "molecule") for name in directories)
 
     def load(self, file: str, required_pattern: str = "") -> Any:
         """Load a YAML file.
@@ -83,12 +86,16 @@ class Sources:
         To save time, return None if the text does not match ``required_pattern``.
         """
         self.used.add(file)
-        if file not in self._content and re.search(required_pattern, text := self.text(file)):
-            self._content[file], self.loaded_length = (
-                load_yaml(text, file),
-                self.loaded_length + len(text),
-            )
-        return self._content.get(file)
+        if file in self._content:
+            return self._content[file]
+
+        text = self.text(file)
+        if not re.search(required_pattern, text):
+            return None
+
+        self._content[file] = load_yaml(text, file)
+        self.loaded_length += len(text)
+        return self._content[file]
 
     def variables(self, path: Path) -> Variables:
         """Load the variables from a file (the suffix is optional), or from a directory of files."""
@@ -96,9 +103,15 @@ class Sources:
         if name in self._directories:
             files = sorted(file for file in self.files if file.startswith(f"{name}/"))
             files = [file for file in files if Path(file).suffix in ("", ".yml", ".yaml", ".json")]
+        elif name in self._by_stem:
+            files = [self._by_stem[name]]
         else:
-            files = [*filter(None, [self._by_stem.get(name)])]
-        return {key: value for file in files for key, value in self.load_variables(file).items()}
+            return {}
+
+        variables = {}
+        for file in files:
+            variables.update(self.load_variables(file))
+        return variables
 
     def load_variables(self, file: str) -> Variables:
         """Load a variables file, recording a gap if it is encrypted, invalid or an example."""
@@ -113,30 +126,38 @@ class Sources:
 
     def glob(self, pattern: str, directories: Sequence[Path]) -> list[str]:
         """Return the files that match a pattern, in the first directory that has any."""
-        for path in (os.path.normpath(directory / pattern) for directory in directories):
-            siblings = self._files_by_directory.get(os.path.dirname(path), ())
+        for directory in directories:
+            path = os.path.normpath(directory / pattern)
             exact = self._by_stem.get(path) or self._by_stem.get(_ENDING.sub("", path, 1))
-            if (
-                matches := [exact]
-                if exact
-                else [file for file in siblings if fnmatchcase(file, path)]
-            ):
+            if exact:
+                return [exact]
+
+            siblings = self._files_by_directory.get(os.path.dirname(path), ())
+            matches = [file for file in siblings if fnmatchcase(file, path)]
+            if matches:
                 return matches
         return []
 
     def find(self, name: object, directories: Sequence[Path]) -> str:
         """Find a file by name. An absolute path is matched by its trailing components."""
         parts = str(name).split("/")
-        starts = [0] if parts[0] else range(len(parts))
-        tails = ("/".join(parts[start:]) for start in starts)
-        matches = (file for tail in tails for file in self.glob(tail, [*directories, Path()]))
-        file = next(matches, "")
+        is_absolute = not parts[0]
+        starts = range(len(parts)) if is_absolute else [0]
+
+        file = ""
+        for start in starts:
+            tail = "/".join(parts[start:])
+            if matches := self.glob(tail, [*directories, Path()]):
+                file = matches[0]
+                break
+
         self.used.add(file)
         return file
 
     def read_included(self, name: str, template: str) -> str:
         """Return the text of a template that is included by ``template``."""
-        if not (file := self.find(name, Path(template).parents[:3])):
+        file = self.find(name, Path(template).parents[:3])
+        if not file:
             self.gaps[name] = Gap(f"that {name} has no settings", f"{template} includes it")
         return self.text(file)
 

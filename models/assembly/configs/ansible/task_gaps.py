@@ -49,6 +49,7 @@ _ARGUMENTS: Final = {
 _EDITS_FILES: Final = re.compile(
     r"'(?:[\w.]*\.)?(?:template|copy|lineinfile|blockinfile|replace|ini_file)':"
 )
+_REMOVES_CONFIG: Final = re.compile(r"(?=.*\.conf).*\b(?:absent|link)\b")
 _SETTINGS: Final = re.compile(
     r"inventory\w*|\w+_paths?|library|host_key\w+|remote_\w+|\w+_(?:user|file|tmp|warnings?)|retry\w+"
     r"|forks|timeout|\w*callback\w*|interpreter\w*|gather\w*|fact_\w+|nocows|\w*color|pipelining"
@@ -79,12 +80,13 @@ def find_unknown_module(task: Variables) -> str:
     """Return a task's module if the module is not evaluated and may affect a known program."""
     for key, arguments in task.items():
         module = str(key).rpartition(".")[2]
-        if module == "add_host" or (module == "meta" and str(arguments).startswith("end_")):
-            return module if module == "add_host" else str(arguments)
+        if module == "add_host":
+            return module
+        if module == "meta" and str(arguments).startswith("end_"):
+            return str(arguments)
+
         is_known = _TASK_KEYWORDS.fullmatch(module) or _HARMLESS_MODULES.fullmatch(module)
-        removes = module == "file" and re.search(
-            r"(?=.*\.conf).*\b(?:absent|link)\b", str(arguments)
-        )
+        removes = module == "file" and _REMOVES_CONFIG.search(str(arguments))
         if (removes or not is_known) and COMPONENT_NAME.search(f"{module} {arguments}"):
             return module
     return ""
@@ -94,24 +96,31 @@ def find_unknown_keywords(task: Variables, module: str) -> list[str]:
     """Return the keywords of a task that are not evaluated."""
     others = (str(key) for key in task if key not in (module, "role parameters"))
     unknown = [key for key in others if not _TASK_KEYWORDS.fullmatch(key)]
-    return unknown + ["check_mode"] * (task.get("check_mode") is True and module != "block")
+    if task.get("check_mode") is True and module != "block":
+        unknown.append("check_mode")
+    return unknown
 
 
 def find_unknown_arguments(module: str, arguments: Variables) -> list[str]:
     """Return the arguments of a module that are not evaluated."""
     if module not in _ARGUMENTS:
         return []
+
     known = re.compile(f"{_FILE_ARGUMENTS}|{_ARGUMENTS[module]}")
     names = [str(name) for name in as_mapping(arguments) if not known.fullmatch(str(name))]
-    removes = module in ("ini_file", "blockinfile") and arguments.get("state") == "absent"
-    return names + ["state"] * removes + ["insertbefore"] * (arguments.get("insertbefore") == "BOF")
+    if module in ("ini_file", "blockinfile") and arguments.get("state") == "absent":
+        names.append("state")
+    if arguments.get("insertbefore") == "BOF":
+        names.append("insertbefore")
+    return names
 
 
 def find_unknown_settings(text: str) -> Iterator[tuple[str, int]]:
     """Yield the settings of ``ansible.cfg`` that may change a result, with their line numbers."""
     section = ""
     for number, line in enumerate(text.split("\n"), 1):
-        section = line.strip() if line.startswith("[") else section
+        if line.startswith("["):
+            section = line.strip()
         setting = re.match(r"(\w+) *[=:]", line)
         if setting and section in ("[defaults]", "[tags]") and not _SETTINGS.fullmatch(setting[1]):
             yield setting[1], number

@@ -65,18 +65,20 @@ class InventoryState:
     def __init__(
         self, inventory: AnsibleInventory, sources: Sources, source_files: Iterable[str]
     ) -> None:
-        self.inventory, self.sources, self.renderer = (
-            inventory,
-            sources,
-            Renderer(sources.read_included),
-        )
-        self.groups, self.hostvars = inventory.groups(), dict[str, Scope]()
+        self.inventory = inventory
+        self.sources = sources
+        self.renderer = Renderer(sources.read_included)
+        self.groups = inventory.groups()
+        self.hostvars: dict[str, Scope] = {}
         self.special: Variables = {"groups": self.groups, "hostvars": self.hostvars, "omit": None}
         self.role_defaults: Variables = {}
+
         # Roles have branches for several distributions; follow only one.
         text = " ".join(map(sources.text, sources.yaml))
         is_red_hat = len(re.findall(r"\b(?:yum|dnf):", text)) > len(re.findall(r"\bapt:", text))
-        self.family, self._system = ("RedHat", "CentOS") if is_red_hat else ("Debian", "Ubuntu")
+        self.family = "RedHat" if is_red_hat else "Debian"
+        self._system = "CentOS" if is_red_hat else "Ubuntu"
+
         self._members = [
             (group, {*self.groups.get(group, ())}) for group in inventory.groups_by_precedence()
         ]
@@ -86,6 +88,7 @@ class InventoryState:
             name: self._merge_declared_variables(name, directories)
             for name in ("localhost", *inventory.marks)
         }
+
         addresses = {name: self._find_addresses(values) for name, values in declared.items()}
         counts = Counter(address for candidates in addresses.values() for address in candidates)
         self.hosts: dict[str, Host] = {}
@@ -96,17 +99,20 @@ class InventoryState:
     def _merge_declared_variables(self, host: str, directories: Sequence[Path]) -> Variables:
         """Merge the variables of the inventory and of ``group_vars`` and ``host_vars``."""
         groups = [group for group, hosts in self._members if host in hosts]
+
+        # Later layers take precedence.
         layers = [self.inventory.group_vars.get(group, {}) for group in ("all", *groups)]
-        layers += (
-            self._variables_at(directory / "group_vars" / "all") for directory in directories
-        )
         for directory in directories:
-            layers += (self._variables_at(directory / "group_vars" / group) for group in groups)
+            layers.append(self._variables_at(directory / "group_vars" / "all"))
+        for directory in directories:
+            for group in groups:
+                layers.append(self._variables_at(directory / "group_vars" / group))
+
         layers.append(self.inventory.host_vars.get(host, {}))
         if not self.inventory.is_resolved:
-            layers += (
-                self.sources.variables(directory / "host_vars" / host) for directory in directories
-            )
+            for directory in directories:
+                layers.append(self.sources.variables(directory / "host_vars" / host))
+
         layers.append({"group_names": sorted(groups)})
         return {key: value for layer in layers for key, value in layer.items()}
 
@@ -118,19 +124,32 @@ class InventoryState:
 
     def _gather_facts(self, names: tuple[str, ...], variables: Variables) -> None:
         """Gather the facts that identify a host. Its address is the one used by Ansible."""
-        name, address = names[0], names[:2][-1]
-        facts: Variables = dict.fromkeys(("hostname", "fqdn", "nodename"), name)
-        facts |= {"default_ipv4": {"address": address}, "all_ipv4_addresses": [address]}
-        facts |= {"os_family": self.family, "check_mode": False, "managed": "Ansible managed"}
+        name = names[0]
+        address = names[1] if len(names) > 1 else name
+        facts: Variables = {
+            "hostname": name,
+            "fqdn": name,
+            "nodename": name,
+            "default_ipv4": {"address": address},
+            "all_ipv4_addresses": [address],
+            "os_family": self.family,
+            "check_mode": False,
+            "managed": "Ansible managed",
+        }
+
         values = {f"ansible_{key}": value for key, value in facts.items()}
-        values |= dict.fromkeys(("private_ip", "internal_ip"), address) | variables
-        values |= dict.fromkeys(("ansible_host", "ansible_ssh_host"), address)
-        short = name if name[:1].isdigit() else name.partition(".")[0]
-        values |= {"inventory_hostname": name, "inventory_hostname_short": short}
+        values |= {"private_ip": address, "internal_ip": address}
+        values |= variables
+        values |= {
+            "ansible_host": address,
+            "ansible_ssh_host": address,
+            "inventory_hostname": name,
+            "inventory_hostname_short": name if name[:1].isdigit() else name.partition(".")[0],
+            "ansible_facts": Scope(self.renderer, facts),
+        }
+
         shell = Shell({"HOSTNAME": name, "HOME": "/root"}, Files())
-        self.hosts[name] = Host(
-            names, shell, values | {"ansible_facts": Scope(self.renderer, facts)}
-        )
+        self.hosts[name] = Host(names, shell, values)
         self.set_facts(name, {})
 
     def set_facts(self, name: str, facts: Variables) -> None:
@@ -147,12 +166,21 @@ class InventoryState:
         def lookup(kind: str, *terms: Any, **_: Any) -> Any:
             return self.lookup(kind.rpartition(".")[2], [*terms], scope, frame)
 
-        host, functions = self.hosts[name], dict.fromkeys(("lookup", "query", "q"), lookup)
-        layers = (
-            *(self.special, frame.parameters, host.facts, host.included),
-            *(frame.task_variables, frame.variables, host.variables),
+        host = self.hosts[name]
+        functions = dict.fromkeys(("lookup", "query", "q"), lookup)
+        scope = Scope(
+            self.renderer,
+            self.special,
+            frame.parameters,
+            host.facts,
+            host.included,
+            frame.task_variables,
+            frame.variables,
+            host.variables,
+            frame.defaults,
+            self.role_defaults,
+            functions,
         )
-        scope = Scope(self.renderer, *layers, frame.defaults, self.role_defaults, functions)
         return scope
 
     def lookup(self, kind: str, terms: list[Any], scope: Scope, frame: Frame) -> Any:
@@ -161,17 +189,18 @@ class InventoryState:
         match kind:
             case "file" | "template" if file := self.sources.find(first, frame.search(f"{kind}s")):
                 text = self.sources.text(file)
-                return text.rstrip() if kind == "file" else join_lines(scope.render(text, file)[0])
+                if kind == "file":
+                    return text.rstrip()
+                rendered, _, _ = scope.render(text, file)
+                return join_lines(rendered)
             case "first_found":
                 names = flatten(as_mapping(term).get("files", term) for term in flatten(terms))
                 files = (self.find(name, frame.search("vars", "tasks")) for name in names)
                 return next((f"/{file}" for file in files if file), "")
-            case "sequence" if (
-                ends := dict(re.findall(r"(\w+)=(\d{1,9})", str(first)))
-            ) and not re.search("stride|format", str(first)):
-                start = int(ends.get("start", 1))
-                stop = int(ends.get("end", start + int(ends.get("count", 0)) - 1))
-                return [*map(str, range(start, stop + 1)[:100])]
+            case "sequence":
+                numbers = _expand_sequence(str(first))
+                if numbers is not None:
+                    return numbers
             case "dict":
                 return FILTERS["dict2items"](as_mapping(first))
             case "items" | "list" | "flattened":
@@ -180,7 +209,21 @@ class InventoryState:
 
     def find(self, name: object, directories: Sequence[Path]) -> str:
         """Find a task or variable file whose name may contain the Linux distribution."""
-        systems = (self._system, self._system.lower(), "*")
-        names = (re.sub(r"<\w*distribution>", system, str(name)) for system in systems)
-        patterns = (re.sub(r"<\w*(?:version|release)>", "*", text) for text in names)
-        return next(filter(None, (self.sources.find(text, directories) for text in patterns)), "")
+        for system in (self._system, self._system.lower(), "*"):
+            pattern = re.sub(r"<\w*distribution>", system, str(name))
+            pattern = re.sub(r"<\w*(?:version|release)>", "*", pattern)
+            if file := self.sources.find(pattern, directories):
+                return file
+        return ""
+
+
+def _expand_sequence(term: str) -> list[str] | None:
+    """Expand ``start=1 end=3`` to at most 100 numbers; return None for an unsupported form."""
+    options = dict(re.findall(r"(\w+)=(\d{1,9})", term))
+    if not options or re.search("stride|format", term):
+        return None
+
+    start = int(options.get("start", 1))
+    count = int(options.get("count", 0))
+    end = int(options.get("end", start + count - 1))
+    return [str(number) for number in range(start, end + 1)[:100]]
