@@ -38,8 +38,11 @@ def server_settings(
     if not host:
         names = (*config.hosts[:1], *map(draft.machine, own_aliases(config)))
         name = next(filter(None, names), "") or draft.find_host_for_file(config)
-        host = name and as_name(draft.machines.name(name))
-    return ServerSettings(host, config.root.mark, [*lines], is_main and config.is_complete)
+        if name:
+            host = as_name(draft.machines.name(name))
+
+    is_complete = is_main and config.is_complete
+    return ServerSettings(host, config.root.mark, list(lines), is_complete)
 
 
 def merge_options(
@@ -58,23 +61,35 @@ def merge_options(
     version; it is called only if the files differ, because it loads a spec. ``normalisers`` convert
     the texts that have several spellings to values that can be compared.
     """
-    if len({tuple(line.words for line in server.lines) for server in servers}) < 2:
-        return draft.options(table, (line for server in servers[::-1] for line in server.lines))
+    variants = {tuple(line.words for line in server.lines) for server in servers}
+    if len(variants) < 2:
+        lines = (line for server in reversed(servers) for line in server.lines)
+        return draft.options(table, lines)
+
     drafted = [(server, draft.convert(table, server.lines)) for server in servers]
     merged: dict[str, Sourced] = {}
     for _, values in drafted:
-        merged |= {key: value for key, value in values.items() if key not in merged}
-    for key in [key for key in merged if key not in exempt]:
-        if settings := [*_list_settings(table, key, drafted, defaults())]:
-            if normalise := (normalisers or {}).get(key):
-                settings = [each._replace(value=normalise(str(each.value))) for each in settings]
-            name = next((each.line.words[0] for each in settings if each.line), key)
-            consequence = (consequences or {}).get(key)
-            chosen = choose(draft, key, settings, name, consequence, package=table.package)
-            if chosen.drafted:
-                merged[key] = chosen.drafted
-            else:
-                del merged[key]
+        for key, value in values.items():
+            merged.setdefault(key, value)
+
+    normalisers = normalisers or {}
+    consequences = consequences or {}
+    compared_keys = [key for key in merged if key not in exempt]
+    for key in compared_keys:
+        settings = list(_list_settings(table, key, drafted, defaults()))
+        if not settings:
+            continue
+        if normalise := normalisers.get(key):
+            settings = [
+                setting._replace(value=normalise(str(setting.value))) for setting in settings
+            ]
+
+        name = next((setting.line.words[0] for setting in settings if setting.line), key)
+        chosen = choose(draft, key, settings, name, consequences.get(key), package=table.package)
+        if chosen.drafted:
+            merged[key] = chosen.drafted
+        else:
+            del merged[key]
     return merged
 
 
@@ -89,9 +104,9 @@ def choose(
 ) -> Setting:
     """Return the setting to simulate. If others differ, the reading is inconclusive."""
     chosen = choose_setting(key, settings)
-    difference = Difference(
-        name or key, settings, chosen, consequence or Consequence(), package, key
-    )
+    consequence = consequence or Consequence()
+    difference = Difference(name or key, settings, chosen, consequence, package, key)
+
     if difference.others:
         draft.differences.append(difference)
         others = describe_settings(difference.others, draft.label)
@@ -109,16 +124,22 @@ def _list_settings(
     """Yield the setting of each server whose value is known."""
     from sengu.models.base.files.option_values import format_value, parse_value
 
-    spec, field = table.spec, key.replace("-", "_")
+    spec = table.spec
+    field = key.replace("-", "_")
     names = {name for name, option in table.items() if option.key == key}
+
     for server, values in drafted:
         if key in server.exempt:
             continue
+
         line = next((line for line in reversed(server.lines) if line.words[0] in names), None)
         if key in values:
-            value = parse_value(spec, field, values[key].value)
-            yield Setting(server, value, str(values[key].value) or '""', line, values[key])
+            sourced = values[key]
+            value = parse_value(spec, field, sourced.value)
+            text = str(sourced.value) or '""'
+            yield Setting(server, value, text, line, sourced)
         elif line is None and server.is_complete:
             info = spec.model_fields[field]
-            value = defaults.get(key, None if info.is_required() else info.default)
+            spec_default = None if info.is_required() else info.default
+            value = defaults.get(key, spec_default)
             yield Setting(server, value, format_value(spec, field, value))

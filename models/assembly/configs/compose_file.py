@@ -87,8 +87,11 @@ def find_default_overrides(file: str) -> list[str]:
     """Return the override file that Compose would apply automatically, if it exists."""
     path = Path(file)
     names = _OVERRIDE_NAMES if _DEFAULT_NAME.fullmatch(path.name) else ()
-    candidates = (path.parent / name for name in (*names, f"{path.stem}.override{path.suffix}"))
-    return [os.path.normpath(other) for other in candidates if os.path.isfile(other)][:1]
+    for name in (*names, f"{path.stem}.override{path.suffix}"):
+        override = path.parent / name
+        if os.path.isfile(override):
+            return [os.path.normpath(override)]
+    return []
 
 
 def _services(document: Directive) -> Sequence[Directive]:
@@ -122,42 +125,63 @@ class ComposeFile:
         files: Mapping[str, Text],
         overrides: Sequence[str] | None = None,
     ) -> None:
-        self.source = source = documents[0].mark.source
-        self.lines, self.files = lines, files
-        self.directory = Path() if is_stream(source) else Path(source).parent
+        self.source = documents[0].mark.source
+        self.lines = lines
+        self.files = files
+        self.directory = Path() if is_stream(self.source) else Path(self.source).parent
         self.is_rendered = is_rendered("\n".join(lines))
-        overrides = find_default_overrides(source) if overrides is None else overrides
+
+        if overrides is None:
+            overrides = find_default_overrides(self.source)
         self.inputs = [Path(file) for file in overrides]
         self.variables = {} if self.is_rendered else read_env_file(self.directory / ".env")
-        if "COMPOSE_FILE" in self.variables:  # -f would override it
-            command = f"({join(['cd', str(self.directory)])} && docker compose config)"
-        else:
-            options = join(word for file in (source, *overrides) for word in ("-f", file))
-            command = f"docker compose {options} config"
-        self.remedy = f"{command} | sengu check -" if lines else ""
         self.values = {name: line.value for name, line in self.variables.items()}
-        documents = [*documents, *(part for file in overrides for part in self._read(Path(file)))]
-        merged = reduce(merge, (self._prepare(document) for document in documents))
+        self.remedy = f"{self._render_command(overrides)} | sengu check -" if lines else ""
+
+        layers = list(documents)
+        for file in overrides:
+            layers += self._read(Path(file))
+        merged = reduce(merge, (self._prepare(layer) for layer in layers))
         self.document = resolve(merged, self.variables)
-        self.entries = [
-            self._fill_from_examples(entry) for entry in self.document.inside_of("services")
-        ]
-        self.builds = {
-            entry.text("image"): build for entry in self.entries if (build := entry.last("build"))
-        }
-        pairs = {
-            (alias, owner)
-            for entry in self.entries
-            for owner, alias in (
-                *(link.partition(":")[::2] for link in entry.values("links")),
-                *((entry.words[0], alias) for alias in network_values(entry, "aliases")),
-            )
-        }
-        owners = Counter(alias for alias, _ in pairs)
-        self.aliases = {alias: owner for alias, owner in sorted(pairs) if owners[alias] == 1}
+
+        services = self.document.inside_of("services")
+        self.entries = [self._fill_from_examples(service) for service in services]
+        self.builds: dict[str, Directive] = {}
+        for entry in self.entries:
+            if build := entry.last("build"):
+                self.builds[entry.text("image")] = build
+        self.aliases = self._find_aliases()
+
+        self._report_project_gaps()
+
+    def _render_command(self, overrides: Sequence[str]) -> str:
+        """Return the command with which Docker prints the resolved project."""
+        if "COMPOSE_FILE" in self.variables:  # -f would override it
+            change_directory = join(["cd", str(self.directory)])
+            return f"({change_directory} && docker compose config)"
+
+        options = []
+        for file in (self.source, *overrides):
+            options += ["-f", file]
+        return f"docker compose {join(options)} config"
+
+    def _find_aliases(self) -> dict[str, str]:
+        pairs = set()
+        for entry in self.entries:
+            for link in entry.values("links"):
+                owner, _, alias = link.partition(":")
+                pairs.add((alias, owner))
+            for alias in network_values(entry, "aliases"):
+                pairs.add((alias, entry.words[0]))
+
+        owner_counts = Counter(alias for alias, _ in pairs)
+        return {alias: owner for alias, owner in sorted(pairs) if owner_counts[alias] == 1}
+
+    def _report_project_gaps(self) -> None:
         for line in self.document.inside:
             if not _TOP_LEVEL_KEYS.fullmatch(line.words[0]):
                 self.report_unevaluated(line.words[0], line.mark)
+
         for name, line in self.variables.items():
             if re.fullmatch(r"COMPOSE_(?:FILE|ENV_FILES|DISABLE_ENV_FILE)", name):
                 self.report_unevaluated(name, line.mark)
@@ -165,24 +189,31 @@ class ComposeFile:
     def report_unevaluated(self, subject: str, mark: Mark) -> None:
         """Report a construct that may change any setting of the project."""
         files = (self.source, *map(str, self.inputs))
-        report_gap(replace(unevaluated_gap(subject, mark, self.remedy), affects=files))
+        gap = unevaluated_gap(subject, mark, self.remedy)
+        report_gap(replace(gap, affects=files))
 
     def report_unknown_keys(self, service: Directive) -> None:
         """Report the keys of a service that are neither evaluated nor harmless."""
         for section, keys in _SERVICE_KEYS.items():
-            for line in service.inside_of(section) if section else service.inside:
-                if not (keys.fullmatch(line.words[0]) or keys.fullmatch(" ".join(line.words))):
-                    self.report_unevaluated(f"{section}.{line.words[0]}".lstrip("."), line.mark)
+            lines = service.inside_of(section) if section else service.inside
+            for line in lines:
+                key = line.words[0]
+                is_known = keys.fullmatch(key) or keys.fullmatch(" ".join(line.words))
+                if not is_known:
+                    self.report_unevaluated(f"{section}.{key}".lstrip("."), line.mark)
+
         if foreign := service.last("x-extends-elsewhere"):
-            self.report_unevaluated(
-                "paths inherited from another directory (extends)", foreign.mark
-            )
+            subject = "paths inherited from another directory (extends)"
+            self.report_unevaluated(subject, foreign.mark)
 
     def is_active(self, service: Directive) -> bool:
         """Return whether ``docker compose up`` starts a service, given the profiles in ``.env``."""
-        active = {*map(str.strip, self.values.get("COMPOSE_PROFILES", "").split(","))}
-        profiles = {*service.values("profiles")}
-        return self.is_rendered or not profiles or "*" in active or bool(profiles & active)
+        profiles = set(service.values("profiles"))
+        if self.is_rendered or not profiles:
+            return True
+
+        active = {name.strip() for name in self.values.get("COMPOSE_PROFILES", "").split(",")}
+        return "*" in active or bool(profiles & active)
 
     @cached_property
     def scaled_services(self) -> dict[str, tuple[str, str]]:
@@ -190,32 +221,39 @@ class ComposeFile:
 
         If there are several counts, the first one is used.
         """
-        patterns = ("[Mm]akefile", "*.sh")
-        files = (file for pattern in patterns for file in sorted(self.directory.glob(pattern)))
-        counts = [
-            (name, (count, file.name))
-            for file in files
-            for line in read_text_or_empty(file).split("\n")
-            for name, count in (_SCALE.findall(line) if "scale" in line else ())
-            if int(count) > 1
-        ]
-        return dict(reversed(counts))
+        makefiles = sorted(self.directory.glob("[Mm]akefile"))
+        scripts = sorted(self.directory.glob("*.sh"))
+
+        scaled: dict[str, tuple[str, str]] = {}
+        for file in makefiles + scripts:
+            for line in read_text_or_empty(file).split("\n"):
+                if "scale" not in line:
+                    continue
+                for name, count in _SCALE.findall(line):
+                    if int(count) > 1:
+                        scaled.setdefault(name, (count, file.name))
+        return scaled
 
     @cached_property
     def _examples(self) -> dict[str, Directive]:
-        files = (read_env_file(self.directory / name) for name in _EXAMPLE_NAMES)
-        return next(filter(None, files), {})
+        for name in _EXAMPLE_NAMES:
+            if variables := read_env_file(self.directory / name):
+                return variables
+        return {}
 
     def _fill_from_examples(self, line: Directive) -> Directive:
         """Fill in unset variables from a file such as ``.env.example``, which Compose ignores."""
         if self.variables or self.is_rendered or not self._examples:
             return line
+
         mark = line.mark
 
         def substitute_example(reference: re.Match[str]) -> str:
             nonlocal mark
-            if (variable := self._examples.get(reference[1] or reference[2])) is None:
+            variable = self._examples.get(reference[1] or reference[2])
+            if variable is None:
                 return reference[0]
+
             guess = "that the example values are used"
             mark = attach_gap(mark, Gap(guess, variable.mark.source, "copy it to .env"))
             return variable.value
@@ -231,6 +269,7 @@ class ComposeFile:
             documents = read_documents(read_text_or_empty(file), name, exact=True)
         except SpecError:
             documents = []
+
         if not os.path.isfile(file) or (not documents and ":" in read_text_or_empty(file)):
             self.report_unevaluated("a Compose file that cannot be read", Mark(name, 1, 1))
         return documents
@@ -238,44 +277,49 @@ class ComposeFile:
     def _prepare(self, document: Directive) -> Directive:
         """Interpolate a document and resolve its ``extends``, as Compose does before merging."""
         document = interpolate_directive(document, self.values)
-        for line in (
-            line for entry in _services(document) for line in entry.inside_of("environment")
-        ):
-            if line.value == "!reset":  # Compose ignores it if the earlier file has a list
-                self.report_unevaluated("!reset of a variable", line.mark)
-        services = tuple(self._resolve_extends(entry, document) for entry in _services(document))
-        others = document.inside if document.last("services") or not is_compose(document) else ()
-        others = tuple(line for line in others if line.words[0] != "services")
-        return replace(
-            document, inside=(*others, Directive(("services",), document.mark, services))
-        )
+        for entry in _services(document):
+            for line in entry.inside_of("environment"):
+                if line.value == "!reset":  # Compose ignores it if the earlier file has a list
+                    self.report_unevaluated("!reset of a variable", line.mark)
+
+        entries = tuple(self._resolve_extends(entry, document) for entry in _services(document))
+        services = Directive(("services",), document.mark, entries)
+        is_version_1 = not document.last("services") and is_compose(document)
+        if is_version_1:
+            return replace(document, inside=(services,))
+
+        others = [line for line in document.inside if line.words[0] != "services"]
+        return replace(document, inside=(*others, services))
 
     def _resolve_extends(
         self, service: Directive, document: Directive, depth: int = 0
     ) -> Directive:
         service = join_variables(normalise_service(service))
-        if (extends := service.last("extends")) is None or depth > _MAX_EXTENDS:
+        extends = service.last("extends")
+        if extends is None or depth > _MAX_EXTENDS:
             return service
+
         directory = Path(document.mark.source).parent
         if file := extends.text("file"):
             self.inputs.append(directory / file)
             documents = self._read(directory / file) or [Directive((), extends.mark)]
             document = interpolate_directive(documents[0], self.values)
+
         name = extends.value or extends.text("service")
         base = next((entry for entry in _services(document) if entry.words[0] == name), None)
         if base is None:
             return service
+
         base = self._resolve_extends(base, document, depth + 1)
-        has_paths = any(map(base.last, ("volumes", "env_file", "build")))
-        if has_paths and os.path.normpath(Path(document.mark.source).parent) != os.path.normpath(
-            directory
-        ):
-            base = replace(
-                base, inside=(*base.inside, Directive(("x-extends-elsewhere",), extends.mark))
-            )
-        return replace(
-            merge(base, service, is_service=True), words=service.words, mark=service.mark
-        )
+        has_paths = any(base.last(key) for key in ("volumes", "env_file", "build"))
+        base_directory = Path(document.mark.source).parent
+        is_elsewhere = os.path.normpath(base_directory) != os.path.normpath(directory)
+        if has_paths and is_elsewhere:
+            marker = Directive(("x-extends-elsewhere",), extends.mark)
+            base = replace(base, inside=(*base.inside, marker))
+
+        merged = merge(base, service, is_service=True)
+        return replace(merged, words=service.words, mark=service.mark)
 
 
 def network_values(service: Directive, key: str) -> Iterator[str]:

@@ -5,7 +5,7 @@ Source: the Compose Specification, "Merge and override".
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Mapping
 from dataclasses import replace
 from typing import Final
 
@@ -27,14 +27,17 @@ def normalise_service(service: Directive) -> Directive:
 
 def _normalise_entry(line: Directive) -> Directive:
     key = line.words[0]
-    if line.value and line.value not in _EMPTY:
-        if key in _VARIABLES:
-            name, equals, value = line.value.partition("=")
-            return Directive(
-                (key,), line.mark, (Directive((name, value if equals else "null"), line.mark),)
-            )
-        if key == "build":
-            return Directive((key,), line.mark, (Directive(("context", line.value), line.mark),))
+    is_short_syntax = line.value and line.value not in _EMPTY
+
+    if is_short_syntax and key in _VARIABLES:
+        name, equals, value = line.value.partition("=")
+        variable = Directive((name, value if equals else "null"), line.mark)
+        return Directive((key,), line.mark, (variable,))
+
+    if is_short_syntax and key == "build":
+        context = Directive(("context", line.value), line.mark)
+        return Directive((key,), line.mark, (context,))
+
     return normalise_service(line) if key == "build" else line
 
 
@@ -42,25 +45,44 @@ def merge(base: Directive, override: Directive, *, is_service: bool = False) -> 
     """Merge ``override`` into ``base``, following Compose's rules."""
     inside = [*base.inside]
     for key in dict.fromkeys(line.words[0] for line in override.inside):
-        old, new = [*base.each(key)], [*override.each(key)]
-        if new[0].value in _MARKERS:
-            old, new = [], new[1:] if new[0].value == "!override" else []
-        elif key in _REPLACED and new[0].value != "null":
-            old = []
-        elif key in _LISTS and (is_service or key == "aliases"):
-            targets = {*map(_mount_target, new)} if key in _MOUNTS else set()
-            old = [line for line in old if _mount_target(line) not in targets]
-        elif len(old) == len(new) == 1 and old[0].inside and new[0].inside:
-            old, new = [], [merge(old[0], new[0], is_service=base.words == ("services",))]
-        elif not any(line.inside for line in (*old, *new)):
-            old = []
+        merged = _merge_key(base, override, key, is_service=is_service)
+
         # A mapping keeps its position, because the order of services determines the initial
         # primary.
         keys = [line.words[0] for line in inside]
         first = keys.index(key) if key in keys else len(keys)
         rest = (line for line in inside[first:] if line.words[0] != key)
-        inside = [*inside[:first], *old, *new, *rest]
+        inside = [*inside[:first], *merged, *rest]
     return replace(base, inside=tuple(inside))
+
+
+def _merge_key(
+    base: Directive, override: Directive, key: str, *, is_service: bool
+) -> list[Directive]:
+    """Return the merged entries of a key that ``override`` sets."""
+    old = list(base.each(key))
+    new = list(override.each(key))
+
+    first_value = new[0].value
+    if first_value == "!reset":
+        return []
+    if first_value == "!override":
+        return new[1:]
+    if key in _REPLACED and first_value != "null":
+        return new
+
+    if key in _LISTS and (is_service or key == "aliases"):
+        if key in _MOUNTS:  # a mount replaces an earlier one with the same target
+            targets = {_mount_target(line) for line in new}
+            old = [line for line in old if _mount_target(line) not in targets]
+        return old + new
+
+    are_mappings = len(old) == len(new) == 1 and old[0].inside and new[0].inside
+    if are_mappings:
+        return [merge(old[0], new[0], is_service=base.words == ("services",))]
+
+    are_scalars = not any(line.inside for line in old + new)
+    return new if are_scalars else old + new
 
 
 def _mount_target(mount: Directive) -> str:
@@ -81,17 +103,19 @@ def join_variables(service: Directive) -> Directive:
 
 def resolve(section: Directive, variables: Mapping[str, Directive]) -> Directive:
     """Remove nulls and merge tags, and fill in valueless variables from ``variables``."""
+    reset_keys = {line.words[0] for line in section.inside if line.value == "!reset"}
+    lists_variables = bool(section.words) and section.words[0] in _VARIABLES
 
-    def children() -> Iterator[Directive]:
-        reset_keys = {line.words[0] for line in section.inside if line.value == "!reset"}
-        for line in (line for line in section.inside if line.words[0] not in reset_keys):
-            if line.value not in _EMPTY:
-                yield resolve(line, variables)
-            elif (
-                section.words[:1] and section.words[0] in _VARIABLES and line.words[0] in variables
-            ):
-                yield variables[line.words[0]]
-            elif line.words == ("entrypoint", "[]"):  # disables the image's entrypoint
-                yield Directive(("entrypoint",), line.mark)
+    children = []
+    for line in section.inside:
+        key = line.words[0]
+        if key in reset_keys:
+            continue
 
-    return replace(section, inside=tuple(children()))
+        if line.value not in _EMPTY:
+            children.append(resolve(line, variables))
+        elif lists_variables and key in variables:
+            children.append(variables[key])
+        elif line.words == ("entrypoint", "[]"):  # disables the image's entrypoint
+            children.append(Directive(("entrypoint",), line.mark))
+    return replace(section, inside=tuple(children))

@@ -98,6 +98,7 @@ class Config:
         gaps = (line.mark.gap for line in self.root.everywhere())
         if self.perhaps or any(gap and gap.hides_lines for gap in gaps):
             return False
+
         has_lines = any(line.inside or line.value for line in self.root.inside)
         is_known = has_lines or bool(self.instance and self.instance.release)
         return is_known and not any("not read" in note for note in self.unread)
@@ -106,6 +107,8 @@ class Config:
 def attach_notes(configs: list[Config], notes: Iterable[str]) -> list[Config]:
     """Attach notes about skipped input to the first configuration."""
     added = tuple(notes)
-    if not added:
+    if not added or not configs:
         return configs
-    return [replace(first, unread=(*added, *first.unread)) for first in configs[:1]] + configs[1:]
+
+    first, *others = configs
+    return [replace(first, unread=added + first.unread), *others]

@@ -90,19 +90,27 @@ class Deployment:
         marks = [line.mark for config in configs for line in config.root.everywhere()]
         marks += (config.instance.mark for config in configs if config.instance)
         sources = {mark.source for mark in marks}
+
         gaps = [
             gap
             for gap in self.gaps
             if not gap.scope or any(is_within(source, gap.scope) for source in sources)
         ]
-        gaps += (gap for config in configs for gap in _find_conditional_gaps(config))
-        for note in filter(None, map(_SKIPPED_FILE.fullmatch, self.notes)):
-            if not any(note["file"] in gap.guess for gap in gaps):
-                reason = note["missing"] or note["other"]
-                gaps.append(Gap(f"that {note['file']} is irrelevant", reason, is_minor=True))
-        return [
-            *dict.fromkeys(gaps + [mark.gap for mark in marks if mark.gap and mark.gap.hides_lines])
-        ]
+        for config in configs:
+            gaps.extend(_find_conditional_gaps(config))
+
+        for note in self.notes:
+            skipped = _SKIPPED_FILE.fullmatch(note)
+            if skipped is None:
+                continue
+            file = skipped["file"]
+            is_reported = any(file in gap.guess for gap in gaps)
+            if not is_reported:
+                reason = skipped["missing"] or skipped["other"]
+                gaps.append(Gap(f"that {file} is irrelevant", reason, is_minor=True))
+
+        gaps.extend(mark.gap for mark in marks if mark.gap and mark.gap.hides_lines)
+        return list(dict.fromkeys(gaps))
 
     @cached_property
     def has_uncertain_lines(self) -> bool:
@@ -113,14 +121,16 @@ class Deployment:
 
     def host_in(self, path: str) -> tuple[str, ...]:
         """Return the host that a file was copied from, if a directory is named after that host."""
-        directories = (
-            directory.name for directory in self.copies if directory in PurePath(path).parents
-        )
-        return tuple(directories)[:1] or host_in_path(path)
+        for directory in self.copies:
+            if directory in PurePath(path).parents:
+                return (directory.name,)
+        return host_in_path(path)
 
     def __post_init__(self) -> None:
         """Assign files to containers and pods."""
-        configs = choose_platform(place_files(resolve_pods(self.configs)))
+        configs: Sequence[Config] = resolve_pods(self.configs)
+        configs = place_files(configs)
+        configs = choose_platform(configs)
         configs = apply_unit_options(configs)
         if not self.is_design:  # its units state only the restart policy
             configs = apply_role_resets(configs)
@@ -134,7 +144,9 @@ class Deployment:
         if len(templates) > 3:
             first = templates[0].removesuffix(f": {TEMPLATE_NOTE}")
             templates = [f"{first} and {len(templates) - 1} more files: each is {TEMPLATE_NOTE}"]
-        return [*templates, *(note for note in notes if not note.endswith(TEMPLATE_NOTE))]
+
+        others = [note for note in notes if not note.endswith(TEMPLATE_NOTE)]
+        return templates + others
 
     def of(self, program: ConfiguredProgram) -> list[Config]:
         """Return a program's configurations, with the files of each multi-file instance merged."""
@@ -145,6 +157,7 @@ class Deployment:
         grouped: dict[ConfiguredProgram, list[Config]] = {}
         for config in self.configs:
             grouped.setdefault(config.program, []).append(config)
+
         return {
             key: merge_parts(configs) if key.in_parts else configs
             for key, configs in grouped.items()
@@ -152,11 +165,12 @@ class Deployment:
 
     def is_manifest(self, file: str) -> bool:
         """Return whether a file declares containers or pods, whose own files derive from it."""
-        return any(
-            (config.pod_set and config.name == file)
-            or (config.instance and config.instance.mark.source == file)
-            for config in self.configs
-        )
+        for config in self.configs:
+            if config.pod_set and config.name == file:
+                return True
+            if config.instance and config.instance.mark.source == file:
+                return True
+        return False
 
     def units_of(self, program: str) -> list[Config]:
         """Return the systemd units that start a program, such as ``redis-server``."""
@@ -180,11 +194,12 @@ class Deployment:
         for config in self.configs:
             if line := config.program.release(config.root):
                 releases.append(Release(line.words[1], line.value, line))
-        releases += (
-            config.instance.release
-            for config in self.configs
-            if config.instance and config.instance.release
-        )
+
+        for config in self.configs:
+            if config.instance and config.instance.release:
+                releases.append(config.instance.release)
+
+        # The first source of each program's version wins.
         return {release.program: release for release in reversed(releases)}
 
     @cached_property
@@ -220,11 +235,15 @@ class Deployment:
             known = config.instance.release
         if known and known.number:
             numbers = _parse_version(known.number)
-            return numbers < _parse_version(than)[: len(numbers) if known.floating else None]
+            threshold = _parse_version(than)
+            if known.floating:  # the newest release of its series, so compare only the series
+                threshold = threshold[: len(numbers)]
+            return numbers < threshold
+
         minimum = self.needs.get(program)
-        return (
-            False if minimum and _parse_version(minimum.release) >= _parse_version(than) else None
-        )
+        if minimum and _parse_version(minimum.release) >= _parse_version(than):
+            return False
+        return None
 
     @cached_property
     def machines(self) -> Machines:
@@ -235,7 +254,9 @@ class Deployment:
     def listening(self) -> Mapping[str, set[Address]]:
         """The listen addresses of each kind of data store, with default ports filled in."""
         addresses: dict[str, set[Address]] = {store: set() for store in STORES}
-        for program in (program for program in PROGRAMS if program.store):
+        for program in PROGRAMS:
+            if not program.store:
+                continue
             for address in program.listens(self):
                 if address.port.isdecimal() or is_placeholder(address.port):
                     addresses[program.store].add(address)
@@ -244,13 +265,8 @@ class Deployment:
     @cached_property
     def proxied(self) -> set[str]:
         """The ports of the proxies in front of data stores."""
-        addresses = (
-            address
-            for program in PROGRAMS
-            if not program.store
-            for address in program.listens(self)
-        )
-        return {address.port for address in addresses}
+        proxies = [program for program in PROGRAMS if not program.store]
+        return {address.port for proxy in proxies for address in proxy.listens(self)}
 
     def groups_of(self, store: str | None) -> Iterator[Mapping[str, Address]]:
         """Yield the servers that can become primary in each replication group, by name."""
@@ -266,13 +282,16 @@ class Deployment:
 
 def _find_conditional_gaps(config: Config) -> Iterator[Gap]:
     """Yield a gap if a template sets significant options under unknown conditions."""
-    if config.perhaps and (known := config.program.known_options):
-        certain = {line.mark for line in config.root.everywhere()}
-        if names := dict.fromkeys(name for _, name in known.unaccounted(config.perhaps, certain)):
-            guess = f"that {', '.join([*names][:3])} is not set"
-            yield Gap(
-                guess, f"a condition in {config.name}", "pass the file as it is on the server"
-            )
+    known = config.program.known_options
+    if not config.perhaps or not known:
+        return
+
+    certain = {line.mark for line in config.root.everywhere()}
+    conditional = known.unaccounted(config.perhaps, certain)
+    names = list(dict.fromkeys(name for _, name in conditional))
+    if names:
+        guess = f"that {', '.join(names[:3])} is not set"
+        yield Gap(guess, f"a condition in {config.name}", "pass the file as it is on the server")
 
 
 def _parse_version(version: str) -> tuple[int, ...]:
@@ -287,9 +306,10 @@ def merge_parts(configs: Sequence[Config]) -> list[Config]:
     """
     by_directory: dict[str, list[Config]] = {}
     for position, config in enumerate(configs):
-        by_directory.setdefault(
-            f"#{position}" if config.instance else _base_directory(config.name), []
-        ).append(config)
+        # The configuration of a declared instance is merged with no other.
+        key = f"#{position}" if config.instance else _base_directory(config.name)
+        by_directory.setdefault(key, []).append(config)
+
     return [config for group in by_directory.values() for config in _merge_directory(group)]
 
 
@@ -312,17 +332,19 @@ def _merge_directory(configs: list[Config]) -> Iterator[Config]:
 def _concatenate(configs: list[Config]) -> Config:
     first = configs[0]
     certain = [line for config in configs for line in config.root.inside]
-    with_conditionals = [
-        line for config in configs for line in (config.perhaps or config.root).inside
-    ]
+
+    perhaps = None
+    if any(config.perhaps for config in configs):
+        roots = [config.perhaps or config.root for config in configs]
+        with_conditionals = tuple(line for root in roots for line in root.inside)
+        perhaps = Directive((), first.root.mark, with_conditionals)
+
     return replace(
         first,
         root=Directive((), first.root.mark, tuple(certain)),
         unread=tuple(line for config in configs for line in config.unread),
         hosts=tuple(dict.fromkeys(host for config in configs for host in config.hosts)),
-        perhaps=Directive((), first.root.mark, tuple(with_conditionals))
-        if any(config.perhaps for config in configs)
-        else None,
+        perhaps=perhaps,
     )
 
 
@@ -337,12 +359,16 @@ def infer_minimum_releases(configs: Iterable[Config]) -> dict[str, MinimumReleas
     """Infer the minimum version of each program from the option names in its files."""
     releases: dict[str, MinimumRelease] = {}
     for config in configs:
-        if config.program.new_words is not None:
-            program, release, names = config.program.new_words
-            lines = config.root.everywhere()
-            new = (line for line in lines if names.fullmatch(_option_name(line)))
-            if program not in releases and (line := next(new, None)):
+        if config.program.new_words is None:
+            continue
+        program, release, new_options = config.program.new_words
+        if program in releases:
+            continue
+
+        for line in config.root.everywhere():
+            if new_options.fullmatch(_option_name(line)):
                 releases[program] = MinimumRelease(release, line)
+                break
     return releases
 
 

@@ -61,16 +61,22 @@ class Image:
 
 def read_dockerfile(file: Path, context: Path, arguments: dict[str, str]) -> Image:
     """Return the image of the last stage; ``arguments`` override the defaults of ``ARG``."""
-    image, stages = Image(), dict[str, Image]()
+    image = Image()
+    stages: dict[str, Image] = {}
     shell = Shell(arguments, image.files)
+
     for keyword, rest, mark in _parse_instructions(file):
         words = [word for part in _WORD.findall(rest) for word in shell.expander.expand_words(part)]
         operands = [word for word in words if not word.startswith("--")]
         if keyword not in (*_EVALUATED, *_HARMLESS) or _OPAQUE.search(rest):
             image.skipped.append((f"the instruction {keyword}", mark))
+
         if keyword == "FROM" and operands:
-            base, stage = operands[0], operands[-1]  # FROM base AS stage
-            image = stages[stage] = stages.get(base) or Image(base)
+            # FROM base AS stage
+            base = operands[0]
+            stage = operands[-1]
+            image = stages.get(base) or Image(base)
+            stages[stage] = image
             shell.files = image.files
         elif keyword == "ENV" and words:
             for name, value in _parse_assignments(words):
@@ -90,13 +96,18 @@ def read_dockerfile(file: Path, context: Path, arguments: dict[str, str]) -> Ima
             shell.directory = image.directory
             with shell.subshell():
                 shell.run(lines_at(rest, mark))
-        elif keyword in ("ENTRYPOINT", "CMD"):
-            start = [Span(word, mark) for word in _parse_exec_form(rest) or ("sh", "-c", rest)]
-            if keyword == "CMD":
-                image.command = start
-            else:
-                image.entrypoint = start
+        elif keyword == "ENTRYPOINT":
+            image.entrypoint = _parse_command(rest, mark)
+        elif keyword == "CMD":
+            image.command = _parse_command(rest, mark)
+
     return image
+
+
+def _parse_command(text: str, mark: Mark) -> list[Span]:
+    """Return the words of a command in exec form or shell form."""
+    words = _parse_exec_form(text) or ["sh", "-c", text]
+    return [Span(word, mark) for word in words]
 
 
 def _parse_instructions(file: Path) -> Iterator[tuple[str, str, Mark]]:
@@ -105,8 +116,10 @@ def _parse_instructions(file: Path) -> Iterator[tuple[str, str, Mark]]:
     # numbers must not change.
     text = _COMMENT.sub(r"\\", read_text_or_empty(file))
     for match in _INSTRUCTION.finditer(text):
-        mark = Mark(os.path.normpath(file), text.count("\n", 0, match.start()) + 1, 1)
-        yield match["keyword"].upper(), _CONTINUATION.sub("", match["rest"]).strip(), mark
+        line_number = text.count("\n", 0, match.start()) + 1
+        mark = Mark(os.path.normpath(file), line_number, 1)
+        arguments = _CONTINUATION.sub("", match["rest"]).strip()
+        yield match["keyword"].upper(), arguments, mark
 
 
 def _parse_assignments(words: list[str]) -> Iterator[tuple[str, str]]:
@@ -114,6 +127,7 @@ def _parse_assignments(words: list[str]) -> Iterator[tuple[str, str]]:
     if "=" not in words[0]:
         yield words[0], " ".join(words[1:])
         return
+
     for word in words:
         name, _, value = word.partition("=")
         yield name, value
@@ -121,22 +135,30 @@ def _parse_assignments(words: list[str]) -> Iterator[tuple[str, str]]:
 
 def _parse_exec_form(text: str) -> list[str]:
     """Return the words of ``["a", "b"]``; empty for the shell form."""
+    if not text.startswith("["):
+        return []
     try:
-        return [*map(str, json.loads(text))] if text.startswith("[") else []
+        return [str(word) for word in json.loads(text)]
     except (ValueError, RecursionError):
         return []
 
 
 def _copy(image: Image, context: Path, words: list[str]) -> None:
     """Mount the sources of a ``COPY`` instruction at the destination, which is the last word."""
-    for pattern in words[:-1]:
-        target = posixpath.normpath(posixpath.join(image.directory, words[-1]))
+    if not words:
+        return
+
+    *patterns, last_word = words
+    target = posixpath.normpath(posixpath.join(image.directory, last_word))
+    is_renamed = "." in posixpath.basename(target) and not last_word.endswith(("/", ".d"))
+
+    for pattern in patterns:
         path = context / pattern.lstrip("/")
         name = re.sub(r"\*+", "*", path.name)  # pathlib rejects ** inside a name
         sources = sorted(path.parent.glob(name)) if "*" in name else [path]
         for source in sources:
-            is_renamed = "." in posixpath.basename(target) and not words[-1].endswith(("/", ".d"))
-            destination = (
-                target if is_renamed or os.path.isdir(source) else f"{target}/{source.name}"
-            )
+            if is_renamed or os.path.isdir(source):
+                destination = target
+            else:
+                destination = f"{target}/{source.name}"
             image.files.mounts.append((destination.replace("//", "/"), os.path.normpath(source)))

@@ -25,6 +25,7 @@ from sengu.models.base.files.differences import Difference, Setting
 from sengu.models.base.files.directives import Directive
 from sengu.models.base.files.errors import Mark
 from sengu.models.base.files.gaps import Gap, is_within
+from sengu.models.base.files.groups import Group
 from sengu.models.base.files.options import Options
 from sengu.models.base.files.placeholders import is_placeholder
 from sengu.models.base.files.sourced import ASSUMED, RESTART, Sourced
@@ -60,44 +61,54 @@ class Draft(Inventory):
         self._converts_values = False
         super().__init__(deployment)
         self._converts_values = True
+
         self.outline = outline
         self.blocks: dict[str, dict[str, Any]] = {}
         self.stores: dict[str, dict[str, Any]] = {}
         self.services: dict[str, list[str]] = {}
         self.client_hosts = self.placed_hosts("app") or self.sidecar_hosts
         self.service_resolvers: dict[str, dict[str, Any]] = {}
+
         self.left_out: dict[str, list[str]] = {}
         self._ignored: set[Mark] = set()
         self.unfilled: list[str] = []
         self.differences: list[Difference] = []
         self.zones: dict[str, str] = {}
         self.sites_note = ""
-        for program, version in deployment.versions.items():
-            minimum = deployment.needs.get(program)
-            if minimum and deployment.older(program, minimum.release):
-                conflict = f"needs {program} {minimum.release} or later, but --version is {version}"
-                self.doubts.append(
-                    f"{self.place(minimum.line)}: '{minimum.line.words[0]}' {conflict}"
-                )
+
+        self._report_version_conflicts()
         self.ledger = ErrorLedger(self)
         self.start_failures = StartFailures(self, self.ledger)
+
         if not self.errors:
             self.start_failures.leave_out_replicas()
             self.run(program.add for program in PROGRAMS_IN_DESIGN_ORDER)
         self.ledger.report_unsimulated()
+
         if not self.errors:
             self.run([require_known_programs])
             self._complete_paths()
             self._drop_unused_groups()
             self._report_guessed_paths()
 
+    def _report_version_conflicts(self) -> None:
+        """Report options that are newer than the version given with ``--version``."""
+        for program, version in self.deployment.versions.items():
+            minimum = self.deployment.needs.get(program)
+            if minimum and self.deployment.older(program, minimum.release):
+                option = minimum.line.words[0]
+                conflict = f"needs {program} {minimum.release} or later, but --version is {version}"
+                self.doubts.append(f"{self.place(minimum.line)}: '{option}' {conflict}")
+
     def origin(self, *directives: Directive) -> str:
         """Return the files and lines of these directives, or "assumed" if they depend on a gap."""
         places = super().origin(*directives)
         if not self._converts_values:
             return places
+
         gaps = [line.mark.gap for line in directives if line.mark.gap]
         self.gaps += gaps
+
         sources = {line.mark.source for line in directives}
         is_affected = any(is_within(file, gap.affects) for gap in self.gaps for file in sources)
         return f"{ASSUMED}, see provenance" if gaps or is_affected else places
@@ -111,15 +122,16 @@ class Draft(Inventory):
         """Record that an option of the design has a placeholder as its value."""
         if self.is_generated(line):
             return
+
         remedy = "pass the file as it is on the server"
-        self.gaps.append(
-            Gap(f"the value of {name}", f"a placeholder in {self.place(line)}", remedy)
-        )
+        reason = f"a placeholder in {self.place(line)}"
+        self.gaps.append(Gap(f"the value of {name}", reason, remedy))
 
     def ignore(self, config: Config, lines: Sequence[Directive], reason: str) -> None:
         """Report some lines of a file as not simulated, with the reason."""
         if not lines:
             return
+
         self._ignored.update(inner.mark for line in lines for inner in line.everywhere())
         names = dict.fromkeys(
             " ".join(line.words[:2]) if line.inside else line.words[0] for line in lines
@@ -147,6 +159,7 @@ class Draft(Inventory):
                 use = self.stores.get(store.name)
                 if use is None or len(store.hosts) < 2:
                     continue
+
                 resolver = _strip_origins(use["resolver"])
                 if resolver == "hosts" and "haproxy" not in use:
                     guess = f"that clients try each server of {store.name} until one is writable"
@@ -162,31 +175,48 @@ class Draft(Inventory):
         A stray etcd is an example. A proxy on known hosts stays in the summary, with the guess that
         clients bypass it.
         """
-        simulated = {
-            (block, name): group
-            for (block, name), group in self.groups.items()
-            if (block in self.blocks and name in ("", *self.blocks[block]))
-            or (block == "sentinel" and name in self.stores)  # too few for their quorum
-            or block in ("zookeeper", "raft")  # simulated as etcd
-        }
-        proxies = [g for g in self.groups_of("haproxy", "keepalived", "pgbouncer") if g.known_hosts]
-        uses = _strip_origins(self.stores).values()
-        used = {word for use in uses for word in (*use, use["resolver"])}
-        used.add("pgbouncer")
-        if any("bypass HAProxy" in guess for guess in (*self.guesses, *self.decisive)):
-            used.add("haproxy")
-        bypassed = (group for group in proxies if self.stores and group.block not in used)
-        self.guesses += (f"that clients bypass {group.title}" for group in bypassed)
+        simulated = {key: group for key, group in self.groups.items() if self._is_simulated(*key)}
+        proxies = [
+            group
+            for group in self.groups_of("haproxy", "keepalived", "pgbouncer")
+            if group.known_hosts
+        ]
+        self._report_bypassed(proxies)
         self.groups = {
             key: group for key, group in self.groups.items() if key in simulated or group in proxies
         }
-        needed = (
-            *(group.hosts for group in simulated.values()),
-            *self.services.values(),
-            self.client_hosts,
-        )
-        for host in self._located.difference(*needed):
+
+        needed_hosts = set(self.client_hosts)
+        for group in simulated.values():
+            needed_hosts.update(group.hosts)
+        for hosts in self.services.values():
+            needed_hosts.update(hosts)
+
+        for host in self._located - needed_hosts:
             del self.hosts[host]
+
+    def _is_simulated(self, block: str, name: str) -> bool:
+        if block in self.blocks and (not name or name in self.blocks[block]):
+            return True
+        if block == "sentinel":  # too few for their quorum
+            return name in self.stores
+        return block in ("zookeeper", "raft")  # simulated as etcd
+
+    def _report_bypassed(self, proxies: Sequence[Group]) -> None:
+        """Add a guess for each proxy that is on no client's path."""
+        if not self.stores:
+            return
+
+        accounted_for = {"pgbouncer"}
+        for use in _strip_origins(self.stores).values():
+            accounted_for.update(use)
+            accounted_for.add(use["resolver"])
+        if any("bypass HAProxy" in guess for guess in (*self.guesses, *self.decisive)):
+            accounted_for.add("haproxy")
+
+        for proxy in proxies:
+            if proxy.block not in accounted_for:
+                self.guesses.append(f"that clients bypass {proxy.title}")
 
     @property
     def assumed_hosts(self) -> frozenset[str]:
@@ -219,15 +249,19 @@ class Draft(Inventory):
         """Convert directives to design options. The last occurrence wins."""
         values = {}
         for line in directives:
-            if option := options.get(line.words[0]):
-                value = None if is_placeholder(line.value) else option.read(line)
-                origin = self.origin(*line.inside, line)
-                if value is not None:
-                    values[option.key] = Sourced(value, origin)
-                elif line.value:
-                    self.unfilled.append(f"{line.words[0]} ({super().origin(line)})")
-                    if is_placeholder(line.value):
-                        self.report_placeholder(line, line.words[0])
+            name = line.words[0]
+            option = options.get(name)
+            if not option:
+                continue
+
+            value = None if is_placeholder(line.value) else option.read(line)
+            origin = self.origin(*line.inside, line)
+            if value is not None:
+                values[option.key] = Sourced(value, origin)
+            elif line.value:
+                self.unfilled.append(f"{name} ({super().origin(line)})")
+                if is_placeholder(line.value):
+                    self.report_placeholder(line, name)
         return values
 
     def version_option(self, program: str, default: str = "") -> dict[str, Sourced]:
@@ -237,7 +271,9 @@ class Draft(Inventory):
             known = f"valkey-{valkey}"
         if known:
             return {"version": Sourced(known, "--version")}
-        if (release := self.deployment.release(program)) and release.line and not release.floating:
+
+        release = self.deployment.release(program)
+        if release and release.line and not release.floating:
             return {"version": Sourced(release.number, self.origin(release.line))}
         return {"version": Sourced(default, ASSUMED)} if default else {}
 
@@ -245,10 +281,12 @@ class Draft(Inventory):
         """Return a program's ``restart`` delay, from its systemd units or an assumed default."""
         settings = []
         for unit in self.deployment.units_of(program):
-            server, delay = self.server_settings(unit, ()), self._read_restart(program, unit.root)
+            server = self.server_settings(unit, ())
             server = server._replace(is_master=bool(master) and server.host == master)
+            delay = self._read_restart(program, unit.root)
             text = f"after {delay.value}" if delay else "no"
             settings.append(Setting(server, text, text, unit.root.at("service", "restart"), delay))
+
         if not settings:
             return {"restart": Sourced(RESTART, ASSUMED)}
         delay = self.choose("restart", settings, f"Restart of {program}", package=program).drafted
@@ -257,12 +295,17 @@ class Draft(Inventory):
     def _read_restart(self, program: str, unit: Directive) -> Sourced | None:
         if restarts_itself(unit):
             return Sourced("0s", f"{program} restarts itself")
-        restart, wait = unit.at("service", "restart"), unit.at("service", "restartsec")
+
+        restart = unit.at("service", "restart")
         if restart is None or restart.value == "no":
             return None
+
         # systemd.service(5): RestartSec= is 100 ms by default.
-        delay = to_duration(wait.value, "s") if wait else None
-        return Sourced(delay or "100ms", self.origin(*filter(None, (restart, wait))))
+        wait = unit.at("service", "restartsec")
+        if wait is None:
+            return Sourced("100ms", self.origin(restart))
+        delay = to_duration(wait.value, "s") or "100ms"
+        return Sourced(delay, self.origin(restart, wait))
 
     def add_operator(self, store: str, monitor: str) -> None:
         """Add an assumed operator, who restores redundancy.
@@ -284,34 +327,42 @@ class Draft(Inventory):
 
     def unused_options(self) -> list[str]:
         """List the options that are neither in the design nor harmless, by file."""
+        used = self._find_used_marks() | self._ignored
+
         by_file: dict[str, dict[str, None]] = {}
-        configs = self.deployment.configs
-        lines = [(config.program, line) for config in configs for line in config.root.everywhere()]
-        # A design has one value for all servers, so a used line also covers identical lines
-        # elsewhere.
-        used_settings = {(program, line.words) for program, line in lines if line.mark in self.used}
-        used = self.used | {
-            line.mark
-            for program, line in lines
-            if line.value and (program, line.words) in used_settings
-        }
-        used |= self._ignored
-        for config in configs:
+        for config in self.deployment.configs:
             noted = dict.fromkeys(self.left_out.get(config.name, ()))
             by_file[config.name] = noted | by_file.get(config.name, {})
             known = config.program.known_options
             if known:
                 for file, name in known.unaccounted(config.root, used):
                     by_file.setdefault(file, {})[name] = None
+
         by_options: dict[str, list[str]] = {}
         for file, names in by_file.items():
             by_options.setdefault(", ".join(names), []).append(self.label(file))
         return [f"{', '.join(files)}: {names}" for names, files in by_options.items() if names]
 
+    def _find_used_marks(self) -> set[Mark]:
+        """Return the positions of the lines that the design accounts for.
+
+        A design has one value for all servers, so a used line covers identical lines elsewhere.
+        """
+        configs = self.deployment.configs
+        lines = [(config.program, line) for config in configs for line in config.root.everywhere()]
+        used_settings = {(program, line.words) for program, line in lines if line.mark in self.used}
+
+        marks = set(self.used)
+        for program, line in lines:
+            if line.value and (program, line.words) in used_settings:
+                marks.add(line.mark)
+        return marks
+
 
 def _strip_origins(value: Any) -> Any:
     """Return a value of a draft as plain data."""
-    value = value.value if isinstance(value, Sourced) else value
+    if isinstance(value, Sourced):
+        value = value.value
     if isinstance(value, dict):
         return {key: _strip_origins(inner) for key, inner in value.items()}
     return value

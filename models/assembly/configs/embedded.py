@@ -57,16 +57,20 @@ class EmbeddedConfig:
     def parse(self, lines: Sequence[str], parse: Parser = parse_plain) -> list[Config]:
         """Parse the embedded configuration; ``lines`` are the lines of the enclosing file."""
         if self.program and self.root:
-            return [Config(self.program, self.mark.source, self.root, (), self.hosts)]
-        configs = parse_lines(scalar_lines(self.text, self.mark, lines), self.name, parse)
+            return [Config(self.program, self.mark.source, self.root, hosts=self.hosts)]
+
+        text = scalar_lines(self.text, self.mark, lines)
+        configs = parse_lines(text, self.name, parse)
         return [replace(config, hosts=self.hosts or config.hosts) for config in configs]
 
 
 def scalar_lines(text: str, mark: Mark, lines: Sequence[str]) -> Text:
     """Return the lines of a YAML scalar. Each line of a literal block gets its own line number."""
     first = text.split("\n", 1)[0].strip()
-    in_place = mark.line < len(lines) and lines[mark.line].strip() == first
-    return lines_at(text, replace(mark, line=mark.line + in_place), numbered=in_place)
+    is_literal_block = mark.line < len(lines) and lines[mark.line].strip() == first
+    if is_literal_block:  # its content starts on the line after the key
+        mark = replace(mark, line=mark.line + 1)
+    return lines_at(text, mark, numbered=is_literal_block)
 
 
 def is_manifest(document: Directive) -> bool:
@@ -80,25 +84,28 @@ def find_embedded(document: Directive) -> Iterator[EmbeddedConfig]:
     variables = [(line.words[0], line) for line in entries if "\n" not in line.value.strip()]
     connections = [*_parse_connections(variables, document)]
     yield from connections
+
     used = {line.mark for embedded in connections if embedded.root for line in embedded.root.inside}
-    yield from (
-        EmbeddedConfig(line.words[0], line.mark, line.value)
-        for line in entries
-        if line.mark not in used and " " in line.value.strip().replace("\n", " ")
-    )
+    for line in entries:
+        content = line.value.strip()
+        has_several_words = " " in content or "\n" in content
+        if has_several_words and line.mark not in used:
+            yield EmbeddedConfig(name=line.words[0], mark=line.mark, text=line.value)
+
     for line in document.everywhere():
         if line.words == ("containers",):
-            yield from extract_settings(Container(line, "", dict(read_environment(line))), ())
+            container = Container(line, "", dict(read_environment(line)))
+            yield from extract_settings(container, hosts=())
             yield from extract_connections(line)
 
 
 def read_entries(document: Directive) -> list[Directive]:
     """Return the keys and values of a ConfigMap or a Secret."""
-    decode = _decode_base64 if document.text("kind") == "Secret" else str
-    data = (
-        replace(line, words=(line.words[0], decode(line.value)))
-        for line in document.inside_of("data")
-    )
+    is_encoded = document.text("kind") == "Secret"
+    data = []
+    for line in document.inside_of("data"):
+        value = _decode_base64(line.value) if is_encoded else line.value
+        data.append(replace(line, words=(line.words[0], value)))
     return [*data, *document.inside_of("stringData")]
 
 
@@ -127,8 +134,10 @@ def extract_connections(
 
     ``local_hosts`` are the names of other containers on the same machine.
     """
-    words = ((key, line) for key in ("command", "args") for line in container.each(key))
-    return _parse_connections((*read_environment(container), *words), container, local_hosts)
+    variables = list(read_environment(container))
+    for key in ("command", "args"):
+        variables.extend((key, line) for line in container.each(key))
+    return _parse_connections(variables, container, local_hosts)
 
 
 def _parse_connections(
@@ -137,14 +146,16 @@ def _parse_connections(
     """Yield the database connections found in these variables."""
     if is_auxiliary("".join(owner.words[:1])):
         return
+
     connections = find_connections((line.mark, f"{name}={line.value}") for name, line in variables)
     image = owner.text("image").rpartition("/")[2]
-    if _INFRASTRUCTURE.search(" ".join((*owner.words[:1], owner.text("name"), image)).lower()):
+    owner_names = " ".join((*owner.words[:1], owner.text("name"), image))
+    if _INFRASTRUCTURE.search(owner_names.lower()):
         connections = [line for line in connections if line.words[0] != HOST_VARIABLE]
+
     if connections:
-        root = Directive(
-            (), owner.mark, tuple(_mark_local(line, local_hosts) for line in connections)
-        )
+        lines = tuple(_mark_local(line, local_hosts) for line in connections)
+        root = Directive((), owner.mark, lines)
         yield EmbeddedConfig("container", owner.mark, program=APPLICATION_FILES, root=root)
 
 
@@ -152,9 +163,11 @@ def _mark_local(line: Directive, local_hosts: Collection[str]) -> Directive:
     """Mark a connection as ``near`` if all its hosts are on the same machine."""
     hosts = [host.partition(":")[0] for host in line.inside[0].words[1:]]
     is_near = bool(hosts) and all(host in local_hosts for host in hosts)
-    return (
-        replace(line, inside=(*line.inside, Directive(("near",), line.mark))) if is_near else line
-    )
+    if not is_near:
+        return line
+
+    marker = Directive(("near",), line.mark)
+    return replace(line, inside=(*line.inside, marker))
 
 
 def read_environment(
@@ -162,17 +175,20 @@ def read_environment(
 ) -> Iterator[tuple[str, Directive]]:
     """Yield the variables of a mapping, of ``NAME=value`` items, or of ``name``/``value`` pairs."""
     for child in container.each(key):
-        pairs = [(line.words[0], line.value, line.mark) for line in child.inside]
+        for line in child.inside:
+            name = line.words[0]
+            yield name, Directive((name, line.value), line.mark)
         if child.value:
             name, _, value = child.value.partition("=")
-            pairs.append((name, value, child.mark))
-        for name, value, mark in pairs:
-            yield name, Directive((name, value), mark)
+            yield name, Directive((name, value), child.mark)
+
     for child in container.each("env"):
-        name_line, value_line = child.last("name"), child.last("value")
-        if name_line is not None:
-            text = value_line.value if value_line else ""
-            yield (
-                name_line.value,
-                Directive((name_line.value, text), (value_line or name_line).mark),
-            )
+        name_line = child.last("name")
+        if name_line is None:
+            continue
+
+        name = name_line.value
+        if value_line := child.last("value"):
+            yield name, Directive((name, value_line.value), value_line.mark)
+        else:
+            yield name, Directive((name, ""), name_line.mark)

@@ -31,12 +31,21 @@ def design_to_deployments(design: DesignSpec, find: Locator) -> Iterator[Deploym
     sites = {name: host.site for name, host in design.hosts.items()}
     first_hosts = {site: name for name, site in reversed(sites.items())}
     site_marks = {site: find(("hosts", name, "site")) for site, name in first_hosts.items()}
-    stores = (*design.redis, *design.redis_cluster, *design.postgresql, *design.mysql)
-    for store in (*stores, *design.group_replication, *design.galera, ""):
+
+    stores = (
+        *design.redis,
+        *design.redis_cluster,
+        *design.postgresql,
+        *design.mysql,
+        *design.group_replication,
+        *design.galera,
+    )
+    for store in (*stores, ""):  # the empty name selects the other programs
         configs = [config for program in PROGRAMS for config in program.written(files, store)]
         versions = {}
         if redis := design.redis.get(store) or design.redis_cluster.get(store):
             versions["redis"] = REDIS_RELEASES.release(redis.version)
+
         marks = {} if store else site_marks
         yield Deployment(configs, sites, versions, is_design=True, site_marks=marks)
 

@@ -23,7 +23,9 @@ def placed_hosts(inventory: Inventory, program: str) -> list[str]:
     """Register and return the hosts that ``--place`` assigns to a program, if any."""
     inventory.placeable.add(program)
     hosts = [inventory.host(name, PLACED) for name in inventory.deployment.places.get(program, ())]
-    if len({*hosts}) < len(hosts) and program not in _SHARES_HOSTS:
+
+    has_duplicates = len(set(hosts)) < len(hosts)
+    if has_duplicates and program not in _SHARES_HOSTS:
         raise SpecError(f"{PLACED} {program}", 0, 0, "a host is listed twice")
     if len(hosts) > 1 and program == "mysqlfailover":
         raise SpecError(f"{PLACED} {program}", 0, 0, "expected one host")
@@ -39,21 +41,28 @@ def place_group(inventory: Inventory, group: Group) -> Group:
     """
     if group.block == "redis-cluster" or group.origin == PLACED:
         return group
-    hosts = placed_hosts(inventory, "patroni" if group.title == "Patroni" else group.block)
+
+    program = "patroni" if group.title == "Patroni" else group.block
+    hosts = placed_hosts(inventory, program)
     if not hosts:
         return group
+
     settings = {member.host: member.settings for member in group.members}
     moved = (member.settings for member in group.members if member.host not in hosts)
-    members = [
-        Member(host, PLACED, settings[host] if host in settings else next(moved, None))
-        for host in hosts
-    ]
-    return replace(group, members=members, voters=hosts if group.voters else (), origin=PLACED)
+    members = []
+    for host in hosts:
+        own_settings = settings[host] if host in settings else next(moved, None)
+        members.append(Member(host, PLACED, own_settings))
+
+    voters = hosts if group.voters else ()
+    return replace(group, members=members, voters=voters, origin=PLACED)
 
 
 def require_known_programs(inventory: Inventory) -> None:
     """Raise SpecError if ``--place`` names a program that the deployment does not have."""
-    for program in sorted(inventory.deployment.places.keys() - inventory.placeable):
+    unknown = inventory.deployment.places.keys() - inventory.placeable
+    if unknown:
+        program = min(unknown)
         choices = ", ".join(sorted(inventory.placeable))
         message = f"no such program in these files; choose from {choices}"
         raise SpecError(f"{PLACED} {program}", 0, 0, message)
@@ -67,7 +76,10 @@ def find_host_for_file(inventory: Inventory, config: Config) -> str:
     """
     if config.instance:
         return inventory.machine(HostAliases(config.hosts[:1]))
+
     directories = (parent.name for parent in PurePath(config.name).parents)
     names = (*inventory.deployment.host_in(config.name), *directories)
-    machines = (inventory.machine(HostAliases((), (name,))) for name in names if name)
-    return next(filter(None, machines), "")
+    for name in filter(None, names):
+        if machine := inventory.machine(HostAliases((), (name,))):
+            return machine
+    return ""

@@ -59,10 +59,10 @@ class Includes:
             else:
                 self.remaining -= 1
                 self.stack.append(file)
-                yield from self.inline(
-                    self.program.read(read_text(file), str(file)), directory
-                ).inside
+                included = self.program.read(read_text(file), str(file))
+                yield from self.inline(included, directory).inside
                 self.stack.pop()
+
         reason = f"{line.mark.source}:{line.mark.line}: not read: {line.value}, {problem}"
         if problem and reason not in self.unread:
             self.unread.append(reason)
@@ -75,27 +75,34 @@ def _resolve(pattern: str, directory: Path) -> list[Path]:
     directory of the including file.
     """
     path = _locate(pattern, directory)
-    sibling = directory / Path(pattern).name
     if path.is_dir():
         return sorted(file for file in path.iterdir() if file.suffix in (".cnf", ".conf"))
+
     try:
         matches = sorted(file for file in path.parent.glob(path.name) if file.is_file())
     except (OSError, ValueError):
         matches = []
+    if matches:
+        return matches
+
+    sibling = directory / Path(pattern).name
     is_pattern = re.search(r"[*?\[]", pattern) is not None
-    return matches or ([sibling] if not is_pattern and sibling.is_file() else [])
+    return [sibling] if not is_pattern and sibling.is_file() else []
 
 
 def _locate(pattern: str, directory: Path) -> Path:
     """Locate an include. For ``db1/etc/mysql/my.cnf``, ``/etc/mysql`` means ``db1/etc/mysql``."""
-    target, absolute = Path(pattern), directory.absolute()
+    target = Path(pattern)
     if not target.is_absolute():
         return directory / target
+
+    absolute = directory.absolute()
     top = target.parts[1:2]
     roots = [root for root in absolute.parents if absolute.relative_to(root).parts[:1] == top]
     if not roots and (directory / target.name).is_dir():  # copied without its parent directories
         return directory / target.name
     if not roots:
         return target
+
     located = roots[0] / target.relative_to(target.anchor)
     return located if directory.is_absolute() else Path(os.path.relpath(located))

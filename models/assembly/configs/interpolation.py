@@ -28,21 +28,33 @@ _MAX_LENGTH: Final = 100_000
 
 def interpolate(text: str, values: Mapping[str, str], depth: int = 0) -> str:
     """Substitute variables. An unset variable without a default is left as a placeholder."""
-    result, position = "", 0
-    while (match := _REFERENCE.search(text, position)) and len(result) < _MAX_LENGTH:
+    result = ""
+    position = 0
+    while len(result) < _MAX_LENGTH:
+        match = _REFERENCE.search(text, position)
+        if match is None:
+            break
         end = _find_closing_brace(text, match.end()) if match["name"] else match.end()
         if end is None or depth > _MAX_DEPTH:
             break
-        value, sign = values.get(match["bare"] or match["name"] or ""), match["sign"] or ""
+
+        name = match["bare"] or match["name"] or ""
+        sign = match["sign"] or ""
+        value = values.get(name)
+        # With a colon, an empty variable counts as unset.
         is_set = bool(value) if sign.startswith(":") else value is not None
+        uses_default = sign.endswith("-") and not is_set
+        uses_alternative = sign.endswith("+") and is_set
+
         if match[0] == "$$":
             value = "$"
-        elif sign.endswith("+" if is_set else "-"):
+        elif uses_default or uses_alternative:
             value = interpolate(text[match.end() : end - 1], values, depth + 1)
         elif sign.endswith("+"):
             value = ""
         elif value is None:
-            value = f"${{{match['name']}}}" if sign else text[match.start() : end]
+            value = f"${{{name}}}" if sign else text[match.start() : end]
+
         result += text[position : match.start()] + value
         position = end
     return result + text[position:]
@@ -61,19 +73,31 @@ def _find_closing_brace(text: str, start: int) -> int | None:
 def interpolate_directive(line: Directive, values: Mapping[str, str]) -> Directive:
     """Substitute the variables in a directive and in its children."""
     words = tuple(interpolate(word, values) if "$" in word else word for word in line.words)
-    return Directive(
-        words, line.mark, tuple(interpolate_directive(child, values) for child in line.inside)
-    )
+    children = tuple(interpolate_directive(child, values) for child in line.inside)
+    return Directive(words, line.mark, children)
 
 
 def read_env_file(file: Path, values: Mapping[str, str] | None = None) -> dict[str, Directive]:
     """Return the variables of an env file; values may refer to ``values`` and to earlier lines."""
-    text, known = read_text_or_empty(file), dict(values or {})
-    variables, line, position = {}, 1, 0
+    text = read_text_or_empty(file)
+    known = dict(values or {})
+    variables = {}
+    line_number = 1
+    position = 0
+
     for match in _ASSIGNMENT.finditer(text):
-        name, literal, quoted, plain = match.groups()
-        value = plain.partition(" #")[0].strip() if plain else (quoted or "").replace('\\"', '"')
-        known[name] = interpolate(value, known) if literal is None else literal
-        line, position = line + text.count("\n", position, match.start()), match.start()
-        variables[name] = Directive((name, known[name]), Mark(os.path.normpath(file), line, 1))
+        line_number += text.count("\n", position, match.start())
+        position = match.start()
+
+        name, single_quoted, double_quoted, unquoted = match.groups()
+        if single_quoted is not None:
+            value = single_quoted
+        elif double_quoted is not None:
+            value = interpolate(double_quoted.replace('\\"', '"'), known)
+        else:
+            without_comment = unquoted.partition(" #")[0]
+            value = interpolate(without_comment.strip(), known)
+
+        known[name] = value
+        variables[name] = Directive((name, value), Mark(os.path.normpath(file), line_number, 1))
     return variables

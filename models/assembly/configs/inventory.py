@@ -79,15 +79,11 @@ class Inventory:
     """
 
     def __init__(self, deployment: Deployment) -> None:
-        # HAProxy templates list their servers inside conditions, so all lines count.
-        configs, other_clusters = select_first_clusters([
-            replace(config, root=config.perhaps)
-            if config.program is HAPROXY_FILES and config.perhaps
-            else config
-            for config in deployment.configs
-        ])  # fmt: skip
+        configs = [_include_conditional_servers(config) for config in deployment.configs]
+        configs, other_clusters = select_first_clusters(configs)
         is_same = configs == deployment.configs
         self.deployment = deployment if is_same else replace(deployment, configs=configs)
+
         self.groups: dict[tuple[str, str], Group] = {}
         self.hosts: dict[str, str] = {}
         self.machines = Machines(self.deployment)
@@ -96,23 +92,28 @@ class Inventory:
         self.has_co_primaries = False
         self.sidecar_hosts: list[str] = []
         self._located: set[str] = set()
+
         self.used: set[Mark] = set()
         self.gaps: list[Gap] = [*self.deployment.relevant_gaps]
         self.errors: list[SpecError] = []
         self.placeable: set[str] = set()
+
+        simulated_marks = {config.pod_set.mark for config in configs if config.pod_set}
         self.guesses = [
             f"that the first cluster is the one to simulate, not {pods.group} ({pods.mark.source})"
             for pods in other_clusters[:3]
-            if pods.mark not in {config.pod_set.mark for config in configs if config.pod_set}
+            if pods.mark not in simulated_marks
         ]
         self.decisive: list[str] = []
         self.doubts = self.deployment.notes
         self.omitted = [*self._describe_clusters(other_clusters)]
+
         declared = [(config, config.instance) for config in configs if config.instance]
         self.instances = {name: instance for config, instance in declared for name in config.hosts}
         files = {config.name for config in configs}
         files |= {file for _, instance in declared for file in instance.files}
         self._file_names = Counter(Path(file).name for file in files)
+
         sets = pod_sets(self.deployment)
         self.pods = {as_name(pod): pods.hands_over for pods in sets for pod in pods.pods}
         self.uncertain = [
@@ -125,19 +126,19 @@ class Inventory:
             for pod in running_pods(self.deployment)
         }
         self._addresses: dict[str, str] = {}
+
         self.run(_LOCATORS)
 
     def _describe_clusters(self, other_clusters: Iterable[PodSet]) -> Iterator[str]:
         """Describe the clusters that are not simulated. A repeated name usually means a patch."""
         first = {pods.group for pods in pod_sets(self.deployment)}
-        for name, mark in {pods.group: pods.mark for pods in other_clusters}.items():
-            reason = f"{name} is a different cluster; pass it separately to simulate it"
+        marks = {pods.group: pods.mark for pods in other_clusters}
+        for name, mark in marks.items():
             if name in first:
-                reason = (
-                    f"{name} is defined twice; if one is a patch, pass the output of kubectl "
-                    "kustomize"
-                )
-            yield f"{mark.source}:{mark.line}: {reason}"
+                reason = "is defined twice; if one is a patch, pass the output of kubectl kustomize"
+            else:
+                reason = "is a different cluster; pass it separately to simulate it"
+            yield f"{mark.source}:{mark.line}: {name} {reason}"
 
     def run(self, steps: Iterable[Callable[[Self], None]]) -> None:
         """Run each step, collecting errors so that one system's failure does not stop the rest."""
@@ -161,19 +162,24 @@ class Inventory:
 
     def quorums(self, *blocks: str) -> Iterator[tuple[Group, Mark]]:
         """Yield each voting group of known size, with the position at which to report findings."""
-        for group in self.groups_of(*blocks) if blocks else self.groups.values():
+        groups = self.groups_of(*blocks) if blocks else self.groups.values()
+        for group in groups:
             if group.voters and group.line:
                 yield group, group.line.mark
 
     def origin(self, *directives: Directive) -> str:
         """Return the files and lines of these directives, and mark them as used."""
         self.used.update(directive.mark for directive in directives)
-        lines: dict[str, dict[str, None]] = {}
+
+        lines_by_file: dict[str, list[str]] = {}
         for directive in directives:
-            lines.setdefault(directive.mark.source, {})[str(directive.mark.line)] = None
-        return "; ".join(
-            f"{self.label(file)}:{','.join(numbers)}" for file, numbers in lines.items()
-        )
+            lines_by_file.setdefault(directive.mark.source, []).append(str(directive.mark.line))
+
+        places = []
+        for file, lines in lines_by_file.items():
+            numbers = ",".join(dict.fromkeys(lines))
+            places.append(f"{self.label(file)}:{numbers}")
+        return "; ".join(places)
 
     def place(self, directive: Directive) -> str:
         """Return the file and line of a directive."""
@@ -188,11 +194,13 @@ class Inventory:
         """Register the host with this address, and return its name in the design."""
         address = self._nodes.get(address, address)
         name = "host1" if is_generic_host(address) else as_name(self.machines.name(address))
+
         if len(self.hosts) > MAX_HOSTS:
             message = (
                 f"the deployment needs more than {MAX_HOSTS} hosts; check the counts in the files"
             )
             raise SpecError(self.deployment.configs[0].name, 0, 0, message)
+
         if self.hosts.get(name, ASSUMED) == ASSUMED:
             self.hosts[name] = origin
         self._addresses.setdefault(name, address)
@@ -221,7 +229,8 @@ class Inventory:
     def pad(self, members: Sequence[Member], prefix: str, size: int) -> list[Member]:
         """Return the members, padded to ``size`` with assumed ones."""
         hosts = [member.host for member in members]
-        return [*members, *map(Member, self.further(prefix, hosts, size - len(hosts)))]
+        assumed_hosts = self.further(prefix, hosts, size - len(hosts))
+        return list(members) + [Member(host) for host in assumed_hosts]
 
     def machine(self, aliases: HostAliases) -> str:
         """Return the host name for these aliases; empty if they are only placeholders."""
@@ -235,7 +244,10 @@ class Inventory:
 
     def site_of(self, host: str) -> str:
         """Return the site that the user gave for any alias of a host; empty if none."""
-        return next(filter(None, map(self.deployment.site_of, self.aliases(host))), "")
+        for alias in self.aliases(host):
+            if site := self.deployment.site_of(alias):
+                return site
+        return ""
 
     hosts_by_path = hosts_by_path
     placed_hosts = placed_hosts
@@ -257,44 +269,66 @@ class Inventory:
         run beside each application instance. So does a proxy that ``binds_loopback``.
         """
         files = files or self.deployment.of(program)
-        files = [config for config in files if config.instance and config.hosts] or files
+        declared = [config for config in files if config.instance and config.hosts]
+        files = declared or files
+
+        members = self._locate_files(files)
+        is_sidecar = binds_loopback and self._may_have_sidecar(files)
+        if not members and is_sidecar:
+            members = self._locate_clients(files)
+        if not members:
+            members = self.members(assumed or self._assume_proxy_hosts(files))
+
+        group = self.add(Group(program.block, members, name, title=program.name))
+        if is_sidecar:
+            self.sidecar_hosts = group.hosts
+        return group
+
+    def _locate_files(self, files: Sequence[Config]) -> list[Member]:
+        """Register a member on each host that a file's path implies, or that declares the file."""
         members: dict[str, Member] = {}
-        for config, host in zip(files, self.hosts_by_path(files), strict=True):
-            mark = config.instance and config.instance.mark
-            lines = [Directive((), mark)] if mark else config.root.inside[:1]
-            declared = self.shared.get(mark.source, config.hosts[:1]) if mark else ()
-            for member in self.members([host] if host else declared, self.origin(*lines)):
+        for config, inferred_host in zip(files, self.hosts_by_path(files), strict=True):
+            if config.instance:
+                mark = config.instance.mark
+                origin = self.origin(Directive((), mark))
+                declared_hosts = self.shared.get(mark.source, config.hosts[:1])
+            else:
+                origin = self.origin(*config.root.inside[:1])
+                declared_hosts = ()
+
+            hosts = [inferred_host] if inferred_host else declared_hosts
+            for member in self.members(hosts, origin):
                 members[member.host] = member
-        is_set_up = any(
-            other.instance or other.name.endswith(".sh") for other in self.deployment.configs
-        )
+        return list(members.values())
+
+    def _assume_proxy_hosts(self, files: Sequence[Config]) -> Sequence[str]:
+        """Return a separate host for each copy of a file, or else the application's hosts."""
         names = Counter(re.sub(r"\d", "", Path(config.name).name) for config in files)
         copies = max(names.values(), default=1)  # files with other names are variants
-        separate_hosts = [f"proxy{n}" for n in range(1, copies + 1) if is_set_up or copies > 1]
-        is_sidecar = binds_loopback and self._may_have_sidecar(files)
-        located = [*members.values()] or (self._locate_clients(files) if is_sidecar else [])
-        located = located or self.members(assumed or separate_hosts or ASSUMED_HOSTS)
-        group = self.add(Group(program.block, located, name, title=program.name))
-        self.sidecar_hosts = group.hosts if is_sidecar else self.sidecar_hosts
-        return group
+
+        configs = self.deployment.configs
+        is_set_up = any(config.instance or config.name.endswith(".sh") for config in configs)
+        if is_set_up or copies > 1:
+            return [f"proxy{number}" for number in range(1, copies + 1)]
+        return ASSUMED_HOSTS
 
     def _may_have_sidecar(self, files: Sequence[Config]) -> bool:
         """Return whether clients can use a proxy on loopback: not in containers, nor if remote."""
         is_container = any(file.instance and file.instance.is_container for file in files)
         clients = [*connections(self.deployment)]
-        return not is_container and not (clients and all(client.is_remote for client in clients))
+        are_all_remote = bool(clients) and all(client.is_remote for client in clients)
+        return not is_container and not are_all_remote
 
     def _locate_clients(self, files: Sequence[Config]) -> list[Member]:
         """Return the application's hosts: as placed, or the directories of its proxies."""
         if placed := self.placed_hosts("app"):
             return [Member(host, PLACED) for host in dict.fromkeys(placed)]
+
         clients = {Path(client.mark.source).parent for client in connections(self.deployment)}
         hosts = {Path(file.name).parent: self.label(file.name) for file in files}
-        if (
-            len(hosts) < 2
-            or not hosts.keys() <= clients
-            or len({d.name for d in hosts}) < len(hosts)
-        ):
+        each_has_client = hosts.keys() <= clients
+        have_distinct_names = len({directory.name for directory in hosts}) == len(hosts)
+        if len(hosts) < 2 or not each_has_client or not have_distinct_names:
             return self.members(ASSUMED_HOSTS)
         return [Member(self.host(path.name, origin), origin) for path, origin in hosts.items()]
 
@@ -303,6 +337,7 @@ class Inventory:
         remote = [link for link in self.connections(store) if link.is_remote]
         if not remote or any(map(self.deployment.of, STORE_PROGRAMS)):
             return False
+
         self.decisive.append(f"how {store} fails over (the files only connect to it)")
         self.doubts.append(
             f"{self.place(remote[0].directive)} connects to {store}, but no file configures it; "
@@ -322,6 +357,13 @@ class Inventory:
         """Yield the server list of each proxy or monitor in front of a kind of data store."""
         for program in PROGRAMS:
             yield from program.before(self.deployment, store)
+
+
+def _include_conditional_servers(config: Config) -> Config:
+    """Use all lines of an HAProxy template, because it lists its servers inside conditions."""
+    if config.program is HAPROXY_FILES and config.perhaps:
+        return replace(config, root=config.perhaps)
+    return config
 
 
 def build_inventory(deployment: Deployment) -> Inventory:

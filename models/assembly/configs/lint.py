@@ -26,25 +26,34 @@ def servers_differ(deployment: Deployment) -> Iterator[Breach]:
     """Find the simulated options that have several values, including defaults."""
     if deployment.is_design:
         return
+
     with warnings.catch_warnings():
         warnings.simplefilter("ignore")  # other rules warn about invalid values
         differences = Draft(deployment, outline=True).differences
+
     for difference in differences:
-        known = difference.consequence
+        consequence = difference.consequence
         values = f"{difference.name}: {describe_settings(difference.settings)}"
-        if known.harm:
-            values += f". {known.harm}"
-        stated = next((each for each in difference.others if each.line), difference.chosen)
-        cautions = _list_warnings(difference, deployment)
+        if consequence.harm:
+            values += f". {consequence.harm}"
+
+        stated = next((setting for setting in difference.others if setting.line), difference.chosen)
         yield Breach(
-            stated.mark, values, known.instead, known.source, level=known.level, warnings=cautions
+            mark=stated.mark,
+            values=values,
+            instead=consequence.instead,
+            source=consequence.source,
+            level=consequence.level,
+            warnings=_list_warnings(difference, deployment),
         )
 
 
 def _list_warnings(difference: Difference, deployment: Deployment) -> tuple[str, ...]:
     if not has_renderer(difference.package):
         return ()
-    return tuple(load_renderer(difference.package).list_drift_warnings(difference, deployment))
+
+    renderer = load_renderer(difference.package)
+    return tuple(renderer.list_drift_warnings(difference, deployment))
 
 
 RULES: Final = (*FILE_RULES, servers_differ)

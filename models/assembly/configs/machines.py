@@ -31,40 +31,33 @@ class Machines:
     def __init__(self, deployment: Deployment) -> None:
         self._words: dict[str, list[str]] = {}
         self._short: dict[str, set[str]] = {}
-        files = [deployment.of(program) for program in PROGRAMS_BY_PRECEDENCE]
-        declared = {
-            name for config in deployment.configs if config.instance for name in config.hosts
-        }
-        extractors = (
-            _find_declared_aliases,
-            partial(_find_directory_aliases, deployment),
-            partial(_find_listed_aliases, declared),
-        )
-        listed = (
-            [entry for config in group for entry in extract(config)]
-            for extract in extractors
-            for group in files
-        )
-        for aliases in (*map(_find_own_aliases, files), *listed, list_machine_aliases(deployment)):
+
+        for aliases in _list_alias_sources(deployment):
             for words in _select_unambiguous_aliases(aliases):
                 self.join(*words)
-        # Prefer a name such as pg1 to an address.
+        self._sort_aliases(deployment)
+
+    def _sort_aliases(self, deployment: Deployment) -> None:
+        """Put the best alias of each machine first: a name such as pg1 before an address."""
         directories = {directory.name for directory in deployment.copies}
-        lines = (line for config in deployment.of(HOSTS) for line in config.root.inside)
-        logins = {word for line in lines for word in line.words[1:] if deployment.by_login}
-        self._words = {
-            word: sorted(
-                group,
-                key=lambda name: (is_address(name), name not in directories, name not in logins),
-            )
-            for word, group in self._words.items()
-        }
+        logins: set[str] = set()
+        if deployment.by_login:
+            for config in deployment.of(HOSTS):
+                for line in config.root.inside:
+                    logins.update(line.words[1:])
+
+        def rank(alias: str) -> tuple[bool, bool, bool]:
+            return is_address(alias), alias not in directories, alias not in logins
+
+        self._words = {word: sorted(aliases, key=rank) for word, aliases in self._words.items()}
 
     def join(self, *words: str) -> None:
         """Record that these aliases refer to one machine, which keeps its earliest known name."""
         merged: dict[str, None] = {}
-        for word in sorted(words, key=lambda word: word.lower() not in self._words):
+        known_first = sorted(words, key=lambda word: word.lower() not in self._words)
+        for word in known_first:
             merged |= dict.fromkeys(self.words(word))
+
         for word in merged:
             self._words[word.lower()] = [*merged]
             self._short.setdefault(_first_label(word), set()).add(word.lower())
@@ -73,14 +66,12 @@ class Machines:
         """Return all aliases of the machine with this name or address."""
         if (known := self._words.get(word.lower())) is not None:
             return known
+
         # db1 matches db1.example, unless another domain also has a db1.
         label = _first_label(word)
         candidates = {tuple(self._words[full]) for full in self._short.get(label, ())}
-        if (
-            len(candidates) == 1
-            and not is_address(word)
-            and ("." not in word or label in self._words)
-        ):
+        has_short_form = "." not in word or label in self._words
+        if len(candidates) == 1 and has_short_form and not is_address(word):
             return [*min(candidates), word]
         return [word]
 
@@ -88,23 +79,31 @@ class Machines:
         """Return whether two aliases refer to the same machine, or None if that is unknown."""
         if not first or not other or is_placeholder(first) or is_placeholder(other):
             return None
-        first_aliases, other_aliases = self.words(first), self.words(other)
+
+        first_aliases = self.words(first)
+        other_aliases = self.words(other)
         if any(_is_same_name(word, alias) for word in first_aliases for alias in other_aliases):
             return True
-        if {*map(_first_label, first_aliases)} & {*map(_first_label, other_aliases)}:
+
+        first_labels = {_first_label(alias) for alias in first_aliases}
+        if any(_first_label(alias) in first_labels for alias in other_aliases):
             return None  # db1.example and db1.internal
+
         # HAProxy's label for a server is not a name that other hosts use.
         have_addresses = any(map(is_address, first_aliases)) and any(map(is_address, other_aliases))
-        return False if have_addresses or is_address(first) == is_address(other) else None
+        are_same_kind = is_address(first) == is_address(other)
+        if have_addresses or are_same_kind:
+            return False
+        return None
 
     def find(self, aliases: HostAliases) -> str:
         """Return the name of the machine with these aliases; empty if none identifies it."""
         words = (*aliases.addresses, *aliases.names)
-        known = min(
-            (word for word in words if word.lower() in self._words), key=is_placeholder, default=""
-        )
-        plain = next((word for word in aliases.addresses if not is_placeholder(word)), "")
-        return self.name(known or plain) if known or plain else ""
+        indexed = [word for word in words if word.lower() in self._words]
+        alias = min(indexed, key=is_placeholder, default="")
+        if not alias:
+            alias = next((word for word in aliases.addresses if not is_placeholder(word)), "")
+        return self.name(alias) if alias else ""
 
     def name(self, word: str) -> str:
         """Return a machine's name in the design, which is its first non-placeholder alias."""
@@ -119,43 +118,45 @@ def hosts_by_path(inventory: Inventory, configs: Sequence[Config]) -> list[str]:
     only server whose file is in the same directory. For a container, the path of its Compose file
     is used.
     """
-    servers = [
-        (PurePath(_source_path(config)).parents, inventory.machine(aliases))
-        for config in inventory.deployment.configs
-        for aliases in (own_aliases(config) if config.program.store else ())
-    ]
+    servers = []
+    for config in inventory.deployment.configs:
+        if config.program.store:
+            directories = PurePath(_source_path(config)).parents
+            for aliases in own_aliases(config):
+                servers.append((directories, inventory.machine(aliases)))
 
     def infer_from_directory(path: str) -> set[str]:
-        return {inventory.machine(HostAliases((), inventory.deployment.host_in(path)))}
+        names = inventory.deployment.host_in(path)
+        return {inventory.machine(HostAliases((), names))}
 
     def infer_from_name(path: str) -> set[str]:
-        parts = (*PurePath(path).parts[-3:-1], *re.split("[._-]", PurePath(path).name))
-        return {*map(inventory.machines.name, parts)} & inventory.hosts.keys()
+        file = PurePath(path)
+        parts = (*file.parts[-3:-1], *re.split("[._-]", file.name))
+        return {inventory.machines.name(part) for part in parts} & inventory.hosts.keys()
 
     def infer_from_neighbour(path: str) -> set[str]:
-        directories = (
-            directory for directory in PurePath(path).parents if not is_site_name(directory.name)
-        )
-        candidates = (
-            [host for parents, host in servers if directory in parents] for directory in directories
-        )
-        nearest = next(filter(None, candidates), [])
-        return {*nearest} if len(nearest) == 1 < len(servers) else set()
+        for directory in PurePath(path).parents:
+            if is_site_name(directory.name):
+                continue
+            neighbours = [host for parents, host in servers if directory in parents]
+            if neighbours:
+                is_distinctive = len(neighbours) == 1 and len(servers) > 1
+                return set(neighbours) if is_distinctive else set()
+        return set()
 
     if len(configs) == 1 and configs[0].instance:
         return [""]
-    strategies = (infer_from_directory, infer_from_name, infer_from_neighbour)
-    for infer in strategies if len(configs) > 1 else strategies[:1]:
-        hosts = [
-            min(candidates)
-            for candidates in map(infer, map(_source_path, configs))
-            if len(candidates) == 1
-        ]
-        if (
-            len(hosts) == len(configs)
-            and all(hosts)
-            and (len({*hosts}) == len(hosts) or infer is infer_from_directory)
-        ):
+
+    strategies = [infer_from_directory]
+    if len(configs) > 1:
+        strategies += [infer_from_name, infer_from_neighbour]
+
+    for infer in strategies:
+        inferred = [infer(_source_path(config)) for config in configs]
+        hosts = [min(candidates) for candidates in inferred if len(candidates) == 1]
+        are_all_known = len(hosts) == len(configs) and all(hosts)
+        are_distinct = len(set(hosts)) == len(hosts)
+        if are_all_known and (are_distinct or infer is infer_from_directory):
             return hosts
     return [""] * len(configs)
 
@@ -174,6 +175,25 @@ def _first_label(alias: str) -> str:
     return alias.lower() if is_address(alias) else alias.lower().partition(".")[0]
 
 
+def _list_alias_sources(deployment: Deployment) -> list[Iterable[HostAliases]]:
+    """Return the aliases that each source gives, in order of precedence."""
+    files_by_program = [deployment.of(program) for program in PROGRAMS_BY_PRECEDENCE]
+    sources: list[Iterable[HostAliases]] = [_find_own_aliases(files) for files in files_by_program]
+
+    declared = {name for config in deployment.configs if config.instance for name in config.hosts}
+    extractors = (
+        _find_declared_aliases,
+        partial(_find_directory_aliases, deployment),
+        partial(_find_listed_aliases, declared),
+    )
+    for extract in extractors:
+        for files in files_by_program:
+            sources.append([aliases for config in files for aliases in extract(config)])
+
+    sources.append(list_machine_aliases(deployment))
+    return sources
+
+
 def _select_unambiguous_aliases(aliases: Iterable[HostAliases]) -> Iterator[tuple[str, ...]]:
     """Yield the aliases that identify exactly one machine.
 
@@ -189,20 +209,22 @@ def _select_unambiguous_aliases(aliases: Iterable[HostAliases]) -> Iterator[tupl
             users.setdefault(word, set()).add((*machine.names, machine.file))
             first_addresses.setdefault(word, set()).add(machine.addresses[0])
         for name in machine.names:
-            addresses_of.setdefault(name, set()).update({machine.addresses} - {()})
+            addresses_of.setdefault(name, set())
+            if machine.addresses:
+                addresses_of[name].add(machine.addresses)
+
     for machine in machines:
-        addresses = (
-            word
-            for word in machine.addresses
-            if (not is_placeholder(word) or len(users[word]) == 1)
-            and (word == machine.addresses[0] or len(first_addresses[word]) == 1)
-        )
-        names = (
-            name
-            for name in machine.names
-            if len(addresses_of[name]) < 2 and not is_placeholder(name)
-        )
-        yield (*addresses, *names)
+        unambiguous = []
+        for word in machine.addresses:
+            is_shared_placeholder = is_placeholder(word) and len(users[word]) > 1
+            is_shared_secondary = word != machine.addresses[0] and len(first_addresses[word]) > 1
+            if not is_shared_placeholder and not is_shared_secondary:
+                unambiguous.append(word)
+
+        for name in machine.names:
+            if len(addresses_of[name]) < 2 and not is_placeholder(name):
+                unambiguous.append(name)
+        yield tuple(unambiguous)
 
 
 def _find_own_aliases(configs: Sequence[Config]) -> Iterator[HostAliases]:
@@ -210,22 +232,27 @@ def _find_own_aliases(configs: Sequence[Config]) -> Iterator[HostAliases]:
 
     Such duplicates arise from copied files, and from identical service names on several hosts.
     """
-    placed = {(_source_path(c), c.hosts): c for c in configs if c.hosts and not c.pod_set}.values()
-    owners = Counter(name for config in placed for name in config.hosts)
-    claims = Counter(
-        w
-        for c in placed
-        for aliases in own_aliases(c)
-        for w in {*aliases.addresses, *aliases.names}
-    )
+    placed = {
+        (_source_path(config), config.hosts): config
+        for config in configs
+        if config.hosts and not config.pod_set
+    }
+
+    declarations: Counter[str] = Counter()
+    claims: Counter[str] = Counter()
+    for config in placed.values():
+        declarations.update(config.hosts)
+        for aliases in own_aliases(config):
+            claims.update({*aliases.addresses, *aliases.names})
+
+    def is_unique(word: str, config: Config) -> bool:
+        counts = declarations if word in config.hosts else claims
+        return counts[word] < 2
+
     for config in configs:
         for aliases in own_aliases(config):
-            addresses, names = (
-                tuple(
-                    word for word in words if (owners if word in config.hosts else claims)[word] < 2
-                )
-                for words in aliases[:2]
-            )
+            addresses = tuple(word for word in aliases.addresses if is_unique(word, config))
+            names = tuple(word for word in aliases.names if is_unique(word, config))
             yield HostAliases(addresses, names, aliases.file)
 
 
@@ -238,8 +265,9 @@ def _find_declared_aliases(config: Config) -> Iterator[HostAliases]:
 def _find_directory_aliases(deployment: Deployment, config: Config) -> Iterator[HostAliases]:
     """Yield the aliases of the host that a file was copied from, based on its directory name."""
     if names := deployment.host_in(config.name):
-        addresses = {aliases.addresses for aliases in own_aliases(config)}
-        yield HostAliases(addresses.pop() if len(addresses) == 1 else (), names, config.name)
+        candidates = {aliases.addresses for aliases in own_aliases(config)}
+        addresses = candidates.pop() if len(candidates) == 1 else ()
+        yield HostAliases(addresses, names, config.name)
 
 
 def _find_listed_aliases(declared: set[str], config: Config) -> Iterator[HostAliases]:
@@ -247,9 +275,7 @@ def _find_listed_aliases(declared: set[str], config: Config) -> Iterator[HostAli
 
     Entries that would merge two declared containers into one machine are skipped.
     """
-    listed = config.program.lists(config.root)
-    return (
-        aliases
-        for aliases in listed
-        if not (aliases.names and {*aliases.addresses, *aliases.names} <= declared)
-    )
+    for aliases in config.program.lists(config.root):
+        merges_containers = aliases.names and {*aliases.addresses, *aliases.names} <= declared
+        if not merges_containers:
+            yield aliases

@@ -41,6 +41,28 @@ _POSTGRESQL: Final = re.compile(
 )
 """Signatures from PostgreSQL's manual: "Server Configuration", "The pg_hba.conf File"."""
 
+_REPLY_NAMES: Final = {
+    "port",
+    "appendonly",
+    "appendfsync",
+    "save",
+    "dbfilename",
+    "min-replicas-to-write",
+    "maxmemory-policy",
+    "quorum",
+    "down-after-milliseconds",
+    "num-other-sentinels",
+    "runid",
+}
+"""Names in the output of redis-cli, for a Redis server or a Sentinel."""
+
+_HEADER: Final = re.compile(r"[\w \"-]+(?:[,;\t][\w \"-]+){2,}")
+"""The header of a table with at least three columns."""
+
+POSTGRESQL_HINT: Final = (
+    "this file configures PostgreSQL, not its failover; pass patroni.yml or, without Patroni, "
+    "a replica's postgresql.auto.conf"
+)
 _EXPECTED_INPUT: Final = "sengu reads configuration files"
 _EXPLAIN_HINT: Final = "to see what happened: sengu explain FILES"
 
@@ -50,30 +72,34 @@ def describe_non_config(text: str, name: str) -> str:
 
     The result is empty if the file may be a configuration or a design.
     """
-    lines = [line for line in text.split("\n", _SAMPLE_LINES)[:_SAMPLE_LINES] if line.strip()]
     if not text.strip():
         return "the file is empty"
-    if text.count("\ufffd", 0, _SAMPLE_CHARACTERS) > _SAMPLE_CHARACTERS // 10:
+
+    unprintable_count = text.count("\ufffd", 0, _SAMPLE_CHARACTERS)
+    if unprintable_count > _SAMPLE_CHARACTERS // 10:
         return "this is a binary file"
+
+    sample = text.split("\n", _SAMPLE_LINES)[:_SAMPLE_LINES]
+    lines = [line for line in sample if line.strip()]
     if name.lower().endswith((".csv", ".tsv")) or _is_table(lines):
         return f"this is a CSV file; {_EXPECTED_INPUT}. For a list of outages, run sengu learn FILE"
     if _is_redis_reply(lines):
         return "this is the output of redis-cli; pass redis.conf or sentinel.conf instead"
-    if 2 * sum(_TIMESTAMP.match(line) is not None for line in lines) > len(lines):
-        counts = {
-            program: sum(words.search(line) is not None for line in lines)
-            for program, words in _LOGS.items()
-        }
-        program = max(counts, key=lambda name: counts[name])
-        suffix = f" of {program}" if counts[program] else ""
-        return f"this is a log{suffix}; {_EXPECTED_INPUT}; {_EXPLAIN_HINT}"
+
+    timestamped = [line for line in lines if _TIMESTAMP.match(line)]
+    if 2 * len(timestamped) > len(lines):
+        return _describe_log(lines)
     return ""
 
 
-POSTGRESQL_HINT: Final = (
-    "this file configures PostgreSQL, not its failover; pass patroni.yml or, without Patroni, "
-    "a replica's postgresql.auto.conf"
-)
+def _describe_log(lines: list[str]) -> str:
+    counts = {}
+    for program, pattern in _LOGS.items():
+        counts[program] = sum(1 for line in lines if pattern.search(line))
+
+    likeliest = max(counts, key=lambda program: counts[program])
+    suffix = f" of {likeliest}" if counts[likeliest] else ""
+    return f"this is a log{suffix}; {_EXPECTED_INPUT}; {_EXPLAIN_HINT}"
 
 
 def is_postgresql_file(text: str) -> bool:
@@ -87,18 +113,11 @@ def _is_redis_reply(lines: list[str]) -> bool:
     return len(words & _REPLY_NAMES) > 2
 
 
-_REPLY_NAMES: Final = {
-    *("port", "appendonly", "appendfsync", "save", "dbfilename", "min-replicas-to-write"),
-    *("maxmemory-policy", "quorum", "down-after-milliseconds", "num-other-sentinels", "runid"),
-}
-
-
 def _is_table(lines: list[str]) -> bool:
     """Return whether a header of three or more names is followed by rows of the same length."""
     delimiters = {*re.findall(r"[,;\t]", lines[0])}
     if len(lines) < 2 or len(delimiters) != 1 or not _HEADER.fullmatch(lines[0]):
         return False
-    return len({len(row) for row in csv.reader(lines, delimiter=min(delimiters))}) == 1
 
-
-_HEADER: Final = re.compile(r"[\w \"-]+(?:[,;\t][\w \"-]+){2,}")
+    rows = csv.reader(lines, delimiter=delimiters.pop())
+    return len({len(row) for row in rows}) == 1

@@ -20,9 +20,11 @@ _BLOCKS: Final = {
     for name in program.tuned
     if "-" in name and name != "parallel-syncs"  # a single word is too ambiguous
 }
-_SETTING: Final = re.compile(
-    rf"({'|'.join(_BLOCKS).replace('-', '[-_]')})[\"']?(?:[ =:]+[^\s\d=:]\S*)??[ =:\"'\\]+(\d+)\b"
-)
+_TIMER_NAMES: Final = "|".join(_BLOCKS).replace("-", "[-_]")
+_SETTING: Final = re.compile(rf"({_TIMER_NAMES})[\"']?(?:[ =:]+[^\s\d=:]\S*)??[ =:\"'\\]+(\d+)\b")
+"""The name of a timer and its number, possibly with one word between them."""
+
+_COMMENT: Final = re.compile(r"(?m)^[ \t]*#.*")
 _MAX_CHARACTERS: Final = 250_000
 
 
@@ -38,12 +40,18 @@ def find_overlooked(files: Iterable[str], configs: Sequence[Config]) -> Iterator
     """Yield the timer settings that appear in these files but in none of the configurations."""
     lines = (line for config in configs for line in config.root.everywhere())
     known = {(word.replace("_", "-"), line.value) for line in lines for word in line.words[:2]}
+
     for file in files:
-        text = re.sub(r"(?m)^[ \t]*#.*", "", read_text_or_empty(file)[:_MAX_CHARACTERS])
+        text = read_text_or_empty(file)[:_MAX_CHARACTERS]
+        text = _COMMENT.sub("", text)
         for match in _SETTING.finditer(text):
-            if (pair := (match[1].replace("_", "-"), match[2])) not in known:
-                known.add(pair)
-                number = text.count("\n", 0, match.start()) + 1
-                yield OverlookedTimer(
-                    _BLOCKS[pair[0]], f"{match[1]} {match[2]}", f"{file}:{number}"
-                )
+            spelling, value = match.groups()
+            name = spelling.replace("_", "-")
+            if (name, value) in known:
+                continue
+
+            known.add((name, value))
+            line_number = text.count("\n", 0, match.start()) + 1
+            yield OverlookedTimer(
+                block=_BLOCKS[name], setting=f"{spelling} {value}", place=f"{file}:{line_number}"
+            )

@@ -45,28 +45,28 @@ def parse_lines(lines: Text, name: str, parse: Parser = parse_plain) -> list[Con
     """Parse an in-memory file, mapping each directive back to the source of its line."""
     if not lines:
         return []
+
     source = lines[0].mark.source
-    virtual_name = (
-        str(Path(source).with_name(Path(name).name or "file")) if Path(source).name else name
-    )
+    virtual_name = name
+    if Path(source).name:
+        base_name = Path(name).name or "file"
+        virtual_name = str(Path(source).with_name(base_name))
 
     def relocate(line: Directive) -> Directive:
         mark = line.mark
         if mark.source == virtual_name:
-            origin = lines[min(max(mark.line, 1), len(lines)) - 1].mark
+            line_number = min(max(mark.line, 1), len(lines))
+            origin = lines[line_number - 1].mark
             mark = replace(origin, column=mark.column)
         return Directive(line.words, mark, tuple(map(relocate, line.inside)))
 
-    return [
-        replace(
-            config,
-            name=source,
-            root=relocate(config.root),
-            perhaps=config.perhaps and relocate(config.perhaps),
-            unread=tuple(note.replace(f"{virtual_name}:", f"{source}:") for note in config.unread),
-        )
-        for config in parse(join_lines(lines), virtual_name)
-    ]
+    configs = []
+    for config in parse(join_lines(lines), virtual_name):
+        root = relocate(config.root)
+        perhaps = relocate(config.perhaps) if config.perhaps else None
+        notes = tuple(note.replace(f"{virtual_name}:", f"{source}:") for note in config.unread)
+        configs.append(replace(config, name=source, root=root, perhaps=perhaps, unread=notes))
+    return configs
 
 
 def parse_synthetic(program: ConfiguredProgram, text: str, mark: Mark) -> tuple[Directive, ...]:
@@ -83,14 +83,15 @@ def parse_detected(program: ConfiguredProgram, text: str, name: str) -> list[Con
         if is_weak_match(program, text):
             return []
         raise
+
     if program in (SYSTEMD, MYSQLFAILOVER_FILES) and is_unit(text):
         # The file is both a systemd unit and the configuration of the program that it starts.
+        if "initial-cluster" in text:
+            configs += parse_as(ETCD_FILES, text, name)
         other_program = APPLICATION_FILES if program is SYSTEMD else SYSTEMD
-        configs += parse_as(ETCD_FILES, text, name) if "initial-cluster" in text else []
-        return [
-            *configs,
-            *(config for config in parse_as(other_program, text, name) if config.root.inside),
-        ]
+        other_configs = parse_as(other_program, text, name)
+        return configs + [config for config in other_configs if config.root.inside]
+
     if program is APPLICATION_FILES:  # many files mention a database without connecting to it
         return [config for config in configs if (config.perhaps or config.root).inside]
     return configs
@@ -98,17 +99,20 @@ def parse_detected(program: ConfiguredProgram, text: str, name: str) -> list[Con
 
 def parse_as(program: ConfiguredProgram, text: str, name: str) -> list[Config]:
     """Parse a text whose program is known."""
-    if program in _WITH_TEMPLATES or not (template := strip_template(text).template):
-        read: _ParsedFiles = [(root, None) for root in _parse_roots(program, text, name)]
-        unread: list[str] = []
+    template_line = None if program in _WITH_TEMPLATES else strip_template(text).template
+    if template_line:
+        parsed = _parse_template(program, text, name)
+        notes = [f"{name}:{template_line}: {TEMPLATE_NOTE}"]
     else:
-        read = _parse_template(program, text, name)
-        unread = [f"{name}:{template}: {TEMPLATE_NOTE}"]
+        parsed = [(root, None) for root in _parse_roots(program, text, name)]
+        notes = []
+
     configs = []
-    for root, perhaps in read:
-        include = Includes(program, [Path(name)])
-        inlined = include.inline(root, Path(name).parent)
-        configs.append(Config(program, name, inlined, (*unread, *include.unread), perhaps=perhaps))
+    for root, perhaps in parsed:
+        includes = Includes(program, stack=[Path(name)])
+        inlined = includes.inline(root, Path(name).parent)
+        unread = tuple(notes + includes.unread)
+        configs.append(Config(program, name, inlined, unread, perhaps=perhaps))
     return configs
 
 
@@ -120,12 +124,13 @@ def _parse_template(program: ConfiguredProgram, template: str, name: str) -> _Pa
         except SpecError as error:
             last_error = error
             continue
+
         full_roots: list[Directive] = []
         with contextlib.suppress(SpecError):  # both branches of a condition may conflict
-            full_roots = _parse_roots(
-                program, strip_template(text, keep_conditionals=True).text, name
-            )
+            full_text = strip_template(text, keep_conditionals=True).text
+            full_roots = _parse_roots(program, full_text, name)
         return [*zip_longest(roots, full_roots[: len(roots)])]
+
     problem = last_error.message.partition(";")[0]
     reason = f"a template that is invalid or has too many unknowns: {problem}"
     raise SpecError(name, last_error.line, last_error.column, f"{reason}; pass the rendered file")

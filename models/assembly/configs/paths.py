@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Iterable
-from itertools import takewhile
 from pathlib import PurePath
 
 
@@ -14,16 +13,17 @@ def sort_production_first(files: Iterable[str]) -> list[str]:
 
     def rank(file: str) -> tuple[bool, int, str]:
         distinct = (part for part in paths[file] if part not in shared)
-        return (
-            not any(part.startswith(("prod", "live")) for part in distinct),
-            len(paths[file]),
-            file,
-        )
+        is_production = any(part.startswith(("prod", "live")) for part in distinct)
+        return not is_production, len(paths[file]), file
 
     return sorted(paths, key=rank)
 
 
 def shared_path_depth(first: str | PurePath, second: str | PurePath) -> int:
     """Count the leading components that two paths share."""
-    same = map(str.__eq__, PurePath(first).parts, PurePath(second).parts)
-    return len([*takewhile(bool, same)])
+    depth = 0
+    for first_part, second_part in zip(PurePath(first).parts, PurePath(second).parts, strict=False):
+        if first_part != second_part:
+            break
+        depth += 1
+    return depth

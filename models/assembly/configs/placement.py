@@ -18,6 +18,7 @@ from sengu.models.assembly.configs.processes import overlay_settings
 from sengu.models.base.files.directives import Directive
 from sengu.models.base.files.hosts import is_address, own_aliases
 from sengu.models.base.files.placeholders import is_placeholder
+from sengu.models.base.files.programs import ConfiguredProgram
 from sengu.models.redis.config.start_command import master_line
 
 _DEFAULT_STEMS: Final = ("compose", "docker-compose")
@@ -27,34 +28,41 @@ def place_files(configs: Sequence[Config]) -> list[Config]:
     """Drop unassigned files that duplicate a file of a declared instance. This is idempotent."""
     if not any(config.instance for config in configs):
         return [*configs]
+
     assigned = {os.path.realpath(file) for config in configs for file in _instance_files(config)}
     remaining: list[Config] = []
     seen: set[tuple[str, object, Directive]] = set()
     for config in configs:
-        key = os.path.realpath(config.name), config.program, config.root
-        if config.instance or not (key[0] in assigned or key in seen):
+        path = os.path.realpath(config.name)
+        key = (path, config.program, config.root)
+        is_duplicate = path in assigned or key in seen
+        if config.instance or not is_duplicate:
             remaining.append(config)
         seen.add(key)
-    return _drop_single_redis(
-        _drop_unused_files(
-            _attach_unassigned_files(_split_by_directory(_select_deployment(remaining)))
-        )
-    )
+
+    remaining = _select_deployment(remaining)
+    remaining = _split_by_directory(remaining)
+    remaining = _attach_unassigned_files(remaining)
+    remaining = _drop_unused_files(remaining)
+    return _drop_single_redis(remaining)
 
 
 def _split_by_directory(configs: list[Config]) -> list[Config]:
     """Put all services of a file on one host, if each machine has a directory with its own file."""
     declared = [config for config in configs if config.hosts and _declaring_file(config)]
-    copies, addresses = {*_find_numbered_copies(declared)}, _find_machine_addresses(configs)
+    copies = set(_find_numbered_copies(declared))
+    addresses = _find_machine_addresses(configs)
     services = {(_declaring_file(config), name) for config in declared for name in config.hosts}
     uses = Counter(name for _, name in services)
+
     moved = {}
     for config in declared:
         directory = _directory(config)
         if _declaring_file(config) in copies or directory in addresses:
             unique = (name for name in config.hosts if uses[name] == 1)
-            names = filter(None, (directory.name, *unique, addresses.get(directory)))
-            moved[id(config)] = replace(config, hosts=(*dict.fromkeys(names),))
+            names = (directory.name, *unique, addresses.get(directory))
+            hosts = tuple(dict.fromkeys(name for name in names if name))
+            moved[id(config)] = replace(config, hosts=hosts)
     return [moved.get(id(config), config) for config in configs]
 
 
@@ -66,10 +74,13 @@ def _find_numbered_copies(configs: Sequence[Config]) -> Iterator[str]:
     """Yield the files that repeat a service in numbered directories, such as vm1 and vm2."""
     copies: dict[object, list[Config]] = {}
     for config in configs:
-        key = config.program, config.hosts[0], re.sub(r"\d", "", str(_directory(config)))
+        unnumbered_directory = re.sub(r"\d", "", str(_directory(config)))
+        key = (config.program, config.hosts[0], unnumbered_directory)
         copies.setdefault(key, []).append(config)
+
     for group in copies.values():
-        if len({*map(_directory, group)}) > 1:
+        directories = {_directory(config) for config in group}
+        if len(directories) > 1:
             yield from map(_declaring_file, group)
 
 
@@ -78,29 +89,36 @@ def _find_machine_addresses(configs: Sequence[Config]) -> dict[PurePath, str]:
     servers: dict[object, list[Config]] = {}
     for config in configs:
         if config.program.store and not _is_ansible_host(config):
-            servers.setdefault((config.program, _directory(config).parent), []).append(config)
+            key = (config.program, _directory(config).parent)
+            servers.setdefault(key, []).append(config)
+
     machines = {}
     for group in servers.values():
-        addresses = {
-            _directory(config): word
-            for config in group
-            for aliases in own_aliases(config)
-            for word in filter(is_address, aliases.addresses[:1])
-        }
-        if 1 < len(group) == len({*addresses.values()}):
+        addresses = {}
+        for config in group:
+            for aliases in own_aliases(config):
+                if aliases.addresses and is_address(aliases.addresses[0]):
+                    addresses[_directory(config)] = aliases.addresses[0]
+
+        each_has_own_address = len(set(addresses.values())) == len(group)
+        if len(group) > 1 and each_has_own_address:
             machines.update(addresses)
     return machines
 
 
 def _drop_single_redis(configs: list[Config]) -> list[Config]:
     """Drop and report a lone Redis container if the deployment has a cluster of another store."""
-    redis = [config for config in configs if config.program.store == "redis"]
-    is_single = len(redis) == 1 and redis[0].instance and not master_line(redis[0].root)
-    if not is_single or sum(bool(config.program.store) for config in configs) < 3:
+    servers = [config for config in configs if config.program.store]
+    redis_servers = [config for config in servers if config.program.store == "redis"]
+    if len(redis_servers) != 1 or len(servers) < 3:
         return configs
-    return _exclude_configs(
-        configs, {id(redis[0]): f"{(*redis[0].hosts, redis[0].name)[0]} (a single Redis)"}
-    )
+
+    redis = redis_servers[0]
+    if not redis.instance or master_line(redis.root):
+        return configs
+
+    name = redis.hosts[0] if redis.hosts else redis.name
+    return _exclude_configs(configs, {id(redis): f"{name} (a single Redis)"})
 
 
 def _exclude_configs(configs: list[Config], reasons: Mapping[int, str]) -> list[Config]:
@@ -108,7 +126,9 @@ def _exclude_configs(configs: list[Config], reasons: Mapping[int, str]) -> list[
     dropped = (config for config in configs if id(config) in reasons)
     notes = [note for config in dropped for note in config.unread if note.startswith("left out")]
     notes += (f"left out: {reason}" for reason in reasons.values())
-    return attach_notes([c for c in configs if id(c) not in reasons], dict.fromkeys(notes))
+
+    remaining = [config for config in configs if id(config) not in reasons]
+    return attach_notes(remaining, dict.fromkeys(notes))
 
 
 def _instance_files(config: Config) -> tuple[str, ...]:
@@ -116,8 +136,10 @@ def _instance_files(config: Config) -> tuple[str, ...]:
 
 
 def _declaring_file(config: Config) -> str:
-    instance = None if config.pod_set else config.instance
-    return (instance.inventory or instance.mark.source) if instance else ""
+    """Return the inventory or Compose file that declares a process; empty if there is none."""
+    if config.pod_set or not config.instance:
+        return ""
+    return config.instance.inventory or config.instance.mark.source
 
 
 def _is_ansible_host(config: Config) -> bool:
@@ -126,30 +148,34 @@ def _is_ansible_host(config: Config) -> bool:
 
 def choose_platform(configs: list[Config]) -> list[Config]:
     """Keep one platform for each data store, preferring Ansible, then Kubernetes, then Compose."""
-    pods = {
-        config.pod_set.store: config.pod_set.mark.source for config in configs if config.pod_set
-    }
-    others: dict[str, str] = {}
+    pod_sets = [config.pod_set for config in configs if config.pod_set]
+    manifests = {pods.store: pods.mark.source for pods in pod_sets}
+
+    replacements: dict[str, str] = {}
     for config in configs:
-        if (
-            _declaring_file(config)
-            and config.hosts
-            and (manifest := pods.get(config.program.store))
-        ):
-            source = _declaring_file(config)
-            others |= {manifest: source} if _is_ansible_host(config) else {source: manifest}
-    return _drop_declared(configs, others)
+        source = _declaring_file(config)
+        manifest = manifests.get(config.program.store)
+        if not source or not manifest or not config.hosts:
+            continue
+
+        if _is_ansible_host(config):
+            replacements[manifest] = source
+        else:
+            replacements[source] = manifest
+    return _drop_declared(configs, replacements)
 
 
-def _drop_declared(configs: list[Config], others: Mapping[str, str]) -> list[Config]:
-    """Drop the configurations of replaced files; ``others`` maps each file to its replacement."""
+def _drop_declared(configs: list[Config], replacements: Mapping[str, str]) -> list[Config]:
+    """Drop the configurations of the files that have a replacement."""
     reasons = {}
     for config in configs:
-        file = (
-            config.pod_set.mark.source if config.pod_set else _declaring_file(config) or config.name
-        )
-        if file in others:
-            reasons[id(config)] = f"{file} (another deployment was chosen: {others[file]})"
+        if config.pod_set:
+            file = config.pod_set.mark.source
+        else:
+            file = _declaring_file(config) or config.name
+
+        if file in replacements:
+            reasons[id(config)] = f"{file} (another deployment was chosen: {replacements[file]})"
     return _exclude_configs(configs, reasons)
 
 
@@ -160,52 +186,70 @@ def _select_deployment(configs: list[Config]) -> list[Config]:
         for config in configs
         if config.program.store and (config.hosts or not config.instance)
     )
-    chosen: dict[object, str] = {}
-    others: dict[str, str] = {}
     inventories = {_declaring_file(config) for config in configs if _is_ansible_host(config)}
-    ranks = {key: (counts[key] < 2, key[0] not in inventories, _rank(key[0])) for key in counts}
-    for file, program in sorted(counts, key=ranks.__getitem__):
-        if file and counts[file, program] > 1:
-            chosen.setdefault(program, file)
-        if file and chosen.get(program, file) != file:
-            others[file] = chosen[program]
-    # A variant of the chosen file has services with the same names.
-    mains = {
-        c.hosts[0]: file
-        for c in configs
-        if c.hosts and (file := _declaring_file(c)) in chosen.values()
-    }
-    for config in (c for c in configs if c.hosts and c.hosts[0] in mains and not c.pod_set):
-        file, main = _declaring_file(config) or config.name, mains[config.hosts[0]]
-        if file != main and "compose" in file and "compose" in main and config.program.store:
-            others.setdefault(file, main)
-    others = {
-        file: main
-        for file, main in others.items()
-        if file not in chosen.values() or PurePath(file).parent != PurePath(main).parent
-    }
-    return _drop_declared(configs, others)
+
+    def preference(key: tuple[str, ConfiguredProgram]) -> tuple[object, ...]:
+        file, _ = key
+        is_single_server = counts[key] < 2
+        return is_single_server, file not in inventories, _rank(file)
+
+    chosen: dict[ConfiguredProgram, str] = {}
+    replacements: dict[str, str] = {}
+    for file, program in sorted(counts, key=preference):
+        if not file:
+            continue
+        if program in chosen:
+            replacements[file] = chosen[program]
+        elif counts[file, program] > 1:
+            chosen[program] = file
+
+    chosen_files = set(chosen.values())
+    for variant, main in _find_variants(configs, chosen_files):
+        replacements.setdefault(variant, main)
+
+    # A file that was chosen for another store stays, if it is next to its replacement.
+    for file in chosen_files.intersection(replacements):
+        if PurePath(file).parent == PurePath(replacements[file]).parent:
+            del replacements[file]
+    return _drop_declared(configs, replacements)
+
+
+def _find_variants(configs: list[Config], chosen_files: set[str]) -> Iterator[tuple[str, str]]:
+    """Yield each Compose file that repeats a server of a chosen file, with that file."""
+    main_files = {}
+    for config in configs:
+        file = _declaring_file(config)
+        if config.hosts and file in chosen_files:
+            main_files[config.hosts[0]] = file
+
+    for config in configs:
+        if config.pod_set or not config.hosts or not config.program.store:
+            continue
+        file = _declaring_file(config) or config.name
+        main = main_files.get(config.hosts[0], "")
+        if file != main and "compose" in file and "compose" in main:
+            yield file, main
 
 
 def _drop_unused_files(configs: list[Config]) -> list[Config]:
     """Drop a program's unassigned files, such as old copies, if each instance has a file."""
     declared = [config for config in configs if config.instance and config.hosts]
     complete = {config.program for config in declared if config.program.images}
-    complete -= {
-        config.program
-        for config in declared
-        if not (_instance_files(config) or config.root.last("sentinel", "monitor"))
-    }
-    unused = {
-        id(config): f"{config.name} (no container or host uses it)"
-        for config in configs
-        if config.program in complete
-        and not (config.instance or config.pod_set or config.hosts or "mysqld-auto" in config.name)
-    }
+    for config in declared:
+        is_configured = _instance_files(config) or config.root.last("sentinel", "monitor")
+        if not is_configured:
+            complete.discard(config.program)
+
+    unused = {}
+    for config in configs:
+        is_assigned = config.instance or config.pod_set or config.hosts
+        if config.program in complete and not is_assigned and "mysqld-auto" not in config.name:
+            unused[id(config)] = f"{config.name} (no container or host uses it)"
     return _exclude_configs(configs, unused)
 
 
 def _rank(file: str) -> tuple[bool, int, bool, str]:
+    """Return a sort key that puts the main Compose file first, and scripts last."""
     path = PurePath(file)
     return path.suffix == ".sh", len(path.parts), path.stem not in _DEFAULT_STEMS, file
 
@@ -214,36 +258,31 @@ def _attach_unassigned_files(configs: list[Config]) -> list[Config]:
     """If a program has exactly one unassigned file, assign it to the instances without a file."""
     for program in dict.fromkeys(config.program for config in configs if config.instance):
         of_program = [config for config in configs if config.program is program]
-        unassigned = [
-            config
-            for config in of_program
-            if not config.instance and any(program.machines(config.root))
-        ]
+        file = _find_sole_unassigned_file(program, of_program)
+        if file is None or file.hosts or not program.images:
+            continue
+
         without_file = [
             config
             for config in of_program
             if config.instance and config.hosts and not _instance_files(config)
         ]
-        if (
-            program.in_parts and unassigned and all(map(_is_template, unassigned))
-        ):  # only one of them is used
-            unassigned = [max(unassigned, key=lambda config: len([*config.root.everywhere()]))]
-        names = [
-            name for file in unassigned for aliases in own_aliases(file) for name in aliases.names
-        ]
-        is_shared = len(without_file) == 1 or all(map(is_placeholder, names))
-        if (
-            program.images
-            and without_file
-            and len(unassigned) == 1
-            and not unassigned[0].hosts
-            and is_shared
-        ):
-            adopted = {id(config): _attach_file(config, unassigned[0]) for config in without_file}
-            configs = [
-                adopted.get(id(config), config) for config in configs if config is not unassigned[0]
-            ]
+        names = [name for aliases in own_aliases(file) for name in aliases.names]
+        fits_all = len(without_file) == 1 or all(is_placeholder(name) for name in names)
+        if without_file and fits_all:
+            adopted = {id(config): _attach_file(config, file) for config in without_file}
+            configs = [adopted.get(id(config), config) for config in configs if config is not file]
     return configs
+
+
+def _find_sole_unassigned_file(program: ConfiguredProgram, configs: list[Config]) -> Config | None:
+    """Return a program's only unassigned file. Of several templates, the longest is used."""
+    files = [
+        config for config in configs if not config.instance and any(program.machines(config.root))
+    ]
+    if program.in_parts and files and all(_is_template(file) for file in files):
+        return max(files, key=lambda file: len(list(file.root.everywhere())))
+    return files[0] if len(files) == 1 else None
 
 
 def _is_template(config: Config) -> bool:

@@ -63,9 +63,11 @@ _VERSIONED: Final = {
 
 def split_image(reference: str) -> tuple[str, str]:
     """Split ``docker.io/bitnami/redis:7.2`` into ``bitnami/redis`` and ``7.2``."""
-    prefix, _, last = reference.partition("@")[0].rpartition("/")
+    without_digest = reference.partition("@")[0]
+    prefix, _, last = without_digest.rpartition("/")
+    owner = prefix.rpartition("/")[2]
     name, _, tag = last.partition(":")
-    return f"{prefix.rpartition('/')[2]}/{name}".lstrip("/").lower(), tag
+    return f"{owner}/{name}".lstrip("/").lower(), tag
 
 
 def parse_image_release(reference: str, line: Directive) -> Release | None:
@@ -73,9 +75,12 @@ def parse_image_release(reference: str, line: Directive) -> Release | None:
     image, tag = split_image(reference)
     version = re.split(r"[^\d.]", tag)[0].strip(".")
     owner, _, name = image.rpartition("/")
-    is_public = not re.match(r"[01](?:\.|$)", version) and "$" not in owner  # else a custom version
+    is_custom_version = re.match(r"[01](?:\.|$)", version) or "$" in owner
+    if is_custom_version:
+        return None
+
     for program, pattern in _VERSIONED.items():
-        if is_public and pattern.fullmatch(name) and (version or program == "mariadb"):
+        if pattern.fullmatch(name) and (version or program == "mariadb"):
             return Release(program, version, line, floating=version.count(".") < 2)
     return None
 
@@ -83,7 +88,8 @@ def parse_image_release(reference: str, line: Directive) -> Release | None:
 def configs_from_commands(commands: Sequence[Command]) -> Iterator[Config]:
     """Yield the settings made by commands such as ``redis-cli --cluster create``."""
     for program in PROGRAMS:
-        if lines := tuple(line for command in commands for line in program.in_script(command)):
+        lines = tuple(line for command in commands for line in program.in_script(command))
+        if lines:
             mark = lines[0].mark
             yield Config(program, mark.source, Directive((), mark, lines), instance=Instance(mark))
 
@@ -99,71 +105,117 @@ class ContainerPrograms:
     """
 
     def __init__(self, container: Container, names: tuple[str, ...], lines: Sequence[str]) -> None:
-        self.container, self.names = container, names
-        self.inline_configs = [
-            config
-            for embedded in extract_settings(container, names)
-            for config in embedded.parse(lines)
-        ]
+        self.container = container
+        self.names = names
+        self.inline_configs: list[Config] = []
+        for embedded in extract_settings(container, names):
+            self.inline_configs += embedded.parse(lines)
         self._parsed: dict[str, list[Config]] = {}
 
     @cached_property
     def programs(self) -> list[ConfiguredProgram]:
         """The programs that the container's command starts, or that its image or files imply."""
         programs = [config.program for config in self.inline_configs]
-        # redis-server may be a Sentinel; the settings in its command decide.
-        programs += (p for p in _RUNNABLE if p is not REDIS_FILES and any(self._find_commands(p)))
-        container = self.container
-        if TOOLS.search(container.image):
-            return [*dict.fromkeys(programs)]
-        is_default = not any(container.find_commands(".*")) or any(
-            container.find_commands(_IMAGE_LAUNCHER)
-        )
-        if not is_default and (programs or any(container.find_commands(_CLIENTS))):
-            return [*dict.fromkeys(programs)]
-        likely = self._infer_programs_from_image()
-        evident = [
-            p for p in likely if self._find_config_files(p) or any(p.in_container(container))
-        ]
-        stores = [program for program in likely if program.store]
-        programs += (program for program in evident if not program.store)
+        for program in _RUNNABLE:
+            # redis-server may be a Sentinel; the settings in its command decide.
+            if program is not REDIS_FILES and any(self._find_commands(program)):
+                programs.append(program)
+
+        if self._may_run_others(programs):
+            likely = self._infer_programs_from_image()
+            self._add_image_programs(programs, likely)
+            self._add_mounted_programs(programs, likely)
+        return list(dict.fromkeys(programs))
+
+    def _has_command(self, pattern: str) -> bool:
+        return any(self.container.find_commands(pattern))
+
+    def _has_default_start(self) -> bool:
+        """Return whether the container starts its image's own program."""
+        return not self._has_command(".*") or self._has_command(_IMAGE_LAUNCHER)
+
+    def _may_run_others(self, started: list[ConfiguredProgram]) -> bool:
+        """Return whether the container may run programs that its command does not name."""
+        if TOOLS.search(self.container.image):
+            return False
+        if self._has_default_start():
+            return True
+        return not started and not self._has_command(_CLIENTS)
+
+    def _add_image_programs(
+        self, programs: list[ConfiguredProgram], likely: list[ConfiguredProgram]
+    ) -> None:
+        """Add the image's main program, and its proxies and managers that have settings."""
+        configured = [program for program in likely if self._has_settings(program)]
+        configured_stores = [program for program in configured if program.store]
+        programs.extend(program for program in configured if not program.store)
+
         # A service named haproxy runs HAProxy, even if its image is named haproxy-patroni.
-        if named := [p for p in likely if not p.store and re.match(p.images, self.names[0])]:
-            stores = [program for program in stores if program in evident] or named
-        if not {*programs} & {*(stores or likely)}:
-            programs += [p for p in evident if p.store][:1] or (stores or likely)[-1:] * is_default
-        mounted = {source for _, source in container.files.mounts}
-        programs += (
+        named = [
             program
-            for program in _RUNNABLE
-            if not (program.store and (programs or likely))
-            and any(file.name in mounted for file in self._find_config_files(program))
-        )
-        return [*dict.fromkeys(programs)]
+            for program in likely
+            if not program.store and re.match(program.images, self.names[0])
+        ]
+        if named:
+            candidates = configured_stores or named
+        else:
+            candidates = [program for program in likely if program.store] or likely
+
+        if any(program in programs for program in candidates):
+            return
+        if configured_stores:
+            programs.append(configured_stores[0])
+        elif candidates and self._has_default_start():
+            programs.append(candidates[-1])
+
+    def _has_settings(self, program: ConfiguredProgram) -> bool:
+        return bool(self._find_config_files(program)) or any(program.in_container(self.container))
+
+    def _add_mounted_programs(
+        self, programs: list[ConfiguredProgram], likely: list[ConfiguredProgram]
+    ) -> None:
+        """Add the programs whose files are mounted; a store only if no other program is known."""
+        mounted = {source for _, source in self.container.files.mounts}
+        for program in _RUNNABLE:
+            if program.store and (programs or likely):
+                continue
+            if any(file.name in mounted for file in self._find_config_files(program)):
+                programs.append(program)
 
     def _infer_programs_from_image(self) -> list[ConfiguredProgram]:
         """Infer the programs from the base image.
 
         If that fails, a proxy may still be inferred from the name of the service or its image.
         """
-        base, label = self.container.image.rpartition("/")[2], self.container.service.text("image")
+        base = self.container.image.rpartition("/")[2]
         if not base or re.search(r"[$<]", base):
             base = self.names[0]
-        names = f"{label} {self.names[0]}"
-        by_name = [p for p in _RUNNABLE if not p.store and re.search(p.images, names)]
-        return [program for program in _RUNNABLE if re.search(program.images, base)] or by_name
+        by_base = [program for program in _RUNNABLE if re.search(program.images, base)]
+        if by_base:
+            return by_base
+
+        names = f"{self.container.service.text('image')} {self.names[0]}"
+        proxies = [program for program in _RUNNABLE if not program.store]
+        return [proxy for proxy in proxies if re.search(proxy.images, names)]
 
     def _find_commands(self, program: ConfiguredProgram) -> Iterator[Command]:
-        return self.container.find_commands(
-            rf"(?:{'|'.join(program.started_as) or '(?!)'})(?:\.py)?"
-        )
+        executables = "|".join(program.started_as) or "(?!)"  # (?!) never matches
+        return self.container.find_commands(rf"(?:{executables})(?:\.py)?")
+
+    def _list_start_commands(self, program: ConfiguredProgram) -> list[Command]:
+        """Return the commands that may start a program; redis-server also starts Sentinel."""
+        commands = list(self._find_commands(program))
+        if program in (REDIS_FILES, SENTINEL_FILES):
+            commands += self._find_commands(REDIS_FILES)
+        return commands
 
     def _parse_file(self, path: str, program: ConfiguredProgram | None = None) -> list[Config]:
         """Parse a file of the container, detecting its program unless ``program`` is given."""
         if path not in self._parsed or (program and not self._parsed[path]):
             parse = partial(parse_as, program) if program else parse_plain
             try:
-                self._parsed[path] = parse_lines((*self._expand_includes(path),), path, parse)
+                lines = tuple(self._expand_includes(path))
+                self._parsed[path] = parse_lines(lines, path, parse)
             except SpecError:
                 self._parsed[path] = []  # reported elsewhere if the user passed this file
         return self._parsed[path]
@@ -173,48 +225,70 @@ class ContainerPrograms:
         files = self.container.files
         for line in files.get(path) or ():
             include = re.fullmatch(r"\s*!?include(dir)?\s+[\"']?([^\s\"']+)[\"']?\s*", line.text)
-            if include and not include[1] and depth < 2 and (other := files.find(include[2])):
-                yield from self._expand_includes(other, depth + 1)
-            elif not (include and include[1]):  # all files in such a directory are read anyway
+            if include is None:
+                yield line
+                continue
+
+            is_directory, name = include.groups()
+            if is_directory:  # all files in such a directory are read anyway
+                continue
+            if depth < 2 and (included := files.find(name)):
+                yield from self._expand_includes(included, depth + 1)
+            else:
                 yield line
 
     def _find_config_files(self, program: ConfiguredProgram) -> list[Config]:
         """Return the files named on a program's command line, or else all files in its format."""
-        files = self.container.files
+        return self._find_named_files(program) or self._find_files_by_format(program)
 
-        def parse_all(
-            paths: Iterable[str], forced: ConfiguredProgram | None = None
-        ) -> list[Config]:
-            configs = (
-                config
-                for path in paths
-                for config in self._parse_file(path) or self._parse_file(path, forced)
-            )
-            return [c for c in configs if c.program is program and any(program.machines(c.root))]
-
+    def _find_named_files(self, program: ConfiguredProgram) -> list[Config]:
         is_redis = program in (REDIS_FILES, SENTINEL_FILES)
-        commands = [*self._find_commands(program), *[*self._find_commands(REDIS_FILES)] * is_redis]
-        for command in (*commands, *self.container.find_commands(_IMAGE_LAUNCHER)):
-            words = (span.text.rpartition("=")[2] for span in command.spans)
-            paths = (posixpath.normpath(posixpath.join(command.directory, word)) for word in words)
-            named = [*filter(None, map(files.find, filter(CONFIG_NAME.search, paths)))]
-            if configs := parse_all(
-                named, program if command in commands and not is_redis else None
-            ):
+        own_commands = self._list_start_commands(program)
+        launchers = list(self.container.find_commands(_IMAGE_LAUNCHER))
+
+        for command in own_commands + launchers:
+            paths = []
+            for span in command.spans:
+                argument = span.text.rpartition("=")[2]
+                path = posixpath.normpath(posixpath.join(command.directory, argument))
+                if CONFIG_NAME.search(path) and (file := self.container.files.find(path)):
+                    paths.append(file)
+
+            fallback = program if command in own_commands and not is_redis else None
+            if configs := self._parse_files(program, paths, fallback):
                 return configs
-        config_paths = [*filter(CONFIG_NAME.search, files.paths())]
-        written = [path for path in config_paths if path in files.written]
-        installed = [path for path in config_paths if re.search("/(?:etc|conf)/", path)]
+        return []
+
+    def _find_files_by_format(self, program: ConfiguredProgram) -> list[Config]:
+        files = self.container.files
+        all_paths = [path for path in files.paths() if CONFIG_NAME.search(path)]
+        written = [path for path in all_paths if path in files.written]
+        installed = [path for path in all_paths if re.search("/(?:etc|conf)/", path)]
+
+        parse = partial(self._parse_files, program)
         if program.in_parts:
-            return parse_all(installed) or parse_all(written) or parse_all(config_paths)
-        return next(
-            (
-                configs
-                for configs in map(parse_all, (written, installed, config_paths))
-                if len(configs) == 1
-            ),
-            [],
-        )
+            return parse(installed) or parse(written) or parse(all_paths)
+
+        for paths in (written, installed, all_paths):
+            configs = parse(paths)
+            if len(configs) == 1:
+                return configs
+        return []
+
+    def _parse_files(
+        self,
+        program: ConfiguredProgram,
+        paths: Iterable[str],
+        fallback: ConfiguredProgram | None = None,
+    ) -> list[Config]:
+        """Return a program's files among ``paths``. An undetected one is parsed as ``fallback``."""
+        configs = []
+        for path in paths:
+            parsed = self._parse_file(path) or self._parse_file(path, fallback)
+            for config in parsed:
+                if config.program is program and any(program.machines(config.root)):
+                    configs.append(config)
+        return configs
 
     def configs(self, instance: Instance) -> list[Config]:
         """Return the configuration of each program in the container."""
@@ -226,36 +300,40 @@ class ContainerPrograms:
 
     def _report_start_gaps(self, config: Config) -> None:
         """Report a gap if the start command is ambiguous, or refers to a missing file."""
-        is_redis = config.program in (REDIS_FILES, SENTINEL_FILES)
-        commands = [
-            *self._find_commands(config.program),
-            *[*self._find_commands(REDIS_FILES)] * is_redis,
-        ]
+        commands = self._list_start_commands(config.program)
         variants = {
             frozenset(filter(_DECISIVE_WORD.fullmatch, command.arguments)) for command in commands
         }
+
         gaps = [gap for command in commands if (gap := first_gap(command.spans[:1]))]
         scope = (self.container.mark.source, config.name)
         if gaps and len(variants) > 1:
             report_gap(replace(gaps[0], scope=scope))
+
         named = [word for words in variants for word in words if CONFIG_NAME.search(word)]
-        if named and config.instance and config.instance.is_container and not config.instance.files:
+        instance = config.instance
+        lacks_files = instance and instance.is_container and not instance.files
+        if named and lacks_files:
             mark = commands[0].mark
-            guess = f"the content of {min(named).rpartition('=')[2]}"
+            file = min(named).rpartition("=")[2]
+            guess = f"the content of {file}"
             place = f"{mark.source}:{mark.line}"
             report_gap(Gap(guess, place, "pass that file", scope, is_minor=True))
 
     def _describe_unread_variables(self, configs: Sequence[Config]) -> Iterator[str]:
         """Yield a note on the environment variables that may matter but were not used."""
         lines = [line for config in configs for line in config.root.everywhere()]
-        scripts = (word for command in self.container.commands for word in command.arguments)
-        used = {*scripts, *(word for line in lines for word in line.words)}
-        marks = {line.mark for line in lines}
-        unread = [
-            line
-            for name, line in self.container.variables.items()
-            if not (_HARMLESS.search(name) or line.mark in marks or line.value in ("", *used))
-        ]
+        used_marks = {line.mark for line in lines}
+        used_words = {word for line in lines for word in line.words}
+        for command in self.container.commands:
+            used_words.update(command.arguments)
+
+        unread = []
+        for name, line in self.container.variables.items():
+            is_used = line.mark in used_marks or line.value in used_words
+            if line.value and not is_used and not _HARMLESS.search(name):
+                unread.append(line)
+
         if unread:
             names = ", ".join(sorted(line.words[0] for line in unread))
             yield f"{unread[0].mark.source}: ignored variables: {names}"
@@ -266,24 +344,27 @@ class ContainerPrograms:
         mark = files[0].root.mark if files else self.container.mark
         lines = (line for file in files for line in interpolate_directive(file.root, values).inside)
         root = Directive((), mark, tuple(lines))
-        derived = program.in_container(self.container) if program.in_parts or not files else ()
-        for layer in (
-            *derived,
-            *(inline.root for inline in self.inline_configs if inline.program is program),
-        ):
+
+        layers: list[Directive] = []
+        if program.in_parts or not files:
+            layers.extend(program.in_container(self.container))
+        layers.extend(inline.root for inline in self.inline_configs if inline.program is program)
+        for layer in layers:
             root = overlay_settings(root, layer)
+
         sources = (line.mark.source for file in files for line in file.root.everywhere())
+        instance = replace(
+            instance,
+            files=tuple(dict.fromkeys(sources)),
+            has_password_variables=self._has_password_variables(),
+        )
         return Config(
-            program,
-            files[0].name if files else mark.source,
-            root,
-            tuple(note for file in files for note in file.unread),
-            self.names,
-            instance=replace(
-                instance,
-                files=(*dict.fromkeys(sources),),
-                has_password_variables=self._has_password_variables(),
-            ),
+            program=program,
+            name=files[0].name if files else mark.source,
+            root=root,
+            unread=tuple(note for file in files for note in file.unread),
+            hosts=self.names,
+            instance=instance,
             role_reset=self._find_role_reset(program, root),
         )
 
@@ -291,7 +372,7 @@ class ContainerPrograms:
         """Return whether there are such variables, and an unread script starts the server."""
         if not any(re.search("PASS|AUTH", name) for name in self.container.variables):
             return False
-        return not any(self.container.find_commands(r"\w+-(?:server|sentinel)"))
+        return not self._has_command(r"\w+-(?:server|sentinel)")
 
     def _find_role_reset(self, program: ConfiguredProgram, root: Directive) -> RoleReset | None:
         return find_container_reset(self.container, root) if program is REDIS_FILES else None
@@ -301,9 +382,13 @@ def overlay_settings(base: Directive, overlay: Directive) -> Directive:
     """Append ``overlay`` to ``base``, merging any section that occurs once in both."""
     inside = [*base.inside]
     for line in overlay.inside:
-        positions = [n for n, old in enumerate(inside) if old.words == line.words and old.inside]
-        if line.inside and len(positions) == len([*overlay.each(*line.words)]) == 1:
-            inside[positions[0]] = overlay_settings(inside[positions[0]], line)
+        indices = [
+            index for index, old in enumerate(inside) if old.words == line.words and old.inside
+        ]
+        matches_one_section = line.inside and len(indices) == 1
+        if matches_one_section and len(list(overlay.each(*line.words))) == 1:
+            index = indices[0]
+            inside[index] = overlay_settings(inside[index], line)
         else:
             inside.append(line)
     return replace(base, inside=tuple(inside))

@@ -176,6 +176,7 @@ def program_of(text: str, name: str) -> ConfiguredProgram | None:
         return next((program for program in in_code if program.signature.search(text)), None)
     if not is_yaml(name) and (resolver := detect_resolver_file(text, name)):
         return resolver
+
     likely = [program for program in PROGRAMS if program.in_yaml or not is_yaml(name)]
     scores = {program: _count_words(program.signature, text) for program in likely}
     if scores.get(SENTINEL_FILES):
@@ -183,14 +184,18 @@ def program_of(text: str, name: str) -> ConfiguredProgram | None:
     if scores.get(POSTGRESQL_FILES):
         scores[APPLICATION_FILES] = 0  # primary_conninfo looks like an application's connection
     best = max(scores, key=lambda program: scores[program])
+
     if _count_words(_DESIGN_KEYS, text) >= 2:
         return None
     # An application's settings can have any keys, but a design has no connection string.
     if best is not APPLICATION_FILES and _is_incomplete_design(text):
         return None
-    if not scores[best] and _CONSUL_PART.search(name) and re.search(r"\bdns\b|domain\b", text):
+
+    if scores[best]:
+        return best
+    if _CONSUL_PART.search(name) and re.search(r"\bdns\b|domain\b", text):
         return CONSUL_FILES
-    return best if scores[best] else _detect_by_lines(text)
+    return _detect_by_lines(text)
 
 
 def _is_incomplete_design(text: str) -> bool:
@@ -202,17 +207,21 @@ def _is_incomplete_design(text: str) -> bool:
 
 def _detect_by_lines(text: str) -> ConfiguredProgram | None:
     """Detect the program of a file that has no signature words, from the format of its lines."""
-    lines = [line.split() for line in text.split("\n") if line.strip() and line.strip()[0] != "#"]
+    stripped = (line.strip() for line in text.split("\n"))
+    lines = [line.split() for line in stripped if line and not line.startswith("#")]
     if not lines:  # such as Redis' sample file with every option commented out
         uncommented = re.sub(r"^\s*#+", "", text, flags=re.MULTILINE)
         return REDIS_FILES if REDIS_FILES.signature.search(uncommented) else None
+
     if all(_SHARED.fullmatch(line[0].lower()) for line in lines):
         return REDIS_FILES
-    if all(
-        len(line) > 1 and _ADDRESS.fullmatch(line[0]) and _HOST.match(line[1]) for line in lines
-    ):
+    if all(_is_hosts_entry(line) for line in lines):
         return HOSTS
     return None
+
+
+def _is_hosts_entry(words: list[str]) -> bool:
+    return len(words) > 1 and bool(_ADDRESS.fullmatch(words[0]) and _HOST.match(words[1]))
 
 
 def is_weak_match(program: ConfiguredProgram, text: str) -> bool:
@@ -233,12 +242,14 @@ def may_be_design_or_profile(text: str, name: str) -> bool:
 
 def resembles_design(text: str) -> bool:
     """Return whether most top-level keys are design or profile keys."""
-    top_keys = {*_ANY_KEY.findall(text)}
-    design_keys = {*_DESIGN_KEYS.findall(text), *top_keys & {"extends", "planned"}}
-    blocks = top_keys & {*_SYSTEMS}
-    return len(design_keys) > 2 or (
-        bool(design_keys) and 2 * len(design_keys | blocks) > len(top_keys)
-    )
+    top_keys = set(_ANY_KEY.findall(text))
+    design_keys = set(_DESIGN_KEYS.findall(text))
+    design_keys |= top_keys & {"extends", "planned"}
+    if not design_keys:
+        return False
+
+    known_keys = design_keys | top_keys.intersection(_SYSTEMS)
+    return len(design_keys) > 2 or 2 * len(known_keys) > len(top_keys)
 
 
 def _count_words(signature: re.Pattern[str], text: str) -> int:

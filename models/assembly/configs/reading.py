@@ -75,12 +75,9 @@ def assign_clients(configs: Iterable[Config], clients: Iterable[str]) -> list[Co
     """Assign these client libraries to the URLs that do not identify one."""
     assigned = [*configs]
     for client in clients:
-        assigned = [
-            replace(config, root=assign_client(client, config.root))
-            if config.program is APPLICATION_FILES
-            else config
-            for config in assigned
-        ]
+        for index, config in enumerate(assigned):
+            if config.program is APPLICATION_FILES:
+                assigned[index] = replace(config, root=assign_client(client, config.root))
     return assigned
 
 
@@ -108,10 +105,17 @@ def describe_skipped(errors: Iterable[ForeignFileError]) -> list[str]:
         if isinstance(error, ForeignManifestError):
             kinds |= dict.fromkeys(error.unknown)
         else:
-            by_reason.setdefault(error.message.partition(";")[0], []).append(error)
-    if sum(map(len, by_reason.values())) > 2 * _MAX_NAMED:  # group irrelevant files in one line
-        noise = [by_reason.pop(reason) for reason in [*by_reason] if NOISE.search(reason)]
-        by_reason |= {UNKNOWN: [error for group in noise for error in group]}
+            reason = error.message.partition(";")[0]
+            by_reason.setdefault(reason, []).append(error)
+
+    file_count = sum(len(group) for group in by_reason.values())
+    if file_count > 2 * _MAX_NAMED:  # group irrelevant files in one line
+        irrelevant = []
+        for reason in list(by_reason):
+            if NOISE.search(reason):
+                irrelevant += by_reason.pop(reason)
+        by_reason[UNKNOWN] = irrelevant
+
     lines: list[str] = []
     for reason, group in by_reason.items():
         if len(group) <= _MAX_NAMED:
@@ -119,7 +123,10 @@ def describe_skipped(errors: Iterable[ForeignFileError]) -> list[str]:
         else:
             named = ", ".join(error.file for error in group[:_MAX_NAMED])
             lines.append(f"left out: {named} and {len(group) - _MAX_NAMED} more (each: {reason})")
-    return [*lines, f"manifests not read: {', '.join(kinds)}"] if kinds else lines
+
+    if kinds:
+        lines.append(f"manifests not read: {', '.join(kinds)}")
+    return lines
 
 
 def read_configs(
@@ -141,65 +148,78 @@ def read_configs(
     ForeignFileError if it is not the configuration of a known program.
     """
     if "://" in path:
-        text, path = path, URL  # messages must not show its password
+        text = path
+        path = URL  # messages must not show its password
     elif text is None:
         text = read_text(Path(path))
-    if (reason := describe_non_config(text, path)) and not is_yaml(path):
+
+    reason = describe_non_config(text, path)
+    if reason and not is_yaml(path):
         raise ForeignFileError(path, 0, 0, reason)
+
     configs = parse_configs(text, path, patches, overrides)
+    if configs:
+        return configs
+
     is_code = is_script(text, path) or text.startswith("#!") or path.endswith(".py")
-    if (
-        not configs
-        and not is_code
-        and is_postgresql_file(text)
-        and not may_be_design_or_profile(text, path)
-    ):
+    may_be_design = may_be_design_or_profile(text, path)
+    if not is_code and not may_be_design and is_postgresql_file(text):
         raise ForeignFileError(path, 0, 0, POSTGRESQL_HINT)
-    if not configs and program_of(text, path) is APPLICATION_FILES:
+    if program_of(text, path) is APPLICATION_FILES:
         raise ForeignFileError(path, 0, 0, "the file has no connection to a supported data store")
-    if not configs and not may_be_design_or_profile(text, path):
+    if not may_be_design:
         raise ForeignFileError(path, 0, 0, f"{UNKNOWN}; {SUPPORTED}")
-    return configs
+    return []
 
 
 def parse_configs(
     text: str, name: str, patches: Sequence[Patch] = (), overrides: Sequence[str] | None = None
 ) -> list[Config]:
     """Like :func:`read_configs`, but for a text; ``name`` is used in messages."""
-    if (lines := text.count("\n")) > MAX_LINES:
+    lines = text.count("\n")
+    if lines > MAX_LINES:
         is_known = program_of(text[:MAX_LINES], name) or IS_MANIFEST.search(text)
         kind = SpecError if is_known else ForeignFileError
         raise kind(name, 0, 0, f"the file has {lines:,} lines; the limit is {MAX_LINES:,}")
+
     if fenced := _FENCE.fullmatch(text):
         text = f"\n{fenced[1]}\n"
-    is_structured = is_yaml(name) or name.endswith(".json") or is_stream(name)
-    if (
-        is_structured or IS_MANIFEST.search(text) or text.startswith("{")
-    ) and _HAS_CONTAINERS.search(text):
+
+    if _may_declare_containers(text, name):
         configs = _parse_containers(text, name, patches, overrides)
         if configs is not None:
             return configs
-    may_be_values = (
-        (is_yaml(name) or is_stream(name))
-        and CHART_KEYS.search(text)
-        and not _PATRONI_KEY.search(text)
-    )
-    if may_be_values and (configs := _parse_values(text, name)):
+    if _may_be_chart_values(text, name) and (configs := _parse_values(text, name)):
         return configs
+
     program = program_of(text, name)
     if is_script(text, name) and (configs := read_script(text, name, parse_configs)):
         mentioned = parse_detected(program, text, name) if program in _IN_SCRIPTS else []
         return [*configs, *mentioned]
+
     if program is None:
         if is_yaml(name) and "values" in Path(name).name and not may_be_design_or_profile(text, ""):
             reason = "values of an unknown Helm chart: pass the output of helm template"
             raise ForeignFileError(name, 1, 1, reason)
         return []
+
     is_code = text.startswith("#!") or Path(name).name.startswith(("Dockerfile", "Vagrantfile"))
     if is_code and program not in _IN_SCRIPTS:
         reason = f"a script that sengu cannot evaluate; pass the files of {program.name}"
         raise ForeignFileError(name, 1, 1, reason)
     return parse_detected(program, text, name)
+
+
+def _may_declare_containers(text: str, name: str) -> bool:
+    has_structured_name = is_yaml(name) or name.endswith(".json") or is_stream(name)
+    is_structured = has_structured_name or IS_MANIFEST.search(text) or text.startswith("{")
+    return bool(is_structured and _HAS_CONTAINERS.search(text))
+
+
+def _may_be_chart_values(text: str, name: str) -> bool:
+    if not is_yaml(name) and not is_stream(name):
+        return False
+    return bool(CHART_KEYS.search(text)) and not _PATRONI_KEY.search(text)
 
 
 def _parse_containers(
@@ -208,43 +228,54 @@ def _parse_containers(
     """Parse a manifest or a Compose file; return None for any other file."""
     errors: list[SpecError] = []
     documents, template = render_documents(text, name, errors)
-    manifests = [
-        item for document in documents if is_manifest(document) for item in expand_items(document)
-    ]
+    manifests: list[Directive] = []
+    for document in documents:
+        if is_manifest(document):
+            manifests.extend(expand_items(document))
     manifests = [apply_patches(manifest, patches) for manifest in manifests]
+
     if not manifests and errors:
         first = errors[0]
         is_foreign = IS_MANIFEST.search(text) or not re.search(r"\b(?:image|build)\"?:", text)
-        raise ForeignFileError(*first.args) if is_foreign else first
+        if is_foreign:
+            raise ForeignFileError(*first.args)
+        raise first
+
     compose_documents = [document for document in documents if is_compose(document)]
     if not manifests and not compose_documents:
         return None
+
     lines = text.split("\n")
+    configs = []
     if compose_documents:
         with contextlib.suppress(SpecError):
             exact = read_documents(strip_template(text).text, name, exact=True)
-            compose_documents = exact if any(map(is_compose, exact)) else compose_documents
-    configs = (
-        read_compose(compose_documents, lines, overrides=overrides) if compose_documents else []
-    )
+            if any(is_compose(document) for document in exact):
+                compose_documents = exact
+        configs = read_compose(compose_documents, lines, overrides=overrides)
+
     for manifest in manifests:
         configs += _read_collecting_errors(errors, partial(_resource_configs, manifest))
         for embedded in find_embedded(manifest):
-            configs += _read_collecting_errors(
-                errors, partial(embedded.parse, lines, parse_configs), embedded.mark
-            )
-    unread = [f"{name}:{template}: {TEMPLATE_NOTE}"] if template else []
-    unread += (f"{error.file}:{error.line}: not read: {error.message}" for error in errors)
-    if configs and (kinds := find_unknown_kinds(manifests)):
-        unread.append(f"{name}: not read: {', '.join(kinds)}")
-    program = program_of(text, name) if compose_documents else None
-    if configs or program not in (None, APPLICATION_FILES):
-        return (
-            attach_notes(configs and configs + pod_manifests(manifests, name, text), unread) or None
-        )
+            parse = partial(embedded.parse, lines, parse_configs)
+            configs += _read_collecting_errors(errors, parse, embedded.mark)
+
+    if configs:
+        notes = [f"{name}:{template}: {TEMPLATE_NOTE}"] if template else []
+        notes += _describe_errors(errors)
+        if kinds := find_unknown_kinds(manifests):
+            notes.append(f"{name}: not read: {', '.join(kinds)}")
+        return attach_notes(configs + pod_manifests(manifests, name, text), notes)
+
+    if compose_documents and program_of(text, name) not in (None, APPLICATION_FILES):
+        return None
     if errors:
         raise ForeignFileError(*errors[0].args)
     raise _no_settings_error(name, manifests or compose_documents, text)
+
+
+def _describe_errors(errors: Iterable[SpecError]) -> list[str]:
+    return [f"{error.file}:{error.line}: not read: {error.message}" for error in errors]
 
 
 def _read_collecting_errors(
@@ -264,17 +295,18 @@ def _no_settings_error(name: str, documents: Sequence[Directive], text: str) -> 
         wanted_file = "the file that the program reads, such as patroni.yml"
         reason = f"a Compose file with no supported settings; pass {wanted_file}"
         return ForeignFileError(*place, reason)
+
     kinds = find_unknown_kinds(documents)
-    named = ", ".join(
-        kinds or dict.fromkeys("".join(document.values("kind")) for document in documents)
-    )
+    all_kinds = dict.fromkeys("".join(document.values("kind")) for document in documents)
+    named = ", ".join(kinds or all_kinds)
     error = ForeignManifestError(
         *place,
         f"a Kubernetes manifest ({named}) with no supported settings; sengu supports "
         "the operators CloudNativePG, Zalando, Crunchy Data, Percona, Oracle's MySQL, MariaDB, "
         "Spotahome and OpsTree, and workloads with several MySQL, Patroni or Redis pods",
     )
-    error.unknown, error.manifests = kinds, pod_manifests(documents, name, text)
+    error.unknown = kinds
+    error.manifests = pod_manifests(documents, name, text)
     return error
 
 
@@ -285,11 +317,10 @@ def _parse_values(text: str, name: str) -> list[Config]:
     for document in parse_documents(text, name, []):
         for chart, values in find_charts(document):
             configs += _read_collecting_errors(errors, partial(_chart_configs, chart, values))
+
     if errors and not configs:
         raise ForeignFileError(*errors[0].args)
-    return attach_notes(
-        configs, [f"{error.file}:{error.line}: not read: {error.message}" for error in errors]
-    )
+    return attach_notes(configs, _describe_errors(errors))
 
 
 def _chart_configs(chart: Chart, values: Directive) -> Iterator[Config]:

@@ -27,7 +27,9 @@ def attach_scripts(config: Config, files: Sequence[str]) -> Config:
     names = {script_name(word) for command in commands for word in command_words(command)}
     if not names:
         return config
-    return replace(config, scripts=tuple(file for file in files if script_name(file) in names))
+
+    scripts = tuple(file for file in files if script_name(file) in names)
+    return replace(config, scripts=scripts)
 
 
 def list_used_scripts(config: Config) -> Iterator[str]:
@@ -43,7 +45,8 @@ def find_unneeded_resolver_files(configs: Sequence[Config]) -> list[Config]:
     if not resolver_files:
         return []
 
-    for config in (config for config in configs if config.program not in programs):
+    other_files = [config for config in configs if config.program not in programs]
+    for config in other_files:
         words = (word for line in config.root.everywhere() for word in line.words)
         if config.program is CONSUL_FILES or any("consul" in word for word in words):
             return []
@@ -52,16 +55,18 @@ def find_unneeded_resolver_files(configs: Sequence[Config]) -> list[Config]:
 
 def note_unread_dns_options(configs: list[Config], files: Sequence[str]) -> list[Config]:
     """Mark Consul's files as incomplete if one of these unread files may move its DNS listener."""
-    if not {CONSUL_FILES, DNSMASQ_FILES} <= {config.program for config in configs}:
+    programs = {config.program for config in configs}
+    if CONSUL_FILES not in programs or DNSMASQ_FILES not in programs:
         return configs
+
     notes = []
     for file in dict.fromkeys(files):
         text = read_text_or_empty(file)
         if "consul" in f"{file} {text}".lower() and _DNS_OPTION.search(text):
             notes.append(f"{file}: not read: its options for Consul's DNS")
-    return [
-        replace(config, unread=(*config.unread, *notes))
-        if config.program is CONSUL_FILES
-        else config
-        for config in configs
-    ]
+
+    noted = list(configs)
+    for index, config in enumerate(configs):
+        if config.program is CONSUL_FILES:
+            noted[index] = replace(config, unread=(*config.unread, *notes))
+    return noted

@@ -59,48 +59,71 @@ _COMPONENT_PATHS: Final = {
 
 def select_files(files: Sequence[str]) -> list[str]:
     """Filter out the files that never contain settings, and the templates of known charts."""
-    vendored = []
-    for chart in (file for file in files if Path(file).name == "Chart.yaml"):
-        name = _KNOWN_CHART.search(text := read_text_or_empty(chart))
-        if name and (not name["bitnami"] or "bitnami" in text):
-            vendored.append(Path(chart).with_name("templates"))
-    remaining = (file for file in files if not any(map(Path(file).is_relative_to, vendored)))
-    return [file for file in remaining if not _IGNORED.search(file)]
+    vendored = [Path(file).with_name("templates") for file in files if _is_known_chart(file)]
+
+    selected = []
+    for file in files:
+        is_vendored = any(Path(file).is_relative_to(directory) for directory in vendored)
+        if not is_vendored and not _IGNORED.search(file):
+            selected.append(file)
+    return selected
+
+
+def _is_known_chart(file: str) -> bool:
+    if Path(file).name != "Chart.yaml":
+        return False
+
+    text = read_text_or_empty(file)
+    name = _KNOWN_CHART.search(text)
+    if name is None:
+        return False
+    return not name["bitnami"] or "bitnami" in text
 
 
 def is_named_after(path: str, programs: Iterable[ConfiguredProgram] = PROGRAMS) -> bool:
     """Return whether a file or its directory is named after one of these programs."""
     words = {name.split("-")[0] for program in programs for name in program.started_as}
-    return any(word in "/".join(Path(path).parts[-3:]).lower() for word in (*words, ".cnf"))
+    path_end = "/".join(Path(path).parts[-3:]).lower()
+    return any(word in path_end for word in (*words, ".cnf"))
 
 
 def is_false_match(config: Config, text: str) -> bool:
     """Return whether a file has too few of a program's keywords to be its configuration."""
-    program, known = config.program, config.program.known_options
+    program = config.program
+    known = program.known_options
     if program.name not in _GENERIC or config.hosts or config.instance or known is None:
         return False
     if program.name.lower() in Path(config.name).name.lower() or re.search(r"(?m)^kind:", text):
         return False
+
     signature = {word.lower() for word in program.signature.findall(text)}
     names = {line.words[0] for line in config.root.inside if line.words}
     recognised = [name for name in names if name.lower() in signature or known.is_harmless(name)]
+    is_mostly_unknown = 3 * len(recognised) < len(names)
+    if is_mostly_unknown:
+        return True
+
     is_named = is_named_after(config.name, [program]) or config.name.endswith((".cfg", ".hcl"))
-    return 3 * len(recognised) < len(names) or (len(signature) < 2 and not is_named)
+    return len(signature) < 2 and not is_named
 
 
 def find_samples(configs: Sequence[Config]) -> list[Config]:
     """Find sample files, such as ``redis-default.conf``, among the files of several servers."""
     unassigned = [config for config in configs if not (config.hosts or config.program.in_parts)]
     samples = [config for config in unassigned if _SAMPLE.search(Path(config.name).name)]
-    counts = Counter(config.program for config in unassigned) - Counter(c.program for c in samples)
+
+    counts = Counter(config.program for config in unassigned)
+    counts.subtract(config.program for config in samples)
     return [config for config in samples if config.program.store and counts[config.program] > 1]
 
 
 def find_mentions(paths: Iterable[str]) -> dict[str, str]:
     """Return each cluster component that appears in a path, with the first such path."""
-    all_paths = [*paths]
-    mentions = {
-        name: next((path for path in all_paths if re.search(pattern, path, re.IGNORECASE)), "")
-        for name, pattern in _COMPONENT_PATHS.items()
-    }
-    return {name: path for name, path in mentions.items() if path}
+    all_paths = list(paths)
+    mentions = {}
+    for name, pattern in _COMPONENT_PATHS.items():
+        for path in all_paths:
+            if re.search(pattern, path, re.IGNORECASE):
+                mentions[name] = path
+                break
+    return mentions

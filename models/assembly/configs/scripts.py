@@ -9,7 +9,6 @@ import contextlib
 import os
 import re
 from collections.abc import Iterator, Sequence
-from dataclasses import replace
 from pathlib import Path
 from typing import Final
 
@@ -26,17 +25,22 @@ from sengu.models.base.files.shell.files import Files, lines_at
 from sengu.models.base.files.shell.interpreter import Shell
 from sengu.models.base.files.shell.utilities import Command
 
-_RELEVANT: Final = re.compile(
-    "|".join(("mysql", "maria", "redis", *(name for p in PROGRAMS for name in p.started_as))), re.I
-)
+_EXECUTABLES: Final = [name for program in PROGRAMS for name in program.started_as]
+_RELEVANT: Final = re.compile("|".join(("mysql", "maria", "redis", *_EXECUTABLES)), re.IGNORECASE)
 _HOME: Final = "/repository/scripts"
 
 _KEYS: Final = {
-    **dict.fromkeys(("-e", "--env"), "environment"),
-    **dict.fromkeys(("-v", "--volume"), "volumes"),
-    **dict.fromkeys(("-h", "--hostname"), "hostname"),
-    **{"--name": "container_name", "--env-file": "env_file", "--entrypoint": "entrypoint"},
-    **{"--ip": "ipv4_address", "--mount": "volumes"},
+    "-e": "environment",
+    "--env": "environment",
+    "-v": "volumes",
+    "--volume": "volumes",
+    "-h": "hostname",
+    "--hostname": "hostname",
+    "--name": "container_name",
+    "--env-file": "env_file",
+    "--entrypoint": "entrypoint",
+    "--ip": "ipv4_address",
+    "--mount": "volumes",
 }
 """The key of a Compose service for each option of ``docker run``."""
 
@@ -58,19 +62,24 @@ def _makefile_line_to_shell(line: str) -> str:
     line = re.sub(r"\$(\$)|\$\((\w+)\)", lambda match: match[1] or f"${{{match[2]}}}", line)
     if variable := re.fullmatch(r"(\w+)\s*[:?]?=\s*([^\"']*?)\s*", line):
         return f'{variable[1]}="{variable[2]}"'
-    return line.lstrip("\t").lstrip("@") if line[:1].isspace() else ""
+
+    is_recipe = line[:1].isspace()
+    return line.lstrip("\t").lstrip("@") if is_recipe else ""
 
 
 def _extract_inline_scripts(vagrantfile: str) -> Iterator[str]:
     """Yield the lines inside Ruby here-documents, and an empty string for every other line."""
     delimiter = ""
     for line in vagrantfile.split("\n"):
-        if delimiter and line.strip() != delimiter:
-            yield re.sub(r"#\{[^}]*\}", "${value}", line)
-        else:
-            opening = None if delimiter else re.match(r"[^#]*<<[-~]?['\"]?([A-Z_]\w*)", line)
-            delimiter = opening[1] if opening else ""
+        if not delimiter:
+            if opening := re.match(r"[^#]*<<[-~]?['\"]?([A-Z_]\w*)", line):
+                delimiter = opening[1]
             yield ""
+        elif line.strip() == delimiter:
+            delimiter = ""
+            yield ""
+        else:
+            yield re.sub(r"#\{[^}]*\}", "${value}", line)
 
 
 def read_script(text: str, name: str, parse: Parser) -> list[Config]:
@@ -80,20 +89,22 @@ def read_script(text: str, name: str, parse: Parser) -> list[Config]:
     """
     if not _RELEVANT.search(text):
         return []
+
     if _is_makefile(name):
         text = "\n".join(map(_makefile_line_to_shell, text.split("\n")))
     elif name.endswith("Vagrantfile"):
         text = "\n".join(_extract_inline_scripts(text))
+
     directory = Path(name).parent
-    mounts = [(_HOME, str(directory))]
+    mounts = []
     if directory.name not in ("", ".."):
-        mounts[:0] = [(path, str(directory.parent)) for path in (os.path.dirname(_HOME), _HOME)]
+        mounts.append((os.path.dirname(_HOME), str(directory.parent)))
+        mounts.append((_HOME, str(directory.parent)))
+    mounts.append((_HOME, str(directory)))
+
     script_path = f"{_HOME}/{Path(name).name}"
-    shell = Shell(
-        {"PWD": _HOME, "0": script_path, "BASH_SOURCE": script_path},
-        Files(read_text_or_empty, mounts),
-        _HOME,
-    )
+    variables = {"PWD": _HOME, "0": script_path, "BASH_SOURCE": script_path}
+    shell = Shell(variables, Files(read_text_or_empty, mounts), _HOME)
     shell.run(lines_at(text, Mark(name, 1, 1), numbered=True))
     return _collect_configs(shell, parse)
 
@@ -111,41 +122,61 @@ def _collect_configs(shell: Shell, parse: Parser) -> list[Config]:
 def read_docker_runs(shell: Shell) -> list[Config]:
     """Read the ``docker run`` commands as the services of one Compose file."""
     services: dict[str, Directive] = {}
-    for command in (command for command in shell.commands if command.name in ("docker", "podman")):
-        services |= {entry.words[0]: entry for entry in _docker_run_to_service(command)}
-        if command.arguments[:1] in (
-            ["kill"],
-            ["stop"],
-            ["rm"],
-        ):  # drop containers that only bootstrap
-            helpers = {name for name in command.operands if re.search("boot|init|seed|te?mp", name)}
-            services = {name: entry for name, entry in services.items() if name not in helpers}
+    for command in shell.commands:
+        if command.name not in ("docker", "podman"):
+            continue
+        for entry in _docker_run_to_service(command):
+            services[entry.words[0]] = entry
+
+        # Drop containers that only bootstrap.
+        if command.arguments[:1] in (["kill"], ["stop"], ["rm"]):
+            for name in command.operands:
+                if re.search("boot|init|seed|te?mp", name):
+                    services.pop(name, None)
+
     if not services:
         return []
-    mark = next(iter(services.values())).mark
-    document = Directive((), mark, (Directive(("services",), mark, (*services.values(),)),))
+
+    entries = tuple(services.values())
+    mark = entries[0].mark
+    section = Directive(("services",), mark, entries)
+    document = Directive((), mark, (section,))
     return read_compose([document], files=shell.files.written, overrides=())
 
 
 def _docker_run_to_service(command: Command) -> Iterator[Directive]:
     """Convert a ``docker run`` command that has a container name to a Compose service."""
-    name, spans = command.option("--name"), [*command.spans[2:]]
-    if command.arguments[:1] not in (["run"], ["create"]) or not name or not is_known(name):
+    name = command.option("--name")
+    creates_container = command.arguments[:1] in (["run"], ["create"])
+    if not creates_container or not name or not is_known(name):
         return
+
+    spans = list(command.spans[2:])
     lines: list[Directive] = []
     while len(spans) > 1 and spans[0].text.startswith("-"):
         word, mark = spans.pop(0)
         option, equals, value = word.partition("=")
-        value = value if equals or _SWITCH.fullmatch(word) else spans.pop(0).text
+        if not equals and not _SWITCH.fullmatch(word):
+            value = spans.pop(0).text
         lines += _option_to_keys(option, value, mark)
-    lines += (Directive(("command" if n else "image", s.text), s.mark) for n, s in enumerate(spans))
+
+    # The options are followed by the image, and then by its command.
+    for position, span in enumerate(spans):
+        key = "image" if position == 0 else "command"
+        lines.append(Directive((key, span.text), span.mark))
     yield Directive((name,), command.mark, tuple(lines))
 
 
 def _option_to_keys(option: str, value: str, mark: Mark) -> Sequence[Directive]:
+    if option not in _KEYS:
+        return []
+
     if option == "--mount":
-        value = ":".join(re.findall(r"\b(?:source|src|target|dst|destination)=([^,]*)", value))
-    line = Directive((_KEYS.get(option, option), value), mark)
+        paths = re.findall(r"\b(?:source|src|target|dst|destination)=([^,]*)", value)
+        value = ":".join(paths)
+
+    line = Directive((_KEYS[option], value), mark)
     if option == "--ip":
-        line = Directive(("networks",), mark, (replace(line, words=("net",), inside=(line,)),))
-    return [line] * (option in _KEYS)
+        network = Directive(("net",), mark, (line,))
+        return [Directive(("networks",), mark, (network,))]
+    return [line]

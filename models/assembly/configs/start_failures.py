@@ -25,10 +25,14 @@ _REPLICATED_STORES: Final = ("redis", "mysql", "postgresql")
 _MONITORS: Final = ("sentinel", "mysqlfailover")
 
 _WRITE_QUORUMS: Final = (
-    *("min-replicas-to-write", "min-slaves-to-write"),
-    *("synchronous_mode_strict", "synchronous_node_count"),
-    *("rpl-semi-sync-master-enabled", "rpl-semi-sync-master-wait-for-slave-count"),
-    *("rpl-semi-sync-source-enabled", "rpl-semi-sync-source-wait-for-replica-count"),
+    "min-replicas-to-write",
+    "min-slaves-to-write",
+    "synchronous_mode_strict",
+    "synchronous_node_count",
+    "rpl-semi-sync-master-enabled",
+    "rpl-semi-sync-master-wait-for-slave-count",
+    "rpl-semi-sync-source-enabled",
+    "rpl-semi-sync-source-wait-for-replica-count",
 )
 """Options that make writes depend on replicas: a count, or a switch that asks for one."""
 
@@ -38,12 +42,15 @@ _MONITOR_RULE: Final = "monitor-needs-gtids"
 
 def _required_replicas(files: Sequence[Config]) -> int:
     """Return the number of replicas that the primary needs in order to accept writes."""
-    counts = (
-        read_int(line, 0) if line.value.isdecimal() else int(not line.value or is_enabled(line))
-        for file in files
-        for line in file.root.everywhere()
-        if line.words and line.words[0] in _WRITE_QUORUMS
-    )
+    counts = []
+    for file in files:
+        for line in file.root.everywhere():
+            if not line.words or line.words[0] not in _WRITE_QUORUMS:
+                continue
+            if line.value.isdecimal():
+                counts.append(read_int(line, 0))
+            elif not line.value or is_enabled(line):
+                counts.append(1)
     return max(counts, default=0)
 
 
@@ -61,13 +68,13 @@ class StartFailures:
 
     def in_file(self, config: Config) -> list[Finding]:
         """Return the findings that stop the program that reads this file."""
-        return [
-            finding
-            for finding in self._findings
-            if finding.rule.name != _MONITOR_RULE
-            and not finding.breach.may_start
-            and any(line.mark == finding.breach.mark for line in config.root.everywhere())
-        ]
+        failures = []
+        for finding in self._findings:
+            if finding.rule.name == _MONITOR_RULE or finding.breach.may_start:
+                continue
+            if any(line.mark == finding.breach.mark for line in config.root.everywhere()):
+                failures.append(finding)
+        return failures
 
     def leave_out_manager(self, program: str, failures: Sequence[Finding]) -> None:
         """Record that a failover manager is not simulated, because these findings stop it."""
@@ -79,6 +86,7 @@ class StartFailures:
         """Remove the replicas that do not start from each store."""
         if not self._findings:
             return
+
         inventory = self._inventory
         for group in inventory.groups_of(*_REPLICATED_STORES):
             files = [
@@ -86,7 +94,8 @@ class StartFailures:
                 for config in inventory.deployment.configs
                 if config.program.store == group.block and config.program.block not in _MONITORS
             ]
-            self.leave_out_members(group, files, group.hosts[:1], 1 + _required_replicas(files))
+            minimum = 1 + _required_replicas(files)
+            self.leave_out_members(group, files, needed=group.hosts[:1], minimum=minimum)
 
     def leave_out_members(
         self, group: Group, files: Sequence[Config], needed: Sequence[str] = (), minimum: int = 1
@@ -96,20 +105,24 @@ class StartFailures:
         All stay unless the ``needed`` hosts, and at least ``minimum`` members, would remain.
         """
         failing = [(self._find_host(group, file), file) for file in files if self.in_file(file)]
-        hosts = {host for host, _ in failing}
-        remaining = {*group.hosts} - hosts
+        failing_hosts = {host for host, _ in failing}
+        remaining = set(group.hosts) - failing_hosts
         is_viable = remaining.issuperset(needed) and len(remaining) >= minimum
+
         # If all files fail, so would the members that are assumed to have a copy.
-        if len(failing) < len(files) and hosts < {*group.hosts} and is_viable:
+        has_working_file = len(failing) < len(files)
+        if has_working_file and is_viable and failing_hosts < set(group.hosts):
             for host, file in failing:
                 self.leave_out(group, host, file)
 
     def leave_out(self, group: Group, host: str, file: Config) -> None:
         """Record that the program of ``file`` is not simulated, and remove it from its group."""
-        groups, key = self._inventory.groups, (group.block, group.name)
+        groups = self._inventory.groups
+        key = (group.block, group.name)
         members = [member for member in groups[key].members if member.host != host]
         groups[key] = replace(groups[key], members=members)
         self.left_out.add((group.block, host))
+
         failures = self.in_file(file)
         self._ledger.mark_simulated(failures)
         reason = f"it does not start: {self._ledger.cite(failures[0])}"
@@ -123,6 +136,10 @@ class StartFailures:
             for host, _, settings in group.members
             if settings is not None and settings.mark.source == file.name and not file.hosts
         ]
-        names = (*map(inventory.machine, own_aliases(file)), inventory.find_host_for_file(file))
-        hosts = (*owners, *map(as_name, filter(None, names)))
-        return "" if owners[1:] else next((host for host in hosts if host in group.hosts), "")
+        if len(owners) > 1:
+            return ""
+
+        names = [inventory.machine(aliases) for aliases in own_aliases(file)]
+        names.append(inventory.find_host_for_file(file))
+        candidates = owners + [as_name(name) for name in names if name]
+        return next((host for host in candidates if host in group.hosts), "")

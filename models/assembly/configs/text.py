@@ -43,18 +43,25 @@ def read_text(path: Path) -> str:
     data = read_bytes(path, MAX_BYTES)
     if is_yaml(path.name) and len(data) > MAX_YAML_BYTES and b"\nkind:" not in data:
         raise size_error(str(path), f"the file has {len(data):,} bytes", MAX_YAML_BYTES)
+
     if data[:2].count(b"\0") == 1:  # UTF-16 without a byte order mark
-        data = data.decode("utf-16-be" if data[0] == 0 else "utf-16-le", "replace").encode()
+        encoding = "utf-16-be" if data[0] == 0 else "utf-16-le"
+        data = data.decode(encoding, "replace").encode()
     try:
         text = decode_text(data)
     except UnicodeDecodeError:
         text = data.decode("cp1252", "replace")
-    return _UNPRINTABLE.sub("\ufffd", text.replace("\r\n", "\n").replace("\r", "\n"))
+
+    text = text.replace("\r\n", "\n").replace("\r", "\n")
+    return _UNPRINTABLE.sub("\ufffd", text)
 
 
 def read_text_or_empty(file: str | Path) -> str:
     """Return the text of a referenced file, or an empty string if it cannot be read."""
+    if not os.path.isfile(file) and str(file) not in _STREAMS.get():
+        return ""
+
     try:
-        return read_text(Path(file)) if os.path.isfile(file) or str(file) in _STREAMS.get() else ""
+        return read_text(Path(file))
     except SpecError:
         return ""

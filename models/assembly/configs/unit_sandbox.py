@@ -50,8 +50,9 @@ def unit_as_container(unit: Config, configs: Sequence[Config]) -> Container:
         directory = service.text("workingdirectory").lstrip("-") or "/"
         return Container(service, "", {}, directory=directory, start=start, mounts=mounts)
 
-    hooks = (*_list_lines(service, "execstartpre"), *_list_lines(service, "execstartpost"))
-    return replace(build(service.section("execstart")), before=[*map(build, hooks)])
+    main = build(service.section("execstart"))
+    hooks = _list_lines(service, "execstartpre") + _list_lines(service, "execstartpost")
+    return replace(main, before=[build(hook) for hook in hooks])
 
 
 def _list_unit_files(unit: Config, configs: Sequence[Config]) -> list[Config]:
@@ -68,7 +69,8 @@ def _list_unit_files(unit: Config, configs: Sequence[Config]) -> list[Config]:
     nearest_first = sorted(same_unit, key=lambda file: -shared_path_depth(file.name, unit.name))
     by_name: dict[tuple[bool, str], Config] = {}
     for file in (unit, *nearest_first):
-        by_name.setdefault((_is_drop_in(file), PurePath(file.name).name), file)
+        key = (_is_drop_in(file), PurePath(file.name).name)
+        by_name.setdefault(key, file)
     return [by_name[key] for key in sorted(by_name)]
 
 
@@ -85,7 +87,10 @@ def _list_lines(service: Directive, option: str) -> list[Directive]:
     """Return the lines of a list option; an empty value clears the earlier ones."""
     lines: list[Directive] = []
     for line in service.each(option):
-        lines = [*lines, line] if line.value else []
+        if line.value:
+            lines.append(line)
+        else:
+            lines.clear()
     return lines
 
 

@@ -34,12 +34,13 @@ def find_started_program(unit: Directive) -> str:
     With ``--sentinel``, ``redis-server`` is a Sentinel (redis ``src/server.c``,
     ``checkForSentinelMode``).
     """
-    line = unit.at("service", "execstart")
-    match = _STARTED.search(line.value) if line is not None else None
-    if line is None or match is None:
+    command = unit.text("service", "execstart")
+    match = _STARTED.search(command)
+    if match is None:
         return ""
+
     program = _STARTED_AS[match[1]]
-    is_sentinel = program == "redis-server" and "--sentinel" in line.value.split()
+    is_sentinel = program == "redis-server" and "--sentinel" in command.split()
     return "redis-sentinel" if is_sentinel else program
 
 
@@ -61,24 +62,38 @@ def apply_unit_options(configs: Sequence[Config]) -> list[Config]:
     The options come last, because the command line overrides the file. The function is idempotent.
     """
     result = [*configs]
-    for unit in (config for config in configs if config.program is SYSTEMD):
+    units = [config for config in configs if config.program is SYSTEMD]
+    for unit in units:
         name = find_started_program(unit.root)
-        if name not in _WITH_COMMAND_LINE_OPTIONS or " -" not in unit.root.text(
-            "service", "execstart"
-        ):
+        has_options = " -" in unit.root.text("service", "execstart")
+        if name not in _WITH_COMMAND_LINE_OPTIONS or not has_options:
             continue
+
         nearest = _find_nearest_files(unit, name, configs)
         if name == "consul":  # the files in a directory belong to one agent
-            nearest = [*{PurePath(configs[i].name).parent: i for i in reversed(nearest)}.values()]
+            first_files = {
+                PurePath(configs[index].name).parent: index for index in reversed(nearest)
+            }
+            nearest = list(first_files.values())
+
         command = start_command(unit.root.section("service"), "execstart")
         container = Container(unit.root, "", {}, start=command)
         for index in nearest:
-            program, root = result[index].program, result[index].root
-            read = program.in_container if name == "mysqld" else program.from_command
-            lines = (line for options in read(container) for line in options.inside)
-            inside = (*root.inside, *(line for line in lines if line not in root.inside))
-            result[index] = replace(result[index], root=replace(root, inside=inside))
+            result[index] = _append_options(result[index], name, container)
     return result
+
+
+def _append_options(config: Config, executable: str, container: Container) -> Config:
+    """Return a configuration with those options of the start command that it lacks."""
+    program = config.program
+    read = program.in_container if executable == "mysqld" else program.from_command
+
+    lines = list(config.root.inside)
+    for options in read(container):
+        lines.extend(line for line in options.inside if line not in config.root.inside)
+
+    root = replace(config.root, inside=tuple(lines))
+    return replace(config, root=root)
 
 
 def _find_nearest_files(unit: Config, program: str, configs: Sequence[Config]) -> list[int]:
@@ -88,7 +103,8 @@ def _find_nearest_files(unit: Config, program: str, configs: Sequence[Config]) -
         for index, config in enumerate(configs)
         if config.program.started_as[:1] == (program,) and config.hosts == unit.hosts
     }
-    return [index for index in depths if depths[index] == max(depths.values())]
+    greatest_depth = max(depths.values(), default=0)
+    return [index for index, depth in depths.items() if depth == greatest_depth]
 
 
 def apply_role_resets(configs: Sequence[Config]) -> list[Config]:
@@ -97,7 +113,10 @@ def apply_role_resets(configs: Sequence[Config]) -> list[Config]:
     for position, unit in enumerate(configs):
         if unit.program is not SYSTEMD or find_started_program(unit.root) != "redis-server":
             continue
-        if reset := find_role_reset(unit_as_container(unit, configs)):
-            for index in (position, *_find_nearest_files(unit, "redis-server", configs)):
+
+        container = unit_as_container(unit, configs)
+        if reset := find_role_reset(container):
+            server_files = _find_nearest_files(unit, "redis-server", configs)
+            for index in (position, *server_files):
                 result[index] = replace(result[index], role_reset=reset)
     return result

@@ -42,10 +42,14 @@ def _warn_of_new_member(block: str, members: int) -> tuple[str, ...]:
 def even_number_of_members(deployment: Deployment) -> Iterator[Breach]:
     """Find consensus stores with an even number of members."""
     for group, mark in deployment.inventory.quorums(*_LEASE_STORES):
-        if len(group.voters) % 2 == 0 and not any(member_named_twice.look(deployment)):
-            values = f"{group.title}: {group.describe_tolerance('members')}"
-            warnings = _warn_of_new_member(group.block, len(group.voters))
-            yield Breach(mark, values, f"{len(group.voters) + 1} members", warnings=warnings)
+        size = len(group.voters)
+        if size % 2 == 0 and not any(member_named_twice.look(deployment)):
+            yield Breach(
+                mark=mark,
+                values=f"{group.title}: {group.describe_tolerance('members')}",
+                instead=f"{size + 1} members",
+                warnings=_warn_of_new_member(group.block, size),
+            )
 
 
 @rule(
@@ -60,8 +64,12 @@ def single_member(deployment: Deployment) -> Iterator[Breach]:
     """Find a consensus store for which all Patroni files list the same single member."""
     for group, mark in deployment.inventory.quorums(*_LEASE_STORES):
         if len(group.voters) == 1 and deployment.of(PATRONI_FILES):
-            values = f"{group.title}: {group.voters[0]} alone"
-            yield Breach(mark, values, "3 members", warnings=_warn_of_new_member(group.block, 1))
+            yield Breach(
+                mark=mark,
+                values=f"{group.title}: {group.voters[0]} alone",
+                instead="3 members",
+                warnings=_warn_of_new_member(group.block, members=1),
+            )
 
 
 @rule(
@@ -75,10 +83,12 @@ def member_named_twice(deployment: Deployment) -> Iterator[Breach]:
     for group, _ in deployment.inventory.quorums(*_LEASE_STORES):
         for config in deployment.of(PATRONI_FILES):
             lines = member_lines(config.root, group.block)
-            for address, count in Counter(address for _, address in lines).items():
+            counts = Counter(address for _, address in lines)
+            for address, count in counts.items():
                 if count > 1 and not is_placeholder(address):
                     values = f"{group.title}: {address} twice, {len(group.voters)} members"
-                    yield Breach(lines[0][0].mark, values, "the address of each member once")
+                    first_line, _ = lines[0]
+                    yield Breach(first_line.mark, values, "the address of each member once")
 
 
 @rule(
@@ -94,18 +104,28 @@ def majority_at_one_site(deployment: Deployment) -> Iterator[Breach]:
     inventory = deployment.inventory
     if len({*deployment.sites.values()}) < 2:
         return
+
     for group, mark in inventory.quorums():
-        is_ignored = group.block == "galera" and any(galera_rules.both_parts_go_on.look(deployment))
-        count, sites = len(group.voters), filter(None, map(inventory.site_of, group.voters))
-        for site, at_site in Counter(sites).most_common(1):
-            if count - at_site < group.majority:
-                values = f"{count} - {at_site} at {site} = {count - at_site} < {group.majority}"
-                if is_ignored:
-                    values += ", once the quorum is no longer ignored"
-                instead = "a member at a third site"
-                warnings = _warn_of_new_member(group.block, count)
-                program = _PROGRAM_NAMES.get(group.block, group.title)
-                title = f"{program}: no failover once {site} is lost"
-                yield Breach(
-                    mark, f"{group.title}: {values}", instead, warnings=warnings, title=title
-                )
+        sites = (inventory.site_of(voter) for voter in group.voters)
+        voters_by_site = Counter(site for site in sites if site)
+        if not voters_by_site:
+            continue
+
+        size = len(group.voters)
+        largest_site, lost = voters_by_site.most_common(1)[0]
+        survivors = size - lost
+        if survivors >= group.majority:
+            continue
+
+        values = f"{size} - {lost} at {largest_site} = {survivors} < {group.majority}"
+        if group.block == "galera" and any(galera_rules.both_parts_go_on.look(deployment)):
+            values += ", once the quorum is no longer ignored"
+
+        program = _PROGRAM_NAMES.get(group.block, group.title)
+        yield Breach(
+            mark=mark,
+            values=f"{group.title}: {values}",
+            instead="a member at a third site",
+            warnings=_warn_of_new_member(group.block, size),
+            title=f"{program}: no failover once {largest_site} is lost",
+        )

@@ -86,11 +86,11 @@ def consul_among_other_resolvers(deployment: Deployment) -> Iterator[Breach]:
             instead = f"nameserver {consul.address} first, and no options rotate"
             yield Breach(other.line.mark, values, instead, _RESOLV_CONF_MANUAL)
         elif asker == "dnsmasq":
-            values = f"dnsmasq asks {_format(consul, '#')} or {other.address} for the same names"
+            agent = _format(consul, "#")
+            values = f"dnsmasq asks {agent} or {other.address} for the same names"
             if order == "as listed":
-                values = f"strict-order asks {other.address} before {_format(consul, '#')}"
-            instead = f"server=/{domain}/{_format(consul, '#')}"
-            instead += ", and no other resolver for that domain"
+                values = f"strict-order asks {other.address} before {agent}"
+            instead = f"server=/{domain}/{agent}, and no other resolver for that domain"
             yield Breach(consul.line.mark, values, instead, _DNSMASQ_MANUAL)
         else:
             values = f"DNS= has both {_format(consul, ':')} and {other.address}"
@@ -123,9 +123,11 @@ def local_overrides_forwarder(deployment: Deployment) -> Iterator[Breach]:
     for resolver in lookups.resolvers.values():
         served = {server.domain: server for server in resolver.forwarders if server.address}
         for domain, address, _, line in resolver.forwarders:
-            if not address and domain in served and select_domain(domain, lookups.moving.domains):
-                lines = ("=".join(each.words[:2]) for each in (line, served[domain].line))
-                yield Breach(line.mark, " beside ".join(lines), "no such line")
+            overrides_server = not address and domain in served
+            if overrides_server and select_domain(domain, lookups.moving.domains):
+                local_option = "=".join(line.words[:2])
+                server_option = "=".join(served[domain].line.words[:2])
+                yield Breach(line.mark, f"{local_option} beside {server_option}", "no such line")
 
 
 @rule(

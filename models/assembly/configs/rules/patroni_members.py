@@ -29,10 +29,13 @@ def _iter_clusters(deployment: Deployment) -> Iterator[tuple[str, list[Config], 
     for config in deployment.of(PATRONI_FILES):
         if scope := config.root.at("scope"):
             files.setdefault(scope.value, []).append(config)
+
     for name, configs in files.items():
-        key = "postgresql", "postgresql" if is_placeholder(name) else as_name(name)
-        group = deployment.inventory.groups.get(key)  # the inventory has only the first cluster
-        yield name, configs, len(group.known_hosts if group else configs)
+        group_name = "postgresql" if is_placeholder(name) else as_name(name)
+        # The inventory has only the first cluster.
+        group = deployment.inventory.groups.get(("postgresql", group_name))
+        server_count = len(group.known_hosts) if group else len(configs)
+        yield name, configs, server_count
 
 
 def _haproxy_write_servers(deployment: Deployment) -> list[str]:
@@ -56,7 +59,8 @@ def nobody_may_take_over(deployment: Deployment) -> Iterator[Breach]:
     """Find clusters in which at most one known server lacks ``nofailover``."""
     for scope, members, count in _iter_clusters(deployment):
         excluded = [config for config in members if has_nofailover(config)]
-        if excluded and count - len(excluded) < 2:
+        candidate_count = count - len(excluded)
+        if excluded and candidate_count < 2:
             tags = excluded[0].root.at("tags") or excluded[0].root
             tag = "nofailover: false" if tags.last("nofailover") else "failover_priority: 1"
             values = f"{scope}: {count} servers, {len(excluded)} with nofailover"
@@ -76,11 +80,14 @@ def same_name(deployment: Deployment) -> Iterator[Breach]:
     for _, members, _ in _iter_clusters(deployment):
         addresses: dict[str, str] = {}
         for config in members:
-            name, address = config.root.at("name"), config.root.at("postgresql", "connect_address")
+            name = config.root.at("name")
+            address = config.root.at("postgresql", "connect_address")
             if name is None or address is None or is_placeholder(name.value + address.value):
                 continue
-            if addresses.setdefault(name.value, address.value) != address.value:
-                values = f"{name.value} at {addresses[name.value]} and at {address.value}"
+
+            first_address = addresses.setdefault(name.value, address.value)
+            if first_address != address.value:
+                values = f"{name.value} at {first_address} and at {address.value}"
                 yield Breach(name.mark, values, "another name for each server")
 
 
@@ -95,7 +102,10 @@ def same_name(deployment: Deployment) -> Iterator[Breach]:
 def server_at_localhost(deployment: Deployment) -> Iterator[Breach]:
     """Find a loopback ``connect_address`` while HAProxy has servers on other hosts."""
     remote_servers = [words for words in _haproxy_write_servers(deployment) if not is_local(words)]
-    for config in deployment.of(PATRONI_FILES) if len(remote_servers) > 1 else ():
+    if len(remote_servers) < 2:
+        return
+
+    for config in deployment.of(PATRONI_FILES):
         address = config.root.at("postgresql", "connect_address")
         if address is not None and is_local(address.value):
             values = f"connect_address {address.value}, but HAProxy lists servers on other hosts"
@@ -112,7 +122,10 @@ def server_at_localhost(deployment: Deployment) -> Iterator[Breach]:
 def strict_with_one_replica(deployment: Deployment) -> Iterator[Breach]:
     """Find ``synchronous_mode_strict`` in a cluster of two servers."""
     for scope, members, count in _iter_clusters(deployment):
-        for config in members if count == 2 else ():
+        if count != 2:
+            continue
+
+        for config in members:
             strict = dynamic_setting(deployment, config, "synchronous_mode_strict")
             if strict is not None and is_enabled(strict):
                 values = f"{scope}: synchronous_mode_strict, 2 servers"

@@ -32,14 +32,24 @@ def nobody_restarts_it(deployment: Deployment) -> Iterator[Breach]:
         program = find_started_program(config.root)
         if service is None or not program or restarts_itself(config.root):
             continue
-        restart, kind = service.last("restart"), service.last("type")
-        if (restart and restart.value in _RESTARTING_POLICIES) or not is_filled_in(restart):
+
+        restart = service.last("restart")
+        is_restarted = restart and restart.value in _RESTARTING_POLICIES
+        if is_restarted or not is_filled_in(restart):
             continue
+
+        kind = service.last("type")
         if kind and kind.value == "oneshot":
             continue
         if program == "redis-server" and save_lines_without_persistence(deployment):
             continue
-        word = restart.value if restart else "no (default)"
-        mark = (restart or service.last("execstart") or service).mark
+
+        policy = restart.value if restart else "no (default)"
+        line = restart or service.last("execstart") or service
         warnings = (RENDERER.warnings["restart"],) if program == "mysqlfailover" else ()
-        yield Breach(mark, f"{program}: Restart={word}", "Restart=on-failure", warnings=warnings)
+        yield Breach(
+            mark=line.mark,
+            values=f"{program}: Restart={policy}",
+            instead="Restart=on-failure",
+            warnings=warnings,
+        )
