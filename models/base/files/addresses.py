@@ -39,8 +39,11 @@ class Address(NamedTuple):
         """
         if not self.host and not other.host:
             return self.port == other.port
-        same = self.has_same_host(other, machines)
-        return None if same and self.port != other.port else same
+
+        same_host = self.has_same_host(other, machines)
+        if same_host and self.port != other.port:
+            return None
+        return same_host
 
 
 def address_of(text: str, port: str = "") -> Address:
@@ -48,9 +51,14 @@ def address_of(text: str, port: str = "") -> Address:
 
     The host is empty for a placeholder or ``0.0.0.0``.
     """
-    host, colon, explicit_port = text.strip(" '\"").split("@")[-1].rpartition(":")
-    if not colon or "]" in explicit_port:
-        host, explicit_port = text, port
+    endpoint = text.strip(" '\"").split("@")[-1]
+    host, colon, suffix = endpoint.rpartition(":")
+    has_port = bool(colon) and "]" not in suffix
+    if has_port:
+        port = suffix
+    else:
+        host = text
+
     host = host.strip("[]")
     is_specific = _HOST.fullmatch(host) is not None and not is_generic_host(host)
-    return Address(host.lower() if is_specific else "", explicit_port)
+    return Address(host=host.lower() if is_specific else "", port=port)

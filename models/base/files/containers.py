@@ -75,7 +75,8 @@ class Container:
     def extra_hosts(self) -> tuple[str, ...]:
         """The names in Compose's ``extra_hosts``, which is a list or a mapping."""
         listed = (re.split("[:=]", entry)[0] for entry in self.service.values("extra_hosts"))
-        return (*listed, *(line.words[0] for line in self.service.inside_of("extra_hosts")))
+        mapped = (line.words[0] for line in self.service.inside_of("extra_hosts"))
+        return (*listed, *mapped)
 
     @cached_property
     def _shell(self) -> Shell:
@@ -88,23 +89,36 @@ class Container:
         words = [*self.start] or start_command(self.service, "entrypoint", "command", "args")
         if words and words[0].text.startswith("-"):
             words.insert(0, Span(ENTRYPOINT, words[0].mark))
+
         shell = self._shell
         shell.call(words)
         if any(command.name == "supervisord" for command in shell.commands):
-            paths = (path for path in self.files.paths() if "supervisor" in path)
-            for text, mark in (line for path in paths for line in self.files.get(path) or ()):
+            self._run_supervised_programs()
+        start_commands = list(shell.commands)
+
+        self._run_init_scripts()
+        init_commands = shell.commands[len(start_commands) :]
+        service_name = "".join(self.service.words[:1])
+        return start_commands + [replace(command, host=service_name) for command in init_commands]
+
+    def _run_supervised_programs(self) -> None:
+        """Evaluate each ``command=`` line in supervisord's files."""
+        for path in self.files.paths():
+            if "supervisor" not in path:
+                continue
+            for text, mark in self.files.get(path) or ():
                 if program := re.fullmatch(r"\s*command\s*=(.*)", text):
-                    shell.run(lines_at(program[1], mark))
-        started = len(shell.commands)
-        # docker-entrypoint.sh of docker-library/mysql runs these at the first start.
+                    self._shell.run(lines_at(program[1], mark))
+
+    def _run_init_scripts(self) -> None:
+        """Evaluate what docker-entrypoint.sh of docker-library/mysql runs at the first start."""
+        shell = self._shell
         for path in self.files.list_directory("/docker-entrypoint-initdb.d"):
             if path.endswith(".sh"):
                 shell.call([Span("sh", self.mark), Span(path, self.mark)])
             elif path.endswith(".sql") and (sql := self.files.get(path)):
-                shell.commands.append(Command((Span("mysql", sql[0].mark),), sql))
-        name = "".join(self.service.words[:1])
-        initial = (replace(command, host=name) for command in shell.commands[started:])
-        return [*shell.commands[:started], *initial]
+                client = Span("mysql", sql[0].mark)
+                shell.commands.append(Command(spans=(client,), stdin=sql))
 
     def written_files(self) -> dict[str, Text]:
         """Return the container's in-memory files after its commands have been evaluated."""
@@ -131,7 +145,10 @@ class Container:
 
     def find_commands(self, executable: str) -> Iterator[Command]:
         """Yield the commands whose executable matches a pattern."""
-        for command in (command for command in self.commands if not command.host):
+        for command in self.commands:
+            if command.host:
+                continue
+
             spans = command.spans if _LAUNCHER.fullmatch(command.name) else command.spans[:1]
             for index, span in enumerate(spans):
                 if re.fullmatch(rf"(?:.*/)?(?:{executable})", span.text):
@@ -140,17 +157,23 @@ class Container:
 
     def flags(self, executable: str) -> Iterator[Directive]:
         """Yield the ``--name=value`` flags of an executable, or else those of the entrypoint."""
-        commands = [*self.find_commands(executable)] or [
-            *self.find_commands(r".*entrypoint(?:\.sh)?")
-        ]
-        spans = max((command.spans[1:] for command in reversed(commands)), key=len, default=())
-        for (word, mark), (next_word, _) in zip(
-            spans, [*spans[1:], ("-", self.mark)], strict=False
-        ):
-            if re.match(r"--\w|-\w\w+-", word):
-                name, equals, value = word.lstrip("-").partition("=")
-                value = (value if equals or next_word.startswith("-") else next_word).strip("\"'")
-                yield Directive((name, value) if value else (name,), mark)
+        commands = list(self.find_commands(executable))
+        if not commands:
+            commands = list(self.find_commands(r".*entrypoint(?:\.sh)?"))
+        argument_lists = [command.spans[1:] for command in commands]
+        arguments = max(reversed(argument_lists), key=len, default=())
+
+        for index, (word, mark) in enumerate(arguments):
+            is_long_flag = re.match(r"--\w|-\w\w+-", word)
+            if not is_long_flag:
+                continue
+
+            name, equals, value = word.lstrip("-").partition("=")
+            next_word = arguments[index + 1].text if index + 1 < len(arguments) else ""
+            if not equals and not next_word.startswith("-"):
+                value = next_word
+            value = value.strip("\"'")
+            yield Directive((name, value) if value else (name,), mark)
 
     def setting(self, variable: str, *words: str, default: str = "") -> list[Directive]:
         """Convert an environment variable to a directive of ``words`` and the variable's value.
@@ -158,8 +181,12 @@ class Container:
         The list is empty if the variable is unset and has no ``default``.
         """
         line = self.variables.get(variable)
-        value = (line.value if line else "") or default
-        return [Directive((*words, value), line.mark if line else self.mark)] if value else []
+        value = line.value if line and line.value else default
+        if not value:
+            return []
+
+        mark = line.mark if line else self.mark
+        return [Directive((*words, value), mark)]
 
 
 def start_command(entry: Directive, *keys: str) -> list[Span]:

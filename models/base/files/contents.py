@@ -30,18 +30,25 @@ def is_stream(path: str | Path) -> bool:
 
 
 def _read_stream(name: str) -> bytes:
-    if name not in ("-", "/dev/stdin"):
-        key: object = name, os.stat(name).st_ino
-        if key not in _STREAM_CONTENTS:
-            with open(name, "rb") as pipe:
-                _STREAM_CONTENTS[key] = pipe.read(_MAX_STREAM_BYTES + 1)
-    elif (key := sys.stdin) not in _STREAM_CONTENTS:
-        if not hasattr(sys.stdin, "buffer") or sys.stdin.isatty():
-            raise SpecError(
-                name, 0, 0, "expected piped input, as in: helm template . | sengu check -"
-            )
-        _STREAM_CONTENTS[key] = sys.stdin.buffer.read(_MAX_STREAM_BYTES + 1)
+    if name in ("-", "/dev/stdin"):
+        return _read_stdin(name)
+
+    key = (name, os.stat(name).st_ino)
+    if key not in _STREAM_CONTENTS:
+        with open(name, "rb") as pipe:
+            _STREAM_CONTENTS[key] = pipe.read(_MAX_STREAM_BYTES + 1)
     return _STREAM_CONTENTS[key]
+
+
+def _read_stdin(name: str) -> bytes:
+    stdin = sys.stdin
+    if stdin not in _STREAM_CONTENTS:
+        is_piped = hasattr(stdin, "buffer") and not stdin.isatty()
+        if not is_piped:
+            message = "expected piped input, as in: helm template . | sengu check -"
+            raise SpecError(name, 0, 0, message)
+        _STREAM_CONTENTS[stdin] = stdin.buffer.read(_MAX_STREAM_BYTES + 1)
+    return _STREAM_CONTENTS[stdin]
 
 
 def read_bytes(path: Path, max_bytes: int) -> bytes:
@@ -53,7 +60,8 @@ def read_bytes(path: Path, max_bytes: int) -> bytes:
     name = str(path)
     try:
         if is_stream(name):
-            if len(data := _read_stream(name)) > max_bytes:
+            data = _read_stream(name)
+            if len(data) > max_bytes:
                 raise size_error(name, "the input has too many bytes", max_bytes)
             return data
         status = path.stat()
@@ -61,6 +69,7 @@ def read_bytes(path: Path, max_bytes: int) -> bytes:
         raise SpecError(name, 0, 0, f"no such file{_suggest_names(path)}") from None
     except (OSError, ValueError) as error:
         raise SpecError(name, 0, 0, f"cannot read the file: {_describe_os_error(error)}") from None
+
     if stat.S_ISDIR(status.st_mode):
         raise SpecError(name, 0, 0, "this is a directory; pass one of the YAML files in it")
     # A named pipe or a device would block or never end.
@@ -68,6 +77,7 @@ def read_bytes(path: Path, max_bytes: int) -> bytes:
         raise SpecError(name, 0, 0, "not a regular file")
     if status.st_size > max_bytes:
         raise size_error(name, f"the file has {status.st_size:,} bytes", max_bytes)
+
     try:
         with path.open("rb") as file:
             data = file.read(max_bytes + 1)

@@ -99,8 +99,12 @@ def choose_setting(key: str, settings: Sequence[Setting]) -> Setting:
             natural_key(setting.server.host or setting.mark.source),
         ),
     )
-    stated = (each for each in (first, *settings) if each.line and each.value == first.value)
-    return next(stated, first)
+
+    # Prefer a line that states this value to a default.
+    for candidate in (first, *settings):
+        if candidate.line and candidate.value == first.value:
+            return candidate
+    return first
 
 
 def describe_settings(settings: Sequence[Setting], label: Callable[[str], str] = str) -> str:
@@ -108,6 +112,7 @@ def describe_settings(settings: Sequence[Setting], label: Callable[[str], str] =
     by_value: dict[object, list[Setting]] = {}
     for setting in settings:
         by_value.setdefault(setting.value, []).append(setting)
+
     parts = []
     for equal in by_value.values():
         places = [*dict.fromkeys(_describe_place(setting, label) for setting in equal)]
@@ -118,7 +123,10 @@ def describe_settings(settings: Sequence[Setting], label: Callable[[str], str] =
 
 
 def _describe_place(setting: Setting, label: Callable[[str], str]) -> str:
-    file, host = label(setting.mark.source), setting.server.host
+    file = label(setting.mark.source)
+    host = setting.server.host
     if setting.line is None:
         return f"on {host} ({file}, default)" if host else f"in {file} (default)"
-    return f"on {host} ({file}:{setting.mark.line})" if host else f"in {file}:{setting.mark.line}"
+
+    place = f"{file}:{setting.mark.line}"
+    return f"on {host} ({place})" if host else f"in {place}"

@@ -36,9 +36,10 @@ class Directive:
 
     def last(self, *words: str) -> Directive | None:
         """Return the last child that begins with these words; it overrides any earlier ones."""
-        return next(
-            (line for line in reversed(self.inside) if line.words[: len(words)] == words), None
-        )
+        for line in reversed(self.inside):
+            if line.words[: len(words)] == words:
+                return line
+        return None
 
     def inside_of(self, name: str) -> tuple[Directive, ...]:
         """Return the children of the section with this name."""
@@ -47,19 +48,20 @@ class Directive:
 
     def at(self, *keys: str) -> Directive | None:
         """Look up a path of keys, such as ``at("bootstrap", "dcs", "ttl")``; None if absent."""
-        line: Directive | None = self
+        line = self
         for key in keys:
-            line = line.last(key) if line is not None else None
+            child = line.last(key)
+            if child is None:
+                return None
+            line = child
         return line
 
     def values(self, *keys: str) -> tuple[str, ...]:
         """Return the values at a path of keys, from every occurrence of the last key."""
         parent = self.at(*keys[:-1])
-        return (
-            tuple(word for line in parent.each(keys[-1]) for word in line.words[1:])
-            if parent
-            else ()
-        )
+        if parent is None:
+            return ()
+        return tuple(word for line in parent.each(keys[-1]) for word in line.words[1:])
 
     def text(self, *keys: str) -> str:
         """Look up the value at a path of keys; empty if absent."""
@@ -81,4 +83,5 @@ def with_mark(line: Directive, mark: Mark) -> Directive:
 
     This is used for settings that a container image generates.
     """
-    return replace(line, mark=mark, inside=tuple(with_mark(child, mark) for child in line.inside))
+    children = tuple(with_mark(child, mark) for child in line.inside)
+    return replace(line, mark=mark, inside=children)

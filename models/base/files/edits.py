@@ -42,6 +42,7 @@ def replace_value(words: Sequence[str], value: str) -> LineEdit:
     *names, old = words
     if is_placeholder(old):
         return manual_edit
+
     option = _SEPARATOR.join(map(re.escape, names))
     pattern = re.compile(
         rf"(?<![\w-])({option}{_SEPARATOR}){re.escape(old)}(?![\w.-])", re.IGNORECASE
@@ -49,7 +50,9 @@ def replace_value(words: Sequence[str], value: str) -> LineEdit:
 
     def change(line: str) -> str | None:
         match = pattern.search(line)
-        return line[: match.end(1)] + value + line[match.end() :] if match else None
+        if match is None:
+            return None
+        return line[: match.end(1)] + value + line[match.end() :]
 
     return change
 
@@ -68,10 +71,15 @@ def insert_entry_before(key: str, value: str, *, alone: bool) -> LineEdit:
 
     def change(line: str) -> str | None:
         match = _KEY.match(line)
-        comma = "," if line.rstrip()[-1:] in (",", "{", "[") else ""
-        if match is None or (alone and match[1] and not comma):
+        if match is None:
             return None
-        quote = match[1] if comma else ""
+
+        existing_quote = match[1]
+        comma = "," if line.rstrip().endswith((",", "{", "[")) else ""
+        if alone and existing_quote and not comma:
+            return None
+
+        quote = existing_quote if comma else ""
         return f"{_indentation(line)}{quote}{key}{quote}: {value}{comma}\n{line}"
 
     return change
@@ -86,7 +94,9 @@ def insert_inline_entry(section: str, key: str, value: str) -> LineEdit:
         match = opening.search(line)
         if match is None:
             return None
-        entry = f"{match[1]}{key}{match[1]}: {value}, "
+
+        quote = match[1]
+        entry = f"{quote}{key}{quote}: {value}, "
         return f"{line[: match.end()]}{entry}{line[match.end() :]}"
 
     return change
@@ -102,7 +112,9 @@ def insert_after_word(word: str, text: str) -> LineEdit:
 
     def change(line: str) -> str | None:
         match = re.search(rf"(?<!\S){re.escape(word)}(?!\S)|(?<=/){re.escape(word)}(?!\S)", line)
-        return f"{line[: match.end()]} {text}{line[match.end() :]}" if match else None
+        if match is None:
+            return None
+        return f"{line[: match.end()]} {text}{line[match.end() :]}"
 
     return change
 
@@ -115,14 +127,18 @@ def format_like(value: str, old: str, unit: str) -> str:
     """
     if value.lstrip("-").isdecimal():
         return value
+
     value_ns = parse_duration(value)
     match = _TIME.fullmatch(old.lower())
     file_unit = match[2] if match and match[2] in _UNITS_NS else ""
     if file_unit and value_ns % _UNITS_NS[file_unit]:
         file_unit = "s" if value_ns % NS_PER_S == 0 else "ms"
-    if value_ns % _UNITS_NS[file_unit or unit]:
-        raise ValueError(f"{value} is not a whole number of {file_unit or unit}")
-    return f"{value_ns // _UNITS_NS[file_unit or unit]}{file_unit}"
+
+    effective_unit = file_unit or unit
+    count, remainder_ns = divmod(value_ns, _UNITS_NS[effective_unit])
+    if remainder_ns:
+        raise ValueError(f"{value} is not a whole number of {effective_unit}")
+    return f"{count}{file_unit}"
 
 
 def _indentation(line: str) -> str:

@@ -94,7 +94,16 @@ def rule(
 
     def decorate(look: RuleCheck) -> Rule:
         name = getattr(look, "__name__", "").replace("_", "-")
-        return Rule(name, level, title, happens, source, look, prevents_start, effect)
+        return Rule(
+            name=name,
+            level=level,
+            title=title,
+            happens=happens,
+            source=source,
+            look=look,
+            prevents_start=prevents_start,
+            effect=effect,
+        )
 
     return decorate
 
@@ -128,15 +137,14 @@ def find(rules: Sequence[Rule], deployment: Deployment) -> list[Finding]:
         with warnings.catch_warnings():
             warnings.simplefilter("ignore")  # these concern lines that may be absent
             with_conditionals = _run_rules(rules, _include_conditional_lines(deployment))
-        confirmed = {
-            (finding.rule.name, finding.breach.mark.source) for finding in with_conditionals
-        }
-        findings = [
-            finding
-            for finding in findings
-            if (finding.rule.name, finding.breach.mark.source) in confirmed
-        ]
+        confirmed = {_rule_and_file(finding) for finding in with_conditionals}
+        findings = [finding for finding in findings if _rule_and_file(finding) in confirmed]
+
     return sorted(findings, key=finding_sort_key)
+
+
+def _rule_and_file(finding: Finding) -> tuple[str, str]:
+    return finding.rule.name, finding.breach.mark.source
 
 
 def find_every(rules: Sequence[Rule], deployment: Deployment) -> list[Finding]:
@@ -151,12 +159,13 @@ def find_every(rules: Sequence[Rule], deployment: Deployment) -> list[Finding]:
 
 
 def _run_rules(rules: Sequence[Rule], deployment: Deployment) -> list[Finding]:
-    findings = {
-        (rule.name, breach.values): Finding(_apply_overrides(rule, breach), breach)
-        for rule in rules
-        for breach in reversed([*rule.look(deployment)])
-    }
-    return [*findings.values()]
+    """Return one finding for each rule and offending values: the first that the rule yields."""
+    findings: dict[tuple[str, str], Finding] = {}
+    for rule in rules:
+        breaches = list(rule.look(deployment))
+        for breach in reversed(breaches):
+            findings[rule.name, breach.values] = Finding(_apply_overrides(rule, breach), breach)
+    return list(findings.values())
 
 
 def _apply_overrides(rule: Rule, breach: Breach) -> Rule:

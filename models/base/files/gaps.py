@@ -64,7 +64,8 @@ _LOG: Final = ContextVar[GapLog | None]("gaps", default=None)
 @contextmanager
 def collect_gaps() -> Iterator[GapLog]:
     """Yield a log of the gaps and refused files that are reported inside the ``with`` block."""
-    token = _LOG.set(log := GapLog())
+    log = GapLog()
+    token = _LOG.set(log)
     try:
         yield log
     finally:
@@ -73,13 +74,19 @@ def collect_gaps() -> Iterator[GapLog]:
 
 def report_gap(gap: Gap) -> None:
     """Add a gap to the current log."""
-    if (log := _LOG.get()) is not None and gap not in log.gaps:
+    log = _LOG.get()
+    if log is not None and gap not in log.gaps:
         log.gaps.append(gap)
 
 
 def refuse_file(error: SpecError) -> None:
     """Refuse a file that exceeds a limit. Evaluation continues, but the command fails."""
-    if (log := _LOG.get()) is not None and all(old.file != error.file for old in log.refusals):
+    log = _LOG.get()
+    if log is None:
+        return
+
+    is_already_refused = any(refusal.file == error.file for refusal in log.refusals)
+    if not is_already_refused:
         log.refusals.append(error)
 
 

@@ -76,15 +76,20 @@ class HostAliases(NamedTuple):
 def own_aliases(config: Config) -> Iterator[HostAliases]:
     """Yield the host aliases of each server that a configuration describes."""
     program = config.program
-    for section in program.machines(config.root) if program.addresses else ():
-        yield host_aliases(
-            (word for keys in program.addresses for word in _values_at(section, keys)),
-            (
-                *(word for keys in program.names for word in _values_at(section, keys)[-1:]),
-                *config.hosts,
-            ),
-            config.name,
-        )
+    if not program.addresses:
+        return
+
+    for section in program.machines(config.root):
+        addresses: list[str] = []
+        for keys in program.addresses:
+            addresses += _values_at(section, keys)
+
+        names: list[str] = []
+        for keys in program.names:
+            names += _values_at(section, keys)[-1:]
+        names += config.hosts
+
+        yield host_aliases(addresses, names, file=config.name)
 
 
 def host_in_path(path: str) -> tuple[str, ...]:
@@ -98,8 +103,12 @@ def host_in_path(path: str) -> tuple[str, ...]:
 
 def _values_at(root: Directive, keys: Sequence[str]) -> tuple[str, ...]:
     """Return the values at a path of keys. The last key may have two words."""
-    section, words = root.at(*keys[:-1]), keys[-1].split()
-    line = section.last(*words) if section else None
+    section = root.at(*keys[:-1])
+    if section is None:
+        return ()
+
+    words = keys[-1].split()
+    line = section.last(*words)
     return line.words[len(words) :] if line else ()
 
 
@@ -107,10 +116,15 @@ def host_aliases(
     addresses: Iterable[str], names: Iterable[str] = (), file: str = ""
 ) -> HostAliases:
     """Return the aliases of a machine, without generic ones such as localhost."""
-    hosts = (host_of(part.lstrip("-")) for word in addresses for part in word.split(","))
-    usable = dict.fromkeys(
-        host
-        for host in hosts
-        if not (is_generic_host(host) or _PLACEHOLDER_ADDRESS.fullmatch(host))
+    hosts = []
+    for word in addresses:
+        for part in word.split(","):
+            host = host_of(part.lstrip("-"))
+            if not is_generic_host(host) and not _PLACEHOLDER_ADDRESS.fullmatch(host):
+                hosts.append(host)
+
+    return HostAliases(
+        addresses=tuple(dict.fromkeys(hosts)),
+        names=tuple(name for name in names if name),
+        file=file,
     )
-    return HostAliases(tuple(usable), tuple(name for name in names if name), file)

@@ -32,6 +32,16 @@ from sengu.models.base.files.placeholders import is_placeholder
 _MODELS: Final = Path(__file__).parents[2]
 
 
+def split_option(line: Directive) -> tuple[str, list[str]]:
+    """Return the name and values of an option, without the prefix ``sentinel``."""
+    words = line.words
+    if words and words[0] == "sentinel":
+        words = words[1:]
+    if not words:
+        return "", []
+    return words[0], list(words[1:])
+
+
 class KnownOptions:
     """A program's known options, loaded on first use from its directory in ``models``."""
 
@@ -50,7 +60,8 @@ class KnownOptions:
 
     @cached_property
     def _harmless_pattern(self) -> re.Pattern[str]:
-        return re.compile("|".join(map(translate, self._table["harmless"].split())))
+        globs = self._table["harmless"].split()
+        return re.compile("|".join(translate(glob) for glob in globs))
 
     @property
     def defaults(self) -> dict[str, tuple[str, ...]]:
@@ -63,8 +74,12 @@ class KnownOptions:
 
     def is_significant(self, name: str, values: Sequence[str]) -> bool:
         """Return whether an option is under ``[defaults]``, and its value is not a harmless one."""
-        patterns, value = self._table["defaults"].get(name), " ".join(values).lower()
-        return patterns is not None and not any(fnmatchcase(value, glob) for glob in patterns)
+        harmless_values = self._table["defaults"].get(name)
+        if harmless_values is None:
+            return False
+
+        value = " ".join(values).lower()
+        return not any(fnmatchcase(value, glob) for glob in harmless_values)
 
     def unaccounted(
         self, section: Directive, used: Collection[Mark], depth: int = 0, *, quiet: bool = False
@@ -75,15 +90,18 @@ class KnownOptions:
         """
         defaults = self._table["defaults"]
         has_flags = depth >= self._table.get("flags_from_depth", inf)
+
         for line in section.inside:
-            name, *values = line.words[line.words[:1] == ("sentinel",) :] or ("",)
+            name, values = split_option(line)
             if values and f"{name} {values[0]}" in defaults:
                 name = f"{name} {values.pop(0)}"
+
             is_quiet = quiet or self.is_harmless(name) or is_placeholder(name)
+            is_setting = has_flags or any(values)
             if name in defaults and line.mark not in used:
                 if self.is_significant(name, values):
                     yield line.mark.source, name
             elif line.inside:
                 yield from self.unaccounted(line, used, depth + 1, quiet=is_quiet)
-            elif line.mark not in used and not is_quiet and (has_flags or any(values)):
+            elif is_setting and not is_quiet and line.mark not in used:
                 yield line.mark.source, name

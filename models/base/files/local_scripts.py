@@ -25,14 +25,25 @@ def read_local_script(command: Directive, supplied: Sequence[str]) -> tuple[str,
     script is looked for next to the configuration file, and then among the ``supplied`` files.
     """
     directory = Path(command.mark.source).parent
-    roots = [parent.parent for parent in (directory, *directory.parents) if parent.name == "etc"]
+    root = _find_copied_root(directory)
+
     for word in command_words(command):
-        copies = (root / word.lstrip("/") for root in roots[:1] if root != Path(root.anchor or "/"))
+        copies = [root / word.lstrip("/")] if root else []
         nearest = _find_nearest(word, directory, supplied)
         for path in (*copies, directory / PurePath(word).name, *nearest):
             if text := _read_script(path):
                 return str(path), _COMMENT.sub("", text)
     return "", ""
+
+
+def _find_copied_root(directory: Path) -> Path | None:
+    """Return the directory above the nearest ``etc``, unless that is the file system's root."""
+    for ancestor in (directory, *directory.parents):
+        if ancestor.name == "etc":
+            root = ancestor.parent
+            is_system_root = root == Path(root.anchor or "/")
+            return None if is_system_root else root
+    return None
 
 
 def command_words(command: Directive) -> list[str]:
@@ -50,11 +61,16 @@ def _find_nearest(word: str, directory: Path, supplied: Sequence[str]) -> Iterat
     files = [Path(file) for file in supplied if script_name(file) == script_name(word)]
     start = Path(os.path.abspath(directory))
     for parent in (start, *start.parents):
-        if near := [file for file in files if Path(os.path.abspath(file)).is_relative_to(parent)]:
-            near = [file for file in near if file.as_posix().endswith(word)] or near
-            if len({*map(_read_script, near)}) == 1:
-                yield near[0]
-            return
+        nearby = [file for file in files if Path(os.path.abspath(file)).is_relative_to(parent)]
+        if not nearby:
+            continue
+
+        with_same_path = [file for file in nearby if file.as_posix().endswith(word)]
+        candidates = with_same_path or nearby
+        contents = {_read_script(file) for file in candidates}
+        if len(contents) == 1:
+            yield candidates[0]
+        return
 
 
 def _read_script(path: Path) -> str:
@@ -65,5 +81,6 @@ def _read_script(path: Path) -> str:
         text = read_bytes(path, MAX_BYTES).decode("utf-8-sig", "replace")
     except SpecError:
         return ""
+
     is_script = text.startswith("#!") or _SUFFIXES.intersection(path.suffixes)
     return text.replace("\r\n", "\n") if is_script else ""

@@ -48,24 +48,31 @@ def make_converter(spec: type[StrictModel], name: str, unit: str) -> Callable[[D
     def read(line: Directive) -> Any:
         text = " ".join(line.words[1:])
         candidates = [text] if is_text else _candidate_values(line, unit)
-        return next((value for value in candidates if accepts(spec, name, value)), None)
+        for value in candidates:
+            if accepts(spec, name, value):
+                return value
+        return None
 
     return read
 
 
 def _candidate_values(line: Directive, unit: str) -> Iterator[Any]:
     """Yield the possible interpretations of a value. An option without a value counts as on."""
-    text, word = line.value, line.value.lower()
+    text = line.value
+    word = text.lower()
+
     if not text or is_enabled(line):
         yield from ("yes", "on")
     if word in _OFF:
         yield from ("no", "off")
+
     if _NUMBER.fullmatch(text):
         yield int(text)
     if (as_duration := to_duration(text, unit)) is not None:
         yield as_duration
     if size := _SIZE.fullmatch(text):
         yield int(size[1]) * _BYTES[size[2].lower()]
+
     yield from (text, word, text.upper())
 
 

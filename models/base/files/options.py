@@ -59,12 +59,11 @@ class Options(Mapping[str, Option]):
         exclude: Collection[str] = (),
         **converters: Read,
     ) -> None:
-        self._spec, self._separator = spec, separator
-        self._synonyms, self._exclude, self._converters = (
-            synonyms or {},
-            (*_DESIGN_ONLY, *exclude),
-            converters,
-        )
+        self._spec = spec
+        self._separator = separator
+        self._synonyms = synonyms or {}
+        self._exclude = (*_DESIGN_ONLY, *exclude)
+        self._converters = converters
 
     def __getitem__(self, name: str) -> Option:
         return self._table[name]
@@ -101,26 +100,35 @@ class Options(Mapping[str, Option]):
         from sengu.models.base.files.option_values import is_scalar, make_converter
         from sengu.models.base.spec.shapes import unit_of
 
-        spec, table = self.spec, {}
+        spec = self.spec
+        table = {}
         for name, field in spec.model_fields.items():
-            if name in self._exclude or not (
-                name in self._converters or is_scalar(field.annotation)
-            ):
+            if name in self._exclude:
                 continue
-            unit = unit_of(file_key(name), (spec,)) or "s"
+            if name not in self._converters and not is_scalar(field.annotation):
+                continue
+
+            key = file_key(name)
+            unit = unit_of(key, (spec,)) or "s"
             read = self._converters.get(name) or make_converter(spec, name, unit)
-            synonym = name
-            for word, replacement in self._synonyms.items():
-                synonym = synonym.replace(word, replacement)
-            for spelling in (name, synonym):
-                table[spelling.replace("_", self._separator)] = Option(file_key(name), read, unit)
+            for spelling in self._spellings(name):
+                table[spelling] = Option(key=key, read=read, unit=unit)
         return table
+
+    def _spellings(self, name: str) -> list[str]:
+        """Return a field's name and its synonym, as the file writes them."""
+        synonym = name
+        for word, replacement in self._synonyms.items():
+            synonym = synonym.replace(word, replacement)
+        return [spelling.replace("_", self._separator) for spelling in (name, synonym)]
 
 
 def file_options(options: Options, spec: StrictModel) -> Iterator[tuple[str, tuple[str, ...]]]:
     """Yield the options that a spec sets, each as its design key and its words in the file."""
     values = spec.model_dump(mode="json", by_alias=True, exclude_unset=True)
+    # In reverse, so that the first spelling of each key wins.
     names = {option.key: (name, option.unit) for name, option in reversed([*options.items()])}
+
     for key, (name, unit) in names.items():
         if values.get(key) is not None:
             value = _format_value(values[key], unit)
@@ -135,4 +143,6 @@ def _format_value(value: Any, unit: str) -> str:
         value_s = to_seconds(parse_duration(str(value)))
     except ValueError:
         return str(value)
-    return f"{value_s * 1000 if unit == 'ms' else value_s:.15g}"
+
+    number = value_s * 1000 if unit == "ms" else value_s
+    return f"{number:.15g}"

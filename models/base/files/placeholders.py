@@ -100,41 +100,50 @@ def strip_template(text: str, *, keep_conditionals: bool = False) -> StrippedTem
     position = block_start = 0
     is_block_hidden: list[bool] = []  # one entry for each open block
     template: int | None = None
+
     for tag in _TAG.finditer(text):
+        start, end = tag.span()
         kind = tag.lastgroup or ""
         content = tag[kind]
-        is_conditional = (
-            kind in _CONDITIONAL_TAGS and _CONDITIONAL_TAGS[kind].match(content) is not None
-        )
-        is_unconditional = kind == "comment" or (
-            kind in _UNCONDITIONAL_TAGS and _UNCONDITIONAL_TAGS[kind].match(content) is not None
-        )
-        is_end = kind in _END_TAGS and _END_TAGS[kind].match(content) is not None
-        is_value = kind in ("go", "erb_output", "triple_mustache") and not (
-            is_conditional or is_unconditional or is_end
-        )
+        is_conditional = _matches_tag(_CONDITIONAL_TAGS, kind, content)
+        is_unconditional = _matches_tag(_UNCONDITIONAL_TAGS, kind, content)
+        is_end = _matches_tag(_END_TAGS, kind, content)
+        is_block_tag = is_conditional or is_unconditional or is_end
+        is_value = kind in ("go", "erb_output", "triple_mustache") and not is_block_tag
+
         if not any(is_block_hidden):
-            parts.append(text[position : tag.start()])
-            position = block_start = tag.start()
-        if not (is_value and _SOCKADDR.match(content)):
-            template = template or text.count("\n", 0, tag.start()) + 1
-        if is_conditional or (is_unconditional and kind != "comment"):
-            is_block_hidden.append(
-                is_conditional
-                and not (keep_conditionals and _has_only_tags(text, tag.start(), tag.end()))
-            )
+            parts.append(text[position:start])
+            position = block_start = start
+
+        is_resolved_by_consul = is_value and _SOCKADDR.match(content)
+        if template is None and not is_resolved_by_consul:
+            template = text.count("\n", 0, start) + 1
+
+        has_no_output = is_unconditional or kind == "comment"
+        if is_conditional:
+            is_kept = keep_conditionals and _has_only_tags(text, start, end)
+            is_block_hidden.append(not is_kept)
+        elif is_unconditional:
+            is_block_hidden.append(False)
         elif is_end and is_block_hidden:
-            is_unconditional = not is_block_hidden.pop()
-        if not any(is_block_hidden):
-            word = (
-                ""
-                if is_unconditional
-                else _make_replacement(text, block_start, tag.end(), content if is_value else "")
-            )
-            parts.append(word or _line_breaks(text[block_start : tag.end()]))
-            position = tag.end()
-    parts.append(_line_breaks(text[position:]) if any(is_block_hidden) else text[position:])
+            has_no_output = not is_block_hidden.pop()
+        if any(is_block_hidden):
+            continue
+
+        if has_no_output:
+            parts.append(_line_breaks(text[block_start:end]))
+        else:
+            expression = content if is_value else ""
+            parts.append(_make_replacement(text, block_start, end, expression))
+        position = end
+
+    rest = text[position:]
+    parts.append(_line_breaks(rest) if any(is_block_hidden) else rest)
     return StrippedTemplate("".join(parts), template)
+
+
+def _matches_tag(patterns: dict[str, re.Pattern[str]], kind: str, content: str) -> bool:
+    return kind in patterns and patterns[kind].match(content) is not None
 
 
 def trim_blocks(text: str) -> str:
@@ -157,13 +166,19 @@ def _make_replacement(text: str, start: int, end: int, expression: str) -> str:
     is_continuation = not expression and not text[start - 1 : start].isspace()
     if _has_only_tags(text, start, end) or is_continuation or "\n" in text[start:end]:
         return _line_breaks(text[start:end])
-    return f"<{re.sub(r'[^A-Za-z0-9]+', '_', expression).strip('_')[:40] or 'value'}>"
+
+    name = re.sub(r"[^A-Za-z0-9]+", "_", expression).strip("_")[:40]
+    return f"<{name or 'value'}>"
 
 
 def _has_only_tags(text: str, start: int, end: int) -> bool:
     """Return whether the lines around ``text[start:end]`` contain only tags."""
-    first, last = text.rfind("\n", 0, start) + 1, text.find("\n", end)
-    around = text[first:start] + text[end : last if last >= 0 else len(text)]
+    line_start = text.rfind("\n", 0, start) + 1
+    line_end = text.find("\n", end)
+    if line_end < 0:
+        line_end = len(text)
+
+    around = text[line_start:start] + text[end:line_end]
     return not _TAG.sub("", around).strip()
 
 

@@ -13,7 +13,7 @@ from typing import TYPE_CHECKING, NamedTuple
 
 from sengu.models.base.files.addresses import Address
 from sengu.models.base.files.formats.lines import read_lines
-from sengu.models.base.files.known_options import KnownOptions
+from sengu.models.base.files.known_options import KnownOptions, split_option
 from sengu.models.base.files.servers import Server
 from sengu.models.base.instructions import (
     BlockChange,
@@ -135,10 +135,14 @@ class ConfiguredProgram:
 
     def edits(self, deployment: Deployment, path: Sequence[str], value: object) -> Iterator[Edit]:
         """Yield the file edits that set a path of the design to a value."""
-        if self.edit_option:
-            renderer, option = self.renderer, (path[-1],)
-            name = renderer.name(option, renderer.find_version(deployment))
-            yield from self.edit_option(deployment, path, name, renderer.value(option, value))
+        if self.edit_option is None:
+            return
+
+        renderer = self.renderer
+        option = (path[-1],)
+        name = renderer.name(option, renderer.find_version(deployment))
+        text = renderer.value(option, value)
+        yield from self.edit_option(deployment, path, name, text)
 
     def commands(self, values: Values, deployment: Deployment | None) -> Iterator[str]:
         """Yield the shell commands, with comments, that apply its own values at run time."""
@@ -146,6 +150,7 @@ class ConfiguredProgram:
         for path, value in values.items():
             if path[0] == self.block:
                 by_name.setdefault(path[1], {})[path[2:]] = value
+
         for name, options in by_name.items():
             version = self.renderer.find_version(deployment) if deployment else ""
             change = BlockChange(name, options, version, deployment=deployment)
@@ -165,7 +170,7 @@ class ConfiguredProgram:
 
     def that_matters(self, one: Directive) -> str:
         """Return the name of the option ``one`` if its value can change a result, or else ""."""
-        name, *values = one.words[one.words[:1] == ("sentinel",) :] or ("",)
+        name, values = split_option(one)
         options = self.known_options
         return name if options and options.is_significant(name, values) else ""
 

@@ -58,23 +58,29 @@ class Roster:
         self.servers: list[Server] = []
         self._listed: set[int] = set()
         self._unknown: set[str] = set()
+
         servers = [(server, self._match_declared(server)) for server in from_files]
         self.is_closed = sum(is_declared for _, is_declared in servers) > 1
         for entry, is_declared in servers:
-            if self.is_closed and not is_declared:
-                continue
-            known = (
-                self._find_matching_server(entry, self.servers)
-                if inventory.machines.find(entry.aliases)
-                else None
-            )
-            if known is not None and self.is_closed and known.lines[0] != entry.lines[0]:
-                known = None  # two containers, whose files were copied with the same address
-            if known is not None and (known.port == entry.port or "" in (known.port, entry.port)):
-                known.lines += entry.lines
-                known.port = known.port or entry.port
-            else:
-                self.servers.append(entry)
+            if is_declared or not self.is_closed:
+                self._add_from_file(entry)
+
+    def _add_from_file(self, entry: Server) -> None:
+        """Add the server of a file, or merge it with a known one at the same host and port."""
+        known = None
+        if self._machine_of(entry):
+            known = self._find_matching_server(entry, self.servers)
+        if known is not None and self.is_closed and known.lines[0] != entry.lines[0]:
+            known = None  # two containers, whose files were copied with the same address
+
+        if known is None or _ports_differ(known, entry):
+            self.servers.append(entry)
+        else:
+            known.lines += entry.lines
+            known.port = known.port or entry.port
+
+    def _machine_of(self, server: Server) -> str:
+        return self.inventory.machines.find(server.aliases)
 
     def _match_declared(self, server: Server) -> bool:
         """Return whether a server is a declared container or host.
@@ -82,28 +88,30 @@ class Roster:
         If so, the declared name is added to the server's addresses.
         """
         names = [name for name in server.aliases.names if name in self.inventory.instances]
-        if names:
-            server.lines.insert(0, Directive((), self.inventory.instances[names[0]].mark))
-            server.aliases = server.aliases._replace(addresses=(*server.addresses, *names))
-        return bool(names)
+        if not names:
+            return False
+
+        declaration = self.inventory.instances[names[0]]
+        server.lines.insert(0, Directive((), declaration.mark))
+        server.aliases = server.aliases._replace(addresses=(*server.addresses, *names))
+        return True
 
     def _find_matching_server(self, server: Server, servers: Iterable[Server]) -> Server | None:
         """Return the known server that is certainly the same as this one."""
-        name = self.inventory.machines.find(server.aliases)
-        candidates = [
-            other
-            for other in servers
-            if self.inventory.machines.find(other.aliases) == name
-            and (name or _may_be_same(server, other))
-        ]
-        at_port = (other for other in candidates if other.port == server.port != "")
-        return next(at_port, next(iter(candidates), None) if name else None)
+        machine = self._machine_of(server)
+        candidates = [other for other in servers if self._machine_of(other) == machine]
+        if not machine:
+            candidates = [other for other in candidates if _may_be_same(server, other)]
+
+        for candidate in candidates:
+            if server.port and candidate.port == server.port:
+                return candidate
+        return candidates[0] if machine and candidates else None
 
     def contains_any(self, listed: Iterable[Server]) -> bool:
         """Return whether any of these servers is certainly in the roster."""
         return any(
-            self.inventory.machines.find(server.aliases)
-            and self._find_matching_server(server, self.servers)
+            self._machine_of(server) and self._find_matching_server(server, self.servers)
             for server in listed
         )
 
@@ -113,10 +121,8 @@ class Roster:
         new: list[Server] = []
         for entry in listed:
             unmatched = [other for other in self.servers if other not in matched]
-            known, repeated = (
-                self._find_matching_server(entry, unmatched),
-                self._find_matching_server(entry, [*matched, *new]),
-            )
+            known = self._find_matching_server(entry, unmatched)
+            repeated = self._find_matching_server(entry, [*matched, *new])
             if repeated is not None and (known is None or repeated.port == entry.port):
                 repeated.lines += entry.lines
             elif known is None:
@@ -124,6 +130,8 @@ class Roster:
             else:
                 self._merge(known, entry)
                 matched.append(known)
+
+        # An entry without a certain match may still be a known server under another name.
         size = len(matched) + len(new)
         for entry in new:
             unmatched = [other for other in self.servers if other not in matched]
@@ -143,58 +151,64 @@ class Roster:
         """Report a server that is listed but not declared; ``size`` is the length of the list."""
         if not (listed.addresses and listed.lines and listed.addresses[0][:1].isalnum()):
             return
-        name, place = listed.addresses[0], self.inventory.place(listed.lines[0])
-        if name not in self._unknown:
-            self._unknown.add(name)
-            is_longer = size > len(self.servers)
-            level = self.inventory.uncertain if is_longer else self.inventory.guesses
-            level.append(f"that {name} ({place}) is not an additional server")
+
+        name = listed.addresses[0]
+        place = self.inventory.place(listed.lines[0])
+        if name in self._unknown:
+            return
+        self._unknown.add(name)
+
+        guess = f"that {name} ({place}) is not an additional server"
+        if size > len(self.servers):
+            self.inventory.uncertain.append(guess)
+        else:
+            self.inventory.guesses.append(guess)
 
     def _merge(self, known: Server, entry: Server) -> None:
-        names = [
-            name
-            for server in (entry, known)
-            if (name := self.inventory.machines.find(server.aliases))
-        ]
+        machines = (self._machine_of(entry), self._machine_of(known))
+        names = [name for name in machines if name]
         if not any(map(is_placeholder, names)):
             self.inventory.machines.join(*names)
         elif entry.addresses:  # a server whose own file has no address takes the listed one
             known.aliases = known.aliases._replace(addresses=(), names=())
+
         self._listed.add(id(known))
         known.lines += entry.lines
         known.port = known.port or entry.port
-        known.first = known.first if entry.first is None else entry.first
+        if entry.first is not None:
+            known.first = entry.first
+
         addresses = (*known.addresses, *entry.addresses) or entry.aliases.addresses
         known.aliases = HostAliases(
-            addresses, (*known.aliases.names, *entry.aliases.names), known.aliases.file
+            addresses=addresses,
+            names=(*known.aliases.names, *entry.aliases.names),
+            file=known.aliases.file,
         )
 
     def _report_match(self, known: Server, listed: Server) -> None:
         """Report the guess that two differently named entries are the same server."""
-        names = [self.inventory.machines.find(server.aliases) for server in (known, listed)]
-        is_named = all(names) and not any(map(is_placeholder, names))
-        if is_named and known.lines and listed.lines:
-            first, second = (
-                f"{name} ({self.inventory.place(server.lines[0])})"
-                for name, server in zip(names, (known, listed), strict=True)
-            )
-            self.inventory.guesses.append(f"that {names[0]} is {names[1]}")
-            self.inventory.doubts.append(
-                f"No file says whether {first} is {second}, so sengu assumes that they are the "
-                "same host. To confirm this, add a file like /etc/hosts, with all names of a "
-                "host on one line"
-            )
+        known_name = self._machine_of(known)
+        listed_name = self._machine_of(listed)
+        are_named = all(name and not is_placeholder(name) for name in (known_name, listed_name))
+        if not (are_named and known.lines and listed.lines):
+            return
 
-    def members(self, prefix: str) -> Iterator[Member]:
-        """Yield a member for each server, starting with the initial primary.
+        first = f"{known_name} ({self.inventory.place(known.lines[0])})"
+        second = f"{listed_name} ({self.inventory.place(listed.lines[0])})"
+        self.inventory.guesses.append(f"that {known_name} is {listed_name}")
+        self.inventory.doubts.append(
+            f"No file says whether {first} is {second}, so sengu assumes that they are the "
+            "same host. To confirm this, add a file like /etc/hosts, with all names of a "
+            "host on one line"
+        )
 
-        A host whose name is not in any file is called ``prefix`` plus a number.
-        """
-        used: set[str] = set()
+    def _report_unlisted(self) -> None:
         unlisted = [server for server in self.servers if id(server) not in self._listed]
         if self.is_closed and unlisted and len(self._listed) > 1:
             names = ", ".join(self.inventory.machine(server.aliases) for server in unlisted)
             self.inventory.guesses.append(f"that the cluster includes {names} (in no server list)")
+
+    def _report_ports_without_hosts(self) -> None:
         ports = {server.port for server in self.servers if not server.addresses}
         if len(ports - {""}) > 1:
             self.inventory.guesses.append("that each server has a host of its own")
@@ -203,26 +217,40 @@ class Roster:
                 "servers share a host, they fail together. In the design, each server has its "
                 "own host"
             )
+
+    def _report_shared_host(self, host: str) -> None:
+        self.inventory.uncertain.append(
+            f"that each server has a host of its own (the files put several on {host})"
+        )
+        self.inventory.doubts.append(
+            f"{host} has several servers in your files. In the design, each server has its own host"
+        )
+
+    def members(self, prefix: str) -> Iterator[Member]:
+        """Yield a member for each server, starting with the initial primary.
+
+        A host whose name is not in any file is called ``prefix`` plus a number.
+        """
+        self._report_unlisted()
+        self._report_ports_without_hosts()
+
+        used: set[str] = set()
         named = {as_name(self.inventory.machine(server.aliases)) for server in self.servers}
         for number, entry in enumerate(sorted(self.servers, key=_role_sort_key), 1):
             origin = self.inventory.origin(*entry.lines) or ASSUMED
-            name = self.inventory.machines.find(entry.aliases)
+            name = self._machine_of(entry)
             if is_placeholder(name):
                 (assumed,) = self.inventory.further(prefix, named | used, 1, number)
                 self.inventory.machines.join(name, assumed)
                 name = ""
+
             host = self.inventory.host(name, origin) if name else ""
             if host in used:
-                self.inventory.uncertain.append(
-                    f"that each server has a host of its own (the files put several on {host})"
-                )
-                self.inventory.doubts.append(
-                    f"{host} has several servers in your files. In the design, each server has "
-                    "its own host"
-                )
+                self._report_shared_host(host)
             if not host or host in used:
                 (host,) = self.inventory.further(prefix, named | used, 1, number)
             used.add(host)
+
             evidence = origin if entry.lines else self.inventory.label(entry.aliases.file)
             yield Member(host, evidence.partition("; ")[0], entry.settings)
 
@@ -251,23 +279,33 @@ def _role_sort_key(server: Server) -> tuple[int, int]:
 
     Ties are broken by words such as ``master`` or ``replica`` in the file and host names.
     """
-    roles = [
-        *ROLE.finditer(
-            " ".join((server.aliases.file, *server.aliases.addresses, *server.aliases.names))
-        )
-    ]
-    hint = (0 if roles[-1][1] else 2) if roles else 1
-    return {True: 0, None: 1, False: 2}[server.first], hint
+    aliases = server.aliases
+    text = " ".join((aliases.file, *aliases.addresses, *aliases.names))
+    roles = list(ROLE.finditer(text))
+    is_named_primary = bool(roles[-1][1]) if roles else None
+
+    ranks = {True: 0, None: 1, False: 2}
+    return ranks[server.first], ranks[is_named_primary]
+
+
+def _ports_differ(server: Server, other: Server) -> bool:
+    return bool(server.port and other.port) and server.port != other.port
 
 
 def _may_be_same(server: Server, other: Server) -> bool:
     """Return whether two servers without addresses may be the same, judging by their names."""
-    names, other_names = server.aliases.names, other.aliases.names
-    return not (names and other_names) or bool({*names} & {*other_names})
+    names = set(server.aliases.names)
+    other_names = set(other.aliases.names)
+    if not names or not other_names:
+        return True
+    return not names.isdisjoint(other_names)
 
 
 def _are_distinct(first: Server, other: Server) -> bool:
     """Return whether two servers certainly differ, by address, name or role."""
-    kinds = [{is_address(word) for word in server.addresses} for server in (first, other)]
-    roles = {first.first, other.first} == {True, False}
-    return roles or bool(kinds[0] & kinds[1])
+    have_opposite_roles = {first.first, other.first} == {True, False}
+
+    # An IP address cannot be compared with a name.
+    kinds = {is_address(word) for word in first.addresses}
+    other_kinds = {is_address(word) for word in other.addresses}
+    return have_opposite_roles or not kinds.isdisjoint(other_kinds)

@@ -60,7 +60,8 @@ class AssumedFix:
 
 def describe_reading(read: Iterable[str], guessed: Iterable[str]) -> str:
     """Format the "Read as: ... Guessed: ..." line shown above results from configuration files."""
-    programs, guesses = "; ".join(read) or "no data store servers", "; ".join(guessed)
+    programs = "; ".join(read) or "no data store servers"
+    guesses = "; ".join(guessed)
     return f"Read as: {programs}. Guessed: {guesses}." if guesses else f"Read as: {programs}."
 
 

@@ -75,20 +75,26 @@ def syntax_error(error: Exception, last: Mark, text: str) -> SpecError:
         )
     if not isinstance(error, MarkedYAMLError) or mark is None:
         return last.error(f"invalid YAML after this position: {_collapse_whitespace(str(error))}")
-    context, problem = error.context or "", error.problem or ""
+
+    context = error.context or ""
+    problem = error.problem or ""
     message = _describe_problem(problem)
     line = text.splitlines()[mark.line] if "\\t" in problem else ""
     if line[: mark.column].strip():
         message = "a tab is not allowed here; use a space"
+
     if unclosed := _describe_unclosed(context, problem, mark):
         # Point to the opening bracket or quote, not to where parsing failed.
-        mark, message = error.context_mark, unclosed
+        mark = error.context_mark
+        message = unclosed
     return SpecError(last.source, mark.line + 1, mark.column + 1, message)
 
 
 def _line_and_column(text: str, offset: int) -> tuple[int, int]:
     before = text[:offset]
-    return before.count("\n") + 1, offset - (before.rfind("\n") + 1) + 1
+    line = before.count("\n") + 1
+    column = offset - before.rfind("\n")
+    return line, column
 
 
 def _describe_unclosed(context: str, problem: str, mark: Any) -> str:

@@ -52,9 +52,14 @@ def time_setting(
 def read_time(text: str, unit: str) -> float | None:
     """Convert a number with an optional unit to seconds; None if it is invalid."""
     match = _TIME.fullmatch(text.strip().lower())
-    if match is None or (match[2] or unit) not in _SECONDS:
+    if match is None:
         return None
-    return float(match[1]) * _SECONDS[match[2] or unit]
+
+    number, suffix = match.groups()
+    unit_s = _SECONDS.get(suffix or unit)
+    if unit_s is None:
+        return None
+    return float(number) * unit_s
 
 
 def format_seconds(value_s: float) -> str:
@@ -80,7 +85,9 @@ def _warn_invalid(line: Directive, kind: str) -> None:
     """
     if _TEMPLATE_VALUE.fullmatch(line.value):
         return
-    mark, name = line.mark, " ".join(line.words[:-1][:2])
+
+    mark = line.mark
+    name = " ".join(line.words[:-1][:2])
     warnings.warn(
         f"{mark.source}:{mark.line}: '{name}' is not a {kind}; using its default", stacklevel=4
     )

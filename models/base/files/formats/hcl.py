@@ -44,32 +44,48 @@ def read_hcl(text: str, name: str, *, unescape: bool = False) -> Directive:
     tokens = [*islice(_tokenize(text, name, unescape=unescape), _MAX_TOKENS + 1)]
     if len(tokens) > _MAX_TOKENS:
         raise tokens[-1].mark.error(f"more than {_MAX_TOKENS:,} tokens")
-    reader = _Reader(tokens, Mark(name, 1, 1))
+
+    start = Mark(name, 1, 1)
+    reader = _Reader(tokens, start)
     if brace := reader.accept("{"):
-        return Directive((), brace.mark, tuple(reader.parse_body("}", 1)))
-    return Directive((), Mark(name, 1, 1), tuple(reader.parse_body("", 1)))
+        return Directive((), brace.mark, tuple(reader.parse_body(end="}", depth=1)))
+    return Directive((), start, tuple(reader.parse_body(end="", depth=1)))
 
 
 def _tokenize(text: str, name: str, *, unescape: bool) -> Iterator[_Token]:
-    offset, line, line_start = 0, 1, 0
+    offset = 0
+    line = 1
+    line_start = 0
     while offset < len(text):
         match = _TOKEN.match(text, offset)
         mark = Mark(name, line, offset - line_start + 1)
         if match is None:
             raise mark.error("not valid HCL or JSON here; check quotes and brackets")
+
         kind = match.lastgroup or ""
-        if kind != "space":
-            words = match["text"][1:-1] if kind == "text" else match[kind]
-            if unescape and kind == "text" and "\\" in words:
-                with contextlib.suppress(ValueError):
-                    words = json.loads(match["text"]).encode(errors="replace").decode()
-            yield _Token(kind, words, mark)
-        if breaks := match.group().count("\n"):
-            line, line_start = line + breaks, text.rfind("\n", 0, match.end()) + 1
+        if kind == "text":
+            yield _Token(kind, _unquote(match[kind], unescape=unescape), mark)
+        elif kind != "space":
+            yield _Token(kind, match[kind], mark)
+
         offset = match.end()
+        if line_breaks := match.group().count("\n"):
+            line += line_breaks
+            line_start = text.rfind("\n", 0, offset) + 1
+
+
+def _unquote(literal: str, *, unescape: bool) -> str:
+    """Return the content of a string literal; as written if it is not valid JSON."""
+    if unescape and "\\" in literal:
+        with contextlib.suppress(ValueError):
+            decoded: str = json.loads(literal)
+            return decoded.encode(errors="replace").decode()
+    return literal[1:-1]
 
 
 class _Reader:
+    """A recursive-descent parser. ``tokens`` is a stack, with the next token last."""
+
     def __init__(self, tokens: list[_Token], start: Mark) -> None:
         self.tokens = tokens[::-1]
         self.mark = start
@@ -91,12 +107,13 @@ class _Reader:
 
     def parse_body(self, end: str, depth: int) -> Iterator[Directive]:
         """Yield the settings up to a closing bracket."""
-        if depth > _MAX_DEPTH:
-            raise self.mark.error(f"nested more than {_MAX_DEPTH} deep")
+        self._check_depth(depth)
         while True:
             while self.accept(","):
                 pass
-            if (end and self.accept(end)) or (not end and not self.tokens):
+
+            is_finished = self.accept(end) is not None if end else not self.tokens
+            if is_finished:
                 return
             yield from self.parse_setting(depth)
 
@@ -124,14 +141,22 @@ class _Reader:
         token = self.next_token()
         if token is None or (token.text in ("}", "]", ",", "=", ":") and token.kind == "sign"):
             raise self.mark.error("a value is missing here")
+
         if token.kind != "sign":
             yield Directive((name, token.text) if token.text else (name,), mark)
         elif token.text == "{":
             yield Directive((name,), mark, tuple(self.parse_body("}", depth + 1)))
         else:
-            if depth > _MAX_DEPTH:
-                raise self.mark.error(f"nested more than {_MAX_DEPTH} deep")
-            while not self.accept("]"):
-                if not self.accept(","):
-                    item_mark = self.tokens[-1].mark if self.tokens else self.mark
-                    yield from self.parse_value(name, item_mark, depth + 1)
+            yield from self._parse_list(name, depth)
+
+    def _parse_list(self, name: str, depth: int) -> Iterator[Directive]:
+        self._check_depth(depth)
+        while not self.accept("]"):
+            if self.accept(","):
+                continue
+            item_mark = self.tokens[-1].mark if self.tokens else self.mark
+            yield from self.parse_value(name, item_mark, depth + 1)
+
+    def _check_depth(self, depth: int) -> None:
+        if depth > _MAX_DEPTH:
+            raise self.mark.error(f"nested more than {_MAX_DEPTH} deep")

@@ -32,19 +32,19 @@ def read_lines(text: str, name: str) -> Directive:
 
 def read_hosts(text: str, name: str) -> Directive:
     """Parse ``/etc/hosts``, which has an address and its names on each line (hosts(5))."""
-    entries = (
-        (mark, split_line(line, mark, comments=True)) for mark, line in numbered_lines(text, name)
-    )
-    return Directive(
-        (), Mark(name, 1, 1), tuple(Directive(tuple(words), mark) for mark, words in entries)
-    )
+    entries = []
+    for mark, line in numbered_lines(text, name):
+        words = split_line(line, mark, comments=True)
+        entries.append(Directive(tuple(words), mark))
+    return Directive((), Mark(name, 1, 1), tuple(entries))
 
 
 def numbered_lines(text: str, name: str) -> Iterator[tuple[Mark, str]]:
     """Yield each non-empty line, stripped, with its position."""
     for number, line in enumerate(text.split("\n"), 1):
         if stripped := line.strip():
-            yield Mark(name, number, len(line) - len(line.lstrip()) + 1), stripped
+            indentation = len(line) - len(line.lstrip())
+            yield Mark(name, number, indentation + 1), stripped
 
 
 def split_line(line: str, mark: Mark, *, comments: bool) -> list[str]:
@@ -53,7 +53,9 @@ def split_line(line: str, mark: Mark, *, comments: bool) -> list[str]:
     Raises SpecError for an unclosed quote. The message omits the line, which may hold a password.
     """
     if not _QUOTING.search(line):
-        return (line.partition("#")[0] if comments else line).split() or [""]
+        content = line.partition("#")[0] if comments else line
+        return content.split() or [""]
+
     try:
         return shlex.split(line, comments=comments) or [""]
     except ValueError:

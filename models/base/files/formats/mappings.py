@@ -35,24 +35,29 @@ def read_yaml(text: str, name: str) -> Directive:
 
 def exceeds_limit(node: Any, name: str) -> bool:
     """Return whether a YAML node is too large with its aliases expanded; if so, refuse the file."""
-    pending, count = [node], 0
+    pending = [node]
+    count = 0
     while pending and count <= _MAX_VALUES:
         node = pending.pop()
         if node.id == "mapping":
             pending += (child for pair in node.value for child in pair if child.id != "scalar")
         elif node.id == "sequence":
             pending += (child for child in node.value if child.id != "scalar")
-        count += 0 if node.id == "scalar" else len(node.value)
-    if count > _MAX_VALUES:
-        refuse_file(
-            SpecError(name, 0, 0, f"more than {_MAX_VALUES:,} values once aliases are expanded")
-        )
-    return count > _MAX_VALUES
+        if node.id != "scalar":
+            count += len(node.value)
+
+    if count <= _MAX_VALUES:
+        return False
+
+    reason = f"more than {_MAX_VALUES:,} values once aliases are expanded"
+    refuse_file(SpecError(name, 0, 0, reason))
+    return True
 
 
 def expanded_size(value: object, limit: int) -> int:
     """Count the items and characters of nested lists and dicts; stop once above ``limit``."""
-    pending, size = [value], 0
+    pending = [value]
+    size = 0
     while pending and size <= limit:
         value = pending.pop()
         if isinstance(value, dict | list | tuple):
@@ -80,10 +85,12 @@ def read_documents(
 
     if text.lstrip().startswith("{"):
         return [read_hcl("\n" * line_offset + text, name, unescape=True)]
+
     top = Mark(name, line_offset + 1, 1)
     if len(text) > MAX_CHARACTERS:
         reason = f"the file has {len(text):,} characters; the limit for YAML is {MAX_CHARACTERS:,}"
         raise SpecError(name, 0, 0, reason)
+
     builder = _Builder(name, line_offset, exact=exact)
     try:
         return [
@@ -94,8 +101,8 @@ def read_documents(
     except MarkedYAMLError as error:
         position = error.problem_mark or error.context_mark
         mark = Mark(name, line_offset + position.line + 1, position.column + 1) if position else top
-        tab = "\\t" in (error.problem or "")
-        hint = "use spaces, not tabs" if tab else "check indentation, brackets and quotes"
+        has_tab = "\\t" in (error.problem or "")
+        hint = "use spaces, not tabs" if has_tab else "check indentation, brackets and quotes"
         space_error = no_break_space_error("\n" * line_offset + text, name)
         raise space_error or mark.error(f"not valid YAML here; {hint}") from None
     except YAMLError:
@@ -108,14 +115,18 @@ class _Builder:
     """A converter from YAML nodes to directives, with a limit on their number."""
 
     def __init__(self, name: str, line_offset: int, *, exact: bool) -> None:
-        self.name, self.offset, self.exact = name, line_offset, exact
+        self.name = name
+        self.offset = line_offset
+        self.exact = exact
         self.remaining = _MAX_VALUES
 
     def entries(self, node: Any) -> Iterator[Directive]:
+        """Yield the directives of a mapping, including those merged in with ``<<``."""
         defined = {key.value for key, _ in node.value if key.id == "scalar"}
         for key, value in node.value:
             if key.id != "scalar":
                 continue
+
             if key.value == "<<":
                 merged = value.value if value.id == "sequence" else [value]
                 for mapping in merged:  # an earlier mapping overrides a later one
@@ -130,8 +141,10 @@ class _Builder:
         self.remaining -= 1
         if self.remaining < 0:
             raise mark.error(f"more than {_MAX_VALUES:,} values once aliases are expanded")
+
         if self.exact and node.tag in _COMPOSE_TAGS:
             yield Directive((key, str(node.tag)), mark)
+
         if self.exact and node.tag == "tag:yaml.org,2002:null":
             yield Directive((key, "null"), mark)
         elif self.exact and node.id == "sequence" and not node.value:

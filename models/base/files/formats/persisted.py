@@ -21,19 +21,31 @@ def read_persisted(text: str, name: str) -> Directive:
     except (json.JSONDecodeError, RecursionError) as error:
         line = getattr(error, "lineno", 1)
         raise SpecError(name, line, 1, "not valid JSON") from None
+
     options = []
     for variable, value in variables:
-        preceding_text = text[: text.index(json.dumps(variable))]
-        line = preceding_text.count("\n") + 1
-        mark = Mark(name, line, len(preceding_text) - preceding_text.rfind("\n"))
+        mark = _locate_key(variable, text, name)
         key = variable.lower().replace("_", "-")
         options.append(Directive((key, value) if value else (key,), mark))
+
     start = Mark(name, 1, 1)
-    return Directive((), start, (Directive(("mysqld",), start, tuple(options)),))
+    section = Directive(("mysqld",), start, inside=tuple(options))
+    return Directive((), start, inside=(section,))
+
+
+def _locate_key(key: str, text: str, name: str) -> Mark:
+    preceding_text = text[: text.index(json.dumps(key))]
+    line = preceding_text.count("\n") + 1
+    column = len(preceding_text) - preceding_text.rfind("\n")
+    return Mark(name, line, column)
 
 
 def _values(group: Any) -> Iterator[tuple[str, str]]:
-    for name, entry in group.items() if isinstance(group, dict) else ():
+    """Yield the name and value of each variable, at any depth."""
+    if not isinstance(group, dict):
+        return
+
+    for name, entry in group.items():
         if isinstance(entry, dict) and "Value" in entry:
             yield name, str(entry["Value"])
         else:

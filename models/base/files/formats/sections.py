@@ -57,11 +57,15 @@ def _join_continuations(lines: Iterable[tuple[Mark, str]]) -> Iterator[tuple[Mar
     for mark, line in lines:
         if line[0] in "#;":
             continue
+
         start, prefix = pending or (mark, "")
         logical_line = f"{prefix}{line}"
-        pending = (start, f"{logical_line[:-1].rstrip()} ") if line.endswith("\\") else None
-        if pending is None:
+        if line.endswith("\\"):
+            pending = (start, f"{logical_line[:-1].rstrip()} ")
+        else:
+            pending = None
             yield start, logical_line
+
     if pending is not None:
         yield pending
 
@@ -72,20 +76,33 @@ def _parse_sections(lines: Iterable[tuple[Mark, str]], name: str) -> Directive:
     for mark, line in lines:
         if line[:1] in ("", "#", ";"):
             continue
+
         if line[0] == "[":
-            heading = Directive((line[1:].partition("]")[0].strip().lower(),), mark)
+            title = line[1:].partition("]")[0].strip().lower()
+            heading = Directive((title,), mark)
             sections.append((heading, []))
         elif line[0] == "!":  # an include, which has sections of its own
-            sections.append((Directive(tuple(line.split(maxsplit=1)), mark), []))
+            include = Directive(tuple(line.split(maxsplit=1)), mark)
+            sections.append((include, []))
         else:
-            if sections[-1][0].words[0].startswith("!"):
-                sections.append((heading, []))
-            key, _, value = line.partition("=")
-            value = value.strip().strip("\"'")
-            key = (key.split() or [""])[0]
-            option = Directive((key, value) if value else (key,), mark)
-            sections[-1][1].append(normalise_option(option))
+            last_heading, options = sections[-1]
+            follows_include = last_heading.words[0].startswith("!")
+            if follows_include:
+                options = []
+                sections.append((heading, options))
+            options.append(_parse_option(line, mark))
+
     return build_sections(sections, name)
+
+
+def _parse_option(line: str, mark: Mark) -> Directive:
+    """Parse ``key = value``, or a key without a value."""
+    left, _, right = line.partition("=")
+    key = left.split()[0] if left.strip() else ""
+    value = right.strip().strip("\"'")
+
+    words = (key, value) if value else (key,)
+    return normalise_option(Directive(words, mark))
 
 
 def build_sections(

@@ -19,7 +19,8 @@ class _LocatedDict(dict[str, Any]):
 
 class _Constructor(SafeConstructor):
     def construct_located(self, node: Any) -> Iterator[dict[str, Any]]:
-        yield (mapping := _LocatedDict())
+        mapping = _LocatedDict()
+        yield mapping
         mapping.line = node.start_mark.line + 1
         mapping.update(self.construct_mapping(node))
 
@@ -35,7 +36,10 @@ def load(text: str, name: str) -> Any:
     Return None if the text is invalid, or is refused because its aliases expand too far.
     """
     yaml = YAML(typ="safe", pure=True)
-    yaml.Constructor, yaml.version, yaml.allow_duplicate_keys = _Constructor, (1, 1), True
+    yaml.Constructor = _Constructor
+    yaml.version = (1, 1)
+    yaml.allow_duplicate_keys = True
+
     try:
         with warnings.catch_warnings(action="ignore"):
             node = yaml.compose(text)
