@@ -41,8 +41,10 @@ def evaluate(
     for connectives, combine in ((("||", "-o"), logical_or), (("&&", "-a"), logical_and)):
         for index, word in enumerate(words):
             if index > 0 and word in connectives:
-                halves = words[:index], words[index + 1 :]
-                return combine(*(evaluate(half, exists, variables) for half in halves))
+                first = evaluate(words[:index], exists, variables)
+                second = evaluate(words[index + 1 :], exists, variables)
+                return combine(first, second)
+
     match words:
         case ["!", *rest]:
             return logical_not(evaluate(rest, exists, variables))
@@ -56,16 +58,24 @@ def evaluate(
             return fnmatchcase(left, right) == (comparison != "!=")
         case [left, "=~", pattern]:
             return _matches(left, pattern, variables)
-        case [left, comparison, right] if comparison in _NUMERIC and all(
-            map(_NUMBER.fullmatch, (left, right))
-        ):
-            return bool(getattr(operator, comparison[1:])(int(left), int(right)))
+        case [left, comparison, right] if comparison in _NUMERIC:
+            return _compare_numbers(left, comparison, right)
     return any(words) if len(words) < 2 else None
 
 
-def _matches(text: str, pattern: str, variables: dict[str, list[str]]) -> bool | None:
-    if (compiled := compile_pattern(pattern)) is None:
+def _compare_numbers(left: str, comparison: str, right: str) -> bool | None:
+    if not (_NUMBER.fullmatch(left) and _NUMBER.fullmatch(right)):
         return None
+
+    compare = getattr(operator, comparison.removeprefix("-"))
+    return bool(compare(int(left), int(right)))
+
+
+def _matches(text: str, pattern: str, variables: dict[str, list[str]]) -> bool | None:
+    compiled = compile_pattern(pattern)
+    if compiled is None:
+        return None
+
     match = compiled.search(text[:MAX_WORDS])
     variables["BASH_REMATCH"] = [match[0], *match.groups("")] if match else []
     return match is not None

@@ -82,14 +82,19 @@ def unescape(text: str) -> str:
 
 def compile_pattern(pattern: str, *, extended: bool = True) -> re.Pattern[str] | None:
     """Compile a POSIX regular expression; None if it is invalid or could be very slow to match."""
+    pattern = pattern.replace("[[:space:]]", r"\s")
     # The dollar sign of a placeholder is not an anchor.
-    pattern = re.sub(r"(?<!\\)\$(?=[\w{])", r"\\$", pattern.replace("[[:space:]]", r"\s"))
+    pattern = re.sub(r"(?<!\\)\$(?=[\w{])", r"\\$", pattern)
     if not extended:  # in a basic expression, these characters are special only if escaped
         pattern = re.sub(r"\\?[(){}+?|]", lambda match: match[0][1:] or f"\\{match[0]}", pattern)
+
     repeats_group = re.search(r"\)[*+{]", pattern)
     wildcards = re.findall(r"\.[*+]", pattern)
-    if repeats_group or len(wildcards) > 3 or re.search(r"\[:\w+:\]|\\[<>]", pattern):
+    may_be_slow = repeats_group or len(wildcards) > 3
+    has_unsupported_syntax = re.search(r"\[:\w+:\]|\\[<>]", pattern)
+    if may_be_slow or has_unsupported_syntax:
         return None
+
     try:
         with warnings.catch_warnings():
             warnings.simplefilter("ignore")
@@ -101,11 +106,17 @@ def compile_pattern(pattern: str, *, extended: bool = True) -> re.Pattern[str] |
 def _trim(value: str, action: str, pattern: str) -> str:
     """Remove a matching prefix (``#``) or suffix (``%``); ``##`` and ``%%`` remove the longest."""
     lengths = range(min(len(value), MAX_WORDS) + 1)
-    for length in reversed(lengths) if action in ("##", "%%") else lengths:
+    if action in ("##", "%%"):
+        lengths = lengths[::-1]
+
+    for length in lengths:
         if action.startswith("#"):
-            removed, rest = value[:length], value[length:]
+            removed = value[:length]
+            rest = value[length:]
         else:
-            rest, removed = value[: len(value) - length], value[len(value) - length :]
+            suffix_start = len(value) - length
+            removed = value[suffix_start:]
+            rest = value[:suffix_start]
         if fnmatchcase(removed, pattern):
             return rest
     return value
@@ -125,7 +136,8 @@ class Expander:
     """
 
     def __init__(self, variables: dict[str, list[str]], output: Callable[[str], str]) -> None:
-        self.variables, self.output = variables, output
+        self.variables = variables
+        self.output = output
         self.in_condition = False
         self.mark = Mark("", 1, 1)
         self.gaps: dict[str, Gap] = {}
@@ -134,22 +146,32 @@ class Expander:
 
     def take_gap(self) -> Gap | None:
         """Return ``gap``, and reset it."""
-        gap, self.gap = self.gap, None
+        gap = self.gap
+        self.gap = None
         return gap
 
     def expand_words(self, source: str) -> list[str]:
         """Expand one word of a command into zero or more words."""
-        if (braces := _BRACES.search(source)) and not re.search("['\"]", source[: braces.start()]):
-            if braces["items"]:
-                items = braces["items"].split(",")
-            else:
-                numbers = range(int(braces["first"]), int(braces["last"]) + 1)
-                items = [str(number) for number in numbers[:MAX_WORDS]]
-            tails = self.expand_words(source[braces.end() :]) or [""]
-            head = self.expand_word(source[: braces.start()])
-            return [*islice((head + item + tail for item in items for tail in tails), MAX_WORDS)]
+        braces = _BRACES.search(source)
+        if braces and not re.search("['\"]", source[: braces.start()]):
+            return self._expand_braces(source, braces)
+
         fields = "".join(self._expand_parts(source)).split(_SEPARATOR)
-        return [field.replace(_QUOTED, "") for field in fields if field][:MAX_WORDS]
+        words = [field.replace(_QUOTED, "") for field in fields if field]
+        return words[:MAX_WORDS]
+
+    def _expand_braces(self, source: str, braces: re.Match[str]) -> list[str]:
+        """Expand a word that contains ``{a,b}`` or ``{1..3}``."""
+        if braces["items"]:
+            items = braces["items"].split(",")
+        else:
+            numbers = range(int(braces["first"]), int(braces["last"]) + 1)
+            items = [str(number) for number in numbers[:MAX_WORDS]]
+
+        tails = self.expand_words(source[braces.end() :]) or [""]
+        head = self.expand_word(source[: braces.start()])
+        words = (head + item + tail for item in items for tail in tails)
+        return list(islice(words, MAX_WORDS))
 
     def expand_word(self, source: str) -> str:
         """Expand a word that is not split, as in an assignment."""
@@ -159,13 +181,15 @@ class Expander:
         """Yield the expanded pieces of a word, marked up with ``_SEPARATOR`` and ``_QUOTED``."""
         for match in _IN_WORD.finditer(source):
             if match["single"] is not None:
-                yield _QUOTED + (unescape(match["single"]) if match["dollar"] else match["single"])
+                text = unescape(match["single"]) if match["dollar"] else match["single"]
+                yield _QUOTED + text
             elif match["double"] in ("$@", "${@}") and self.variables.get("@") == []:
                 continue
             elif match["double"] is not None:
                 yield _QUOTED + self._substitute_all(match["double"], '$`\\"')
             elif (plain := match["plain"] or match["escaped"]) is not None:
-                yield "" if match[0] == "\\\n" else plain
+                is_line_continuation = match[0] == "\\\n"
+                yield "" if is_line_continuation else plain
             else:
                 yield re.sub(r"\s+", _SEPARATOR, self._substitute(match))
 
@@ -175,7 +199,8 @@ class Expander:
 
     def _substitute_all(self, source: str, escapable: str) -> str:
         def replacement(match: re.Match[str]) -> str:
-            if (escaped := match["escaped"]) is None:
+            escaped = match["escaped"]
+            if escaped is None:
                 return self._substitute(match)
             if escaped == "\n":
                 return ""
@@ -184,39 +209,54 @@ class Expander:
         return _IN_TEXT.sub(replacement, source)
 
     def _substitute(self, match: re.Match[str]) -> str:
-        if (group := match["group"] or "").startswith("((") and group.endswith("))"):
+        group = match["group"] or ""
+        is_arithmetic = group.startswith("((") and group.endswith("))")
+        if is_arithmetic:
             number = self.evaluate_arithmetic(group[2:-2])
             return "${number}" if number is None else str(number)
+
         if group or match["command"] is not None:
             return self.output(group[1:-1] or match["command"] or "")
+
         value = self._expand_parameter(match["name"] or match["braced"] or "")
         return value if len(value) < _MAX_CHARACTERS else "${value}"
 
     def _expand_parameter(self, source: str) -> str:
         """Expand the contents of ``${...}``."""
-        if not (parts := _PARAMETER.fullmatch(source)):
+        parts = _PARAMETER.fullmatch(source)
+        if parts is None:
             return "${value}"
+
         prefix, name, index, action, operand = parts.groups()
         values = self._select_values(name, index)
         self.gap = self.gaps.get("@" if name.isdecimal() else name, self.gap)
-        if prefix and values is not None:
-            if prefix == "#":
-                is_array = index in ("@", "*") or name in "@*"
-                return str(len(values if is_array else "".join(values)))
-            return _SEPARATOR.join(map(str, range(len(values)))) if index else "${value}"
+
+        # ${#name} is a length, and ${!name[@]} lists the indices of an array.
+        if prefix == "#" and values is not None:
+            is_array = index in ("@", "*") or name in "@*"
+            length = len(values) if is_array else len("".join(values))
+            return str(length)
+        if prefix == "!" and values is not None:
+            indices = (str(position) for position in range(len(values)))
+            return _SEPARATOR.join(indices) if index else "${value}"
+
+        # ${name:-default}, ${name:=default} and ${name:+alternative}.
         value = _SEPARATOR.join(values or ())
         is_set = bool(value if action.startswith(":") else values)
         if action.endswith(("-", "=")):
             if values is None and not self.in_condition:
                 self.gap = self.unset_gap or self.gap
-            value = value if is_set else self.expand_word(operand)
+            if not is_set:
+                value = self.expand_word(operand)
             if action.endswith("="):
                 self.variables[name] = [value]
             return value
         if action.endswith("+"):
             return self.expand_word(operand) if is_set else ""
+
         if values is None:
             return "" if self.in_condition and name[0].isalpha() else f"${{{name}}}"
+
         is_pattern = action.startswith("/") and re.match(r"[#%]|[^/]*[*?\[]", operand)
         if is_pattern or (operand and not action):
             self.gap = unevaluated_gap(f"${{{name}{action}...}}", self.mark, SCRIPT_REMEDY)
@@ -225,12 +265,16 @@ class Expander:
     def _select_values(self, name: str, index: str | None) -> list[str] | None:
         """Return the selected items of a variable; None if it is not set."""
         if name.isdecimal() and name != "0":
-            name, index = "@", str(int(name[:9]) - 1)
+            index = str(int(name[:9]) - 1)
+            name = "@"
+
         values = self.variables.get("@" if name in "*#" else name)
-        if values is None or index in ("@", "*") or (index is None and name in "@*"):
+        selects_all = index in ("@", "*") or (index is None and name in "@*")
+        if values is None or selects_all:
             return values
         if name == "#":
             return [str(len(values))]
+
         position = self.evaluate_arithmetic(index) if index else 0
         return None if position is None else values[position:][:1]
 
@@ -240,20 +284,27 @@ class Expander:
             old, _, new = operand.partition("/")
             count = -1 if action == "//" else 1
             return value.replace(self.expand_word(old) or _QUOTED, self.expand_word(new), count)
+
         if action == ":":
-            start, length = map(self.evaluate_arithmetic, f"{operand}:{len(value)}".split(":")[:2])
+            bounds = operand.split(":")
+            start = self.evaluate_arithmetic(bounds[0])
+            length = self.evaluate_arithmetic(bounds[1]) if len(bounds) > 1 else len(value)
             return value[start:][:length]
+
         pattern = self.expand_word(operand)
         return _trim(value, action, pattern) if action.startswith(("#", "%")) else value
 
     def evaluate_arithmetic(self, source: str) -> int | None:
         """Evaluate integer arithmetic, with assignments such as ``i++``; None if it is unknown."""
-        source = _INCREMENT.sub(r"\1\4\2\3=1", self.expand_text(source).strip())  # as i+=1 or i-=1
+        source = self.expand_text(source).strip()
+        source = _INCREMENT.sub(r"\1\4\2\3=1", source)  # as i+=1 or i-=1
+
         if assignment := _ASSIGNMENT.fullmatch(source):
             name, sign, rest = assignment.groups()
             number = self.evaluate_arithmetic(f"{name}{sign}({rest})" if sign else rest)
             self.variables[name] = [f"${{{name}}}" if number is None else str(number)]
             return number
+
         try:
             number = self._evaluate(ast.parse(source, mode="eval").body)
         except (SyntaxError, ValueError, LookupError, ZeroDivisionError, MemoryError):
@@ -270,5 +321,6 @@ class Expander:
                 self.gap = self.gaps.get(name, self.gap)
                 return int(self.variables[name][0])
             case ast.BinOp(left, action, right) | ast.Compare(left, [action], [right]):
-                return int(_OPERATORS[type(action)](self._evaluate(left), self._evaluate(right)))
+                operation = _OPERATORS[type(action)]
+                return int(operation(self._evaluate(left), self._evaluate(right)))
         raise ValueError

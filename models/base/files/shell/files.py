@@ -30,10 +30,12 @@ def lines_at(text: str, mark: Mark, *, numbered: bool = False) -> Text:
 
     With ``numbered``, the line numbers count up from ``mark`` instead.
     """
-    lines = enumerate(text.removesuffix("\n").split("\n"), mark.line)
-    return tuple(
-        Span(line, Mark(mark.source, number, 1) if numbered else mark) for number, line in lines
-    )
+    spans = []
+    lines = text.removesuffix("\n").split("\n")
+    for number, line in enumerate(lines, mark.line):
+        position = Mark(mark.source, number, 1) if numbered else mark
+        spans.append(Span(line, position))
+    return tuple(spans)
 
 
 def join_lines(lines: Text) -> str:
@@ -43,9 +45,9 @@ def join_lines(lines: Text) -> str:
 
 def taint_lines(lines: Text, gap: Gap | None) -> Text:
     """Return the lines with a gap attached to each."""
-    return (
-        lines if gap is None else tuple(Span(text, attach_gap(mark, gap)) for text, mark in lines)
-    )
+    if gap is None:
+        return lines
+    return tuple(Span(text, attach_gap(mark, gap)) for text, mark in lines)
 
 
 def is_below(path: str, directory: str) -> bool:
@@ -106,26 +108,33 @@ class Files:
 
     def list_directory(self, directory: str) -> list[str]:
         """List the paths directly in a directory."""
-        real = filter(os.path.isdir, self.real_paths(directory))
-        names = (
-            name for source in real if os.access(source, os.R_OK) for name in os.listdir(source)
-        )
-        listed = (posixpath.join(directory, name) for name in names)
-        in_memory = (*self.written, *(target for target, _ in self.mounts))
-        return sorted(
-            {*listed, *(path for path in in_memory if posixpath.dirname(path) == directory)}
-        )
+        paths: set[str] = set()
+        for source in self.real_paths(directory):
+            if os.path.isdir(source) and os.access(source, os.R_OK):
+                paths.update(posixpath.join(directory, name) for name in os.listdir(source))
+
+        mount_points = [target for target, _ in self.mounts]
+        for path in (*self.written, *mount_points):
+            if posixpath.dirname(path) == directory:
+                paths.add(path)
+        return sorted(paths)
 
     def paths(self) -> list[str]:
         """List the written and mounted files, and the direct contents of mounted directories."""
-        if (count := len(self.mounts)) not in self._listed:  # mounts are only ever added
-            below = {
-                path: None
-                for target, _ in self.mounts
-                for path in (target, *self.list_directory(target))
-            }
-            self._listed[count] = [path for path in below if self._is_real_file(path)]
-        return [*dict.fromkeys((*self._listed[count], *self.written))]
+        # Mounts are only ever added, so their number serves as the cache key.
+        mount_count = len(self.mounts)
+        if mount_count not in self._listed:
+            self._listed[mount_count] = self._list_mounted_files()
+
+        paths = [*self._listed[mount_count], *self.written]
+        return list(dict.fromkeys(paths))
+
+    def _list_mounted_files(self) -> list[str]:
+        paths = []
+        for target, _ in self.mounts:
+            paths.append(target)
+            paths.extend(self.list_directory(target))
+        return [path for path in dict.fromkeys(paths) if self._is_real_file(path)]
 
     def find(self, path: str) -> str:
         """Return ``path`` if it exists; otherwise the only file with the same base name, or "".
@@ -135,7 +144,10 @@ class Files:
         """
         if path in self.written or self._is_real_file(path):
             return path
-        same_name = [other for other in self.paths() if other.endswith(path[path.rfind("/") :])]
-        if len({next(self.real_paths(other), other) for other in same_name}) == 1:
+
+        suffix = path[path.rfind("/") :]
+        same_name = [other for other in self.paths() if other.endswith(suffix)]
+        distinct_files = {next(self.real_paths(other), other) for other in same_name}
+        if len(distinct_files) == 1:
             return same_name[0]
         return ""

@@ -13,7 +13,13 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 
 from sengu.models.base.files.errors import Mark
 from sengu.models.base.files.gaps import Gap, attach_gap
-from sengu.models.base.files.shell.control_flow import MAX_LINES, ControlFlow, Jump, node_text
+from sengu.models.base.files.shell.control_flow import (
+    MAX_LINES,
+    ControlFlow,
+    Jump,
+    field_text,
+    node_text,
+)
 from sengu.models.base.files.shell.expansion import is_known
 from sengu.models.base.files.shell.files import (
     Files,
@@ -63,17 +69,25 @@ class Shell(ControlFlow):
 
     def read(self, files: Sequence[str], stdin: Text = ()) -> Text | None:
         """Return the lines of these files, or else standard input; None if all are missing."""
-        self.inspected.update(map(self.path, files))
-        texts = [self.files.get(self.files.find(self.path(file))) for file in files]
-        if files and all(text is None for text in texts):
+        if not files:
+            return tuple(stdin)
+
+        paths = [self.path(file) for file in files]
+        self.inspected.update(paths)
+        texts = [self.files.get(self.files.find(path)) for path in paths]
+        existing = [text for text in texts if text is not None]
+        if not existing:
             return None
-        return tuple(line for text in texts or [stdin] for line in text or ())
+        return tuple(line for text in existing for line in text)
 
     def write(self, file: str, text: Text, *, append: bool = False) -> None:
         """Write a file of the in-memory file system."""
-        if (path := self.path(file)).startswith("/dev/"):
+        path = self.path(file)
+        if path.startswith("/dev/"):
             return
-        if not (self.gap or any(is_below(path, other) for other in self.inspected)):
+
+        is_blind = not self.gap and not any(is_below(path, other) for other in self.inspected)
+        if is_blind:
             self.blind_writes.append(BlindWrite(path, self._mark, text, append))
 
         old_lines = self.files.get(path) or ()
@@ -94,6 +108,7 @@ class Shell(ControlFlow):
         body = body or node.child_by_field_name("body")
         if body is not None and body.type == "list":  # the grammar binds a redirection too loosely
             return self._on_list(body, lambda last: self._on_redirected_statement(node, last))
+
         redirects = [child for child in node.named_children if child.type.endswith("_redirect")]
         if body is not None and body.type == "command":
             return self._on_command(body, redirects)
@@ -104,10 +119,43 @@ class Shell(ControlFlow):
     ) -> bool | None:
         """Call ``action`` with its input and output redirected."""
         inner = [child for redirect in redirects for child in redirect.named_children]
-        stdin, target, sign = self._stdin, "", ""
-        is_exec = any(re.match(r"exec *\d?>", node_text(node.parent)) for node in redirects)
-        for redirect in (*redirects, *(child for child in inner if child.type == "file_redirect")):
-            file = self.expander.expand_word(node_text(redirect.child_by_field_name("destination")))
+        inner_redirects = [child for child in inner if child.type == "file_redirect"]
+        stdin, target, appends = self._resolve_redirects(redirects + inner_redirects)
+
+        outer_unknown_outputs = self._unknown_outputs
+        self._unknown_outputs = []
+        result, output = self._capture_output(action, stdin)
+        gap = self._unknown_outputs[0] if self._unknown_outputs else None
+        self._unknown_outputs = outer_unknown_outputs
+
+        if target:
+            self.write(target, output, append=appends)
+            is_exec = any(re.match(r"exec *\d?>", node_text(node.parent)) for node in redirects)
+            if is_exec and gap is None:
+                gap = self.make_gap("exec with a redirection", hides_lines=True)
+            if gap:
+                self.files.taint(self.path(target), gap)
+        elif gap:
+            self._unknown_outputs.append(gap)
+
+        pipelines = [child for child in inner if child.type == "pipeline"]
+        for pipeline in pipelines:
+            self._on_pipeline(pipeline, output)
+        if not target and not pipelines:
+            self._stdout += output
+
+        for redirect in redirects:  # what follows `<<EOF &&`
+            self._evaluate_sequence(redirect.children_by_field_name("right"))
+        return result
+
+    def _resolve_redirects(self, redirects: Sequence[Node]) -> tuple[Text, str, bool]:
+        """Return the input, the output file (empty if none), and whether to append to it."""
+        stdin = self._stdin
+        target = ""
+        appends = False
+
+        for redirect in redirects:
+            file = self.expander.expand_word(field_text(redirect, "destination"))
             if redirect.type == "heredoc_redirect":
                 stdin = self._read_here_document(redirect)
             elif redirect.type == "herestring_redirect":
@@ -117,48 +165,39 @@ class Shell(ControlFlow):
             elif (kind := _redirect_operator(redirect)) == "<":
                 stdin = self.read([file]) or ()
             elif kind in (">", ">|", ">>", "&>", "&>>", ">&"):
-                target, sign = "/dev/fd" if kind == ">&" else file, kind
-        outer, self._unknown_outputs = self._unknown_outputs, []
-        result, output = self._capture_output(action, stdin)
-        unknown_outputs, self._unknown_outputs = self._unknown_outputs, outer
-        self._unknown_outputs += [] if target else unknown_outputs[:1]
-        if target:
-            self.write(target, output, append=sign.endswith(">>"))
-            if is_exec:
-                unknown_outputs.append(self.make_gap("exec with a redirection", hides_lines=True))
-            for gap in unknown_outputs[:1]:
-                self.files.taint(self.path(target), gap)
-        pipelines = [child for child in inner if child.type == "pipeline"]
-        for pipeline in pipelines:
-            self._on_pipeline(pipeline, output)
-        if not target and not pipelines:
-            self._stdout += output
-        for redirect in redirects:  # what follows `<<EOF &&`
-            self._evaluate_sequence(redirect.children_by_field_name("right"))
-        return result
+                target = "/dev/fd" if kind == ">&" else file
+                appends = kind.endswith(">>")
+
+        return stdin, target, appends
 
     def _read_here_document(self, node: Node) -> Text:
         parts = {child.type: child for child in node.children}
         body = parts.get("heredoc_body")
         if body is None:
             return ()
+
+        opening = node_text(parts.get("heredoc_start"))
+        delimiter = opening.strip("'\"\\")
+        is_quoted = re.search(r"['\"\\]", opening)
+
         # The grammar wrongly ends a here-document at any line that begins with the delimiter.
-        delimiter = node_text(parts.get("heredoc_start")).strip("'\"\\")
         rest = self._script[body.start_point.row :]
         lines = takewhile(lambda line: line.text.strip() != delimiter, rest)
-        is_quoted = re.search(r"['\"\\]", node_text(parts.get("heredoc_start")))
-        expand = str if is_quoted else self.expander.expand_text
+
         body_lines: list[Span] = []
-        for text, mark in lines:
+        for line in lines:
             self.expander.gap = None
-            expanded = expand(text.lstrip("\t") if "<<-" in parts else text)
-            body_lines += lines_at(expanded, attach_gap(mark, self.expander.gap))
+            text = line.text.lstrip("\t") if "<<-" in parts else line.text
+            if not is_quoted:
+                text = self.expander.expand_text(text)
+            body_lines += lines_at(text, attach_gap(line.mark, self.expander.gap))
         return tuple(body_lines)
 
     def _on_command(self, node: Node, redirects: Sequence[Node] = ()) -> bool | None:
         assignments = [child for child in node.children if child.type == "variable_assignment"]
         if not assignments:
             return self._run_command(node, redirects, ())
+
         with self.subshell():  # NAME=value applies to this command only
             result = self._run_command(node, redirects, assignments)
             unknown = {
@@ -175,52 +214,68 @@ class Shell(ControlFlow):
             words += redirect.children_by_field_name("argument")
             words += redirect.children_by_field_name("destination")[1:]
         spans = self._expand_words(words)
+
         self._evaluate_sequence(assignments)
-        self._exported |= {node_text(child.child_by_field_name("name")) for child in assignments}
+        self._exported.update(field_text(child, "name") for child in assignments)
+
         all_redirects = [*node.children_by_field_name("redirect"), *redirects]
-        return (
-            self._run_redirected(lambda: self.call(spans), all_redirects)
-            if all_redirects
-            else self.call(spans)
-        )
+        if all_redirects:
+            return self._run_redirected(lambda: self.call(spans), all_redirects)
+        return self.call(spans)
 
     def call(self, words: Sequence[Span]) -> bool | None:
         """Evaluate a command whose words are already expanded."""
         spans, host = unwrap(words)
         if not spans:
             return None
-        for word in words[: len(words) - len(spans)]:  # env NAME=value
-            if (variable := re.fullmatch(r"(\w+)=(.*)", word.text)) and not host:
-                self.assign(variable[1], [variable[2]], word.mark.gap)
-                self._exported.add(variable[1])
-        command = Command(tuple(spans), self._stdin, host or self._host, self.directory)
+        if not host:
+            wrapper_words = words[: len(words) - len(spans)]
+            self._export_assignments(wrapper_words)
+
+        command = Command(
+            spans=tuple(spans), stdin=self._stdin, host=host or self._host, directory=self.directory
+        )
         if command.name in self._functions:
             self._propagate_gap(command.spans[1:])
-            return self._enter(*self._functions[command.name], command.arguments)
+            body, script = self._functions[command.name]
+            return self._enter(body, script, command.arguments)
         if command.name in ("test", "true", "false", ":"):
             return self._test(command.arguments) if command.arguments else command.name != "false"
         if self._try_builtin(command):
             return None
+
         values = {name: " ".join(values) for name, values in self.variables.items()}
         command = replace(command, variables=values)
         if command.name in UTILITIES:
             self._run_utility(command)
         elif not self._try_script(command):
             self._record(command)
+
         if words[0].text == "exec":
             self._jump("exit")
         return None
+
+    def _export_assignments(self, words: Sequence[Span]) -> None:
+        """Set and export the variables of ``env NAME=value``."""
+        for word in words:
+            if assignment := re.fullmatch(r"(\w+)=(.*)", word.text):
+                name, value = assignment.groups()
+                self.assign(name, [value], word.mark.gap)
+                self._exported.add(name)
 
     def _propagate_gap(self, arguments: Sequence[Span]) -> None:
         """Propagate the gap of a call's arguments to the positional parameters."""
         gap = first_gap(arguments)
         self.expander.gaps.pop("@", None)
-        self.expander.gaps |= {"@": gap} if gap else {}
+        if gap:
+            self.expander.gaps["@"] = gap
 
     def _run_utility(self, command: Command) -> None:
         first, *others = command.spans
         gap = first_gap(reversed(command.spans))
-        command = replace(command, spans=(Span(first.text, attach_gap(first.mark, gap)), *others))
+        executable = Span(first.text, attach_gap(first.mark, gap))
+        command = replace(command, spans=(executable, *others))
+
         output = UTILITIES[command.name](self, command)
         if output is None:
             self._record_unknown_output(command)
@@ -233,15 +288,18 @@ class Shell(ControlFlow):
         if command.name in ("source", "."):
             self.expander.unset_gap = self.make_gap("a sourced file that was not found")
             return
+
         gap = self._record_unknown_output(command)
-        if not (command.host or _READ_ONLY_COMMANDS.fullmatch(command.name)):
+        may_edit_operands = not command.host and not _READ_ONLY_COMMANDS.fullmatch(command.name)
+        if may_edit_operands:
             for path in map(self.path, command.operands):
                 if self.files.get(path):
                     self.files.taint(path, gap)
 
     def _substitute_command(self, source: str) -> str:
         # Unknown output becomes a placeholder here, and reaches no redirection outside.
-        outer, self._unknown_outputs = self._unknown_outputs, []
+        outer = self._unknown_outputs
+        self._unknown_outputs = []
         text = super()._substitute_command(source)
         self._unknown_outputs = outer
         return text
@@ -270,7 +328,8 @@ class Shell(ControlFlow):
                 if codes in ([], ["0"]) or command.name != "exit":
                     self._jump(command.name)
             case "cd", [*_, directory]:
-                self.directory = self.path(directory) if is_known(directory) else self.directory
+                if is_known(directory):
+                    self.directory = self.path(directory)
             case "set", ["--", *arguments]:
                 self.assign("@", arguments, first_gap(command.spans))
             case "set", ["-a" | "+a" as flag] | ["-o" | "+o" as flag, "allexport"]:
@@ -291,6 +350,7 @@ class Shell(ControlFlow):
         """Evaluate ``sh -c``, ``source`` or a known script; return False for any other command."""
         if command.name.startswith("wait"):  # wait-for-it.sh: its arguments say what it starts
             return False
+
         is_shell = command.name in _SHELLS
         spans, script = _shell_operands(command) if is_shell else (command.spans, None)
         if script is None:
@@ -299,21 +359,30 @@ class Shell(ControlFlow):
             if not script or not (is_shell or _is_shell_script(path, script[0].text)):
                 return False
             self.variables.setdefault("0", [path])
-        is_sourced = command.name in ("source", ".", "eval")
-        outer_host, self._host = self._host, command.host
-        script = taint_lines(script, None if self.gap else first_gap(spans[:1]))
-        if is_sourced:
+
+        if not self.gap:
+            script = taint_lines(script, first_gap(spans[:1]))
+
+        outer_host = self._host
+        self._host = command.host
+        if command.name in ("source", ".", "eval"):
             self.run(script)
         else:
-            with self.subshell():
-                names = [name for name in self.variables if name[0].isalpha()]
-                self.expander.gaps = {
-                    name: gap for name in names if (gap := self.variable_gap(name))
-                }
-                self._propagate_gap(spans[1:])
-                self.run(script, [span.text for span in spans[1:]])
+            self._run_child_shell(script, arguments=spans[1:])
         self._host = outer_host
         return True
+
+    def _run_child_shell(self, script: Text, arguments: Sequence[Span]) -> None:
+        """Evaluate a script as a child process, in which unexported variables are uncertain."""
+        with self.subshell():
+            gaps = {}
+            for name in self.variables:
+                if name[0].isalpha() and (gap := self.variable_gap(name)):
+                    gaps[name] = gap
+            self.expander.gaps = gaps
+
+            self._propagate_gap(arguments)
+            self.run(script, [span.text for span in arguments])
 
 
 def taint_changed_lines(old_lines: Text, new_lines: Text, gap: Gap) -> Text:
@@ -322,14 +391,17 @@ def taint_changed_lines(old_lines: Text, new_lines: Text, gap: Gap) -> Text:
     Changed lines carry the gap. If lines were only removed, all the others carry it.
     """
     old = {line.text: line for line in old_lines}
-    if {line.text for line in new_lines} < old.keys():
+    has_only_removals = {line.text for line in new_lines} < old.keys()
+    if has_only_removals:
         return taint_lines(new_lines, replace(gap, hides_lines=True))
-    return tuple(old.get(line.text) or taint_lines((line,), gap)[0] for line in new_lines)
+
+    return tuple(old.get(line.text, line) for line in taint_lines(new_lines, gap))
 
 
 def _redirect_operator(redirect: Node) -> str:
     """Return the operator of a redirection; ``1>`` is the same as ``>``."""
-    return redirect.children[node_text(redirect.children[0]) == "1"].type
+    names_stdout = node_text(redirect.children[0]) == "1"
+    return redirect.children[1 if names_stdout else 0].type
 
 
 def _shell_operands(command: Command) -> tuple[tuple[Span, ...], Text | None]:
@@ -340,9 +412,13 @@ def _shell_operands(command: Command) -> tuple[tuple[Span, ...], Text | None]:
     operands = tuple(span for span in words if not span.text.startswith("-"))
     if not operands:
         return (), command.stdin
+    if inline_at is None:
+        return operands, None
+
     if command.name == "eval":
         operands = (Span(" ".join(command.arguments), command.mark),)
-    return operands, None if inline_at is None else lines_at(*operands[0])
+    script = operands[0]
+    return operands, lines_at(script.text, script.mark)
 
 
 def _is_shell_script(path: str, first_line: str) -> bool:

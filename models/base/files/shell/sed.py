@@ -33,22 +33,29 @@ _EDIT: Final = re.compile(
 
 def sed(shell: Shell, command: Command) -> Text | None:
     """Edit files or a stream. If a file's content is unknown, each replacement is appended."""
-    words, operands = command.arguments, [word for word in command.operands if word]
+    words = command.arguments
+    operands = [word for word in command.operands if word]
     scripts = [next_word for word, next_word in pairwise(words) if word == "-e"] or operands[:1]
     script = "\n".join(scripts)
     files = [word for word in operands if word not in scripts]
+
     flags = "".join(word for word in words if re.match(r"-\w|--in-place", word))
-    in_place, extended = "i" in flags, "r" in flags or "E" in flags
+    in_place = "i" in flags
+    extended = "r" in flags or "E" in flags
+
     inputs = [[file] for file in files] if in_place else [files]
     for targets in inputs:
-        text, paths = shell.read(targets, command.stdin), {*map(shell.path, targets)}
+        text = shell.read(targets, command.stdin)
+        paths = {shell.path(target) for target in targets}
         if text is None:
             shell.files.incomplete |= paths
+
         for edit in _EDIT.finditer(script):
             unedited = text or ()
             text = tuple(_apply_edit(unedited, edit, command.mark, extended=extended))
             if text == unedited and paths & shell.files.incomplete:
                 text += _new_text(edit, command.mark)
+
         if text and not _is_supported(script, flags, extended=extended):
             text = taint_lines(text, shell.make_gap("a sed script", hides_lines=True))
         if not in_place:
@@ -59,19 +66,24 @@ def sed(shell: Shell, command: Command) -> Text | None:
 
 def _is_supported(script: str, flags: str, *, extended: bool) -> bool:
     """Return whether all options, commands and patterns of a sed invocation are implemented."""
-    edits = [*_EDIT.finditer(script)]
-    patterns = (edit[part] or "" for edit in edits for part in ("address", "old"))
-    return (
-        re.fullmatch(r"(?:-[Eer]+|-[Er]*i[^-]*|--in-place[^-]*)*", flags) is not None
-        and not _EDIT.sub("", script).strip("; \n")
-        and all(compile_pattern(pattern, extended=extended) for pattern in patterns)
-    )
+    has_known_flags = re.fullmatch(r"(?:-[Eer]+|-[Er]*i[^-]*|--in-place[^-]*)*", flags)
+    unparsed_text = _EDIT.sub("", script).strip("; \n")
+    if not has_known_flags or unparsed_text:
+        return False
+
+    for edit in _EDIT.finditer(script):
+        for pattern in (edit["address"], edit["old"]):
+            if compile_pattern(pattern or "", extended=extended) is None:
+                return False
+    return True
 
 
 def _new_text(edit: re.Match[str], mark: Mark) -> Text:
     """Return the lines that an edit writes; none if they depend on the matched text."""
-    literal = re.sub(r"\\(\W)", r"\1", unescape(edit["new"] or edit["added"] or ""))
-    return () if "&" in literal or "\\" in literal else lines_at(literal, mark)
+    text = unescape(edit["new"] or edit["added"] or "")
+    literal = re.sub(r"\\(\W)", r"\1", text)
+    refers_to_match = "&" in literal or "\\" in literal
+    return () if refers_to_match else lines_at(literal, mark)
 
 
 def _apply_edit(text: Text, edit: re.Match[str], mark: Mark, *, extended: bool) -> Iterator[Span]:
@@ -81,14 +93,26 @@ def _apply_edit(text: Text, edit: re.Match[str], mark: Mark, *, extended: bool) 
     new = re.sub(r"\\(\W)|(&)", lambda match: match[1] or r"\g<0>", parts["new"])
     address = compile_pattern(parts["address"], extended=extended)
     old = compile_pattern(parts["old"], extended=extended)
+    if address is None or old is None:
+        yield from text
+        return
+
     # .* would match again at the end of the line.
     count = 0 if parts["flags"] and parts["old"] != ".*" else 1
+    added = Span(parts["added"], mark)
+
     for line in text:
-        if not (address and old and len(line.text) < MAX_WORDS and address.search(line.text)):
+        is_selected = len(line.text) < MAX_WORDS and address.search(line.text)
+        if not is_selected:
             yield line
-        elif action := parts["action"]:
-            added = Span(parts["added"], mark)
-            yield from {"a": (line, added), "i": (added, line), "c": (added,)}[action]
+        elif parts["action"] == "a":
+            yield line
+            yield added
+        elif parts["action"] == "i":
+            yield added
+            yield line
+        elif parts["action"] == "c":
+            yield added
         elif not parts["deletes"]:
             try:
                 edited = old.sub(new, line.text, count)

@@ -102,75 +102,95 @@ def unwrap(spans: Sequence[Span]) -> tuple[Sequence[Span], str]:
     """Strip ``sudo``, ``exec``, ``docker exec`` and the like; also return the host, if any."""
     host = ""
     while match := _WRAPPER.match("".join(f"{span.text}\0" for span in spans)):
-        spans = spans[match[0].count("\0") :]
+        wrapper_length = match[0].count("\0")
+        spans = spans[wrapper_length:]
         host = match["inside"] or match["remote"] or host
-        if match["remote"] and spans and " " in spans[0].text:
-            spans = [Span("sh", spans[0].mark), Span("-c", spans[0].mark), *spans]
+
+        is_remote_script = match["remote"] and spans and " " in spans[0].text
+        if is_remote_script:
+            mark = spans[0].mark
+            spans = [Span("sh", mark), Span("-c", mark), *spans]
     return spans, host
 
 
 def _echo(shell: Shell, command: Command) -> Text:
-    words, gap = command.arguments, None
+    words = command.arguments
+    gap = command.mark.gap
     if words and re.fullmatch(r"-[neE]+", words[0]):
         flags, *words = words
-        gap = shell.make_gap("echo -n", hides_lines=True) if "n" in flags else None
-    return lines_at(unescape(" ".join(words)), attach_gap(command.mark, command.mark.gap or gap))
+        if "n" in flags and gap is None:
+            gap = shell.make_gap("echo -n", hides_lines=True)
+
+    text = unescape(" ".join(words))
+    return lines_at(text, attach_gap(command.mark, gap))
 
 
 def _printf(shell: Shell, command: Command) -> Text | None:
     pattern, *values = command.arguments or [""]
     if re.search(r"%[^sdb]", pattern):
         return None
+
     *prefixes, ending = re.split(r"%[sdb]", unescape(pattern))
     text = ""
     # The format is repeated until all values are used.
     for start in range(0, max(len(values), 1), max(len(prefixes), 1)):
         remaining = iter(values[start:])
         text += "".join(prefix + next(remaining, "") for prefix in prefixes) + ending
+
     lacks_newline = not text.endswith("\n") and "\n" not in text.strip()
-    gap = (
-        shell.make_gap("printf without a final newline", hides_lines=True)
-        if lacks_newline
-        else None
-    )
-    return lines_at(text, attach_gap(command.mark, command.mark.gap or gap))
+    gap = command.mark.gap
+    if lacks_newline and gap is None:
+        gap = shell.make_gap("printf without a final newline", hides_lines=True)
+    return lines_at(text, attach_gap(command.mark, gap))
 
 
 def _tee(shell: Shell, command: Command) -> Text:
+    appends = "-a" in command.arguments or "--append" in command.arguments
     for file in command.operands:
-        shell.write(file, command.stdin, append=bool({"-a", "--append"} & {*command.arguments}))
+        shell.write(file, command.stdin, append=appends)
     return command.stdin
 
 
 def _copy(shell: Shell, command: Command) -> Text:
     *sources, target = map(shell.path, command.operands or [""])
-    keeps_target = bool({"-n", "--no-clobber", "-u"} & {*command.arguments})
+    keeps_target = any(flag in command.arguments for flag in ("-n", "--no-clobber", "-u"))
     shell.inspected.update(sources)
     if keeps_target:
         shell.inspected.add(target)
 
     for source in sources:
-        if (text := shell.files.get(shell.files.find(source))) is not None:
-            text = taint_lines(text, None if shell.gap else command.mark.gap)
-            if keeps_target and shell.files.get(target):
-                text = taint_lines(
-                    text, shell.make_gap("cp onto an existing file", hides_lines=True)
-                )
-            name = posixpath.basename(source)
-            is_file = "." in posixpath.basename(target).removesuffix(".d") or "." not in name
-            into_directory = len(sources) > 1 or command.operands[-1].endswith("/") or not is_file
-            shell.write(posixpath.join(target, name) if into_directory else target, text)
-        else:
-            shell.files.mounts += [(target, real) for real in shell.files.real_paths(source)]
-            for path, lines in [*shell.files.written.items()]:
-                if path.startswith(f"{source}/"):
-                    shell.write(target + path.removeprefix(source), lines)
+        text = shell.files.get(shell.files.find(source))
+        if text is None:
+            _copy_directory(shell, source, target)
+            continue
+
+        if not shell.gap:
+            text = taint_lines(text, command.mark.gap)
+        if keeps_target and shell.files.get(target):
+            gap = shell.make_gap("cp onto an existing file", hides_lines=True)
+            text = taint_lines(text, gap)
+
+        name = posixpath.basename(source)
+        is_file = "." in posixpath.basename(target).removesuffix(".d") or "." not in name
+        into_directory = len(sources) > 1 or command.operands[-1].endswith("/") or not is_file
+        destination = posixpath.join(target, name) if into_directory else target
+        shell.write(destination, text)
     return ()
 
 
+def _copy_directory(shell: Shell, source: str, target: str) -> None:
+    """Mount a directory's real files at ``target``, and copy its in-memory files there."""
+    shell.files.mounts += [(target, real) for real in shell.files.real_paths(source)]
+    for path, lines in list(shell.files.written.items()):
+        if path.startswith(f"{source}/"):
+            shell.write(target + path.removeprefix(source), lines)
+
+
 def _remove(shell: Shell, command: Command) -> Text:
-    for file in filter(shell.files.get, map(shell.path, command.operands)):
-        shell.write(file, ())
+    for operand in command.operands:
+        path = shell.path(operand)
+        if shell.files.get(path):
+            shell.write(path, ())
     return ()
 
 
@@ -186,15 +206,16 @@ def _envsubst(shell: Shell, command: Command) -> Text:
     lines: list[Span] = []
     for text, mark in command.stdin:
         gaps = (shell.variable_gap("".join(groups)) for groups in variable.findall(text))
-        lines += lines_at(
-            variable.sub(value, text), attach_gap(mark, next(filter(None, gaps), None))
-        )
+        gap = next(filter(None, gaps), None)
+        substituted = variable.sub(value, text)
+        lines += lines_at(substituted, attach_gap(mark, gap))
     return tuple(lines)
 
 
 def _seq(shell: Shell, command: Command) -> Text | None:
     if not command.operands or not all(re.fullmatch(r"\d{1,9}", word) for word in command.operands):
         return None
+
     *leading, last = map(int, command.operands)
     first = leading[0] if leading else 1
     step = leading[1] if len(leading) > 1 else 1
@@ -204,14 +225,17 @@ def _seq(shell: Shell, command: Command) -> Text | None:
 
 def _filter(shell: Shell, command: Command) -> Text | None:
     """Evaluate the filters that extract a pod's number from its name, for one line of input."""
-    text, words = join_lines(command.stdin), " ".join(command.arguments)
+    text = join_lines(command.stdin)
+    if len(command.stdin) != 1 or not is_known(text):
+        return None
+
+    words = " ".join(command.arguments)
     fields = text.split(command.option("-d", "-F") or None)
     # cut -f2, awk '{print $NF}'
     column = re.search(r"(?:-f ?|(?:^| )\{ *print \$)(NF|[1-9])(?: *;? *\}$|$| -)", words)
     pattern = compile_pattern("".join(command.operands[:1]))
+
     match command.name:
-        case _ if len(command.stdin) != 1 or not is_known(text):
-            return None
         case "cut" | "awk" if column:
             output = fields[-1:] if column[1] == "NF" else fields[int(column[1]) - 1 :][:1]
         case "rev":
@@ -222,12 +246,23 @@ def _filter(shell: Shell, command: Command) -> Text | None:
             output = [match[0] for match in pattern.finditer(text[:MAX_WORDS]) if match[0]]
         case _:
             return None
-    return lines_at("\n".join(output), attach_gap(command.mark, first_gap(command.stdin)))
+
+    mark = attach_gap(command.mark, first_gap(command.stdin))
+    return lines_at("\n".join(output), mark)
 
 
 def _expr(shell: Shell, command: Command) -> Text | None:
     number = shell.expander.evaluate_arithmetic(" ".join(command.arguments))
     return None if number is None else lines_at(str(number), command.mark)
+
+
+def _hostname(shell: Shell, command: Command) -> Text:
+    return lines_at(shell.expander.expand_word("$HOSTNAME"), command.mark)
+
+
+def _dirname(shell: Shell, command: Command) -> Text:
+    path = command.operands[0] if command.operands else ""
+    return lines_at(posixpath.dirname(path) or ".", command.mark)
 
 
 UTILITIES: Final[Mapping[str, Callable[[Shell, Command], Text | None]]] = {
@@ -241,13 +276,9 @@ UTILITIES: Final[Mapping[str, Callable[[Shell, Command], Text | None]]] = {
     "sed": sed,
     "seq": _seq,
     **dict.fromkeys(("cut", "awk", "rev", "tr", "grep"), _filter),
-    "hostname": lambda shell, command: lines_at(
-        shell.expander.expand_word("$HOSTNAME"), command.mark
-    ),
+    "hostname": _hostname,
     "expr": _expr,
     "pwd": lambda shell, command: lines_at(shell.directory, command.mark),
-    "dirname": lambda shell, command: lines_at(
-        posixpath.dirname("".join(command.operands[:1])) or ".", command.mark
-    ),
+    "dirname": _dirname,
 }
 """The evaluator of each utility. It returns the output, or None if that is unknown."""
