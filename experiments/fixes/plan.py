@@ -448,6 +448,21 @@ def _confirm_joined(
 ) -> Plan:
     """Return the fixes of some findings as a confirmed plan.
 
+    Each step builds on those before it, so a first fix that does annual harm spoils the others.
+    They are then tried without it.
+    """
+    fixed = [finding for finding in findings if finding.annual and finding.remedy]
+    plan = _confirm_variants(evaluator, fixed, search)
+    if plan.steps or len(fixed) < 2:
+        return plan
+    return _confirm_variants(evaluator, fixed[1:], search)
+
+
+def _confirm_variants(
+    evaluator: FixEvaluator, findings: Sequence[Finding], search: StepSearch | None
+) -> Plan:
+    """Confirm the fixes of some findings, in their order.
+
     If a variant that moves a witness is rejected, the fixes are tried as they were found.
     """
     preferred = _join_fixes(evaluator, findings)

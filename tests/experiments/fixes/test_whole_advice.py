@@ -153,3 +153,26 @@ def test_only_vetoes_on_the_way_to_the_plan_are_named():
         "   Why: it only moves the weakness elsewhere.",
     ]
     assert "Move c" not in " ".join(format_changes(plan))
+
+
+@pytest.mark.slow
+def test_a_harmful_first_fix_does_not_spoil_the_others():
+    """Without operators, "start read-only" is rejected, and fencing would go with it."""
+    design = sengu.parse_design("""
+        hosts: {a: east, b: west, c: west, d: west}
+        mysql: {db: [a, b]}
+        mysqlfailover: {monitor: a}
+        consul: [a, b, c]
+        applications: {web: {instances: [d], stores: [db]}}
+    """)
+    rates = {
+        "host-crash": {"fault": "down", "on": "hosts", "mtbf": "3y", "mttr": "20min"},
+        "store-crash": {"fault": "kill", "on": "stores", "mtbf": "3y"},
+        "site-outage": {"fault": "down", "on": "sites", "mtbf": "20y", "mttr": "1h"},
+        "link-cut": {"fault": "cut", "on": "site-paths", "mtbf": "4y", "mttr": "20min"},
+    }
+    profile = sengu.profile({"faults": rates}).spec
+    faults = analyse_design(design, trials=2, workers=1, profile=profile)
+    findings = faults._analysis.findings
+    plan = plan_changes(faults._evaluator, findings, faults._year, with_others=False)
+    assert plan.effect.after.mean_of("split_brain_s") < 5
