@@ -27,7 +27,7 @@ CONSUL_TEMPLATE_FILES: Final = ConfiguredProgram(
 )
 
 _KEY: Final = re.compile(
-    r"^[ \t]*\{\{-?[ \t]*key(?:OrDefault)?[ \t]+\"([^\"]+)\"[^}]*\}\}[ \t]+[\w.-]", re.MULTILINE
+    r"^[ \t]*\{\{-?[ \t]*key(?:OrDefault)?[ \t]+\"([^\"]+)\"[^}]*\}\}[ \t]+([\w.-]+)", re.MULTILINE
 )
 """A hosts line whose address is the value of a Consul key."""
 
@@ -119,9 +119,8 @@ def _read_template(text: str, name: str) -> Directive:
     lines = []
     for mark, line in numbered_lines(text, name):
         if match := _KEY.match(line):
-            _, _, after_address = line.rpartition("}}")
-            host_name = after_address.split()[0]
-            lines.append(Directive(("key", match[1], host_name), mark))
+            key, host_name = match.groups()
+            lines.append(Directive(("key", key, host_name), mark))
 
     for match in _LOOP.finditer(text):
         line_number = text.count("\n", 0, match.start()) + 1

@@ -331,10 +331,13 @@ class Backend:
 
     def _find_lines(self, *words: str) -> list[Directive]:
         """Return the section's lines that start with these words, or else those in ``defaults``."""
-        lines = [line for line in self.section.each(*words) if len(line.words) > len(words)]
-        if not lines and self.defaults is not None:
-            return list(self.defaults.each(*words))
-        return lines
+        for section in (self.section, self.defaults):
+            if section is None:
+                continue
+            lines = [line for line in section.each(*words) if len(line.words) > len(words)]
+            if lines:
+                return lines
+        return []
 
     def port(self, server: ServerLine) -> str:
         """Return the port on which a server is checked."""
@@ -404,7 +407,7 @@ def iter_backends(config: Config) -> Iterator[Backend]:
             last_defaults = section
         elif keyword == "listen" or (keyword == "backend" and _is_reachable(section, targets)):
             # `backend NAME from DEFAULTS`
-            names_defaults = section.words[2:3] == ("from",)
+            names_defaults = len(section.words) > 3 and section.words[2] == "from"
             defaults_name = section.words[3] if names_defaults else ""
             yield Backend(section, named.get(defaults_name, last_defaults))
 

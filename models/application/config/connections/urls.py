@@ -42,6 +42,7 @@ _DRIVERS: Final = {
     "pymysql": "PyMySQL",
     "aiomysql": "PyMySQL",
     "mysqldb": "mysqlclient",
+    "jdbc:postgres": "pgjdbc",
     "jdbc:postgresql": "pgjdbc",
     "jdbc:mysql": "Connector/J",
     "jdbc:mariadb": "MariaDB Connector/J",
@@ -69,7 +70,7 @@ def parse_urls(
     """
     for url in _URL.finditer(text):
         base, _, dialect_driver = url["scheme"].partition("+")
-        kind = "redis" if base.startswith("redis") else base.replace("postgres:", "postgresql:")
+        kind = "redis" if base.startswith("redis") else base
         driver = _select_driver(kind, dialect_driver)
         settings = _parse_options(url, mark)
 
