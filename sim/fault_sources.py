@@ -24,7 +24,7 @@ from typing import Final
 from sengu.sim.control_variates import Arrivals
 from sengu.sim.distributions import Distribution, Fixed, Replay
 from sengu.sim.engine import Kernel
-from sengu.sim.faults import Effect, Fault, FaultBoard
+from sengu.sim.faults import Effect, FaultBoard, FaultOccurrence
 from sengu.sim.repair import Crew
 from sengu.sim.streams import Stream
 from sengu.sim.timer import Timer
@@ -107,10 +107,10 @@ class _Lifecycle:
             end = partial(self._end, on_end, fault)
             self.kernel.call_at(self.kernel.now + lasts_ns, self._rank, end)
 
-    def _page(self, crew: Crew, on_end: Callable[[], object], fault: Fault) -> None:
+    def _page(self, crew: Crew, on_end: Callable[[], object], fault: FaultOccurrence) -> None:
         crew.call(self._job_name, partial(self._end, on_end, fault))
 
-    def _end(self, on_end: Callable[[], object], fault: Fault) -> None:
+    def _end(self, on_end: Callable[[], object], fault: FaultOccurrence) -> None:
         self.board.end(fault)
         on_end()
 

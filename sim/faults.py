@@ -26,7 +26,7 @@ SCRIPT: Final = "script"
 """The cause of a scripted fault."""
 
 
-class Fault(NamedTuple):
+class FaultOccurrence(NamedTuple):
     """An occurrence of a fault.
 
     ``number`` counts from 1 in order of occurrence. ``cause`` is the fault's name in the profile,
@@ -65,7 +65,7 @@ class Effect:
         )
 
 
-Listener = Callable[[Fault, bool], object]
+Listener = Callable[[FaultOccurrence, bool], object]
 """Callback that receives a fault and whether it began (True) or ended (False).
 
 A dormant fault is reported when it is noticed, and not at all if it never is.
@@ -94,7 +94,7 @@ class FaultBoard(Entity):
     active: int = state(0)
     active_kinds: tuple[str, ...] = state(())
     numbered: int = hidden(0)
-    in_progress: tuple[tuple[Fault, Effect], ...] = hidden(())
+    in_progress: tuple[tuple[FaultOccurrence, Effect], ...] = hidden(())
     dormant: frozenset[int] = hidden(frozenset())
     listeners: tuple[Listener, ...] = hidden(())
 
@@ -103,7 +103,7 @@ class FaultBoard(Entity):
         self.trace = trace
 
     @property
-    def faults(self) -> tuple[Fault, ...]:
+    def faults(self) -> tuple[FaultOccurrence, ...]:
         """The faults in progress, oldest first."""
         return tuple(fault for fault, _ in self.in_progress)
 
@@ -121,8 +121,8 @@ class FaultBoard(Entity):
         target: str,
         effect: Effect,
         lasts_ns: int | None = None,
-        on_noticed: Callable[[Fault], object] | None = None,
-    ) -> Fault:
+        on_noticed: Callable[[FaultOccurrence], object] | None = None,
+    ) -> FaultOccurrence:
         """Start a fault now and return it; ``lasts_ns`` is its duration, if known.
 
         ``on_noticed(fault)`` is called immediately, or later if the fault is dormant. Raises
@@ -131,7 +131,7 @@ class FaultBoard(Entity):
         if any(effect is other for _, other in self.in_progress):
             raise ValueError(f"the effect of {kind} {target} ({cause}) is already applied")
         self.numbered += 1
-        fault = Fault(self.numbered, cause, kind, target, self.kernel.now)
+        fault = FaultOccurrence(self.numbered, cause, kind, target, self.kernel.now)
         self.in_progress = (*self.in_progress, (fault, effect))
         self._record("fault-begin", fault)
         if effect.await_notice is None:
@@ -147,7 +147,7 @@ class FaultBoard(Entity):
             on_noticed(fault)
         return fault
 
-    def end(self, fault: Fault) -> None:
+    def end(self, fault: FaultOccurrence) -> None:
         """End ``fault`` now. Raises ValueError if it is not in progress."""
         effect = next((effect for other, effect in self.in_progress if other == fault), None)
         if effect is None:
@@ -184,7 +184,9 @@ class FaultBoard(Entity):
 
         self.kernel.call_at(scripted.at_ns, rank, start)
 
-    def _notice(self, fault: Fault, on_noticed: Callable[[Fault], object] | None) -> None:
+    def _notice(
+        self, fault: FaultOccurrence, on_noticed: Callable[[FaultOccurrence], object] | None
+    ) -> None:
         """Activate a dormant fault that has been noticed, unless it has already ended."""
         if fault.number not in self.dormant:
             return
@@ -194,16 +196,16 @@ class FaultBoard(Entity):
         if on_noticed is not None:
             on_noticed(fault)
 
-    def _activate(self, fault: Fault) -> None:
+    def _activate(self, fault: FaultOccurrence) -> None:
         self.active += 1
         self.active_kinds = (*self.active_kinds, fault.kind)
         self._notify(fault, began=True)
 
-    def _notify(self, fault: Fault, *, began: bool) -> None:
+    def _notify(self, fault: FaultOccurrence, *, began: bool) -> None:
         for listener in self.listeners:
             listener(fault, began)
 
-    def _record(self, event: str, fault: Fault) -> None:
+    def _record(self, event: str, fault: FaultOccurrence) -> None:
         self.trace.add(
             self.kernel.now,
             self.path,

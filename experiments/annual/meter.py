@@ -12,7 +12,7 @@ from sengu.experiments.simulation.recording.redundancy import (
     read_write_rates,
 )
 from sengu.sim.clock import to_seconds
-from sengu.sim.faults import Fault
+from sengu.sim.faults import FaultOccurrence
 
 
 class IncidentMeter:
@@ -44,7 +44,7 @@ class IncidentMeter:
             mark_data_loss(harm, read_write_rates(self._world), erased)
         return harm
 
-    def _on_fault(self, fault: Fault, began: bool) -> None:
+    def _on_fault(self, fault: FaultOccurrence, began: bool) -> None:
         if began:
             return
         is_at_boot = fault.cause in self._boot_causes

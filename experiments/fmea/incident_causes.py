@@ -25,7 +25,7 @@ if TYPE_CHECKING:
     from sengu.experiments.annual.estimate import YearlyTotal
     from sengu.experiments.fmea.evaluator import FixEvaluator
     from sengu.experiments.simulation.recording.driven_world import DrivenWorld
-    from sengu.sim.faults import Fault
+    from sengu.sim.faults import FaultOccurrence
 
 
 class IncidentCause(NamedTuple):
@@ -139,7 +139,7 @@ class _IncidentRecorder:
             return [each.store for each in store_harms if each.lost or each.is_total]
         return self._causes.blocking_stores
 
-    def _on_fault(self, fault: Fault, began: bool) -> None:
+    def _on_fault(self, fault: FaultOccurrence, began: bool) -> None:
         """Record a fault as a command. The call at its end completes its duration."""
         start_ns = max(fault.start_ns, self._trial.start_ns)
         self._faults[fault.number] = FaultCommand(

@@ -9,7 +9,7 @@ from sengu.sim.clock import NS_PER_S, from_seconds, to_seconds
 from sengu.sim.distributions import Distribution, Exponential, Fixed, Lognormal, Weibull
 from sengu.sim.engine import Kernel
 from sengu.sim.fault_sources import FaultSource, source_path
-from sengu.sim.faults import Effect, Fault, FaultBoard
+from sengu.sim.faults import Effect, FaultBoard, FaultOccurrence
 from sengu.sim.repair import Crew
 from sengu.sim.trace import Trace
 
@@ -32,7 +32,7 @@ class DownTime:
         self.begun = 0
         board.listen(self._follow)
 
-    def _follow(self, _: Fault, began: bool) -> None:
+    def _follow(self, _: FaultOccurrence, began: bool) -> None:
         self.read_s()
         self.active += 1 if began else -1
         self.begun += began

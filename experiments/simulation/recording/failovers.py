@@ -19,7 +19,7 @@ from sengu.models.base.stores.store import Store
 from sengu.sim.alarm import Alarm
 from sengu.sim.clock import from_seconds
 from sengu.sim.engine import Kernel
-from sengu.sim.faults import Fault
+from sengu.sim.faults import FaultOccurrence
 from sengu.sim.watch import Watch
 
 # A failover counts as missed if no server accepts writes for this long beyond the detection time.
@@ -104,7 +104,7 @@ class NeedlessFailovers:
         self._kernel = world.kernel
         world.board.listen(self._on_fault)
 
-    def _on_fault(self, fault: Fault, began: bool) -> None:
+    def _on_fault(self, fault: FaultOccurrence, began: bool) -> None:
         if began:
             self._latest = fault.number
             self._was_short = False

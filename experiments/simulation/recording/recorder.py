@@ -21,7 +21,7 @@ from sengu.models.base.stores.stages import Stage
 from sengu.models.base.stores.store import Store
 from sengu.sim.clock import to_seconds
 from sengu.sim.engine import Kernel
-from sengu.sim.faults import Fault
+from sengu.sim.faults import FaultOccurrence
 from sengu.sim.gather import gather
 from sengu.sim.metering import Integral, StateMeter
 from sengu.sim.state import Entity, hidden, state
@@ -351,7 +351,7 @@ class Recorder:
             return False
         return self.world.service.availability_class in ("good", "unprotected")
 
-    def _on_fault(self, fault: Fault, began: bool) -> None:
+    def _on_fault(self, fault: FaultOccurrence, began: bool) -> None:
         if not began:
             self._record_fault_end(fault)
             return
@@ -362,7 +362,7 @@ class Recorder:
         assert self.open is not None
         self.open.faults += 1
 
-    def _record_fault_end(self, fault: Fault) -> None:
+    def _record_fault_end(self, fault: FaultOccurrence) -> None:
         """Record the longest fault of the incident, and how far replicas fell behind during it."""
         incident = self.open
         if incident is None:

@@ -20,7 +20,7 @@ from sengu.sim.clock import NS_PER_MS, NS_PER_S, from_seconds, to_seconds
 from sengu.sim.distributions import Exponential, Fixed
 from sengu.sim.engine import Engine, Kernel
 from sengu.sim.fault_sources import FaultSource, TriggeredSource, source_path
-from sengu.sim.faults import Effect, Fault, FaultBoard, ScriptedFault
+from sengu.sim.faults import Effect, FaultBoard, FaultOccurrence, ScriptedFault
 from sengu.sim.network import Network
 from sengu.sim.repair import Crew
 from sengu.sim.trace import Trace
@@ -294,7 +294,7 @@ def test_a_latent_fault_that_begins_under_repair_is_noticed_at_once() -> None:
     world = World()
     world.order("latent", STANDBY, 10.0, 1000.0)
     world.fail_over(20.0)
-    notifications: list[Fault] = []
+    notifications: list[FaultOccurrence] = []
     world.board.listen(lambda fault, _began: notifications.append(fault))
     world.order("latent", STANDBY, 30.0, 1000.0)
     world.run(31.0)

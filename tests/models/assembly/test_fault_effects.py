@@ -13,7 +13,7 @@ from sengu.models.base.hosts.process import Process
 from sengu.sim.clock import NS_PER_MS, NS_PER_S, from_seconds, to_seconds
 from sengu.sim.distributions import Fixed
 from sengu.sim.engine import Engine, Kernel
-from sengu.sim.faults import Effect, Fault, FaultBoard, ScriptedFault
+from sengu.sim.faults import Effect, FaultBoard, FaultOccurrence, ScriptedFault
 from sengu.sim.network import Network
 from sengu.sim.trace import Trace
 
@@ -447,7 +447,7 @@ def test_the_board_rejects_invalid_transitions() -> None:
     world = World()
     effect = Effect(lambda: None, lambda: None)
     fault = world.board.begin("c", "down", "a01", effect)
-    assert world.board.faults == (Fault(1, "c", "down", "a01", 0),)
+    assert world.board.faults == (FaultOccurrence(1, "c", "down", "a01", 0),)
     with pytest.raises(ValueError, match="already applied"):
         world.board.begin("c", "down", "a01", effect)
     world.board.end(fault)

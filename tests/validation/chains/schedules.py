@@ -19,7 +19,7 @@ from sengu.experiments.spec.profile import ProfileSpec
 from sengu.models.assembly.design.design import DesignSpec
 from sengu.sim.clock import from_seconds, to_seconds
 from sengu.sim.engine import Kernel
-from sengu.sim.faults import Fault
+from sengu.sim.faults import FaultOccurrence
 from tests.validation.chains.outcomes import Chain
 
 MIN_FAULTS: Final = 20
@@ -31,10 +31,10 @@ def draw_schedule(design: DesignSpec, profile: ProfileSpec, seed: int) -> tuple[
     """Return the faults of a simulated run, in the syntax of ``sengu inject``."""
     kernel = Kernel(seed=seed)
     world = build_world(design, profile, kernel, traced=False)
-    starts: dict[Fault, int] = {}
-    ends: dict[Fault, int] = {}
+    starts: dict[FaultOccurrence, int] = {}
+    ends: dict[FaultOccurrence, int] = {}
 
-    def record(fault: Fault, began: bool) -> None:
+    def record(fault: FaultOccurrence, began: bool) -> None:
         (starts if began else ends)[fault] = kernel.now
 
     world.board.listen(record)
