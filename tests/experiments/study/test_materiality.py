@@ -7,7 +7,14 @@ import pytest
 import sengu
 from sengu.experiments.commands.board.year import describe_yearly_change
 from sengu.experiments.fmea.annual_effect import BAD_YEAR, AnnualEffect
-from sengu.experiments.study.analysis.materiality import judge_harm
+from sengu.experiments.results.metrics import DOWNTIME, SPLIT_BRAIN, WORST_YEAR, WRITES_LOST
+from sengu.experiments.study.analysis.materiality import (
+    Margin,
+    judge_harm,
+    judge_trials,
+    may_gain,
+    weigh,
+)
 from sengu.experiments.study.annual_study import estimate_year
 from tests.support.single_faults import year_with
 
@@ -51,3 +58,48 @@ def test_a_sweep_does_not_deny_a_significant_effect(boot, title):
     axes = sweep.figure(metric="downtime").figure.axes[0]
     assert title in " ".join(axes.get_title(loc="left").split())
     assert "no significant" not in str(sweep)
+
+
+@pytest.mark.parametrize(
+    ("before", "after", "judgement"),
+    [
+        (1, 3, "small"),
+        (1, 4, "worse"),
+        (4, 1, "better"),
+        (30, 40, "small"),
+        (40, 30, "small"),
+        (29, 40, "worse"),
+    ],
+)
+def test_a_difference_must_exceed_both_parts_of_a_margin(before, after, judgement):
+    """A second of a brief outage, or a small share of a long one, would count as a change."""
+    assert judge_trials(before, after, Margin(share=0.25, amount=2)) == judgement
+
+
+@pytest.mark.parametrize(
+    ("harm", "before", "after", "is_gain"),
+    [
+        ("down_s", 1000, 949, True),
+        ("down_s", 1000, 951, False),
+        ("down_s", 500, 1000, False),
+        ("down_s", 10, 3, True),
+        ("down_s", 10, 5, False),
+        ("writes_lost", 10, 8, True),
+        ("writes_lost", 1, 0.5, False),
+    ],
+)
+def test_each_annual_harm_has_its_own_margin(harm, before, after, is_gain):
+    """The share would be that of the smaller value, or the amount would have another unit."""
+    old = year_with(**{harm: before})
+    new = year_with(**{harm: after})
+    assert may_gain(harm, old, new) == is_gain
+    assert (judge_harm(harm, old, new) == "better") == is_gain
+
+
+@pytest.mark.parametrize(
+    ("metric", "amount", "weighted_s"),
+    [(DOWNTIME, 2, 120), (SPLIT_BRAIN, 2, 2), (WRITES_LOST, 1000, 60), (WORST_YEAR, 2, 0)],
+)
+def test_harms_are_weighed_as_seconds_of_downtime(metric, amount, weighted_s):
+    """Minutes would be added to seconds, or downtime would be counted twice."""
+    assert weigh(metric, amount) == weighted_s

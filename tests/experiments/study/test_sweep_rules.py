@@ -1,0 +1,208 @@
+"""The rules that rank, tie and bound the points of a sweep, on made-up estimates."""
+
+from dataclasses import replace
+
+import pytest
+
+from sengu.experiments.results.metrics import (
+    DOWNTIME,
+    FAILOVERS_TRUE,
+    SPLIT_BRAIN,
+    SPLIT_BRAIN_RISK,
+    WORST_YEAR,
+    WRITES_LOST,
+)
+from sengu.experiments.study.analysis.sweep.best_value import is_tied
+from sengu.experiments.study.analysis.sweep.judging import judge_sweep
+from sengu.experiments.study.analysis.sweep.metrics import FAILOVER_OUTAGE
+from sengu.experiments.study.analysis.sweep.record import (
+    FOUR_HARMS,
+    Shift,
+    bound_share,
+    choose_default_metrics,
+)
+from tests.support.given_sweeps import given_sweep
+
+
+def sweep_of(means, **options):
+    """Return a sweep over x = 1, 2, ..., in which 1 is current and any other harm is 0."""
+    count = len(means[DOWNTIME])
+    names = [f"x={index + 1}" for index in range(count)]
+    zeros = {metric: [0.0] * count for metric in FOUR_HARMS}
+    return given_sweep(names, zeros | means, current={"x": "1"}, settings=["x"], **options)
+
+
+def set_bounds(sweep, bounded_metric, low, high):
+    """Give every difference in one metric these bounds."""
+    subtract = sweep.estimates.difference
+
+    def difference(metric, *arguments):
+        interval = subtract(metric, *arguments)
+        return replace(interval, low=low, high=high) if metric == bounded_metric else interval
+
+    sweep.estimates.difference = difference
+
+
+def names_of(points):
+    return [point.name for point in points]
+
+
+@pytest.mark.parametrize(
+    ("downtime_min", "writes_lost", "error", "lowest"),
+    [
+        ([20, 5], [0, 0], 0.1, ["x=2"]),
+        ([5, 20], [0, 0], 0.1, ["x=1"]),
+        ([10, 9], [0, 0], 0.3, ["x=2", "x=1"]),
+        ([10, 9.8], [0, 0], 0.001, ["x=2", "x=1"]),
+        ([20, 5.1, 5], [0, 0, 0], 0.1, ["x=3", "x=2"]),
+        # A trade-off has a winner only if the net gain is both significant and material.
+        ([20, 5], [5000, 18000], 0.01, ["x=2"]),
+        ([20, 5], [5000, 18000], 0.3, ["x=2", "x=1"]),
+        ([20, 5], [5000, 19500], 0.001, ["x=2", "x=1"]),
+        # A gain that is too small to matter cannot outweigh a clear cost.
+        ([100, 96], [0, 100], 0.001, ["x=2", "x=1"]),
+    ],
+)
+def test_the_lowest_points_include_ties(downtime_min, writes_lost, error, lowest):
+    """A sweep would name a winner from noise, or deny a clear one."""
+    sweep = sweep_of({DOWNTIME: downtime_min, WRITES_LOST: writes_lost}, error=error)
+    assert names_of(judge_sweep(sweep).ranking.lowest) == lowest
+
+
+@pytest.mark.parametrize(("split_brain_s", "tied"), [(30, False), (60, True), (90, True)])
+def test_a_harm_without_a_lower_bound_may_vanish(split_brain_s, tied):
+    """A harm that may cancel the leader's gain of at least a minute would count in its favour."""
+    means = {DOWNTIME: [20, 5], WRITES_LOST: [0, 1000], SPLIT_BRAIN: [split_brain_s] * 2}
+    sweep = sweep_of(means)
+    set_bounds(sweep, WRITES_LOST, -1000, -1000)
+    set_bounds(sweep, DOWNTIME, 2, 28)
+    set_bounds(sweep, SPLIT_BRAIN, None, None)
+    assert is_tied(sweep, *sweep.summaries) == tied
+
+
+@pytest.mark.parametrize(
+    ("before_min", "low", "high", "bound"),
+    [
+        (10, -3, 1, 0.3),
+        (10, -2, 4, 0.4),
+        (10, -0.5, 0.5, 0.1),
+        (10, None, 1, None),
+        (10, -3, None, None),
+        (0, -3, 12, None),
+    ],
+)
+def test_the_bound_covers_a_fall_and_a_rise(before_min, low, high, bound):
+    """A sweep would promise a smaller effect than its interval allows."""
+    sweep = sweep_of({DOWNTIME: [before_min, 9]})
+    set_bounds(sweep, DOWNTIME, low, high)
+    assert bound_share(judge_sweep(sweep).pairs, DOWNTIME) == bound
+
+
+def test_the_bound_covers_every_point():
+    """The bound would describe only the point that is nearest to the reference."""
+    record = judge_sweep(sweep_of({DOWNTIME: [10, 9, 14]}, error=0))
+    assert bound_share(record.pairs, DOWNTIME) == 0.4
+    assert bound_share(record.pairs, WORST_YEAR) is None
+
+
+@pytest.mark.parametrize(
+    ("downtime_min", "direction", "size"),
+    [
+        ([20, 5], "lower", (900, 0.75)),
+        ([5, 20], "higher", (900, 0.75)),
+        ([5, 5.1], "unclear", (0, 0)),
+    ],
+)
+def test_only_a_clear_shift_has_a_mark_and_a_size(downtime_min, direction, size):
+    """The table would mark noise, or the title would choose a lesser change."""
+    record = judge_sweep(sweep_of({DOWNTIME: downtime_min}))
+    (pair,) = record.marks.values()
+    assert pair.direction_of(DOWNTIME) == direction
+    assert pair.size == size
+    assert record.is_marked(pair.end, DOWNTIME) == (direction != "unclear")
+    assert not record.is_marked(pair.start, DOWNTIME)
+
+
+@pytest.mark.parametrize(
+    ("metric", "direction", "is_gain", "is_cost"),
+    [
+        (DOWNTIME, "lower", True, False),
+        (DOWNTIME, "higher", False, True),
+        (DOWNTIME, "unclear", False, False),
+        (FAILOVERS_TRUE, "lower", False, False),
+        (FAILOVERS_TRUE, "higher", False, False),
+    ],
+)
+def test_gains_and_costs_are_shifts_of_something_bad(metric, direction, is_gain, is_cost):
+    """A design that no longer fails over would be credited for it."""
+    shift = Shift(metric, direction)
+    assert (shift.is_gain, shift.is_cost) == (is_gain, is_cost)
+
+
+@pytest.mark.parametrize(
+    ("staying_down", "direction", "blamed"),
+    [
+        ([], "unclear", []),
+        (["x=1"], "lower", ["x=1"]),
+        (["x=2"], "higher", ["x=2"]),
+        (["x=1", "x=2"], "unclear", []),
+    ],
+)
+def test_a_value_is_blamed_only_if_another_recovers(staying_down, direction, blamed):
+    """An outage that never ends would be ignored, or blamed on an unrelated option."""
+    record = judge_sweep(sweep_of({DOWNTIME: [5, 5]}, staying_down=staying_down))
+    assert record.pairs[0].direction_of(FAILOVER_OUTAGE) == direction
+    assert names_of(filter(record.leaves_users_down, record.points)) == blamed
+
+
+@pytest.mark.parametrize(
+    ("downtime_min", "bad_year_min", "is_shown"),
+    [
+        ([10, 9.9], [60, 20], True),
+        ([10, 5], [60, 20], False),
+        ([10, 9.9], [60, 60], False),
+        ([9.9, 10], [20, 60], False),
+    ],
+)
+def test_the_bad_year_is_shown_if_it_alone_decides(downtime_min, bad_year_min, is_shown):
+    """A value would beat the current one for a reason that no column shows."""
+    record = judge_sweep(sweep_of({DOWNTIME: downtime_min, WORST_YEAR: bad_year_min}))
+    assert (WORST_YEAR in record.metrics) == is_shown
+
+
+@pytest.mark.parametrize(
+    ("risk", "writes_lost", "further"),
+    [
+        ([0, 0], [0, 0], []),
+        ([0, 0], [50, 50], []),
+        ([0.2, 0.2], [50, 50], [SPLIT_BRAIN_RISK]),
+        ([0.2, 0.2, 0.2], [0, 0, 50], [WRITES_LOST]),
+        ([0.2, 0.6], [0, 50], [SPLIT_BRAIN_RISK]),
+    ],
+)
+def test_the_second_curve_is_one_that_changes(risk, writes_lost, further):
+    """A figure would show a flat line, and omit the cost of a value."""
+    downtime_min = [20, 10, 5][: len(risk)]
+    sweep = sweep_of({DOWNTIME: downtime_min, SPLIT_BRAIN_RISK: risk, WRITES_LOST: writes_lost})
+    assert choose_default_metrics(judge_sweep(sweep)) == [DOWNTIME, *further]
+
+
+def test_points_are_compared_under_the_same_rates():
+    """A sweep would recommend a failure rate, or compare different steps of two lines."""
+    names = [f"x={x}, mtbf={mtbf}" for mtbf in ("1y", "9y") for x in (1, 2, 3)]
+    means = {metric: [30, 10, 20, 3, 1, 2] for metric in (DOWNTIME, WRITES_LOST)}
+    record = judge_sweep(given_sweep(names, means, settings=["x"]))
+    assert names_of(record.ranking.points) == ["x=2, mtbf=1y", "x=3, mtbf=1y", "x=1, mtbf=1y"]
+
+    line = record.lines["x"][0]
+    parallel = record.list_parallel(line, line.pairs[0])
+    assert line.conditions == {"mtbf": "1y"}
+    assert names_of(pair.end for pair in parallel) == ["x=2, mtbf=1y", "x=2, mtbf=9y"]
+
+
+@pytest.mark.parametrize(("downtime_min", "is_ranked"), [([20, 5, 20], True), ([5, 5, 20], False)])
+def test_few_years_must_separate_the_best_alternative(downtime_min, is_ranked):
+    """One very bad value would make a small sample seem enough to rank the good ones."""
+    sweep = sweep_of({DOWNTIME: downtime_min})
+    sweep.estimates.has_few_years = True
+    assert (judge_sweep(sweep).ranking is not None) == is_ranked
