@@ -22,10 +22,10 @@ from sengu.experiments.results.metrics import (
 )
 from sengu.experiments.results.named_values import NamedValues
 from sengu.experiments.results.statistics.interval import PROBABILITY, Interval
+from sengu.experiments.results.swept_values import parse_swept_values
 from sengu.experiments.study.analysis.sweep.grid import (
     parse_durations_s,
     parse_numeric_values,
-    swept_values,
 )
 from sengu.experiments.study.analysis.sweep.metrics import (
     FAILOVER_OUTAGE,
@@ -229,7 +229,7 @@ def _build_store_row(numbers: Mapping[str, Interval]) -> dict[str, float | None]
 
 def _list_swept_columns(designs: Sequence[str]) -> dict[str, Sequence[Any]]:
     """Return the values of each swept setting; a duration also gets a column in seconds."""
-    points = [swept_values(design) for design in designs]
+    points = [parse_swept_values(design) for design in designs]
     columns: dict[str, Sequence[Any]] = {}
     for name in points[0] if len({tuple(point) for point in points}) == 1 else ():
         texts = [point[name] for point in points]

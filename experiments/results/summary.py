@@ -35,6 +35,7 @@ from sengu.experiments.results.sample import NEEDED, Sample, read_sample
 from sengu.experiments.results.schema import AFTERMATH
 from sengu.experiments.results.statistics.interval import INCIDENT, Interval
 from sengu.experiments.results.statistics.unknown_rates import RateUncertainty
+from sengu.experiments.results.swept_values import parse_swept_values
 from sengu.experiments.results.wording import METRICS, risk_label
 from sengu.models.base.aliases import aliases
 from sengu.sim.clock import YEAR_S
@@ -118,6 +119,11 @@ class DesignSummary:
     def point(self) -> Point:
         """The names of the design and the profile."""
         return self.design, self.profile
+
+    @property
+    def swept_values(self) -> dict[str, str]:
+        """The value of each swept parameter; empty if the design is not a point of a sweep."""
+        return parse_swept_values(self.design)
 
     @property
     def observation(self) -> str:

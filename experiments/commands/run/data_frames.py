@@ -8,12 +8,12 @@ from typing import TYPE_CHECKING
 
 from sengu.experiments.annual.harm import DOWN, LOST, SPLIT
 from sengu.experiments.results.metrics import DOWNTIME
+from sengu.experiments.results.swept_values import parse_swept_values
 from sengu.experiments.results.tables import Tables
 from sengu.experiments.study.analysis.periods import PERIODS
 from sengu.experiments.study.analysis.sweep.grid import (
     parse_durations_s,
     parse_numeric_values,
-    swept_values,
 )
 
 if TYPE_CHECKING:
@@ -87,7 +87,7 @@ def add_swept_columns(table: pd.DataFrame, designs: Sequence[str] | None = None)
         designs = list(dict.fromkeys(table.get("design", ())))
 
     # The designs are a sweep only if their names all state the same parameters.
-    values_by_design = {design: swept_values(design) for design in designs}
+    values_by_design = {design: parse_swept_values(design) for design in designs}
     parameter_lists = {tuple(values) for values in values_by_design.values()}
     if len(parameter_lists) != 1:
         return table

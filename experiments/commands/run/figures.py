@@ -42,7 +42,7 @@ from sengu.experiments.results.statistics.interval import NONE_SEEN
 from sengu.experiments.spec.phrases import join_words
 from sengu.experiments.study.analysis.sweep.changes import SweptPoints
 from sengu.experiments.study.analysis.sweep.conclusion import describe_fatal_hosts
-from sengu.experiments.study.analysis.sweep.grid import list_swept_keys, swept_values
+from sengu.experiments.study.analysis.sweep.grid import list_swept_keys
 from sengu.experiments.study.analysis.sweep.judging import judge_sweep
 from sengu.experiments.study.analysis.sweep.metrics import (
     FAILOVER_OUTAGE,
@@ -194,7 +194,7 @@ def _title_comparison(study: StoredStudy, metrics: Sequence[Metric]) -> tuple[st
 
     summaries = study.finished_summaries
     if _is_sweep(study) and len(summaries) > 1:
-        words = name_swept(study.document, swept_values(summaries[0].design))
+        words = name_swept(study.document, summaries[0].swept_values)
         claim = render_title(judge_sweep(_select_finished(study), metrics), metrics, words)
         return claim.text, _describe_conditions(study, claim)
 
@@ -378,8 +378,8 @@ def _list_swept_parameters(study: StoredStudy) -> tuple[str, ...]:
 
 
 def _find_shared_parameters(summaries: Sequence[DesignSummary]) -> tuple[str, ...]:
-    """Return the swept parameters in the points' names; none unless all points have the same."""
-    parameter_lists = {tuple(swept_values(summary.design)) for summary in summaries}
+    """Return the points' swept parameters; none unless all points have the same."""
+    parameter_lists = {tuple(summary.swept_values) for summary in summaries}
     return parameter_lists.pop() if len(parameter_lists) == 1 else ()
 
 

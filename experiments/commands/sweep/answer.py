@@ -44,7 +44,12 @@ from sengu.experiments.study.analysis.loads import (
 )
 from sengu.experiments.study.analysis.stages import describe_stuck_clients
 from sengu.experiments.study.analysis.sweep.conclusion import describe_effect, describe_fatal_hosts
-from sengu.experiments.study.analysis.sweep.grid import Variation, combinations, label, swept_values
+from sengu.experiments.study.analysis.sweep.grid import (
+    Variation,
+    combinations,
+    label,
+    name_parameters,
+)
 from sengu.experiments.study.analysis.sweep.metrics import (
     FAILOVER_OUTAGE,
     LOAD_METRICS,
@@ -101,13 +106,13 @@ def run_sweep(
     require_stores(metrics, stores, has_model=study.estimator == "annual")
 
     # The names of the points abbreviate the paths, and the tables use those short names.
-    first_point = study.points[0]
     current_by_path = _find_current(design, Profile.of(profile), variations, request.settings)
     current_by_name = {}
-    for name, path in zip(swept_values(first_point.design_name), paths, strict=False):
+    for name, path in zip(name_parameters(paths), paths, strict=True):
         if path in current_by_path:
             current_by_name[name] = current_by_path[path]
 
+    first_point = study.points[0]
     designs_differ = any(point.design != first_point.design for point in study.points)
     context = StudyContext(
         long_split_brain_s=request.long_split_brain_s,

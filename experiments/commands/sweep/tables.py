@@ -12,7 +12,6 @@ from sengu.experiments.results.estimate_text import is_unseen, write_probability
 from sengu.experiments.results.metrics import HARM, SPLIT_BRAIN_RISK, Metric
 from sengu.experiments.results.number_table import fit_number_table, stacked_cell
 from sengu.experiments.results.scale import Scale
-from sengu.experiments.study.analysis.sweep.grid import swept_values
 from sengu.experiments.study.analysis.sweep.metrics import (
     FAILOVER_LIMIT,
     FAILOVER_OUTAGE,
@@ -90,7 +89,7 @@ def render_differences(sweep: SweptPoints, metrics: Sequence[Metric]) -> Table:
     notes = []
     if _has_material_change(sweep, columns):
         notes.append("(!) Significant, and large enough to matter.")
-    for name in swept_values(reference.design):
+    for name in reference.swept_values:
         if name not in sweep.current:
             notes.append(f"The current {name} is another value or unset, so the first is used.")
 
@@ -129,7 +128,7 @@ def _render(
 
 def _label_rows(sweep: SweptPoints, points: Sequence[DesignSummary]) -> list[str]:
     """Return the first column with its heading: the swept values, or else the points' names."""
-    values_by_point = [swept_values(point.design) for point in points]
+    values_by_point = [point.swept_values for point in points]
     parameters = list(values_by_point[0])
     share_parameters = all(list(values) == parameters for values in values_by_point)
     if not parameters or not share_parameters:

@@ -39,8 +39,8 @@ from sengu.experiments.results.metrics import DOWNTIME, SPLIT_BRAIN
 from sengu.experiments.results.schema import INCIDENTS, RUNS
 from sengu.experiments.results.statistics.interval import KNOWN_LONGEST, Interval
 from sengu.experiments.results.summary import DesignSummary
+from sengu.experiments.results.swept_values import parse_swept_values
 from sengu.experiments.results.tables import table_from_rows
-from sengu.experiments.study.analysis.sweep.grid import swept_values
 from sengu.experiments.study.analysis.sweep.judging import judge_sweep
 from sengu.experiments.study.analysis.sweep.record import SweepRecord
 from sengu.experiments.study.analysis.verdict import SignTestCounts, Verdict
@@ -372,9 +372,9 @@ def test_heat_map_has_one_cell_for_each_point_and_unseen_is_not_zero() -> None:
 
 def test_parameters_are_parsed_from_a_point_name() -> None:
     """If this fails, values that contain commas are split."""
-    assert swept_values("down-after=5s, quorum=2") == {"down-after": "5s", "quorum": "2"}
-    assert swept_values("hosts=[a, b], x.y=1") == {"hosts": "[a, b]", "x.y": "1"}
-    assert swept_values("deck-redis") == {}
+    assert parse_swept_values("down-after=5s, quorum=2") == {"down-after": "5s", "quorum": "2"}
+    assert parse_swept_values("hosts=[a, b], x.y=1") == {"hosts": "[a, b]", "x.y": "1"}
+    assert parse_swept_values("deck-redis") == {}
 
 
 @pytest.mark.parametrize(

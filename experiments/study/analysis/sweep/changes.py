@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING, NamedTuple
 from sengu.experiments.results.scale import Scale
 from sengu.experiments.results.statistics.differences import difference_of_means, subtract_paired
 from sengu.experiments.study.analysis.materiality import NOTABLE_S, is_material, judge_trials
-from sengu.experiments.study.analysis.sweep.grid import group_into_lines, swept_values
+from sengu.experiments.study.analysis.sweep.grid import group_into_lines
 from sengu.experiments.study.analysis.sweep.metrics import (
     FAILOVER_OUTAGE,
     add_store_metrics,
@@ -90,13 +90,13 @@ class SweptPoints:
     @property
     def names(self) -> list[str]:
         """The names of the parameters."""
-        return list(swept_values(self.summaries[0].design))
+        return list(self.summaries[0].swept_values)
 
     def find_reference(self, points: Sequence[DesignSummary]) -> DesignSummary:
         """Return the first of the points that have the most current values."""
 
         def count_current(point: DesignSummary) -> int:
-            return len(self.current.items() & swept_values(point.design).items())
+            return len(self.current.items() & point.swept_values.items())
 
         return max(points, key=count_current)
 
@@ -178,7 +178,7 @@ def _list_settings(result: StudyResult) -> list[str]:
         return any(design != first for design in others)
 
     settings = []
-    for name in swept_values(summaries[0].design):
+    for name in summaries[0].swept_values:
         changes_design = any(map(has_other_design, group_into_lines(summaries, name)))
         if changes_design and not name.endswith("rate"):
             settings.append(name)

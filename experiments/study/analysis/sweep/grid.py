@@ -6,7 +6,6 @@ with the prefix ``profile.``. The points differ in nothing else, so their years 
 
 from __future__ import annotations
 
-import re
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from itertools import product
@@ -14,6 +13,7 @@ from math import prod
 from typing import Any, Final
 
 from sengu.experiments.results.summary import DesignSummary
+from sengu.experiments.results.swept_values import parse_swept_values
 from sengu.sim.clock import NS_PER_S, parse_duration
 
 MAX_POINTS: Final = 1000
@@ -90,37 +90,27 @@ def label(settings: Sequence[str]) -> str:
     paths = []
     values = []
     for setting in settings:
-        dotted, _, value = setting.partition("=")
-        paths.append(dotted.split("."))
+        path, _, value = setting.partition("=")
+        paths.append(path)
         values.append(value)
 
-    # Keep as few trailing components as it takes to tell the paths apart.
-    depth = 1
-    while depth < _MAX_DEPTH and len({tuple(path[-depth:]) for path in paths}) < len(paths):
-        depth += 1
-
-    names = [_shorten_path(path, depth) for path in paths]
+    names = name_parameters(paths)
     return ", ".join(f"{name}={value}" for name, value in zip(names, values, strict=True))
 
 
-def swept_values(name: str) -> dict[str, str]:
-    """Parse a sweep point's name into its parameter values; empty if it is not a sweep point.
+def name_parameters(dotted_paths: Sequence[str]) -> list[str]:
+    """Return each parameter's name: as few trailing components as tell the paths apart."""
+    paths = [dotted.split(".") for dotted in dotted_paths]
 
-    For example, ``down-after-milliseconds=5s, quorum=2`` has two parameters.
-    """
-    values = {}
-    # A value may contain commas, so split only before the next ``key=``.
-    for part in re.split(r", (?=[^,=\s]+=)", name):
-        key, equals, value = part.partition("=")
-        if not equals:
-            return {}
-        values[key] = value
-    return values
+    depth = 1
+    while depth < _MAX_DEPTH and len({tuple(path[-depth:]) for path in paths}) < len(paths):
+        depth += 1
+    return [_shorten_path(path, depth) for path in paths]
 
 
 def list_swept_keys(points: Sequence[tuple[str, str]]) -> tuple[str, ...]:
     """Return the parameters of some (design, profile) pairs; none unless they form a sweep."""
-    variants = {(tuple(swept_values(design)), profile) for design, profile in points}
+    variants = {(tuple(parse_swept_values(design)), profile) for design, profile in points}
     if len(points) < 2 or len(variants) > 1:
         return ()
     keys, _ = variants.pop()
@@ -168,7 +158,7 @@ def group_into_lines(summaries: Sequence[DesignSummary], name: str) -> list[list
     """Group the points into lines that differ only in the parameter ``name``."""
     lines: dict[tuple[object, ...], list[DesignSummary]] = {}
     for point in summaries:
-        others = [(key, value) for key, value in swept_values(point.design).items() if key != name]
+        others = [(key, value) for key, value in point.swept_values.items() if key != name]
         lines.setdefault((point.profile, *others), []).append(point)
     return [*lines.values()]
 

@@ -15,7 +15,6 @@ from sengu.experiments.study.analysis.sweep.best_value import (
     weigh_point,
 )
 from sengu.experiments.study.analysis.sweep.caveats import find_caveat
-from sengu.experiments.study.analysis.sweep.grid import swept_values
 from sengu.experiments.study.analysis.sweep.metrics import FAILOVER_OUTAGE, SIDE_METRICS
 from sengu.experiments.study.analysis.sweep.record import (
     FOUR_HARMS,
@@ -67,7 +66,7 @@ def judge_sweep(sweep: SweptPoints, asked: Sequence[Metric] = ()) -> SweepRecord
 
 def _read_rates(sweep: SweptPoints, point: DesignSummary) -> dict[str, str]:
     """Return a point's values of the parameters that nobody chooses."""
-    values = swept_values(point.design)
+    values = point.swept_values
     return {name: value for name, value in values.items() if name not in sweep.settings}
 
 
@@ -120,7 +119,7 @@ def _read_point(
 
     return SweepPoint(
         name=summary.design,
-        values=swept_values(summary.design),
+        values=summary.swept_values,
         estimates=estimates,
         fatal_hosts=sweep.outages.list_fatal_hosts(summary.design) if sweep.outages else (),
     )

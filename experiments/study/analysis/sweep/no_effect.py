@@ -16,7 +16,7 @@ from sengu.experiments.simulation.world.faults import resolve_targets
 from sengu.experiments.spec.catalogue import PROFILE_PREFIX
 from sengu.experiments.spec.json_schema import describe_key
 from sengu.experiments.spec.profile import ProfileSpec
-from sengu.experiments.study.analysis.sweep.grid import group_into_lines, swept_values
+from sengu.experiments.study.analysis.sweep.grid import group_into_lines
 from sengu.experiments.study.analysis.sweep.metrics import BUSIEST_SHARE
 from sengu.models.application.config.loose_ends import find_unread_part
 from sengu.models.assembly.design.design import DesignSpec
@@ -43,7 +43,7 @@ def describe_ineffective(
         evidence = f"no fault of {points[0].profile_name} exercises it"
 
     notes = {}
-    for name, path in zip(swept_values(summaries[0].design), paths, strict=False):
+    for name, path in zip(summaries[0].swept_values, paths, strict=False):
         unread_parts = [find_unread_part(point.design, path) for point in points]
         part = unread_parts[0]
         if part and all(unread_parts):
