@@ -24,7 +24,7 @@ class RecordedFault(NamedTuple):
     """A fault of an earlier run; ``end_ns`` is None if it outlasted the record.
 
     ``number`` orders simultaneous faults. The other fields are those of
-    :class:`sengu.sim.faults.Fault`.
+    :class:`sengu.sim.faults.FaultOccurrence`.
     """
 
     number: int

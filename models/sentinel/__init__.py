@@ -12,7 +12,7 @@ failover through these modules:
 
 ``timers`` has the protocol's constants, ``known_instances`` the discovery of replicas and peers,
 and ``event_loop`` the delays caused by disk writes. ``spec`` defines the options. ``group`` and
-``manager`` connect the Sentinels to the rest of a design. ``config`` reads and checks real
+``store_failover`` connect the Sentinels to the rest of a design. ``config`` reads and checks real
 configuration files.
 
 The real program checks everything at each timer tick. The model simulates a tick only if it changes

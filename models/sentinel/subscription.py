@@ -12,8 +12,8 @@ from sengu.sim.state import Entity, state
 from sengu.sim.watch import Watch
 
 if TYPE_CHECKING:
-    from sengu.models.sentinel.manager import Sentinels
     from sengu.models.sentinel.sentinel import Sentinel
+    from sengu.models.sentinel.store_failover import Sentinels
 
 
 class Subscription(Entity):

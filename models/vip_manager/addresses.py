@@ -11,7 +11,7 @@ from sengu.models.base.stores.fronts import Addresses, Announce, BuildContext, V
 from sengu.models.base.system import Lane
 from sengu.models.consul.cluster import ConsulCluster
 from sengu.models.etcd.cluster import EtcdCluster
-from sengu.models.patroni.manager import PatroniCluster
+from sengu.models.patroni.store_failover import PatroniCluster
 from sengu.models.vip_manager.checkers import (
     Checker,
     ConsulChecker,

@@ -15,7 +15,7 @@ import pytest
 from sengu.experiments.simulation.trials.event_log import EventLog
 from sengu.experiments.simulation.trials.trial import Trial, TrialConfig, parse_script, run_trial
 from sengu.experiments.spec.catalogue import load_design
-from sengu.models.patroni.manager import PatroniCluster
+from sengu.models.patroni.store_failover import PatroniCluster
 from sengu.sim.clock import from_seconds
 
 DATA = Path(__file__).parent / "data" / "patroni-kubernetes-real" / "trials.csv"

@@ -7,7 +7,7 @@ from collections.abc import Callable
 from sengu.experiments.simulation.trials.event_log import EventLog
 from sengu.experiments.simulation.trials.trial import Trial, TrialConfig, parse_script, run_trial
 from sengu.experiments.spec.catalogue import load_design
-from sengu.models.patroni.manager import PatroniCluster
+from sengu.models.patroni.store_failover import PatroniCluster
 from sengu.sim.clock import from_seconds
 
 

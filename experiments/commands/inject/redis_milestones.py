@@ -13,8 +13,8 @@ from typing import Final
 from sengu.experiments.commands.inject.instruments import Instruments, MeasurementSetup
 from sengu.experiments.simulation.trials.event_log import Event, EventLog, Milestones
 from sengu.experiments.simulation.trials.trial import Trial
-from sengu.models.sentinel.manager import Sentinels
 from sengu.models.sentinel.sentinel import Sentinel
+from sengu.models.sentinel.store_failover import Sentinels
 from sengu.sim.clock import NS_PER_S
 
 # Maps each column to its event in the real log. "_first" and "_last" are used where several

@@ -16,7 +16,7 @@ from sengu.experiments.simulation.trials.still_failing import describe_failures
 from sengu.experiments.simulation.trials.trial import Trial, run_trial
 from sengu.models.assembly.faults.kinds import resolve_target
 from sengu.models.base.hosts.process import GracefulProgram
-from sengu.models.patroni.manager import PatroniCluster
+from sengu.models.patroni.store_failover import PatroniCluster
 from sengu.models.postgresql.store import PostgresqlStore
 from sengu.sim.clock import NS_PER_S, format_duration
 from sengu.sim.trace import Record

@@ -37,7 +37,7 @@ from sengu.models.mysql.store import MySqlStore
 from sengu.models.mysql_router.router import start_routers
 from sengu.models.mysqlfailover.monitors import start_mysqlfailover
 from sengu.models.orchestrator.nodes import start_orchestrator
-from sengu.models.patroni.manager import start_patroni
+from sengu.models.patroni.store_failover import start_patroni
 from sengu.models.postgresql.commands import POSTGRESQL_COMMANDS
 from sengu.models.postgresql.runbook import PostgresqlRunbook
 from sengu.models.postgresql.store import PostgresqlStore
@@ -49,7 +49,7 @@ from sengu.models.redis_cluster.runbook import ShardRunbook
 from sengu.models.redis_cluster.server import Shard
 from sengu.models.redis_cluster.shards import start_clusters
 from sengu.models.script.address import start_addresses
-from sengu.models.sentinel.manager import start_sentinels
+from sengu.models.sentinel.store_failover import start_sentinels
 from sengu.models.vip_manager.addresses import start_vip_manager
 
 

@@ -19,7 +19,7 @@ from sengu.experiments.simulation.trials.trial import Trial, TrialConfig, parse_
 from sengu.experiments.spec.catalogue import load_design
 from sengu.models.assembly.design.design import DesignSpec
 from sengu.models.etcd.cluster import EtcdCluster
-from sengu.models.patroni.manager import PatroniCluster
+from sengu.models.patroni.store_failover import PatroniCluster
 from sengu.models.patroni.versions import WAITS_FOR_REPLICAS
 from sengu.sim.clock import NS_PER_S, from_seconds
 from sengu.sim.distributions import Lognormal, Uniform
