@@ -146,9 +146,14 @@ class Residual(NamedTuple):
 
     def to_json(self) -> dict[str, object]:
         """Convert to JSON data."""
+        # The released order: those with no master moved come first, and sites before hosts.
+        losses = sorted(
+            self.survival.losses,
+            key=lambda loss: (bool(loss.placement.moves), loss.fault.sort == "host"),
+        )
         return {
             "errors": [remaining.error.text for remaining in self.errors],
-            "fatal_losses": [loss.to_json() for loss in self.survival.losses],
+            "fatal_losses": [loss.to_json() for loss in losses],
             "fatal_faults": [fatal.to_json() for fatal in self.survival.other_faults],
             "data_losses": [fatal.to_json() for fatal in self.survival.data_losses],
             "costs": [
