@@ -79,7 +79,7 @@ class Pool(Entity):
     has_free_slots: bool = state(False)
     awaits_slots: bool = state(False)
     blocked_timeouts: int = state(0)
-    may_sleep: bool = state(False)
+    may_sleep: bool = hidden(False)
     sleep: RetrySleep | None = hidden(None)
     attempts: int = hidden(0)
     trying_since_ns: int = hidden(0)
@@ -301,8 +301,8 @@ class Pool(Entity):
         return is_only_server and self._predict_best_attempt(self.resolution).succeeds
 
     def _find_hung_server(self) -> Server | None:
-        """Return the connected server if its process hangs, and retries may be skipped."""
-        if self.connection is None or not self.may_sleep:
+        """Return the connected server if its process hangs."""
+        if self.connection is None:
             return None
 
         process = self.connection.server.process
@@ -694,7 +694,9 @@ class Pool(Entity):
         """Return whether the server would accept a new connection, and leave it waiting too."""
         if self.connection is None:
             return False
-        return self._is_blocked_by(self.connection) or self._find_hung_server() is not None
+        if self._is_blocked_by(self.connection):
+            return True
+        return self.may_sleep and self._find_hung_server() is not None
 
     def _await_blocked_request(self) -> None:
         """Delay reconnecting until the old master of a swap has answered the blocked request."""
