@@ -45,7 +45,7 @@ def copy_inputs(directory):
 @pytest.mark.parametrize(
     "arguments",
     [
-        pytest.param("shop.yaml --no-fixes", marks=pytest.mark.quick),
+        "shop.yaml --no-fixes",
         "shop.yaml",
         "compare shop.yaml faster.yaml",
         "review shop.yaml",
