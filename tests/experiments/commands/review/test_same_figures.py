@@ -15,7 +15,7 @@ from sengu.experiments.commands.board.simulator import Simulator
 from sengu.experiments.commands.board.state import BoardState
 from sengu.experiments.commands.review import appendix
 from sengu.experiments.fixes import remedies, search
-from sengu.experiments.results.formatting import format_seconds
+from sengu.experiments.results.formatting import format_seconds, short_number
 from sengu.experiments.study.analysis.recommendation import recommend_by_year
 from sengu.experiments.study.workers import InlineExecutor
 from sengu.sim.process_lock import PROCESS_LOCK
@@ -50,8 +50,11 @@ def test_every_output_prints_the_same_annual_figures(
 
     main([str(design), "--profile", str(profile), "--workers", "1"])
     terminal = " ".join(capsys.readouterr().out.split())
-    terminal = re.sub(r" \([\d.]+ % available\)", "", terminal)
-    assert all(f"{label} {text}" in terminal for label, text in expected.items()), terminal
+    for harm, label in HEADLINE.items():
+        interval = year.interval_of(harm)
+        unit, printed = read_row(terminal, label)
+        values = (interval.estimate, interval.low, interval.high)
+        assert printed == [short_number(value / unit) for value in values], terminal
 
     other = sengu.design(design).set("sentinel.shop.quorum", 3, name="other")
     swept = sengu.sweep(design, profile, {"sentinel.shop.quorum": [2, 3]}, workers=1).frame
@@ -94,7 +97,14 @@ def test_annual_differences_are_weighed_in_the_unit_of_their_metric(tmp_path: Pa
     assert f"b has {format_seconds(0.01 * year.mean_of('down_s'))} more downtime" in advice.text
 
 
+def read_row(screen: str, label: str) -> tuple[int, list[str]]:
+    """Return the unit of a row of the first screen, in seconds or writes, and its three numbers."""
+    row = re.search(rf"{label} (\S+) (?:(s|min|h) )?(?:rough, )?(\S+) to (\S+)", screen)
+    estimate, unit, low, high = row.groups()
+    return {"min": 60, "h": 3600}.get(unit, 1), [estimate, low, high]
+
+
 def format_with_interval(mean: str, bounds: str) -> str:
-    """Return an estimate and its interval as the terminal prints them."""
+    """Return an estimate and its interval as the page prints them."""
     bounds = bounds.replace("95 % CI ", "")
     return mean if bounds == mean else f"{mean} ({bounds})"

@@ -18,6 +18,6 @@ def test_an_outage_is_unchanged_only_if_its_median_is_too(monkeypatch, waits_s, 
         return SimpleNamespace(waits_s=waits_s, wait_s=waits_s[1], mean_of=lambda harm: 0.0)
 
     monkeypatch.setattr(wording, "format_mean", lambda result, harm: "0")
-    monkeypatch.setattr(wording, "_describe_values", lambda *results: "a timeout")
+    monkeypatch.setattr(wording, "describe_values", lambda *results: "a timeout")
     choices = {wording.CURRENT: measured((34, 34, 34)), wording.BEST: measured(waits_s)}
     assert wording.describe_result([], choices, None)[1].endswith(expected)
