@@ -40,7 +40,7 @@ class FatalFault(NamedTuple):
 
 
 class Survival(NamedTuple):
-    """What a design does not survive, before or after the recommended changes.
+    """The fatal faults of a design, before or after the recommended changes.
 
     Attributes:
         losses: the fatal losses of hosts, then of sites, except that of the only site.

@@ -21,7 +21,7 @@ notice points out a trade-off.
 """
 
 Effect = Literal["simulated", "blocks failover", "allows failover"]
-"""How an error in configuration files reaches the verdict.
+"""The effect of an error in configuration files on the verdict.
 
 A draft reproduces a ``simulated`` error. It lacks the other two kinds, which differ in whether they
 can keep clients from writing to a new master. Results hold only once such an error is fixed.

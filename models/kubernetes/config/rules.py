@@ -32,7 +32,7 @@ _CHART_ALTERNATIVES: Final = {
     "maxSyncReplicas": _SYNCHRONOUS,
     "topologySpreadConstraints": "cluster.affinity.topologyKey",
 }
-"""What to set instead of a value that CloudNativePG's chart ignores."""
+"""The replacement for a value that CloudNativePG's chart ignores."""
 
 
 @rule(
