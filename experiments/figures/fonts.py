@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import logging
 import warnings
+from collections import defaultdict
 from collections.abc import Iterable, Iterator
 from contextlib import suppress
 from functools import cache
@@ -20,21 +21,27 @@ if TYPE_CHECKING:
     from matplotlib.figure import Figure
     from matplotlib.text import Text
 
+Weight = str | int
+"""A font weight, such as "bold" or 700."""
+
 
 def use_system_fonts(figure: Figure) -> None:
     """Assign a system font to each text that has characters missing from `FONT`.
 
     Warns once about characters that no installed font has.
     """
-    missing_by_text = {text: _missing_characters(text.get_text()) for text in _all_texts(figure)}
-    letters = frozenset("".join(missing_by_text.values()))
-    if not letters:
-        return
+    texts_by_weight: dict[Weight, list[Text]] = defaultdict(list)
+    for text in _all_texts(figure):
+        if _missing_characters(text.get_text()):
+            texts_by_weight[text.get_fontweight()].append(text)
 
-    fonts, uncovered = _find_covering_fonts(letters)
-    for text, missing in missing_by_text.items():
-        if missing:
-            text.set_fontfamily([FONT, *fonts])
+    uncovered: set[str] = set()
+    for weight, texts in texts_by_weight.items():
+        letters = _missing_characters("".join(text.get_text() for text in texts))
+        fallbacks, left = _find_covering_fonts(frozenset(letters), weight)
+        uncovered |= left
+        for text in texts:
+            text.set_fontfamily([FONT, *fallbacks])
 
     if uncovered:
         warnings.warn(
@@ -44,13 +51,13 @@ def use_system_fonts(figure: Figure) -> None:
         )
 
 
-def choose_fonts(text: str) -> list[str]:
+def choose_fonts(text: str, weight: Weight = "normal") -> list[str]:
     """Return the font families in which a text is drawn: `FONT`, then its fallbacks."""
     letters = frozenset(_missing_characters(text))
     if not letters:
         return [FONT]
 
-    fallbacks, _ = _find_covering_fonts(letters)
+    fallbacks, _ = _find_covering_fonts(letters, weight)
     return [FONT, *fallbacks]
 
 
@@ -80,14 +87,14 @@ def _is_missing(letter: str) -> bool:
     return not get_font(findfont(FONT)).get_char_index(ord(letter))
 
 
-def _find_covering_fonts(letters: frozenset[str]) -> tuple[list[str], set[str]]:
+def _find_covering_fonts(letters: frozenset[str], weight: Weight) -> tuple[list[str], set[str]]:
     """Return a set of fonts that covers the characters, and any characters left uncovered."""
     # Many of these fonts have no bold face, and matplotlib would log a warning for each.
     logging.getLogger("matplotlib.font_manager").setLevel(logging.ERROR)
 
     names = []
     missing = set(letters)
-    for name, path in chain(_upright_fonts(), _rescan_fonts()):
+    for name, path in chain(_upright_fonts(weight), _rescan_fonts(weight)):
         code_points = _read_code_points(path)
         covered = {letter for letter in missing if ord(letter) in code_points}
         if covered:
@@ -105,7 +112,7 @@ def _read_code_points(path: str) -> frozenset[int]:
     return frozenset(get_font(path).get_charmap())
 
 
-def _rescan_fonts() -> Iterator[tuple[str, str]]:
+def _rescan_fonts(weight: Weight) -> Iterator[tuple[str, str]]:
     """Rescan the system and yield all fonts; matplotlib's cache misses newly installed ones."""
     from matplotlib.font_manager import findSystemFonts, fontManager
 
@@ -115,17 +122,25 @@ def _rescan_fonts() -> Iterator[tuple[str, str]]:
         # Skip bitmap fonts and damaged files, as matplotlib's own scan does.
         with suppress(OSError, RuntimeError, ValueError):
             fontManager.addfont(path)
-    yield from _upright_fonts()
+    yield from _upright_fonts(weight)
 
 
-def _upright_fonts() -> Iterator[tuple[str, str]]:
-    """Yield the name and file of each upright system font, sans-serif fonts first."""
-    from matplotlib.font_manager import fontManager
+def _upright_fonts(weight: Weight) -> Iterator[tuple[str, str]]:
+    """Yield each family's name and the file of its upright face, sans-serif families first.
 
-    fonts = {
-        font.name: font.fname
-        for font in fontManager.ttflist
-        if font.style == "normal" and font.name != FONT and not font.name.startswith("Last Resort")
-    }
-    for name in sorted(fonts, key=lambda name: ("Sans" not in name, name)):
-        yield name, fonts[name]
+    The faces of a family can have different characters, and that of the nearest weight is drawn.
+    """
+    from matplotlib.font_manager import FontEntry, fontManager
+
+    def rank(face: FontEntry) -> tuple[float, str]:
+        # matplotlib lists the faces in an order that differs between machines.
+        return fontManager.score_weight(weight, face.weight), face.fname
+
+    files: dict[str, str] = {}
+    for face in sorted(fontManager.ttflist, key=rank):
+        is_fallback = face.name != FONT and not face.name.startswith("Last Resort")
+        if is_fallback and face.style == "normal":
+            files.setdefault(face.name, face.fname)
+
+    for name in sorted(files, key=lambda name: ("Sans" not in name, name)):
+        yield name, files[name]

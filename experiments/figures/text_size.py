@@ -105,7 +105,7 @@ def _width_ems(text: str, weight: str) -> float:
 
     # A character that no font has is drawn as a box, which is wider than any letter.
     with figure_style():
-        font = FontProperties(family=choose_fonts(text), weight=weight)
+        font = FontProperties(family=choose_fonts(text, weight), weight=weight)
         path = TextPath((0, 0), text, size=100, prop=font)
 
     # The control points bound each glyph, and are ten times faster than the exact extents.

@@ -57,7 +57,7 @@ def test_missing_glyphs_use_a_fallback_font(
     """If this fails, users see boxes although they have a Japanese font."""
     figure, ax = new_figure()
     ax.set_title("設計", loc="left")
-    monkeypatch.setattr(fonts, "_find_covering_fonts", lambda letters: (["Some Gothic"], set()))
+    monkeypatch.setattr(fonts, "_find_covering_fonts", lambda *_: (["Some Gothic"], set()))
     fonts.use_system_fonts(figure)
     assert ax.title.get_fontfamily() == [fonts.FONT]
     assert ax._left_title.get_fontfamily() == [fonts.FONT, "Some Gothic"]  # type: ignore[attr-defined]
@@ -106,7 +106,7 @@ def test_a_font_installed_after_matplotlib_cached_its_list_is_found(
     stale = [font for font in known if font.name == fonts.FONT]
     monkeypatch.setattr(font_manager.fontManager, "ttflist", stale)
     monkeypatch.setattr(font_manager, "findSystemFonts", lambda: installed)
-    assert fonts._find_covering_fonts(frozenset(letter)) == (["STIXGeneral"], set())
+    assert fonts._find_covering_fonts(frozenset(letter), "normal") == (["STIXGeneral"], set())
 
 
 def test_other_suffixes_are_refused_and_the_style_does_not_leak(tmp_path: Path) -> None:
