@@ -42,11 +42,8 @@ def find_lost_application(group: HarmGroup, design: DesignSpec) -> frozenset[str
 
 
 def _list_instance_hosts(design: DesignSpec) -> tuple[frozenset[str], ...]:
-    return tuple(
-        frozenset(application.instances.values())
-        for application in design.applications.values()
-        if application.traffic == "public"
-    )
+    applications = design.applications.values()
+    return tuple(frozenset(application.instances.values()) for application in applications)
 
 
 def _split_group(group: HarmGroup, extents: Sequence[Extent]) -> list[HarmGroup]:

@@ -53,9 +53,11 @@ def test_a_partial_site_fault_is_split_by_the_instances_that_it_spares():
     assert _measure_remainder(store.groups, year) == pytest.approx(store.amounts["outage"])
 
 
-def test_the_loss_of_every_instance_is_not_blamed_on_the_store():
+@pytest.mark.parametrize("traffic", ["public", "internal"])
+def test_the_loss_of_every_instance_is_not_blamed_on_the_store(traffic):
     """An outage that a second instance prevents would get the cause of the whole site's loss."""
-    design = Design.of(LONE, ["applications.web.instances=[web1]"])
+    settings = ["applications.web.instances=[web1]", f"applications.web.traffic={traffic}"]
+    design = Design.of(LONE, settings)
     fault = {"fault": "down", "on": "sites", "mtbf": "1y", "mttr": "10min", "share": 0.8}
     evaluator = FixEvaluator(design, map, profile=sengu.profile({"faults": {"zone": fault}}).spec)
     main, *_ = analyse(evaluator, [], [], estimate_baseline(evaluator)).findings
