@@ -34,17 +34,19 @@ Trend = Literal["falls", "seems to fall", "persists", "unknown"]
 
 
 class Credit(NamedTuple):
-    """The steps' effect on one finding. Without either flag, the evidence is too imprecise.
+    """The steps' effect on one finding. Without any flag, the evidence is too imprecise.
 
     Attributes:
         is_reduced: they reduce its harm.
         persists: its harm is shown to remain.
         steps: the numbers of the steps with a large gain, the largest first; empty if not known.
+        reduces_other_harm: they reduce only a secondary harm, such as a split brain's lost writes.
     """
 
     is_reduced: bool = False
     persists: bool = False
     steps: tuple[int, ...] = ()
+    reduces_other_harm: bool = False
 
 
 def credit_steps(
@@ -64,7 +66,8 @@ def credit_steps(
     if trend == "seems to fall" and finding.reason and reduces(finding, evaluator, stages[-1]):
         trend = "falls"
     if trend != "falls":
-        return Credit(persists=trend == "persists")
+        others = [group for group in finding.groups if group.harm != harm]
+        return Credit(persists=trend == "persists", reduces_other_harm=_any_falls(others, effect))
 
     if len(stages) == 1:
         return Credit(is_reduced=True, steps=(1,))
@@ -96,6 +99,15 @@ def judge_groups(groups: Sequence[HarmGroup], effect: AnnualEffect) -> Trend:
     if group_gain < least_gain and not may_halve:
         return "persists"
     return "unknown"
+
+
+def _any_falls(groups: Sequence[HarmGroup], effect: AnnualEffect) -> bool:
+    """Return whether the steps reduce at least one of the harms that some incidents do."""
+    for harm in {group.harm for group in groups}:
+        with_harm = [group for group in groups if group.harm == harm]
+        if judge_groups(with_harm, effect) == "falls":
+            return True
+    return False
 
 
 def _measure_remainder(groups: Sequence[HarmGroup], year: YearlyTotal) -> float:

@@ -95,12 +95,14 @@ class OpenFindings(NamedTuple):
 
     Attributes:
         reduced_jointly: those that the steps reduce together.
+        reduced_partly: those of which the steps reduce only a secondary harm.
         unfixed: the others.
         is_searched: separate fixes were searched for.
         persists: the unfixed ones are shown to remain; otherwise a gain is only unclear.
     """
 
     reduced_jointly: list[int]
+    reduced_partly: list[int]
     unfixed: list[int]
     is_searched: bool
     persists: bool
@@ -216,15 +218,23 @@ def find_open_findings(plan: Plan) -> OpenFindings:
         number for number, credit in plan.credits.items() if credit.is_reduced and not credit.steps
     ]
 
+    reduced_partly = []
     unfixed = []
     for number, finding in enumerate(plan.findings, 1):
         is_addressed = finding.remedy or number in plan.reduced_by
-        if finding.reason and not finding.inherent and not is_addressed:
+        if not finding.reason or finding.inherent or is_addressed:
+            continue
+
+        credit = plan.credits.get(number)
+        if credit and credit.reduces_other_harm and not finding.is_searched:
+            reduced_partly.append(number)
+        else:
             unfixed.append(number)
 
     credits = [credit for number, credit in plan.credits.items() if number in unfixed]
     return OpenFindings(
         reduced_jointly=reduced_jointly,
+        reduced_partly=reduced_partly,
         unfixed=unfixed,
         is_searched=not plan.steps or any(finding.is_searched for finding in plan.findings),
         persists=all(credit.persists for credit in credits),
@@ -236,6 +246,8 @@ def describe_unfixed(plan: Plan, *, with_reasons: bool = False) -> Iterator[str]
     left = find_open_findings(plan)
     if left.reduced_jointly:
         yield f"Together, the steps reduce finding {_join_numbers(left.reduced_jointly)}."
+    if left.reduced_partly:
+        yield f"The steps reduce finding {_join_numbers(left.reduced_partly)} only in part."
     if not left.unfixed:
         return
 

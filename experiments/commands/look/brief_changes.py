@@ -209,6 +209,9 @@ def _list_open_problems(plan: Plan) -> Iterator[Field]:
     left = find_open_findings(plan)
     if left.reduced_jointly:
         yield Field("Also reduced", [_name_problems(left.reduced_jointly)])
+    if left.reduced_partly:
+        problems = _name_problems(left.reduced_partly)
+        yield Field("Partly reduced", [f"{problems} (--all searches for separate fixes)"])
     if not left.unfixed:
         return
 

@@ -1,6 +1,7 @@
 """What the steps reduce and raise comes from the annual estimates, by fault."""
 
 from dataclasses import replace
+from types import SimpleNamespace
 
 import pytest
 
@@ -184,3 +185,29 @@ def test_a_slow_failover_qualifies_the_survival(trial, ending):
         survival=Survival(has_sites=True, slowest=slowest)
     ).describe()
     assert survival == f"Then it survives the loss of any host or {ending}"
+
+
+@pytest.mark.parametrize(
+    ("lost_writes", "expected"),
+    [("falls", "The steps reduce finding 1 only in part."), ("persists", "No step reduces")],
+)
+def test_a_split_brain_that_loses_fewer_writes_is_partly_reduced(
+    monkeypatch, lost_writes, expected
+):
+    """A problem would be called not reduced, although all its lost writes vanish."""
+    trends = {"split brain": "persists", "lost writes": lost_writes}
+    monkeypatch.setattr(credit, "judge_groups", lambda groups, effect: trends[groups[0].harm])
+    groups = [SimpleNamespace(harm=harm) for harm in trends]
+    finding = SimpleNamespace(
+        annual=SimpleNamespace(group=groups[0]),
+        groups=groups,
+        reason="two masters",
+        inherent="",
+        remedy=None,
+        is_searched=False,
+    )
+    effect = AnnualEffect(year_of(pause=1), year_of(pause=1))
+
+    credits = {1: credit.credit_steps(finding, None, [()], effect, None)}
+    (sentence,) = describe_unfixed(Plan(STEPS, effect, [finding], credits))
+    assert sentence.startswith(expected)
