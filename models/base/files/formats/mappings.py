@@ -129,6 +129,9 @@ class _Builder:
 
             if key.value == "<<":
                 merged = value.value if value.id == "sequence" else [value]
+                if any(mapping.value and mapping.id != "mapping" for mapping in merged):
+                    raise self.mark(key).error("<< takes a mapping, or an alias such as *defaults")
+
                 for mapping in merged:  # an earlier mapping overrides a later one
                     lines = [line for line in self.entries(mapping) if line.words[0] not in defined]
                     defined |= {line.words[0] for line in lines}
