@@ -2,6 +2,7 @@
 
 from dataclasses import replace
 
+import numpy as np
 import pytest
 
 from sengu.experiments.results.metrics import (
@@ -206,3 +207,14 @@ def test_few_years_must_separate_the_best_alternative(downtime_min, is_ranked):
     sweep = sweep_of({DOWNTIME: downtime_min})
     sweep.estimates.has_few_years = True
     assert (judge_sweep(sweep).ranking is not None) == is_ranked
+
+
+@pytest.mark.parametrize(("current", "lowest"), [("1", ["x=2", "x=3"]), ("3", ["x=2"])])
+def test_a_sign_test_breaks_a_tie_only_with_the_reference(current, lowest):
+    """A value would seem to have the least mean harm because most of its years are better."""
+    names = ["x=1", "x=2", "x=3"]
+    means = [106, 32, 39]
+    sweep = given_sweep(names, {DOWNTIME: means}, error=0.5, settings=["x"], current={"x": current})
+    years = {name: np.full(50, float(mean)) for name, mean in zip(names, means, strict=True)}
+    sweep.estimates.paired_years = lambda points, metric: years
+    assert names_of(judge_sweep(sweep).ranking.lowest) == lowest

@@ -43,10 +43,17 @@ def is_tied(sweep: SweptPoints, point: DesignSummary, leader: DesignSummary) -> 
 def has_gain(
     sweep: SweptPoints, start: DesignSummary, end: DesignSummary, metrics: Sequence[Metric]
 ) -> bool:
-    """Return whether any of the metrics is clearly lower at the end."""
+    """Return whether any of the metrics is clearly lower at the end.
+
+    A point can be lower in most years without a lower mean. So a sign test counts only against
+    the reference, where the table marks it.
+    """
+    has_reference = sweep.find_reference(sweep.summaries) in (start, end)
     for metric in metrics:
         change = sweep.compare(metric, start, end)
-        if change and change.matters and change.after.estimate < change.before.estimate:
+        if change is None or (change.years and not has_reference):
+            continue
+        if change.matters and change.after.estimate < change.before.estimate:
             return True
     return False
 
