@@ -187,7 +187,12 @@ def check_ranking(text, table, sweep):
     if leaders:
         least_s = sorted(harms_s.values())[: len(lowest)]
         assert [harms_s[row] for row in lowest] == pytest.approx(least_s), text
-        assert ("leave users down" in text) == bool(sweep.outages.list_fatal_hosts(lowest[0]))
+
+        unnamed = re.search(r" and (\d) more lead,", text)
+        count = len(lowest) + (int(unnamed[1]) if unnamed else 0)
+        others = sorted((row for row in harms_s if row not in lowest), key=harms_s.get)
+        is_fatal = any(map(sweep.outages.list_fatal_hosts, [*lowest, *others][:count]))
+        assert ("leave users down" in text) == is_fatal, text
 
     del harms_s[table.reference]
     least = [row for row in harms_s if harms_s[row] == pytest.approx(min(harms_s.values()))]

@@ -174,6 +174,16 @@ def test_a_setting_has_a_best_value(downtimes, split_brains, opening, title) -> 
     assert title_of(sweep, [DOWNTIME, SPLIT_BRAIN]) == title
 
 
+@pytest.mark.parametrize(
+    ("staying_down", "subject"), [(["x=2"], "2"), (["x=3"], "3"), (["x=2", "x=3"], "each")]
+)
+def test_a_tie_names_every_row_that_leaves_users_down(staying_down, subject) -> None:
+    """If this fails, a tied row seems safe because only the other one has the warning."""
+    names = ["x=1", "x=2", "x=3"]
+    sweep = given_sweep(names, {DOWNTIME: [9, 2, 2.01]}, settings=["x"], staying_down=staying_down)
+    assert conclude_on(sweep)[1].endswith(f"harm, but {subject} can leave users down.")
+
+
 def test_a_value_without_a_failover_is_never_simply_best() -> None:
     """If this fails, a slide recommends a quorum that leaves a dead host to an operator."""
     sweep = given_sweep(["x=1", "x=2"], {DOWNTIME: [9, 2]}, settings=["x"], staying_down=["x=2"])

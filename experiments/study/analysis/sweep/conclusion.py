@@ -111,14 +111,23 @@ def _name_by_values(record: SweepRecord, points: Sequence[SweepPoint]) -> str:
     return join_words(list(dict.fromkeys(names)), "or")
 
 
+def _name_fatal_rows(record: SweepRecord, points: Sequence[SweepPoint]) -> str:
+    """Refer to those of some rows, just named, in which users stay down; may be empty."""
+    fatal = [point for point in points if point.fatal_hosts]
+    if not fatal:
+        return ""
+    if len(fatal) == len(points):
+        return "it" if len(points) == 1 else "each"
+    return join_words([_name_again(record, point) for point in fatal])
+
+
 def _describe_ranking(record: SweepRecord, ranking: Ranking) -> Iterator[str]:
     """Name the lowest rows, and compare the first that is not the reference with it."""
     condition = f" (with {format_values(ranking.rates)})" if ranking.rates else ""
     statement = _state_lowest(record, ranking) + condition
     is_tie = len(ranking.lowest) > 1
     leader = ranking.points[0]
-    if leader.fatal_hosts:
-        subject = _name_again(record, leader) if is_tie else "it"
+    if subject := _name_fatal_rows(record, ranking.lowest):
         statement += f", but {subject} can leave users down"
     yield f"{statement}."
 
