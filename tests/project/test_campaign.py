@@ -100,7 +100,7 @@ def test_a_sentence_about_another_fault_is_caught(monkeypatch: pytest.MonkeyPatc
 
 @pytest.mark.slow
 def test_a_false_denial_is_caught(monkeypatch: pytest.MonkeyPatch) -> None:
-    """If this fails, the campaign would accept "no step reduces" for a finding that one ends."""
+    """If this fails, the campaign would accept "not reduced" for a problem that a step ends."""
     monkeypatch.setattr(credit, "judge_groups", lambda groups, effect: "persists")
     design = {
         "hosts": {"a": "east", "b": "west", "c": "west"},
@@ -110,7 +110,7 @@ def test_a_false_denial_is_caught(monkeypatch: pytest.MonkeyPatch) -> None:
     }
     result = run_check("claims", Case(1, design))
     assert result.problem == "a denial is false"
-    assert "No step reduces finding" in result.details
+    assert "Not reduced: problem 1" in result.details
 
 
 def test_a_reference_with_too_few_events_is_undecided() -> None:
