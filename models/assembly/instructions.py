@@ -9,6 +9,7 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
 from itertools import groupby
+from operator import attrgetter
 from pkgutil import resolve_name
 from typing import TYPE_CHECKING, Any, Final
 
@@ -34,6 +35,7 @@ if TYPE_CHECKING:
     from sengu.models.base.files.programs import ConfiguredProgram
     from sengu.models.base.spec.base import StrictModel
     from sengu.models.base.system import PlacedProgram
+    from sengu.sim.distributions import Distribution
 
 _PROGRAMS: Final = (
     *("consul", "etcd", "kubernetes", "patroni", "cloudnative-pg", "postgresql", "redis"),
@@ -98,7 +100,7 @@ def list_steps(
         programs = _list_programs(after, block, change.name)
         if any(restarts.values()) and "restart" in renderer.warnings:
             steps.append(warn(renderer.warnings["restart"]))
-        steps += _list_supervisor_steps(programs, restarts, is_new=change.is_new)
+        steps += _list_supervisor_steps(programs, restarts, change)
         steps += _list_front_steps(after, block, change)
         steps += _list_risks(find_renderer(block), change)
     return tuple(
@@ -203,16 +205,23 @@ def _list_host_steps(before: DesignSpec, after: DesignSpec) -> Iterator[Step]:
 
 
 def _list_supervisor_steps(
-    programs: list[PlacedProgram], restarts: Values, *, is_new: bool
+    programs: list[PlacedProgram], restarts: Values, change: BlockChange
 ) -> Iterator[Step]:
-    """Yield the systemd settings that restart a program at once (systemd.service(5))."""
+    """Yield the systemd settings that restart a crashed program (systemd.service(5))."""
     for path in (path for path, delay in restarts.items() if delay):
         own = [program for program in programs if path[0] in ("restart", program.process)]
         system = own[0].system
         unit = system.stops.strip("'*") or system.unit or system.process or "UNIT"
         text = f"in the systemd unit of {system.plural} (systemctl edit {unit})"
-        delay = () if is_new else ("RestartSec=100ms",)
+        delay = () if change.is_new else (f"RestartSec={_format_restart(change.new, path)}",)
         yield Step(text, ("[Service]", "Restart=always", *delay), f"{unit}.service")
+
+
+def _format_restart(block: StrictModel, path: Path) -> str:
+    """Return the delay at a path of a block, in a unit that systemd.time(7) has."""
+    restart: Distribution = attrgetter(".".join(path).replace("-", "_"))(block)
+    delay_s = restart.mean_s
+    return f"{delay_s:g}s" if delay_s >= 1 else f"{1000 * delay_s:g}ms"
 
 
 def _list_front_steps(design: DesignSpec, block: str, change: BlockChange) -> Iterator[Step]:

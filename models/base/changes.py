@@ -115,6 +115,24 @@ def list_spare_hosts(design: DesignSpec, taken: Collection[str]) -> list[str]:
     return sorted(spare, key=lambda host: (design.hosts[host].site in sites, load[host]))
 
 
+def choose_manager_host(design: DesignSpec, current: str, succession: Sequence[str]) -> str | None:
+    """Return a host for a failover manager, at the site that is least likely to hold the master.
+
+    ``succession`` lists the store's servers in the order in which they become master. None of them
+    is chosen. The result is None if the ``current`` host is as good as any.
+    """
+    server_sites = [design.hosts[server].site for server in succession]
+
+    def rank_site(host: str) -> int:
+        site = design.hosts[host].site
+        return server_sites.index(site) if site in server_sites else len(server_sites)
+
+    best = max(list_spare_hosts(design, succession), key=rank_site, default=None)
+    if best and (current in succession or rank_site(best) > rank_site(current)):
+        return best
+    return None
+
+
 def choose_voters(
     design: DesignSpec, avoid: Collection[str] = (), kept: Sequence[str] = ()
 ) -> tuple[list[str], list[str]]:

@@ -3,11 +3,13 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from functools import reduce
+from math import ceil
 from typing import TYPE_CHECKING, Final
 
 from sengu.models.base.changes import (
+    choose_manager_host,
     combine,
-    list_spare_hosts,
     propose_host_move,
     propose_supervisor,
 )
@@ -23,13 +25,17 @@ from sengu.models.base.override import quote_name
 from sengu.models.base.system import Fields, ProposedChange, System, label_by_name
 from sengu.models.mysqlfailover.config.client_advice import has_static_clients, propose_master_name
 from sengu.models.mysqlfailover.log_lines import MYSQLFAILOVER_LOG
-from sengu.sim.clock import format_duration
+from sengu.sim.clock import NS_PER_S, format_duration
 
 if TYPE_CHECKING:
     from sengu.models.assembly.design.design import DesignSpec
 
 _TCP_RETRIES: Final = {"tcp_retries2": 5, "tcp_syn_retries": 2}
 """Heuristic: with these sysctls, a query or a connection attempt fails within about 13 s."""
+
+_RESTART_MARGIN: Final = 1.5
+_RESTART_GRID_S: Final = 10
+"""Heuristic: a restart waits this multiple of the longest detection, rounded up to this grid."""
 
 
 def propose_tcp_timeouts(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
@@ -86,7 +92,7 @@ def _label_exit(event: str, fields: Fields) -> str:
 
 
 def propose_own_host(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
-    """Propose moving each monitor that would die together with a server."""
+    """Propose moving each monitor that is likely to be lost together with the master."""
     for name in design.mysqlfailover:
         yield from _propose_own_host(design, name)
 
@@ -94,17 +100,55 @@ def propose_own_host(design: DesignSpec, system: System) -> Iterator[ProposedCha
 def _propose_own_host(design: DesignSpec, name: str) -> Iterator[ProposedChange]:
     monitor = design.mysqlfailover[name]
     group = design.mysql[monitor.of]
-    if monitor.host not in group.hosts:
-        return
+    succession = (group.master, *monitor.candidates, *monitor.slaves, *group.hosts)
 
-    spare_hosts = list_spare_hosts(design, group.hosts)
-    if spare_hosts:
-        host = spare_hosts[0]
+    host = choose_manager_host(design, monitor.host, succession)
+    if host:
         yield ProposedChange(
             text=f"Run mysqlfailover on {host} instead of {monitor.host}",
             settings=(f"mysqlfailover.{name}.host={quote_name(host)}",),
             labels=(f"mysqlfailover on {host}",),
         )
+
+
+def _propose_read_only_start(
+    design: DesignSpec, name: str, hook_settings: tuple[str, ...]
+) -> Iterator[ProposedChange]:
+    """Propose that a server returns read-only, and only after the tool has replaced it."""
+    store = design.mysqlfailover[name].of
+    actions = []
+    if design.mysql[store].read_only is not True:
+        read_only = ProposedChange(
+            text=f"Start each server of {store} read-only, and make the new master writable "
+            "in --exec-after",
+            settings=(f"mysql.{store}.read-only=yes", *hook_settings),
+            against="split_brain_s",
+            labels=("read_only at start",),
+        )
+        actions.append(read_only)
+
+    actions += _propose_restart_delay(design, name)
+    if actions:
+        yield reduce(combine, actions)
+
+
+def _propose_restart_delay(design: DesignSpec, name: str) -> Iterator[ProposedChange]:
+    """Propose a restart that outlasts the detection of a crash.
+
+    A master that answers again before the tool has given up stays the master, but is read-only.
+    """
+    monitor = design.mysqlfailover[name]
+    restart = design.mysql[monitor.of].restart
+    detection_s = (monitor.detection_ns + (monitor.master_fail_retry or 0)) / NS_PER_S
+    if restart is None or restart.cdf(detection_s) == 0 or monitor.failover_mode == "fail":
+        return
+
+    delay_s = _RESTART_GRID_S * ceil(_RESTART_MARGIN * detection_s / _RESTART_GRID_S)
+    yield ProposedChange(
+        text=f"Restart a crashed mysqld of {monitor.of} only after {delay_s} s",
+        settings=(f"mysql.{monitor.of}.restart={delay_s}s",),
+        labels=("a delayed restart",),
+    )
 
 
 def propose_hooks(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
@@ -120,14 +164,7 @@ def propose_hooks(design: DesignSpec, system: System) -> Iterator[ProposedChange
             text = f"Turn read_only off on the new master of {spec.of} in --exec-after"
             yield ProposedChange(text, writable, labels=("a hook that ends read_only",))
 
-        if group.read_only is not True:
-            yield ProposedChange(
-                text=f"Start each server of {spec.of} read-only, and make the new master writable "
-                "in --exec-after",
-                settings=(f"mysql.{spec.of}.read-only=yes", *writable),
-                against="split_brain_s",
-                labels=("read_only at start",),
-            )
+        yield from _propose_read_only_start(design, name, writable)
 
         fences = propose_power_off(spec.of, before, spec.fencing)
         if spec.host != group.master:
