@@ -260,8 +260,9 @@ class Cluster(ManagerOf[PostgresqlStore]):
             self.primary.record("failing-over")
             self.target = ""
         elif self.candidates:
+            # Only whole writes count. A tie goes to the first pod (``PostgresqlStatusList.Less``).
             newest = max(
-                self.candidates, key=lambda replica: (replica.timeline, replica.position())
+                self.candidates, key=lambda replica: (replica.timeline, int(replica.position()))
             )
             self.target = newest.process.host.name
 

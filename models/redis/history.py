@@ -20,7 +20,7 @@ class History(Branches):
     def __init__(self) -> None:
         super().__init__()
         self._backlog_from: list[float] = [NO_BACKLOG]
-        self._origin: list[float] = [0.0]
+        self._origin: list[int] = [0]
 
     def fork(self, head: Head, backlog_from: float = 0.0, *, keeps_offset: bool = True) -> Head:
         """Return the head of a new branch that begins at ``head``.
@@ -29,13 +29,13 @@ class History(Branches):
         the replication offset restarts at 0.
         """
         self._backlog_from.append(backlog_from)
-        origin = self._origin[head.branch] if keeps_offset else head.offset
+        origin = self._origin[head.branch] if keeps_offset else head.whole_writes
         self._origin.append(origin)
         return super().fork(head)
 
-    def replication_offset(self, head: Head) -> float:
-        """Return ``master_repl_offset`` at ``head``, counted in writes."""
-        return head.offset - self._origin[head.branch]
+    def replication_offset(self, head: Head) -> int:
+        """Return ``master_repl_offset`` at ``head``, counted in whole writes."""
+        return head.whole_writes - self._origin[head.branch]
 
     def allows_partial_resync(self, master: Head, replica: Head) -> bool:
         """Return whether the master's history allows a partial resync of the replica.

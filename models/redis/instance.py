@@ -74,7 +74,7 @@ class Instance(Entity):
         return self.server.spec.replica_priority
 
     def offset(self) -> float:
-        """Return INFO's ``slave_repl_offset``, counted in writes, or -1 if the replica has none.
+        """Return INFO's ``slave_repl_offset``, in whole writes, or -1 if the replica has none.
 
         Without a master or a cached master, Redis reports 1 whatever data it has
         (``genRedisInfoString`` in ``server.c``). After a start from its append-only file, it

@@ -238,7 +238,11 @@ class RedisRunbook(RunbookOf[RedisStore]):
         candidates = self.manager.access.select(running) or running
         master = max(
             candidates,
-            key=lambda server: (server is known, server.is_master, server.current_head().offset),
+            key=lambda server: (
+                server is known,
+                server.is_master,
+                server.current_head().whole_writes,
+            ),
             default=None,
         )
         if master is None:

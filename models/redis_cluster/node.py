@@ -582,7 +582,7 @@ class Node(Entity):
 
     def _compute_rank(self) -> int:
         """Count the replicas of its master that have more data (``clusterGetSlaveRank``)."""
-        own_offset, master = self.server.current_head().offset, self.server.master
+        own_offset, master = self.server.current_head().whole_writes, self.server.master
         by_id = RANKS_BY_ID.applies_to(self.spec.version)
         rivals = (
             view.node
@@ -590,7 +590,7 @@ class Node(Entity):
             if view.node.shard_index == self.shard_index and view.flag != "fail"
         )
         return sum(
-            (offset := rival.server.current_head().offset) > own_offset
+            (offset := rival.server.current_head().whole_writes) > own_offset
             or (by_id and offset == own_offset and _node_id(rival) < _node_id(self))
             for rival in rivals
             if rival.server.master is master

@@ -343,7 +343,7 @@ class Sentinels(ManagerOf[RedisStore]):
         if not reachable:
             return
 
-        master = max(reachable, key=lambda server: server.current_head().offset)
+        master = max(reachable, key=lambda server: server.current_head().whole_writes)
         operator.record("promotes", server=master.address)
         master.replicaof_no_one()
         for server in reachable:

@@ -27,6 +27,15 @@ class Head(NamedTuple):
     checkpoints: int = 0
     padding: float = 0.0
 
+    @property
+    def whole_writes(self) -> int:
+        """The number of complete writes, by which elections rank replicas.
+
+        The nearer of two replicas always has a larger fraction of the next write. Real replicas
+        have all of a write or none, so they usually tie.
+        """
+        return int(self.offset)
+
 
 EMPTY = Head(branch=0, offset=0.0)
 
