@@ -279,14 +279,24 @@ class RedisServer(ReplicatedData):
         return self.socket.head if self.process.alive else self.saved_head
 
     def _detach_replicas(self, own_head: Head, *, graceful: bool) -> None:
-        """Stop streaming to the replicas. Since 7.0, a graceful shutdown lets them catch up."""
+        """Stop streaming to the replicas. Since 7.0, a graceful shutdown lets them catch up.
+
+        Packets that are on their way arrive, so a far replica gets as much as a near one
+        (``tests/fidelity/data/elections``). Heuristic: a write is on its way after the latency
+        within the site.
+        """
+        sent_head = own_head
+        if not (graceful and WAITS_FOR_REPLICAS.applies_to(self.spec.version)):
+            site = self.network.site_of[self.process.host.name]
+            unsent = self.count_recent_writes(self.network.delay_ns(site, site))
+            sent_head = own_head._replace(offset=own_head.offset - unsent)
+
         for other in self.group:
             if other.socket.source is self:
                 other.socket.switch_to(None)
             if other.follows and other.master is self:
                 other.stop_receiving()
-                if graceful and WAITS_FOR_REPLICAS.applies_to(self.spec.version):
-                    other.head = own_head
+                other.head = sent_head
 
     def backlog_covers(self, own_head: Head, since_ns: int) -> bool:
         """Return whether this server's backlog still has everything after a replica's position."""

@@ -66,11 +66,14 @@ class ReplicatedData(Server):
         """Return the number of acknowledged writes that have not arrived yet."""
         master = self.replication_source()
         assert master is not None
-        lag_ns = self.lag_ns(master)
-        now_ns = min(lag_ns, self.kernel.now - master.rate_since_ns)
-        before_ns = lag_ns - now_ns
-        sent_now = master.write_rate_per_s * to_seconds(now_ns)
-        return sent_now + master.rate_before_per_s * to_seconds(before_ns)
+        return master.count_recent_writes(self.lag_ns(master))
+
+    def count_recent_writes(self, period_ns: int) -> float:
+        """Return the number of writes that this server accepted in the last ``period_ns``."""
+        now_ns = min(period_ns, self.kernel.now - self.rate_since_ns)
+        before_ns = period_ns - now_ns
+        accepted_now = self.write_rate_per_s * to_seconds(now_ns)
+        return accepted_now + self.rate_before_per_s * to_seconds(before_ns)
 
     def accept_rate(self, rate_per_s: float) -> None:
         """Accept writes at this rate from now on."""

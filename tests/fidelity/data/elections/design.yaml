@@ -1,7 +1,7 @@
 hosts: {east: [first, near, web], west: [far]}
 network: {within-site: 50us, between-sites: 5ms}
 redis:
-  cache: {master: first, replicas: [near, far]}
+  cache: {master: first, replicas: [near, far], restart: null}
 sentinel:
   cache:
     processes: [first, near, far]
