@@ -31,3 +31,31 @@ def test_a_repair_is_promised_only_if_it_helps(design: str, fault: str, end: str
     outlook = Outlook(run_faults(design, fault, until_s=300))
     assert outlook.describe_duration(240, is_down) == f"{end} (4 min in this trial)"
     assert f"the outage lasts {end}." in outlook.describe()
+
+
+CACHED_NAME = """
+hosts: {lan: [pg1, pg2, pg3, web]}
+postgresql: {catalog: [pg1, pg2, pg3]}
+patroni: [catalog]
+endpoint: {catalog: {leads-by: name, ttl: 12h}}
+applications: {web: {instances: [web], stores: [catalog]}}
+"""
+
+
+@pytest.mark.parametrize("fault", ["down pg1 at 60s", "down pg1 at 60s for 3min"])
+def test_an_outage_that_a_ttl_ends_needs_no_operator(fault: str) -> None:
+    """If this fails, an outage that outlasts the longer trial passes for an endless one."""
+    outlook = Outlook(run_faults(CACHED_NAME, fault, until_s=300))
+
+    assert outlook.describe_duration(240, is_down) == "for more than 4 min (the trial ends first)"
+    assert outlook.describe().startswith("The outage also outlasts a trial of 1h.")
+    assert not is_down(run_faults(CACHED_NAME, fault, until_s=13 * 3600).world)
+
+
+@pytest.mark.parametrize(
+    ("other", "end"), [("ops", "until db1 is back"), ("web", "until db1 and web are back")]
+)
+def test_only_the_needed_repairs_are_named(other: str, end: str) -> None:
+    """If this fails, users wait for a host that has no part in the outage."""
+    trial = run_faults(UNMANAGED, "hang db1 at 60s", f"down {other} at 60s", until_s=300)
+    assert Outlook(trial).describe_duration(240, is_down).startswith(end)
