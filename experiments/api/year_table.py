@@ -15,7 +15,7 @@ from sengu.experiments.api.annual_table import (
     formatter_for,
 )
 from sengu.experiments.results.estimate_text import write_amount, write_estimate
-from sengu.experiments.results.formatting import format_percent, format_seconds
+from sengu.experiments.results.formatting import format_availability, format_percent, format_seconds
 from sengu.experiments.results.metrics import (
     BOTH_WRITTEN,
     DOWNTIME,
@@ -202,7 +202,7 @@ def list_year_rows(profile_name: str, column: YearColumn) -> list[list[str]]:
     rows = [[f"An average year under {profile_name}", "estimate (95 % CI)", RATE_RANGE]]
     label = column.get_label(DOWNTIME)
     if column.down_s:
-        label += f" ({format_percent(1 - column.down_s / YEAR_S)} available)"
+        label += f" ({format_availability(1 - column.down_s / YEAR_S)} available)"
     rows.append([label, column.estimates[DOWNTIME], column.ranges[DOWNTIME]])
     for metric in (*_PERCENTILES, *STORE_METRICS):
         if metric not in column.estimates:

@@ -21,7 +21,7 @@ from sengu.experiments.figures.size import SMALL, cell_bbox, em, em_px, is_narro
 from sengu.experiments.figures.style import figure_style, harm_colour
 from sengu.experiments.figures.text_size import text_width_px, wrap_name
 from sengu.experiments.results.estimate_text import is_unseen
-from sengu.experiments.results.formatting import format_percent
+from sengu.experiments.results.formatting import format_availability
 from sengu.experiments.results.metrics import DOWNTIME, Metric
 
 if TYPE_CHECKING:
@@ -176,7 +176,7 @@ def _choose_remark(point: NamedPoint, value: Interval, unit: PanelUnit, end: flo
 
     uptime = point.summary.estimate("uptime")
     if unit.metric == DOWNTIME and uptime is not None:
-        return f"{format_percent(uptime.estimate)} uptime"
+        return f"{format_availability(uptime.estimate)} uptime"
     return ""
 
 

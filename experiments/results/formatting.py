@@ -116,6 +116,15 @@ def format_percent(share: float) -> str:
     return f"{short_number(100 * share)} %"
 
 
+def format_availability(share: float) -> str:
+    """Like `format_percent`, but never rounded up to 90 % or 99 %: ``98.6 %``."""
+    percent = round(100 * share, 12)
+    for nines in (90, 99):
+        if nines - 0.5 <= percent < nines:
+            return f"{min(percent, nines - 0.1):.1f} %"
+    return format_percent(share)
+
+
 def format_rate(per_year: float) -> str:
     """Format a frequency: ``3 times a month``, ``once a year``, ``once in 12 years``."""
     if per_year <= 0:

@@ -16,6 +16,7 @@ from sengu.experiments.api.year_table import RATE_RANGE, read_year
 from sengu.experiments.fmea.harm_groups import count_total_losses
 from sengu.experiments.results.estimate_text import EstimateText, write_estimate, write_probability
 from sengu.experiments.results.formatting import (
+    format_availability,
     format_percent,
     format_rate,
     format_seconds,
@@ -89,7 +90,7 @@ def format_year(year: YearlyTotal, profile: Profile, condition: str = "") -> Ite
 
     legend = []
     if year.mean_of(DOWNTIME.harm):
-        legend.append(f"{format_percent(year.availability)} available.")
+        legend.append(f"{format_availability(year.availability)} available.")
     if SPLIT_BRAIN_RISK in column.estimates:
         legend.append(RISK_LEGEND)
     for sentences in (legend, list(_list_assumptions(year, profile.spec))):
