@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
+import os
 from pathlib import Path
+from shlex import quote
 from typing import Annotated, Final
 
 import typer
@@ -110,6 +112,11 @@ def validate(
     from sengu.experiments.api.arguments import read_workers
 
     if model not in NAMES:
+        if Path(model).suffix or os.path.lexists(model):
+            raise UsageError(
+                "validate tests sengu's own models; to check your files, run: "
+                f"sengu check {quote(model)}"
+            )
         raise UsageError(f"unknown validation '{model[:60]}'; choose from {', '.join(NAMES)}")
     try:
         from tests.validation.real_programs.redis_measurements import MeasurementsMissing

@@ -203,6 +203,7 @@ def test_a_picture_is_drawn(tmp_path: Path) -> None:
         ([*KILL, "--set", "sentinel.foo.quorum=9"], "quorum 9"),
         ([*KILL, "--timeline", "a.gif"], ".png or .svg"),
         ([*KILL, "--csv", "/nowhere/at/all.csv"], "/nowhere/at/all.csv"),
+        (["validate", "my-design.yaml"], "run: sengu check my-design.yaml"),
         (["validate", "mysql"], "unknown validation 'mysql'"),
         (["validate", "redis-sentinel", "--data", "/nowhere"], "no measurements at /nowhere"),
     ],
