@@ -24,6 +24,7 @@ from sengu.experiments.api.distributions import convert_distributions
 from sengu.experiments.api.provenance import report_provenance
 from sengu.experiments.spec.catalogue import Document, find, is_path
 from sengu.experiments.spec.completion import Assumption, assumption_comments, format_assumptions
+from sengu.experiments.spec.draft_location import suggest_directory
 from sengu.experiments.spec.load import read_spec
 from sengu.experiments.spec.overrides import is_replaced, read_override
 from sengu.experiments.spec.phrases import pluralise
@@ -545,7 +546,8 @@ def _reject_configuration_file(source: object) -> None:
     if configs:
         program = configs[0].program.name
         message = f"is a configuration file of {program}, not a design; to convert it, run: "
-        command = f"sengu design {shlex.quote(str(source))} > my-design.yaml"
+        draft = suggest_directory([str(source)]) / "my-design.yaml"
+        command = f"sengu design {shlex.quote(str(source))} > {shlex.quote(str(draft))}"
         raise SpecError(str(source), 0, 0, message + command) from None
 
 

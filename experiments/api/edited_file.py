@@ -24,13 +24,15 @@ def edit_design(
     ``destination`` is the directory of the new file. A note names the comments that are lost.
     """
     from sengu.experiments.api.designs import Design
+    from sengu.experiments.spec.rewriting.source_comments import mark_changes
     from sengu.experiments.spec.rewriting.splicing import list_lost_comments
     from sengu.models.base.files.errors import SpecError
     from sengu.models.base.spec.quantities import printable
 
     design = Design(document, overrides)
     try:
-        text = relocate(design.short_yaml, document.folder, destination)
+        edited = design.short_yaml
+        text = relocate(mark_changes(document.text, edited), document.folder, destination)
         is_faithful = Design(replace(document, text=text)).spec == design.spec
     except SpecError:
         is_faithful = False
@@ -43,13 +45,16 @@ def edit_design(
         return None
 
     if overrides:
-        for comment in list_lost_comments(document.text, text):
+        for comment in list_lost_comments(document.text, edited):
             print_to_stderr(f"sengu: note: the edits remove this comment: {printable(comment)}")
     return text
 
 
-def save_design(design: Design, overrides: Sequence[str], path: Path) -> None:
-    """Write the file of a design with some edits, as ``show --short`` prints it."""
+def save_design(design: Design, overrides: Sequence[str], path: Path) -> bool:
+    """Write the file of a design with some edits, as ``show --short`` prints it.
+
+    Returns whether it replaced a file with other contents.
+    """
     from sengu.experiments.api.designs import Design
     from sengu.experiments.results.atomic_write import atomic_write
     from sengu.experiments.spec.completion import assumption_comments
@@ -62,8 +67,12 @@ def save_design(design: Design, overrides: Sequence[str], path: Path) -> None:
         text = "\n".join([*format_full_design(document.name, changed.spec, comments), ""])
 
     encoding = "utf-8-sig" if has_byte_order_mark(document) else "utf-8"
+    content = text.encode(encoding)
+    is_replaced = path.is_file() and path.read_bytes() != content
+
     with atomic_write(path) as temporary:
-        temporary.write_bytes(text.encode(encoding))
+        temporary.write_bytes(content)
+    return is_replaced
 
 
 def format_full_design(

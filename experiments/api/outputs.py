@@ -10,7 +10,11 @@ from typing import Final
 
 from sengu.experiments.api.argument_types import Output
 from sengu.experiments.api.arguments import ArgumentError, report_write_errors
-from sengu.experiments.results.atomic_write import is_special_file, temporary_path
+from sengu.experiments.results.atomic_write import (
+    is_special_file,
+    require_unprotected,
+    temporary_path,
+)
 from sengu.experiments.results.checksums import checksum
 from sengu.experiments.results.paths import path_exists
 from sengu.models.base.overwrite_guard import InputIsOutput, declare_outputs
@@ -61,8 +65,10 @@ def _require_writable(argument: str, path: Path, kind: Output) -> None:
         return
     if path_exists(path) and _is_part_of_study(path.resolve()):
         raise ArgumentError(argument, f"{path} is part of a stored study; choose another file")
+    require_unprotected(path)
+
     # Test by writing: permissions do not reveal a read-only file system to root.
-    probe = temporary_path(path)
+    probe = temporary_path(path.resolve())
     probe.touch()
     probe.unlink()
 
@@ -122,6 +128,8 @@ def _list_generated(argument: str, directory: Path) -> list[Path]:
                 f"{directory} contains {name}, which sengu did not write or which was edited; "
                 "choose a new or empty directory",
             )
+        with report_write_errors(argument, file):
+            require_unprotected(file)
         files.append(file)
     return files
 

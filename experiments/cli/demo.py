@@ -14,11 +14,12 @@ from typing import TYPE_CHECKING, Annotated, Final
 import typer
 
 from sengu.experiments.api.argument_types import YEARS
+from sengu.experiments.api.arguments import report_write_errors
 from sengu.experiments.api.progress import emit, show_annual_progress
 from sengu.experiments.cli.cache_option import add_cache_option
 from sengu.experiments.cli.options import WorkersOption, is_given
 from sengu.experiments.cli.reporting import print_note, stream_output
-from sengu.experiments.results.atomic_write import atomic_write
+from sengu.experiments.results.atomic_write import atomic_write, require_unprotected
 
 if TYPE_CHECKING:
     from rich.table import Table
@@ -124,6 +125,9 @@ def demo(
     # The demo has no --force: it replaces its own earlier results, and never another study.
     force = out == OUT or (out / DESIGN_FILE).exists() or not (out / SPEC).exists()
     claim_directory(out, force=force, study=study)
+    for name in (DESIGN_FILE, FIXED_FILE, "incident.png", "downtime.png"):
+        with report_write_errors("out", out / name):
+            require_unprotected(out / name)
     execution = build_execution(workers)
 
     with stream_output():

@@ -10,7 +10,7 @@ from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from contextlib import AbstractContextManager, contextmanager
 from dataclasses import replace
 from pathlib import Path
-from shlex import join
+from shlex import join, quote
 from typing import TYPE_CHECKING, Annotated, Any, Final, get_args
 
 import typer
@@ -165,6 +165,7 @@ def _load_design(files: list[str], config_options: Mapping[str, list[str]]) -> o
     """Return the name of a design, or a design drafted from configuration files."""
     from sengu.experiments.api.design_input import DesignInput
     from sengu.experiments.api.designs import Design, draft_document
+    from sengu.experiments.spec.draft_location import suggest_directory
 
     argv = [*files]
     for name, values in config_options.items():
@@ -174,7 +175,8 @@ def _load_design(files: list[str], config_options: Mapping[str, list[str]]) -> o
     parsed = {name: _PARSERS[name](values) for name, values in config_options.items()}
     deployment = DesignInput.of(files, **parsed).deployment
     assert deployment is not None  # these options are rejected with a design
-    print_note(f"to see what was assumed, run: sengu design {join(argv)} > {_DRAFT_NAME}")
+    draft = quote(str(suggest_directory(files) / _DRAFT_NAME))
+    print_note(f"to see what was assumed, run: sengu design {join(argv)} > {draft}")
     document = draft_document(deployment, _DRAFT_NAME, _DRAFT_NAME)
     return Design(replace(document, draft_arguments=tuple(argv)), name="design")
 

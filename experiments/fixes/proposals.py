@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import shlex
 from collections.abc import Iterable, Iterator, Sequence
-from pathlib import Path
 from string import ascii_uppercase
 from typing import TYPE_CHECKING, Final, NamedTuple
 
@@ -14,7 +13,7 @@ from sengu.experiments.fmea.annual_effect import OBJECTIONS
 from sengu.experiments.fmea.evaluator import Settings
 from sengu.experiments.fmea.harm_groups import ANNUAL_HARMS
 from sengu.experiments.fmea.regressions import list_costs
-from sengu.experiments.spec.draft_location import DRAFT_NAME
+from sengu.experiments.spec.draft_location import DRAFT_NAME, suggest_directory
 from sengu.experiments.spec.overrides import is_replaced
 from sengu.experiments.spec.phrases import join_words, pluralise
 
@@ -283,8 +282,8 @@ def format_command(plan: Plan, design: Design, arguments: Sequence[str]) -> str:
     source, *options = arguments
     drafting = ""
     if design.draft_arguments:
-        draft = choose_file(DRAFT_NAME)
-        drafting = f"sengu design {shlex.join(design.draft_arguments)} > {draft} && "
+        draft = choose_file(DRAFT_NAME, design.draft_arguments)
+        drafting = f"sengu design {shlex.join(design.draft_arguments)} > {shlex.quote(draft)} && "
         source = draft
 
     words = ["sengu", "show", source, "--short"]
@@ -293,14 +292,15 @@ def format_command(plan: Plan, design: Design, arguments: Sequence[str]) -> str:
             words += [flag, value]
     for setting in plan.settings:
         words += ["--set", setting]
-    return f"{drafting}{shlex.join(words)} > {choose_file('improved')}"
+    improved = choose_file("improved", design.draft_arguments)
+    return f"{drafting}{shlex.join(words)} > {shlex.quote(improved)}"
 
 
-def choose_file(stem: str) -> str:
+def choose_file(stem: str, inputs: Sequence[str] = ()) -> str:
     """Return an unused name for a design, since a suggested command would replace that file."""
-    name = f"{stem}.yaml"
+    path = suggest_directory(inputs) / f"{stem}.yaml"
     number = 1
-    while Path(name).exists():
+    while path.exists():
         number += 1
-        name = f"{stem}-{number}.yaml"
-    return name
+        path = path.with_stem(f"{stem}-{number}")
+    return str(path)

@@ -2,10 +2,12 @@
 
 from __future__ import annotations
 
+import errno
 import os
 import re
+import stat
 from collections.abc import Callable, Iterator
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 from pathlib import Path
 from typing import Final
 
@@ -14,28 +16,73 @@ _TEMPORARY: Final = re.compile(r"\.(.+)\.\d+\.tmp")
 
 
 @contextmanager
-def atomic_write(path: Path, *, synced: bool = False) -> Iterator[Path]:
-    """Yield a temporary path, which replaces ``path`` if the ``with`` block succeeds.
+def atomic_write(path: Path) -> Iterator[Path]:
+    """Like `atomic_replace`, for an output that the user named.
 
-    With ``synced``, the file is flushed to disk first, so a power failure leaves either the old or
-    the new file. Special files such as ``/dev/stdout`` cannot be replaced and are written directly.
-    If an OSError is raised, the temporary file is removed, and the error names ``path``.
+    A symbolic link is followed, and a write-protected file raises PermissionError. Special files
+    such as ``/dev/stdout`` cannot be replaced and are written directly.
     """
     if is_special_file(path):
         with _name_errors(path, path):
             yield path
         return
 
+    require_unprotected(path)
+    target = path.resolve()
+    with _name_errors(path, target), atomic_replace(target) as temporary:
+        yield temporary
+
+
+@contextmanager
+def atomic_replace(path: Path, *, synced: bool = False) -> Iterator[Path]:
+    """Yield a temporary path, which replaces ``path`` if the ``with`` block succeeds.
+
+    An existing file keeps its permissions. A link is not followed, so a study from elsewhere cannot
+    redirect a write. With ``synced``, the file is flushed to disk first, so a power failure leaves
+    either the old or the new file. If an OSError is raised, the temporary file is removed, and the
+    error names ``path``.
+    """
     temporary = temporary_path(path)
+    old = path.stat() if path.is_file() else None
     try:
         with _name_errors(path, temporary):
+            if old is not None:
+                temporary.touch(mode=0o600)  # The old file may be private.
             yield temporary
+
             if synced:
                 with temporary.open("rb+") as file:
                     os.fsync(file.fileno())
+            if old is not None:
+                _copy_permissions(old, temporary)
             temporary.replace(path)
     finally:
         temporary.unlink(missing_ok=True)
+
+
+def require_unprotected(path: Path) -> None:
+    """Raise PermissionError for a write-protected file, which a rename would still replace.
+
+    A file that nobody may write is protected from root too.
+    """
+    try:
+        mode = path.stat().st_mode
+    except FileNotFoundError:
+        return
+
+    if not mode & 0o222 or not os.access(path, os.W_OK):
+        raise PermissionError(errno.EACCES, os.strerror(errno.EACCES), str(path))
+
+
+def _copy_permissions(old: os.stat_result, path: Path) -> None:
+    """Copy the mode, group and owner, as far as the user and the file system allow."""
+    with suppress(OSError):
+        path.chmod(stat.S_IMODE(old.st_mode))
+
+    if hasattr(os, "chown"):
+        with suppress(OSError):
+            os.chown(path, -1, old.st_gid)
+            os.chown(path, old.st_uid, -1)
 
 
 @contextmanager

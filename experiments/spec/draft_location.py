@@ -9,7 +9,9 @@ from __future__ import annotations
 
 import os
 import re
+from collections.abc import Sequence
 from pathlib import Path
+from tempfile import gettempdir
 from typing import Final
 
 DRAFT_NAME: Final = "my-design"
@@ -62,3 +64,24 @@ def _is_made_from(draft: Path, source: Path) -> bool:
         return is_owned_by_user and draft.is_file() and note in draft.read_text("utf-8", "replace")
     except OSError:
         return False
+
+
+def is_within_inputs(directory: Path, inputs: Sequence[str]) -> bool:
+    """Return whether a directory is one of the input paths, or inside one."""
+    return any(directory.resolve().is_relative_to(os.path.realpath(path)) for path in inputs)
+
+
+def suggest_directory(inputs: Sequence[str]) -> Path:
+    """Return the current directory or, if it is an input, the nearest writable one above it.
+
+    A design among the inputs would be read by the next run, and by Patroni.
+    """
+    directory = Path()
+    if not is_within_inputs(directory, inputs):
+        return directory
+
+    for _ in Path.cwd().parents:
+        directory /= os.pardir
+        if not is_within_inputs(directory, inputs) and os.access(directory, os.W_OK):
+            return directory
+    return Path(gettempdir())

@@ -31,7 +31,7 @@ from sengu.experiments.annual.incidents import NotIntegrable
 from sengu.experiments.annual.sources import IncidentSource, list_sources
 from sengu.experiments.annual.table import CellSample, IncidentTable, OverlapSample, PairDetails
 from sengu.experiments.cache.memoize import is_cached
-from sengu.experiments.results.atomic_write import atomic_write
+from sengu.experiments.results.atomic_write import atomic_replace
 from sengu.experiments.results.checksums import digest
 from sengu.experiments.simulation.maps import MapInOrder
 from sengu.experiments.spec.phrases import join_words
@@ -311,7 +311,7 @@ def _save(directory: Path | None, first: int, tabulation: Tabulation) -> None:
     content = gzip.compress(json.dumps(document, default=np.ndarray.tolist).encode(), mtime=0)
     with skip_if_read_only(directory):
         (directory / ANNUAL).mkdir(exist_ok=True)
-        with atomic_write(_path_of(directory, first), synced=True) as path:
+        with atomic_replace(_path_of(directory, first), synced=True) as path:
             path.write_bytes(content)
 
 

@@ -15,7 +15,7 @@ from io import BytesIO
 from pathlib import Path
 from typing import Any, Final, NamedTuple
 
-from sengu.experiments.results.atomic_write import atomic_write, remove_unfinished
+from sengu.experiments.results.atomic_write import atomic_replace, remove_unfinished
 from sengu.experiments.results.parquet import arrow_schema, fill_added_columns, to_arrow
 from sengu.experiments.results.schema import ADDED_TABLES, TABLES
 from sengu.experiments.results.tables import Tables
@@ -64,7 +64,7 @@ class ChunkFiles:
             f"{name}.arrow": stream for name, stream in zip(TABLES, packed.streams, strict=True)
         }
         with (
-            atomic_write(self._path(chunk)) as path,
+            atomic_replace(self._path(chunk)) as path,
             zipfile.ZipFile(path, "w", zipfile.ZIP_STORED) as file,
         ):
             file.writestr(zipfile.ZipInfo(_METADATA), json.dumps(metadata))

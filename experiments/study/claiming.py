@@ -22,6 +22,7 @@ from sengu.experiments.study.storage import (
     is_unfinished,
     read_document,
     read_json_object,
+    refuse_protected_study,
 )
 
 
@@ -62,6 +63,7 @@ def claim_directory(directory: Path, *, force: bool = False, study: Study | None
     except OSError as error:
         prefix = "" if nearest == directory else f"{nearest}: "
         raise StudyRefused(f"{directory}: {prefix}{describe_os_error(error)}") from None
+    refuse_protected_study(directory)
 
 
 def contains_unfinished(directory: Path, study: Study) -> bool:

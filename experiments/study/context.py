@@ -13,7 +13,7 @@ from typing import Any
 
 import numpy as np
 
-from sengu.experiments.results.atomic_write import atomic_write
+from sengu.experiments.results.atomic_write import atomic_replace
 from sengu.experiments.results.checksums import digest
 from sengu.experiments.results.metrics import LONG_SPLIT_BRAIN_S
 from sengu.experiments.study.errors import StudyRefused
@@ -65,7 +65,7 @@ def save_context(directory: Path, context: StudyContext) -> None:
             seconds = {name: trials.tolist() for name, trials in context.outages.seconds.items()}
             values["outages"] = context.outages._asdict() | {"seconds": seconds}
         values["checksum"] = _compute_checksum(directory, values)
-        with atomic_write(directory / CONTEXT, synced=True) as path:
+        with atomic_replace(directory / CONTEXT, synced=True) as path:
             path.write_text(json.dumps(values) + "\n")
 
 

@@ -187,7 +187,8 @@ def end_study(directory: Path) -> StoredYears:
         for chunk in saved:
             runs_by_point[chunk.point] += chunk.runs
         actual = replace(study, replications=max(runs_by_point.values()))
-        return StoredYears(directory, finish(directory, actual, files, list(saved)))
+        failed = finish(directory, actual, files, list(saved), has_new_runs=False)
+        return StoredYears(directory, failed)
 
 
 def _run_to_completion(

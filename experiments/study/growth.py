@@ -10,7 +10,7 @@ from typing import Final
 
 import numpy as np
 
-from sengu.experiments.results.atomic_write import atomic_write
+from sengu.experiments.results.atomic_write import atomic_replace
 from sengu.experiments.results.checksums import COMPLETE, digest
 from sengu.experiments.results.parquet import Rows, count_rows, read_row_ranges, read_rows
 from sengu.experiments.results.schema import TABLES
@@ -27,6 +27,7 @@ from sengu.experiments.study.spec_json import (
 from sengu.experiments.study.storage import (
     count_failed_runs,
     read_document,
+    refuse_protected_study,
     require_complete,
     translate_disk_errors,
 )
@@ -72,6 +73,7 @@ def reopen_extended(directory: Path, study: Study) -> Iterator[ChunkFiles]:
     Its runs and recorded version are preserved. The complete study is restored if writing fails
     (StudyError) or the block raises StudyRefused.
     """
+    refuse_protected_study(directory)
     original_files = {name: (directory / name).read_bytes() for name in (SPEC, COMPLETE)}
     content = encode_document(_grow(read_document(directory), study.replications))
     files = ChunkFiles(directory, digest(content))
@@ -97,7 +99,7 @@ def reopen_extended(directory: Path, study: Study) -> Iterator[ChunkFiles]:
 
 
 def _write_atomically(file: Path, content: bytes) -> None:
-    with atomic_write(file, synced=True) as path:
+    with atomic_replace(file, synced=True) as path:
         path.write_bytes(content)
 
 

@@ -13,6 +13,7 @@ from typing import TYPE_CHECKING
 from sengu.experiments.study.analysis.loads import describe_narrow_intervals
 from sengu.experiments.study.analysis.whole_years import WholeYears
 from sengu.experiments.study.spec_json import Document, study_to_document
+from sengu.experiments.study.storage import read_continuing_version
 from sengu.experiments.study.stored_years import StoredYears
 from sengu.experiments.study.version import program_version
 
@@ -144,6 +145,18 @@ class StudyResult:
         errors = [*self.known_errors, *describe_narrow_intervals(self)]
         if not others:
             return errors
+
+        years = None if self.estimates.totals else self.stored_years
+        continued_by = None if years is None else read_continuing_version(years.directory)
+        if continued_by == program_version():
+            return [
+                f"sengu {self.document['version']} began this study. This version reproduced a "
+                "sample of its runs, and computed the rest.",
+                *errors,
+            ]
+
+        if continued_by:
+            others.add(continued_by)
         return [
             f"These figures were computed by sengu {' and '.join(sorted(others))}, and may differ "
             "in this version. To compute them again, repeat the study with --out NEW_DIRECTORY.",

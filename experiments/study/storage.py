@@ -15,7 +15,10 @@ from pathlib import Path
 from shlex import quote
 from typing import Any, Final
 
-from sengu.experiments.results.atomic_write import atomic_write, remove_unfinished
+from sengu.experiments.results.atomic_write import (
+    atomic_replace,
+    remove_unfinished,
+)
 from sengu.experiments.results.checksums import COMPLETE, TABLES_KEY, checksum, digest
 from sengu.experiments.results.parquet import TableWriter, count_rows
 from sengu.experiments.results.paths import path_exists
@@ -37,6 +40,7 @@ from sengu.experiments.study.spec_json import (
     study_to_document,
 )
 from sengu.experiments.study.stopping import Stopping
+from sengu.experiments.study.version import program_version
 
 TABLE_FILES: Final = tuple(f"{name}.parquet" for name in TABLES)
 _CHECKSUM_KEY: Final = "checksum"
@@ -134,13 +138,21 @@ def skip_if_read_only(directory: Path) -> Iterator[None]:
                 raise
 
 
+def refuse_protected_study(directory: Path) -> None:
+    """Raise StudyRefused if this user may not write a file of the study in ``directory``."""
+    for name in FILES:
+        path = directory / name
+        if path.exists() and not os.access(path, os.W_OK):
+            raise StudyRefused(f"{path}: permission denied")
+
+
 def begin_study(directory: Path, study: Study) -> ChunkFiles:
     """Remove any study in the directory, write ``spec.json``, and return the chunk files."""
     content = encode_document(study_to_document(study))
     with translate_disk_errors(directory):
         _clear(directory)
         (directory / CHUNKS).mkdir(parents=True, exist_ok=True)
-        with atomic_write(directory / SPEC, synced=True) as path:
+        with atomic_replace(directory / SPEC, synced=True) as path:
             path.write_bytes(content)
     return ChunkFiles(directory, digest(content))
 
@@ -163,6 +175,8 @@ def finish(
     files: ChunkFiles,
     chunks: Sequence[Chunk],
     stopping: Stopping | None = None,
+    *,
+    has_new_runs: bool = True,
 ) -> int:
     """Assemble the tables from the chunk files, mark the study complete, and remove the chunks.
 
@@ -176,7 +190,7 @@ def finish(
         with ExitStack() as stack:
             writers = {}
             for name, file in zip(TABLES, TABLE_FILES, strict=True):
-                path = stack.enter_context(atomic_write(directory / file, synced=True))
+                path = stack.enter_context(atomic_replace(directory / file, synced=True))
                 writers[name] = stack.enter_context(TableWriter(path, name))
             for chunk in sorted(chunks):
                 with translate_damaged_chunks(directory):
@@ -184,7 +198,7 @@ def finish(
                 failed += tables["runs"]["status"].to_pylist().count("failed")
                 for name, writer in writers.items():
                     writer.add(tables[name])
-        _mark_complete(directory, study, writers["runs"].rows, failed, stopping)
+        _mark_complete(directory, study, writers["runs"].rows, failed, stopping, has_new_runs)
         files.remove_all()
     return failed
 
@@ -211,7 +225,12 @@ def translate_damaged_chunks(directory: Path) -> Iterator[None]:
 
 
 def _mark_complete(
-    directory: Path, study: Study, runs: int, failed: int, stopping: Stopping | None = None
+    directory: Path,
+    study: Study,
+    runs: int,
+    failed: int,
+    stopping: Stopping | None,
+    has_new_runs: bool,
 ) -> None:
     spec = digest((directory / SPEC).read_bytes())
     document: dict[str, Any] = {
@@ -222,9 +241,11 @@ def _mark_complete(
     }
     if stopping is not None:
         document["stopping"] = stopping.to_json()
+    if has_new_runs and read_document(directory)["version"] != program_version():
+        document["continued_by"] = program_version()
     document[TABLES_KEY] = {name: checksum(directory / name) for name in TABLE_FILES}
     document[_CHECKSUM_KEY] = _compute_record_checksum(document)
-    with atomic_write(directory / COMPLETE, synced=True) as path:
+    with atomic_replace(directory / COMPLETE, synced=True) as path:
         path.write_text(json.dumps(document) + "\n")
 
 
@@ -285,6 +306,13 @@ def read_stopping_outcome(directory: Path) -> Stopping | None:
     """Read the outcome of a complete study's stopping rule; None if it has none."""
     with suppress(OSError, ValueError, KeyError, TypeError):
         return Stopping.from_json(json.loads((directory / COMPLETE).read_bytes())["stopping"])
+    return None
+
+
+def read_continuing_version(directory: Path) -> str | None:
+    """Return the version of sengu that added the last runs, if another one began the study."""
+    with suppress(OSError, ValueError, KeyError, TypeError):
+        return str(json.loads((directory / COMPLETE).read_bytes())["continued_by"])
     return None
 
 

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import shutil
 import warnings
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
@@ -114,10 +113,7 @@ class BoardState:
 
 
 def _write_file(path: Path, text: str) -> None:
-    """Write atomically, preserving a symbolic link, the permissions and the line endings."""
-    path, exists = path.resolve(), path.is_file()
-    newline = "\r\n" if exists and b"\r\n" in path.read_bytes() else "\n"
+    """Write atomically, preserving the line endings."""
+    newline = "\r\n" if path.is_file() and b"\r\n" in path.read_bytes() else "\n"
     with atomic_write(path) as temporary:
         temporary.write_text(text.replace("\r\n", "\n"), encoding="utf-8", newline=newline)
-        if exists:
-            shutil.copymode(path, temporary)

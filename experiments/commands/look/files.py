@@ -19,7 +19,12 @@ from sengu.experiments.commands.review.differences import list_differences
 from sengu.experiments.results.atomic_write import atomic_write
 from sengu.experiments.spec.configs.drafts.build import describe_site_source, draft_yaml
 from sengu.experiments.spec.configs.file_set import FileSet, read_files
-from sengu.experiments.spec.draft_location import DRAFT_NAME, TEMPORARY_PREFIX, append_source_note
+from sengu.experiments.spec.draft_location import (
+    DRAFT_NAME,
+    TEMPORARY_PREFIX,
+    append_source_note,
+    is_within_inputs,
+)
 from sengu.models.assembly.configs.deployment import Deployment
 from sengu.models.assembly.configs.reading import ForeignFileError
 from sengu.models.base.files.errors import SpecError
@@ -73,8 +78,10 @@ def write_draft(
         preferred = path = out
     protect_draft(save, preferred, path)
 
-    with report_write_errors("out", path), atomic_write(path) as temporary:
-        temporary.write_text(text, encoding="utf-8")
+    is_saved_already = out is None and path.exists()
+    if not is_saved_already:
+        with report_write_errors("out", path), atomic_write(path) as temporary:
+            temporary.write_text(text, encoding="utf-8")
     print_status(f"{path}: the design made from these files; its assumptions are listed at the top")
 
     document = replace(document_of(str(path)), deployment=deployment)
@@ -99,7 +106,7 @@ def _choose_directory(arguments: Sequence[str]) -> Path:
     A draft must not be saved among the inputs, because Patroni reads all YAML files in its
     directory.
     """
-    if any(Path.cwd().is_relative_to(Path(argument).resolve()) for argument in arguments):
+    if is_within_inputs(Path(), arguments):
         reason = "this directory is an input"
     elif not _is_writable(Path()):
         reason = "this directory is read-only"

@@ -53,6 +53,7 @@ def look(
             the lines that apply each fix.
         no_fixes: skip the search for changes, which takes most of the time.
         save: write the design with the recommended changes, and print their full warnings.
+            An existing file is replaced.
     """
     from sengu.experiments.commands.look.answer import report_on
 

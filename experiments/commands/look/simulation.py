@@ -182,15 +182,15 @@ class FirstLook:
             )
 
         with report_write_errors("save", path):
-            save_design(self._design, plan.settings, path)
+            is_replaced = save_design(self._design, plan.settings, path)
 
-        lines = [str(path)]
+        lines = [f"{path} (replaced the existing file)" if is_replaced else str(path)]
         if any(step.remedy.warning for step in plan.steps):
             lines.append("read the warnings above before you change the real system")
         return Field("Saved", lines)
 
     def _suggest_saving(self, plan: Plan) -> Field:
-        command = join([*self._command, "--save", choose_file("improved")])
+        command = join([*self._command, "--save", choose_file("improved", self._sources)])
         return Field("Save", [Verbatim(command)] if plan.steps else [])
 
     def _describe_omitted(

@@ -9,4 +9,5 @@ splicing      edit a YAML text so that it has a given value; it knows nothing of
 alignment     match the items of a collection with the entries that replace them
 source        the positions of a text's values and comments
 layout        write new values, and move comments to the lines that replace theirs
+source_comments   mark the edited values of a draft
 """

@@ -241,7 +241,7 @@ def test_a_read_only_study_answers_without_its_table(released, monkeypatch, code
         raise OSError(code, "")
 
     shutil.rmtree(released / "annual")
-    monkeypatch.setattr(annual_tables, "atomic_write", refuse)
+    monkeypatch.setattr(annual_tables, "atomic_replace", refuse)
     monkeypatch.setattr(estimator, "FULL", estimator.ROUGH)
     if code == errno.ENOSPC:
         with pytest.raises(sengu.StudyError, match="no space left"):

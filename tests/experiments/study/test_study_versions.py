@@ -168,6 +168,26 @@ def test_a_study_resumes_under_a_version_with_the_same_results(
     assert all(map(pd.DataFrame.equals, resumed, run_study(study()).tables))
 
 
+@pytest.mark.parametrize(
+    ("options", "credit"),
+    [
+        (["--workers", "1"], "sengu 0.0.9 began this study"),
+        (["--as-is"], "computed by sengu 0.0.9"),
+    ],
+)
+def test_a_resumed_study_credits_the_versions_that_computed_it(
+    options: list[str],
+    credit: str,
+    tmp_path: Path,
+    monkeypatch: pytest.MonkeyPatch,
+    capsys: pytest.CaptureFixture[str],
+) -> None:
+    """If this fails, users are told to repeat runs that this version has just computed."""
+    run_as_other_version(tmp_path, monkeypatch, 4)
+    main(["resume", str(tmp_path), *options])
+    assert credit in " ".join("".join(capsys.readouterr()).split())
+
+
 def test_a_study_is_refused_under_a_version_with_different_results(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:

@@ -14,6 +14,7 @@ from collections.abc import Iterator, Mapping
 from typing import Any, Final
 
 from sengu.experiments.spec.configs.drafts.sites import assign_sites
+from sengu.experiments.spec.rewriting.source_comments import SOURCES_HEADING
 from sengu.experiments.spec.scalars import parse_plain_scalar
 from sengu.models.assembly.configs.draft import Draft
 from sengu.models.assembly.configs.summary import Summary
@@ -52,7 +53,7 @@ def format_draft(draft: Draft, title: str) -> str:
     )
 
     from_files = _format_blocks(draft.blocks)
-    return f"{head}{assumptions}\n# From your files; each comment gives the source.\n{from_files}"
+    return f"{head}{assumptions}\n{SOURCES_HEADING}\n{from_files}"
 
 
 def _provenance(draft: Draft) -> Iterator[str]:

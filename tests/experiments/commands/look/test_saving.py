@@ -12,6 +12,7 @@ from sengu.experiments.api.edited_file import save_design
 from sengu.experiments.cli import main
 from sengu.experiments.commands.look import simulation
 from sengu.experiments.fixes.plan import Plan, plan_changes
+from sengu.experiments.fixes.proposals import choose_file
 from sengu.experiments.fmea.evaluator import Scenario
 from tests.support.few_trials import one_trial_each
 
@@ -114,3 +115,41 @@ def test_a_copy_in_another_directory_keeps_its_traces_and_bytes():
     saved = Path("new/shop.yaml").read_bytes()
     assert saved.startswith(codecs.BOM_UTF8 + b"# Our shop\r\n")
     assert b"# the carts\r\n" in saved
+
+
+def test_saving_reports_only_a_replacement_of_other_text():
+    """A user's edits would vanish without a word, or an unchanged file would raise an alarm."""
+    design = sengu.design("my shop.yaml")
+    settings = [f"redis.db.restart={delay}" for delay in ("2s", "2s", "3s")]
+
+    replaced = [save_design(design, [setting], Path("new.yaml")) for setting in settings]
+    assert replaced == [False, False, True]
+
+
+@pytest.mark.parametrize("newline", ["\n", "\r\n"])
+def test_a_changed_value_does_not_cite_the_line_that_says_otherwise(newline, capsys):
+    """A reader would conclude that the real file already has the change."""
+    assert main(["design", "redis.conf"]) == 0
+    Path("draft.yaml").write_text(capsys.readouterr().out, newline=newline)
+    draft = sengu.design("draft.yaml")
+    (store,) = draft.spec.redis
+    settings = [f"redis.{store}.appendonly=yes", f"redis.{store}.repl-timeout=9s"]
+
+    save_design(draft, settings, Path("new.yaml"))
+
+    lines = [" ".join(line.split()) for line in Path("new.yaml").read_text().splitlines()]
+    assert [line for line in lines if "# changed" in line] == [
+        "appendonly: yes # changed; was no (redis.conf:3)",
+        "repl-timeout: 9s # changed; was not set",
+    ]
+    assert "remove this comment" not in capsys.readouterr().err
+
+
+@pytest.mark.parametrize(
+    ("source", "directory"), [("redis.conf", "."), (".", ".."), ("..", "../..")]
+)
+def test_no_file_is_suggested_inside_an_input_directory(source, directory, monkeypatch):
+    """The next run, and Patroni, would read the saved design as one of the inputs."""
+    Path("conf/r1").mkdir(parents=True)
+    monkeypatch.chdir("conf/r1")
+    assert Path(choose_file("improved", [source])) == Path(directory, "improved.yaml")
