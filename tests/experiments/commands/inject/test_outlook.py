@@ -42,14 +42,15 @@ applications: {web: {instances: [web], stores: [catalog]}}
 """
 
 
-@pytest.mark.parametrize("fault", ["down pg1 at 60s", "down pg1 at 60s for 3min"])
-def test_an_outage_that_a_ttl_ends_needs_no_operator(fault: str) -> None:
+@pytest.mark.parametrize("ttl", ["3h", "12h"])
+def test_an_outage_that_a_ttl_ends_needs_no_operator(ttl: str) -> None:
     """If this fails, an outage that outlasts the longer trial passes for an endless one."""
-    outlook = Outlook(run_faults(CACHED_NAME, fault, until_s=300))
+    design = CACHED_NAME.replace("12h", ttl)
+    outlook = Outlook(run_faults(design, "down pg1 at 60s", until_s=300))
 
     assert outlook.describe_duration(240, is_down) == "for more than 4 min (the trial ends first)"
     assert outlook.describe().startswith("The outage also outlasts a trial of 1h.")
-    assert not is_down(run_faults(CACHED_NAME, fault, until_s=13 * 3600).world)
+    assert not is_down(run_faults(design, "down pg1 at 60s", until_s=13 * 3600).world)
 
 
 @pytest.mark.parametrize(
