@@ -27,6 +27,9 @@ KNOWN_DIFFERENCES: Final = {
     "absent-first-replica": TIMES,
     "restart-with-force": TIMES,
     "start-read-only": TIMES,
+    # Stalls of the lab's machine count as outages; the promotions agree.
+    "restart-delayed": OUTAGES,
+    "restart-delayed-interval": OUTAGES,
     # One crash interrupted the health report, which is too rare to occur in 20 seeds.
     "semi-sync": ("last_promoted", "monitor_alive", *OUTAGES),
 }
@@ -49,3 +52,14 @@ def test_the_measured_fixes_are_those_that_sengu_proposes(name: str) -> None:
     tried = {f"{key}={value}" for key, value in scenario["set"].items()}
     changes = proposed_changes(load_design(scenario["design"]))
     assert tried in [{*change.settings} for change in changes]
+
+
+@pytest.mark.parametrize("name", ["restart-delayed", "restart-delayed-interval"])
+def test_the_measured_restart_delay_is_the_one_that_sengu_proposes(name: str) -> None:
+    """If this fails, the delay has changed since it was tried on the real programs."""
+    scenario = SCENARIOS[name]
+    sets = [f"{key}={value}" for key, value in scenario["set"].items()]
+    delay = scenario["faults"][0].rpartition(" after ")[2]
+
+    changes = proposed_changes(load_design(scenario["design"], [*sets, "mysql.db.restart=1s"]))
+    assert any(f"mysql.db.restart={delay}" in change.settings for change in changes)

@@ -152,7 +152,7 @@ def main(words: Sequence[str]) -> None:
             print(json.dumps(predictions))
             continue
         rows = [(name, row) for name in names for row in compare(name, predictions[name])]
-        print(*(f"{name:23}{row}" for name, row in rows), sep="\n")
+        print(*(f"{name:25}{row}" for name, row in rows), sep="\n")
         print(f"{group}: {sum(row.agrees for _, row in rows)} of {len(rows)} agree\n")
 
 
