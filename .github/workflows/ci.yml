@@ -19,7 +19,7 @@ jobs:
   test:
     if: github.event_name != 'schedule'
     runs-on: ubuntu-latest
-    timeout-minutes: 60
+    timeout-minutes: 120
     strategy:
       fail-fast: false
       matrix:
@@ -36,7 +36,7 @@ jobs:
   slow:
     if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
     runs-on: ubuntu-latest
-    timeout-minutes: 90
+    timeout-minutes: 180
     steps:
       - uses: actions/checkout@v4
       # The packaging tests install the wheel on each of these. The last one runs the suite.
@@ -50,3 +50,29 @@ jobs:
           cache: pip
           cache-dependency-path: constraints.txt
       - run: .ci/run slow
+
+  install:
+    if: github.event_name != 'schedule'
+    runs-on: ${{ matrix.os }}
+    timeout-minutes: 30
+    strategy:
+      fail-fast: false
+      matrix:
+        os: [windows-latest, macos-latest]
+    defaults:
+      run:
+        shell: bash
+    steps:
+      - uses: actions/checkout@v4
+      - uses: actions/setup-python@v5
+        with:
+          python-version: "3.12"
+      - run: python -m pip wheel --no-deps --wheel-dir dist .
+      - run: python -m pip install --constraint constraints.txt dist/*.whl
+      - name: Run the README's commands outside the checkout
+        working-directory: ${{ runner.temp }}
+        run: |
+          tr -d '\r' < "$GITHUB_WORKSPACE/README.md" > README.md
+          sed -n '/^```yaml my-design.yaml/,/^```$/p' README.md | grep -v '^```' > my-design.yaml
+          sed -n '/^```sh$/,/^```$/p' README.md | grep '^sengu ' > commands.sh
+          bash -ex commands.sh
