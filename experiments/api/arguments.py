@@ -6,7 +6,6 @@ The command line prints the same errors, with the option's name in place of the 
 from __future__ import annotations
 
 import re
-import shlex
 from collections.abc import Callable, Iterable, Iterator, KeysView, Mapping, Sequence, ValuesView
 from contextlib import contextmanager
 from datetime import timedelta
@@ -17,6 +16,7 @@ from typing import Any, Final, ParamSpec, TypeVar
 
 from sengu.experiments.api.argument_types import DefaultThreshold, Pairs
 from sengu.experiments.study.command_scope import share_workers
+from sengu.models.base import local_shell
 from sengu.models.base.aliases import ARGUMENT_ALIASES
 from sengu.models.base.errors import SenguError
 from sengu.models.base.files.errors import SpecError
@@ -248,7 +248,7 @@ def _reword_for_python(message: str) -> str:
     """Reword a command-line message for Python, leaving quoted user input unchanged."""
 
     def format_call(match: re.Match[str]) -> str:
-        (path,) = shlex.split(match[1])
+        (path,) = local_shell.split(match[1])
         return f"`sengu.resume({path!r}{', as_is=True' if match[2] else ''})`"
 
     message = re.sub(r"`sengu resume (.+?)( --as-is)?`", format_call, message)

@@ -7,7 +7,6 @@ one from a file or from ``--set``, with the same errors.
 from __future__ import annotations
 
 import json
-import shlex
 import warnings
 from collections.abc import Iterator, Mapping, Sequence
 from html import escape
@@ -33,6 +32,7 @@ from sengu.experiments.spec.profile import ProfileSpec
 from sengu.experiments.spec.safeguards import assumed_safeguards
 from sengu.experiments.spec.shipped import Kind, shipped
 from sengu.models.assembly.design.design import DesignSpec
+from sengu.models.base import local_shell
 from sengu.models.base.aliases import unlisted
 from sengu.models.base.files.contents import is_stream
 from sengu.models.base.files.errors import SpecError
@@ -547,7 +547,7 @@ def _reject_configuration_file(source: object) -> None:
         program = configs[0].program.name
         message = f"is a configuration file of {program}, not a design; to convert it, run: "
         draft = suggest_directory([str(source)]) / "my-design.yaml"
-        command = f"sengu design {shlex.quote(str(source))} > {shlex.quote(str(draft))}"
+        command = f"sengu design {local_shell.quote(str(source))} > {local_shell.quote(str(draft))}"
         raise SpecError(str(source), 0, 0, message + command) from None
 
 

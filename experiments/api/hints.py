@@ -4,10 +4,13 @@ from __future__ import annotations
 
 import json
 import re
-import shlex
 from typing import Final
 
-_WORD: Final = r"""(?:'[^']*'|[^\s,;()']|(?<=\S),(?=\S))+?(?=\.?(?:\s|$)|[;)]|,\s)"""
+from sengu.models.base import local_shell
+
+_WORD: Final = (
+    r"""(?:'[^']*'|"(?:\\.|[^"\\])*"|[^\s,;()'"]|(?<=\S),(?=\S))+?(?=\.?(?:\s|$)|[;)]|,\s)"""
+)
 """A shell word, without the punctuation that follows it in a sentence."""
 
 _HINT: Final = re.compile(
@@ -33,14 +36,14 @@ def _reword(hint: re.Match[str]) -> str:
     if hint["command"]:
         return hint[0]
     if hint["settings"]:
-        settings = shlex.split(hint["settings"])[1::2]
+        settings = local_shell.split(hint["settings"])[1::2]
         owner = "profile" if settings[0].startswith("profile.") else "design"
         pairs = (setting.removeprefix("profile.").partition("=")[::2] for setting in settings)
         return owner + "".join(f".set({_quote(path)}, {_quote(value)})" for path, value in pairs)
     if hint["seed"]:
         return f"seed={hint['seed']}"
     if hint["valued"]:
-        return f"{hint['valued']}={_quote(*shlex.split(hint['value']))}"
+        return f"{hint['valued']}={_quote(*local_shell.split(hint['value']))}"
     return f"{hint['argument']}=" if hint["argument"] else ".json()"
 
 

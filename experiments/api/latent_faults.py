@@ -5,13 +5,13 @@ Their harm counts towards the fault that causes the failover, so no table of cau
 
 from __future__ import annotations
 
-import shlex
 from collections.abc import Iterator, Sequence
 from typing import TYPE_CHECKING
 
 from sengu.experiments.api.display import Verbatim
 from sengu.experiments.simulation.world.faults import resolve_targets
 from sengu.experiments.spec.provenance import find_provenance
+from sengu.models.base import local_shell
 
 if TYPE_CHECKING:
     from sengu.experiments.spec.profile import FaultSpec, ProfileSpec
@@ -62,5 +62,5 @@ def _describe(cause: str, fault: FaultSpec, arguments: Sequence[str]) -> Iterato
         yield f"{name} breaks replicas unnoticed."  # Only a crew has a `noticed` to vary.
         return
     yield f"{name} breaks replicas unnoticed; other causes include its harm. To measure it:"
-    vary = shlex.quote(f"profile.faults.{cause}.noticed=when-used,at-once")
-    yield Verbatim(f"  sengu sweep {shlex.join(arguments) or '...'} --vary {vary}")
+    vary = local_shell.quote(f"profile.faults.{cause}.noticed=when-used,at-once")
+    yield Verbatim(f"  sengu sweep {local_shell.join(arguments) or '...'} --vary {vary}")

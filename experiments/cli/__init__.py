@@ -28,6 +28,7 @@ from sengu.experiments.cli.errors import (
     report_os_error,
 )
 from sengu.experiments.simulation.recording.garbage import collect_between_runs
+from sengu.models.base.local_shell import expand_wildcards
 
 PANELS: Final[Mapping[str, Sequence[str]]] = {
     "Get started": ("demo", "design", FILES, "list", "show"),
@@ -111,7 +112,7 @@ def main(arguments: Sequence[str] | None = None) -> int:
         os.environ.setdefault("PYDANTIC_DISABLE_PLUGINS", "__all__")
         # Processes do the parallel work; BLAS threads would only compete with them.
         os.environ.setdefault("OPENBLAS_NUM_THREADS", "1")
-    argv = sys.argv[1:] if arguments is None else arguments
+    argv = [*expand_wildcards(sys.argv[1:] if arguments is None else arguments)]
     prepare_streams()
     try:
         code = _run_command(argv)

@@ -6,7 +6,6 @@ line prints getting-started hints.
 
 from __future__ import annotations
 
-import shlex
 import warnings
 from collections.abc import Iterator
 from itertools import islice
@@ -22,6 +21,7 @@ from sengu.experiments.cli.errors import StoppedError, UsageError
 from sengu.experiments.cli.options import refuse_repeated_options
 from sengu.experiments.cli.questions import QUESTIONS
 from sengu.experiments.study.interruption import Terminated, raise_on_termination
+from sengu.models.base import local_shell
 
 _SUGGESTIONS: Final = {
     **dict.fromkeys(("ls", "designs", "profiles"), "list"),
@@ -93,7 +93,7 @@ class CommandGroup(TyperGroup):
     def _resolve_unknown_command(self, ctx: Any, args: list[str]) -> list[str]:
         argument, *rest = args
         if Path(argument).suffix.lower() in _TABLE_SUFFIXES and Path(argument).is_file():
-            command = f"sengu learn {shlex.quote(argument)} --design my-design.yaml"
+            command = f"sengu learn {local_shell.quote(argument)} --design my-design.yaml"
             raise UsageError(
                 f"{argument} is a table. To build a profile from a list of outages, run: {command}"
             )
@@ -118,7 +118,7 @@ class CommandGroup(TyperGroup):
         if (Path(argument) / "spec.json").is_file():
             raise UsageError(
                 f"{argument} is a results directory; to read it, run: "
-                f"sengu resume {shlex.quote(argument)}"
+                f"sengu resume {local_shell.quote(argument)}"
             )
         if Path(argument).is_dir():
             return [FILES, *args]
@@ -167,7 +167,7 @@ def format_first_steps() -> str:
     local_files = [*islice(filter(_is_configuration, _list_config_candidates()), _MAX_LISTED)]
     if local_files:
         purpose = examples.pop("patroni.yml haproxy.cfg")
-        examples = {shlex.join(map(str, local_files)): purpose, **examples}
+        examples = {local_shell.join(map(str, local_files)): purpose, **examples}
     lines = "\n".join(
         f"  sengu {arguments}\n      {purpose}" for arguments, purpose in examples.items()
     )

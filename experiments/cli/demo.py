@@ -8,7 +8,6 @@ from __future__ import annotations
 
 from contextlib import nullcontext
 from pathlib import Path
-from shlex import quote
 from typing import TYPE_CHECKING, Annotated, Final
 
 import typer
@@ -20,6 +19,7 @@ from sengu.experiments.cli.cache_option import add_cache_option
 from sengu.experiments.cli.options import WorkersOption, is_given
 from sengu.experiments.cli.reporting import print_note, stream_output
 from sengu.experiments.results.atomic_write import atomic_write, require_unprotected
+from sengu.models.base.local_shell import quote
 
 if TYPE_CHECKING:
     from rich.table import Table

@@ -7,7 +7,6 @@ from __future__ import annotations
 
 import errno
 import os
-import shlex
 import sys
 import tempfile
 import traceback
@@ -18,6 +17,7 @@ from typing import Any, Final, TextIO, cast
 
 from sengu.experiments.api.question import get_usage
 from sengu.experiments.api.terminal import print_to_stderr
+from sengu.models.base import local_shell
 from sengu.models.base.errors import SenguError
 
 _WRITE_FAILURES: Final = (errno.ENOSPC, errno.EDQUOT, errno.EFBIG, errno.EIO)
@@ -151,7 +151,7 @@ def report_bug(error: Exception, argv: Sequence[str]) -> int:
     from sengu.models.base.files.errors import redact_secrets
 
     summary = f"{type(error).__name__}: {' '.join(str(error).split())[:200]}"
-    command = redact_secrets(shlex.join(["sengu", *argv]))
+    command = redact_secrets(local_shell.join(["sengu", *argv]))
     report = (
         f"sengu {program_version()}, Python {sys.version.split()[0]}, {sys.platform}\n"
         f"{command}\n\n{''.join(traceback.format_exception(error))}"

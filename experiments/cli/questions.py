@@ -10,7 +10,6 @@ from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from contextlib import AbstractContextManager, contextmanager
 from dataclasses import replace
 from pathlib import Path
-from shlex import join, quote
 from typing import TYPE_CHECKING, Annotated, Any, Final, get_args
 
 import typer
@@ -59,6 +58,7 @@ from sengu.experiments.commands.run.question import adjust, compare, run
 from sengu.experiments.commands.sensitivity.question import sensitivity
 from sengu.experiments.commands.sweep.question import sweep
 from sengu.experiments.commands.tune.question import tune
+from sengu.models.base.local_shell import join, quote
 
 if TYPE_CHECKING:
     from sengu.experiments.api.answer import Answer

@@ -6,7 +6,6 @@ import sys
 from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path
-from shlex import join
 
 from sengu.experiments.api.progress import Part, collect_output, send_output_to
 from sengu.experiments.api.terminal import print_to_stderr
@@ -14,6 +13,7 @@ from sengu.experiments.cli.errors import StoppedError
 from sengu.experiments.cli.output import show
 from sengu.experiments.study.command_scope import share_workers
 from sengu.experiments.study.interruption import Terminated
+from sengu.models.base.local_shell import join
 
 
 def print_note(line: str) -> None:

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import os
 from pathlib import Path
-from shlex import quote
 from typing import Annotated, Final
 
 import typer
@@ -12,6 +11,7 @@ import typer
 from sengu.experiments.cli.errors import UsageError
 from sengu.experiments.cli.options import WorkersOption
 from sengu.experiments.cli.reporting import report_early_end
+from sengu.models.base.local_shell import quote
 
 NAMES: Final = {
     "redis-sentinel": "published failover measurements and our own, step by step. A step with at "

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import shlex
 from collections.abc import Iterable, Iterator, Sequence
 from string import ascii_uppercase
 from typing import TYPE_CHECKING, Final, NamedTuple
@@ -16,6 +15,7 @@ from sengu.experiments.fmea.regressions import list_costs
 from sengu.experiments.spec.draft_location import DRAFT_NAME, suggest_directory
 from sengu.experiments.spec.overrides import is_replaced
 from sengu.experiments.spec.phrases import join_words, pluralise
+from sengu.models.base import local_shell
 
 if TYPE_CHECKING:
     from sengu.experiments.api.designs import Design
@@ -283,7 +283,8 @@ def format_command(plan: Plan, design: Design, arguments: Sequence[str]) -> str:
     drafting = ""
     if design.draft_arguments:
         draft = choose_file(DRAFT_NAME, design.draft_arguments)
-        drafting = f"sengu design {shlex.join(design.draft_arguments)} > {shlex.quote(draft)} && "
+        inputs = local_shell.join(design.draft_arguments)
+        drafting = f"sengu design {inputs} > {local_shell.quote(draft)} && "
         source = draft
 
     words = ["sengu", "show", source, "--short"]
@@ -293,7 +294,7 @@ def format_command(plan: Plan, design: Design, arguments: Sequence[str]) -> str:
     for setting in plan.settings:
         words += ["--set", setting]
     improved = choose_file("improved", design.draft_arguments)
-    return f"{drafting}{shlex.join(words)} > {shlex.quote(improved)}"
+    return f"{drafting}{local_shell.join(words)} > {local_shell.quote(improved)}"
 
 
 def choose_file(stem: str, inputs: Sequence[str] = ()) -> str:

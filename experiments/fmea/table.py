@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import shlex
 from collections.abc import Iterable, Iterator, Sequence
 from typing import TYPE_CHECKING, Final, NamedTuple
 
@@ -16,6 +15,7 @@ from sengu.experiments.fmea.wording import REPAIR, FaultRow, fault_row
 from sengu.experiments.results.number_table import number_table
 from sengu.experiments.results.wrapping import fill
 from sengu.experiments.spec.phrases import pluralise
+from sengu.models.base import local_shell
 from sengu.models.script.code import available_files, format_script_args
 
 if TYPE_CHECKING:
@@ -121,7 +121,7 @@ def command(outcome: FaultOutcome, design: Iterable[str], seed: int | None = Non
     if seed:
         words += ["--seed", str(seed)]
     words += ["--timeline", "fault.png"]
-    return shlex.join(words)
+    return local_shell.join(words)
 
 
 def finding_command(finding: Finding, design: Iterable[str]) -> str:

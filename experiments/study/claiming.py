@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from contextlib import suppress
 from pathlib import Path
-from shlex import quote
 from tempfile import TemporaryDirectory
 
 from sengu.experiments.results.checksums import COMPLETE
@@ -24,6 +23,7 @@ from sengu.experiments.study.storage import (
     read_json_object,
     refuse_protected_study,
 )
+from sengu.models.base.local_shell import quote
 
 
 def claim_directory(directory: Path, *, force: bool = False, study: Study | None = None) -> None:

@@ -6,9 +6,9 @@ StudyError
 """
 
 from pathlib import Path
-from shlex import quote
 
 from sengu.models.base.errors import SenguError
+from sengu.models.base.local_shell import quote
 
 
 class StudyError(SenguError):

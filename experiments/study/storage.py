@@ -12,7 +12,6 @@ import os
 from collections.abc import Iterator, Sequence
 from contextlib import ExitStack, contextmanager, suppress
 from pathlib import Path
-from shlex import quote
 from typing import Any, Final
 
 from sengu.experiments.results.atomic_write import (
@@ -41,6 +40,7 @@ from sengu.experiments.study.spec_json import (
 )
 from sengu.experiments.study.stopping import Stopping
 from sengu.experiments.study.version import program_version
+from sengu.models.base.local_shell import quote
 
 TABLE_FILES: Final = tuple(f"{name}.parquet" for name in TABLES)
 _CHECKSUM_KEY: Final = "checksum"

@@ -12,7 +12,6 @@ from collections.abc import Callable, Iterable, Iterator, Mapping
 from itertools import groupby
 from operator import itemgetter
 from pathlib import Path
-from shlex import quote
 from typing import Any, Final
 
 from sengu.experiments.results.parquet import arrow_schema, iter_batches, to_arrow
@@ -25,6 +24,7 @@ from sengu.experiments.study.errors import StudyRefused, describe_choices
 from sengu.experiments.study.plan import Chunk, Study
 from sengu.experiments.study.spec_json import has_same_source
 from sengu.experiments.study.storage import read_document
+from sengu.models.base.local_shell import quote
 from sengu.models.script.code import missing_code_error
 
 RUNS_PER_COMPARISON: Final = 10

@@ -3,11 +3,11 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Mapping
-from shlex import join
 from typing import TYPE_CHECKING, Annotated, ClassVar
 
 from pydantic import AfterValidator, Field
 
+from sengu.models.base.local_shell import join
 from sengu.models.base.spec.base import FieldError, Name, StrictModel, SupervisorDelay
 from sengu.models.base.spec.blocks import Place, listed
 from sengu.models.base.system import PlacedProgram

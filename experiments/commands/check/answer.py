@@ -6,7 +6,6 @@ import textwrap
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from pathlib import Path
-from shlex import join, quote
 from typing import Final
 
 from sengu.experiments.api.answer import Answer, ExitStatus
@@ -36,6 +35,7 @@ from sengu.models.assembly.configs.deployment import Deployment
 from sengu.models.assembly.configs.reading import URL, ForeignFileError
 from sengu.models.base.files.contents import is_stream
 from sengu.models.base.files.errors import SpecError
+from sengu.models.base.local_shell import join, quote
 from sengu.models.base.spec.quantities import printable
 
 _MAX_FILES: Final = 8

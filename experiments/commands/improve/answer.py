@@ -8,7 +8,6 @@ import warnings
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from pathlib import Path
-from shlex import join
 from typing import TYPE_CHECKING, Any
 
 from ruamel.yaml import YAML
@@ -56,6 +55,7 @@ from sengu.experiments.study.worker_map import worker_map
 from sengu.models.assembly.instructions import list_steps
 from sengu.models.base.files.errors import SpecError
 from sengu.models.base.instructions import Step
+from sengu.models.base.local_shell import join
 from sengu.models.base.system import ProposedChange
 
 if TYPE_CHECKING:

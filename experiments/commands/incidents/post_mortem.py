@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
 from itertools import dropwhile
-from shlex import quote
 from typing import TYPE_CHECKING, Any, Final
 
 from sengu.experiments.api.markdown import escape_markdown, format_code, table
@@ -12,6 +11,7 @@ from sengu.experiments.results.formatting import format_clock, format_elapsed, s
 from sengu.experiments.simulation.timeline.lanes import CLASS_LANE
 from sengu.experiments.spec.phrases import pluralise
 from sengu.models.assembly.systems import SYSTEMS
+from sengu.models.base.local_shell import quote
 from sengu.models.base.stores.stages import STAGES, Stage
 from sengu.sim.clock import to_seconds
 

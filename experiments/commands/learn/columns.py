@@ -12,6 +12,7 @@ import re
 from collections.abc import Callable, Mapping, Sequence
 from typing import Final, Literal
 
+from sengu.models.base.local_shell import quote
 from sengu.models.base.spec.quantities import format_value
 
 Role = Literal["start", "date", "end", "length", "what", "where"]
@@ -139,7 +140,7 @@ def _match_column(
                 raise AmbiguousColumnError(
                     f"columns {format_value(first)} and {format_value(other)} "
                     f"could both be the {role}; add"
-                    f" --column '{role}={first}'"
+                    f" --column {quote(f'{role}={first}')}"
                 )
             if matches:
                 return matches[0]

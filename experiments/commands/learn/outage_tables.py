@@ -33,6 +33,7 @@ from sengu.experiments.commands.learn.dates import (
 from sengu.experiments.commands.learn.outage import Outage, Records
 from sengu.experiments.results.formatting import format_seconds
 from sengu.models.base.files.errors import SpecError
+from sengu.models.base.local_shell import quote
 from sengu.models.base.spec.quantities import format_value
 
 if TYPE_CHECKING:
@@ -227,7 +228,7 @@ def _note_low_severity(outages: Sequence[Outage]) -> Iterator[str]:
     for mark, number in marks.items():
         yield (
             f"{number} of the outages have {mark}; if users did not notice them, add"
-            f" --cause '{mark}=none'"
+            f" --cause {quote(f'{mark}=none')}"
         )
 
 
@@ -252,7 +253,8 @@ def _note_possible_end_column(table: _Table, order: DateOrder) -> Iterator[str]:
         name = table.headers[index].strip()
         if index not in table.roles.values() and name and _is_date(cell, order):
             column = format_value(name, 30)
-            yield f"no end column; if {column} holds the end times, add --column 'end={name}'"
+            value = quote(f"end={name}")
+            yield f"no end column; if {column} holds the end times, add --column {value}"
             return
 
 

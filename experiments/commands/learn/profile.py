@@ -37,6 +37,7 @@ from sengu.experiments.results.formatting import format_seconds, short_number
 from sengu.experiments.spec.phrases import capitalise_first
 from sengu.experiments.spec.profile import FaultSpec, ProfileSpec
 from sengu.models.base.files.errors import SpecError
+from sengu.models.base.local_shell import quote
 
 _MIN_OUTAGE_S: Final = 30.0
 """Simulated outages shorter than this are ignored, as nobody would have recorded them.
@@ -237,7 +238,7 @@ def _describe_unclassified(recorded: _ClassifiedOutages) -> Iterator[str]:
     ).items():
         yield (
             f"{_format_count(count, 'outage')} marked {mark!r}: if users did not notice them, add"
-            f" --cause '{mark}={NO_FAULT}'."
+            f" --cause {quote(f'{mark}={NO_FAULT}')}."
         )
     if recorded.unclassified:
         examples = (
@@ -384,7 +385,7 @@ def _estimate_without_design(
             0,
             f"unknown cause of an outage ({quote_examples([outage.what])}); "
             "add --design my-design.yaml to find which faults cause outages, "
-            "or --cause 'WORDS=CAUSE'",
+            "or --cause WORDS=CAUSE",
         )
     for cause, outages in recorded.known.items():
         fault = causes.faults[cause]

@@ -10,7 +10,6 @@ import textwrap
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from itertools import product
 from pathlib import Path
-from shlex import quote
 from typing import TYPE_CHECKING, Final
 
 from sengu.experiments.api.answer import Answer
@@ -39,6 +38,7 @@ from sengu.experiments.study.size_limit import refuse_large_design
 from sengu.models.application.config.path_rules import LOOSE_END_RULES
 from sengu.models.assembly.configs.deployment import Deployment
 from sengu.models.base.files.errors import SpecError
+from sengu.models.base.local_shell import quote
 
 if TYPE_CHECKING:
     from sengu.experiments.api.argument_types import ProfileLike

@@ -5,7 +5,6 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import replace
 from pathlib import Path
-from shlex import quote
 from tempfile import mkdtemp
 from typing import Final
 from uuid import uuid4
@@ -28,6 +27,7 @@ from sengu.experiments.spec.draft_location import (
 from sengu.models.assembly.configs.deployment import Deployment
 from sengu.models.assembly.configs.reading import ForeignFileError
 from sengu.models.base.files.errors import SpecError
+from sengu.models.base.local_shell import quote
 
 _MAX_DIFFERENCES: Final = 3
 """The maximum number of listed differences between an existing draft and the new one."""

@@ -5,7 +5,6 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Iterator, Sequence
 from pathlib import Path
-from shlex import join
 from typing import TYPE_CHECKING, Final, NamedTuple
 
 from sengu.experiments.api.arguments import read_workers, report_write_errors
@@ -56,6 +55,7 @@ from sengu.experiments.study.analysis.materiality import ANNUAL_SHARE
 from sengu.experiments.study.annual_study import estimate_year
 from sengu.experiments.study.size_limit import refuse_large_design
 from sengu.experiments.study.worker_map import worker_map
+from sengu.models.base.local_shell import join
 from sengu.models.script.code import available_files, format_script_args
 
 if TYPE_CHECKING:

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import re
-import shlex
 from collections.abc import Iterable, Iterator, Mapping
 from types import MappingProxyType
 from typing import TYPE_CHECKING, Any, Final, NamedTuple
@@ -23,6 +22,7 @@ from sengu.experiments.commands.plan.runbook import (
 from sengu.experiments.commands.plan.strategies import RolloutStrategy, compute_longest_wait_s
 from sengu.experiments.results.formatting import format_seconds
 from sengu.experiments.spec.phrases import pluralise
+from sengu.models.base import local_shell
 from sengu.models.base.aliases import aliases
 
 if TYPE_CHECKING:
@@ -207,7 +207,7 @@ class Plan(Rows):
             self.writes_lost
         )
         caveat_note = f" ({caveat})" if (caveat := change.price or change.note) else ""
-        set_options = " ".join(f"--set {shlex.quote(setting)}" for setting in change.settings)
+        set_options = " ".join(f"--set {local_shell.quote(setting)}" for setting in change.settings)
         yield (
             f"Recommended first: {change.text}{caveat_note}. Then users {self.impact_phrase} for "
             f"{round(compute_longest_wait_s(rollout.middle.writes), 1):g} s{lost}. "

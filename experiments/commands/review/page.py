@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import os
-import shlex
 import time
 from datetime import UTC, datetime
 from functools import cache
@@ -49,6 +48,7 @@ from sengu.experiments.study.analysis.assumed_rates import (
     describe_profile_guess,
 )
 from sengu.experiments.study.version import program_version, source_digest
+from sengu.models.base import local_shell
 
 if TYPE_CHECKING:
     from jinja2 import Environment
@@ -81,7 +81,7 @@ _HELPERS: Final = {
     "describe_assumptions": describe_assumptions,
     "finding_command": finding_command,
     "paid_hosts": list_paid_hosts,
-    "quote": shlex.quote,
+    "quote": local_shell.quote,
 }
 """The modules and functions that the templates call."""
 

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import shlex
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, replace
 from functools import partial
@@ -28,6 +27,7 @@ from sengu.experiments.spec.catalogue import split_overrides
 from sengu.experiments.study.analysis.promise import AT_MOST
 from sengu.experiments.study.decision import DEFAULT_MARGIN
 from sengu.experiments.study.size_limit import refuse_large_design
+from sengu.models.base import local_shell
 from sengu.models.script.blocks import format_script_options
 
 if TYPE_CHECKING:
@@ -130,7 +130,8 @@ def plan_page(
             for name, source in sources_by_name.items()
         },
         variations=variations,
-        command=shlex.join(words) + format_script_options(point.design for point in study.points),
+        command=local_shell.join(words)
+        + format_script_options(point.design for point in study.points),
         incidents=incidents,
         slo=slo,
         prices=prices,

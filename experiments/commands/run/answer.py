@@ -6,7 +6,6 @@ import warnings
 from collections.abc import Iterable, Mapping, Sequence
 from functools import cached_property, partial
 from pathlib import Path
-from shlex import quote
 from typing import TYPE_CHECKING, Any, Final, NoReturn, Union
 
 from sengu.experiments.api.annual_results import AnnualResults
@@ -79,6 +78,7 @@ from sengu.experiments.study.execution import Execution
 from sengu.experiments.study.result import StudyResult
 from sengu.experiments.study.stored_years import StoredYears, read_provenance
 from sengu.models.base.aliases import aliases
+from sengu.models.base.local_shell import quote
 from sengu.models.base.spec.remarks import user_stacklevel
 from sengu.sim.clock import NS_PER_S
 

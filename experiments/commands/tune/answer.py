@@ -7,7 +7,6 @@ import warnings
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from functools import cached_property
 from pathlib import Path
-from shlex import quote
 from typing import TYPE_CHECKING, Any, Final
 
 from sengu.experiments.api.annual_table import bound_columns
@@ -74,6 +73,7 @@ from sengu.experiments.study.worker_map import worker_map
 from sengu.models.assembly.instructions import list_steps
 from sengu.models.base.files.errors import SpecError
 from sengu.models.base.instructions import Step
+from sengu.models.base.local_shell import quote
 from sengu.models.base.spec.quantities import format_value
 
 if TYPE_CHECKING:

@@ -8,7 +8,7 @@ import pytest
 
 from sengu.experiments.cli import main
 from sengu.experiments.results.atomic_write import atomic_replace, atomic_write
-from sengu.experiments.simulation.world.world import World
+from sengu.sim.engine import Kernel
 
 INJECT = "inject shop.yaml --fault 'down a at 5s' --until 10s"
 RUN = "run shop.yaml --profile rates.yaml --workers 1 --out results"
@@ -41,7 +41,7 @@ def create(name: str, mode: int) -> Path:
 )
 def test_a_protected_file_is_refused_before_simulating(command, name, capsys, monkeypatch):
     """A user would lose a file that the shell's ``>`` refuses, or wait minutes for the error."""
-    monkeypatch.setattr(World, "__init__", lambda *_, **__: pytest.fail("simulated"))
+    monkeypatch.setattr(Kernel, "run_until", lambda *_, **__: pytest.fail("simulated"))
     path = create(name, 0o400)
 
     assert main(shlex.split(command)) == 2

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import shlex
 from collections.abc import Iterable, Iterator, Sequence
 from typing import TYPE_CHECKING, Any, Final, NamedTuple
 
@@ -20,6 +19,7 @@ from sengu.experiments.commands.faults.search.window import Window
 from sengu.experiments.fmea.regressions import list_costs, summarise_costs
 from sengu.experiments.spec.completion import leaves
 from sengu.experiments.spec.phrases import join_words, pluralise
+from sengu.models.base import local_shell
 from sengu.models.base.instructions import format_steps
 from sengu.models.base.stores.cause import Cause
 
@@ -324,7 +324,7 @@ def replay_command(chain: Chain, until_ns: int, called: Sequence[str]) -> str:
     words += ["--until", format_as_seconds(until_ns)]
     if chain.seed:
         words += ["--seed", str(chain.seed)]
-    return shlex.join(words)
+    return local_shell.join(words)
 
 
 def _export_remedy(remedy: ChainRemedy) -> dict[str, Any]:
@@ -390,7 +390,7 @@ def _remedy_lines(remedy: ChainRemedy, goal: Goal, *, with_steps: bool) -> Itera
     for setting in change.settings:
         arguments += ["--set", setting]
     yield "        # to simulate it:"
-    yield f"        {shlex.join(arguments)}"
+    yield f"        {local_shell.join(arguments)}"
 
     if remedy.harm:
         yield f"        That only limits the harm: {goal.amount_text(remedy.harm)} at worst."

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import shlex
 from collections.abc import Mapping, Sequence
 from typing import TYPE_CHECKING, Final, NamedTuple
 
@@ -21,6 +20,7 @@ from sengu.experiments.fmea.findings import Finding
 from sengu.experiments.fmea.survey import FaultOutcome
 from sengu.experiments.results.formatting import format_seconds
 from sengu.experiments.simulation.trials.trial import list_targets
+from sengu.models.base import local_shell
 from sengu.sim.clock import format_duration, to_seconds
 
 if TYPE_CHECKING:
@@ -95,7 +95,7 @@ def preview(design: DesignSpec, called: Sequence[str], seed: int = 0) -> Preview
         scope=scope,
         story=story,
         replay=replay,
-        search=shlex.join(["sengu", "faults", *called, "--find", next_goal.name]),
+        search=local_shell.join(["sengu", "faults", *called, "--find", next_goal.name]),
         crashes=len(search.crashes),
     )
 

@@ -10,13 +10,13 @@ import re
 from dataclasses import replace
 from fnmatch import fnmatch
 from pathlib import Path
-from shlex import join
 from typing import Any, Final
 
 from sengu.models.assembly.configs.kubernetes.helm_functions import load_values, merge_values
 from sengu.models.assembly.configs.text import read_text_or_empty
 from sengu.models.base.files.errors import Mark
 from sengu.models.base.files.gaps import Gap, report_gap, unevaluated_gap
+from sengu.models.base.local_shell import join
 
 VALUES: Final = "values.yaml"
 

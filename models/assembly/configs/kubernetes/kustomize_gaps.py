@@ -9,13 +9,13 @@ import re
 from collections.abc import Iterator
 from dataclasses import replace
 from pathlib import Path
-from shlex import quote
 from typing import Final
 
 from sengu.models.assembly.configs.kubernetes.helm_chart import PROGRAM_NAMES
 from sengu.models.base.files.directives import Directive
 from sengu.models.base.files.errors import Mark
 from sengu.models.base.files.gaps import report_gap, unevaluated_gap
+from sengu.models.base.local_shell import quote
 
 MERGED_BY_NAME: Final = ("containers", "initContainers", "env", "volumes", "imagePullSecrets")
 """The lists of a pod whose merge key is ``name``."""

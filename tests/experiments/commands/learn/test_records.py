@@ -405,7 +405,7 @@ def test_unrecognised_end_column_is_pointed_out(tmp_path: Path) -> None:
     own.
     """
     records = _read(tmp_path, "start,Fin,cause\n2026-01-02 10:00,2026-01-02 10:05,x\n")
-    assert records.notes == ("no end column; if 'Fin' holds the end times, add --column 'end=Fin'",)
+    assert records.notes == ("no end column; if 'Fin' holds the end times, add --column end=Fin",)
 
 
 @pytest.mark.parametrize("zone", ["", " -0500", " +0900"])
