@@ -59,12 +59,14 @@ def find_responsible_options(
     harm_with: Counterfactual,
     *,
     overridden: bool,
+    mean_harm_with: Counterfactual | None = None,
 ) -> tuple[BlamedOption, ...]:
     """Return the options whose change removes most of a harm, if there are any.
 
     Of changes with about the same effect, the first counts, and of its options only those that
     contribute, and are valid without the rest of the change. With ``overridden``, an option at its
-    default is not blamed.
+    default is not blamed. ``mean_harm_with`` covers many trials. It then chooses among the options
+    of one change, since a different timer may decide each trial.
     """
     margin = MIN_EFFECT * harm
     least_harm = harm
@@ -77,7 +79,10 @@ def find_responsible_options(
         if remaining_harm is None or remaining_harm >= least_harm - margin:
             continue
 
-        needed = _select_needed(change, blamable, remaining_harm + margin, harm_with)
+        if mean_harm_with and len(blamable) > 1:
+            needed = _select_needed_on_average(change, blamable, mean_harm_with)
+        else:
+            needed = _select_needed(change, blamable, remaining_harm + margin, harm_with)
         if needed and harm_with(tuple(needed)) is not None:
             least_harm = remaining_harm
             responsible = needed
@@ -88,6 +93,15 @@ def find_responsible_options(
         description = describe_option(design, setting, overridden=overridden)
         options.append(BlamedOption(key, description, list_stores_of(design, setting)))
     return tuple(dict.fromkeys(options))
+
+
+def _select_needed_on_average(
+    change: ProposedChange, blamable: list[str], mean_harm_with: Counterfactual
+) -> list[str]:
+    before = mean_harm_with(())
+    after = mean_harm_with(change.settings)
+    assert before is not None and after is not None
+    return _select_needed(change, blamable, after + MIN_EFFECT * before, mean_harm_with)
 
 
 def _select_needed(

@@ -8,6 +8,7 @@ from typing import Final
 
 from sengu.experiments.fixes.errors import RemainingError
 from sengu.experiments.spec.phrases import join_words, pluralise
+from sengu.models.assembly.configs.rules.majorities import majority_at_one_site
 
 _NEXT_SITE: Final = {1: "a second site", 2: "a third site"}
 
@@ -54,7 +55,10 @@ def _format_repeats(count: int) -> str:
 
 def _describe_need(remaining: RemainingError) -> str:
     if remaining.fix is None:
-        return "an edit that sengu check describes"
+        # One of two sites always has half of the votes.
+        if remaining.error.rule == majority_at_one_site.name and remaining.sites == 2:
+            return _NEXT_SITE[2]
+        return f"a fix that sengu has not simulated ({remaining.advice})"
 
     change = remaining.fix.change
     if change.adds_site:

@@ -48,6 +48,7 @@ class RemainingError(NamedTuple):
         undoes_step: that candidate contradicts a step.
         sites: the number of sites in the final design.
         is_new: the unchanged design does not have this error.
+        advice: the fix that its rule states.
     """
 
     error: CheckError
@@ -55,6 +56,7 @@ class RemainingError(NamedTuple):
     undoes_step: bool
     sites: int
     is_new: bool
+    advice: str
 
 
 @cache_per_design
@@ -93,6 +95,7 @@ def list_remaining_errors(
     changed = ChangedEvaluator(evaluator, settings)
     design = changed.design.spec
     fixes = list_error_fixes(changed)
+    advice = {each.rule.title: each.breach.instead for each in list_violations(design)}
 
     remaining = []
     for error in count_errors(design):
@@ -104,6 +107,7 @@ def list_remaining_errors(
                 undoes_step=fix is not None and undoes(fix.change, settings),
                 sites=len(design.sites),
                 is_new=error not in count_errors(evaluator.design.spec),
+                advice=advice[error.title],
             )
         )
     return tuple(remaining)

@@ -18,7 +18,7 @@ from sengu.experiments.simulation.trials.trial import Trial, TrialConfig, run_tr
 from sengu.experiments.simulation.world.service_state import ServiceState
 from sengu.experiments.spec.fleet import Fleet
 from sengu.experiments.spec.parts import SideEffects
-from sengu.models.base.stores.cause import Cause
+from sengu.models.base.stores.cause import NO_CAUSE, Cause
 from sengu.models.base.stores.stages import Stage
 from sengu.sim.clock import to_seconds
 from sengu.sim.metering import StateMeter
@@ -41,6 +41,9 @@ MASTERLESS: Final[tuple[Stage, ...]] = (
     "detect", "agree", "elect", "promote", "repair", "no-spare",
 )  # fmt: skip
 """The stages of an outage in which no server accepts writes."""
+
+_UNDELIVERED: Final = ("replication-lag", "partitioned-master")
+"""The kinds of cause in which the lost writes precede the promotion of a replica."""
 
 _SMALL_UNDECIDED_S: Final = 1.0
 """The table gives downtime in whole seconds, so less undecided time is accepted in any trial."""
@@ -158,9 +161,15 @@ class Consequences:
 
     @property
     def split_writes_lost(self) -> float:
-        """The lost writes, except those of data stores without a split brain."""
-        losses = self.writes_lost_of.items()
-        unrelated = sum(lost for store, lost in losses if store not in self.two_masters_s_of)
+        """The lost writes, except those that a store would have lost without a split brain."""
+        main_cause = self.reasons.get("lost writes", NO_CAUSE)
+        causes = dict(main_cause.factors)
+
+        unrelated = 0.0
+        for store, lost in self.writes_lost_of.items():
+            is_undelivered = causes.get(store, main_cause).kind in _UNDELIVERED
+            if is_undelivered or store not in self.two_masters_s_of:
+                unrelated += lost
         return self.writes_lost - unrelated
 
     def amount_of(self, harm: HarmKind) -> float:

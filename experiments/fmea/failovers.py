@@ -94,6 +94,12 @@ def list_failovers(design: DesignSpec, outcomes: Iterable[FaultOutcome]) -> list
     return recovering[:MAX_STORES]
 
 
+def choose_failover_seeds(evaluator: FixEvaluator) -> range:
+    """Return enough seeds to show the slow case of a failover."""
+    trials = min(FAILOVER_TRIALS, _MAX_GROWTH * len(evaluator.seeds))
+    return range(evaluator.seeds.start, evaluator.seeds.start + trials)
+
+
 def measure_failovers(
     evaluator: FixEvaluator, scenario: Scenario, outcomes: Iterable[FaultOutcome]
 ) -> list[Failover]:
@@ -101,8 +107,7 @@ def measure_failovers(
     design = evaluator.require(scenario)
     deaths = [failover.outcome for failover in list_failovers(design, outcomes)]
 
-    trials = min(FAILOVER_TRIALS, _MAX_GROWTH * len(evaluator.seeds))
-    further_seeds = range(evaluator.seeds.stop, evaluator.seeds.start + trials)
+    further_seeds = range(evaluator.seeds.stop, choose_failover_seeds(evaluator).stop)
     first = evaluator.replay(scenario, [death.mode for death in deaths])
     if not further_seeds:
         return list_failovers(design, first.values())

@@ -35,11 +35,11 @@ def rank_findings(
     As far as there is room, the first `SHOWN` include the ``worst_loss`` of a host or site, a flaw,
     and the largest source of each harm that matters. A limit with a small part of the annual harm
     gives its place among them to any flaw. A few dozen lost writes a year come last, and only if
-    they are a flaw.
+    they are a flaw, or could be mistaken for the losses of a split brain.
     """
     least_s = ANNUAL_SHARE * sum(finding.weighted_s for finding in rated)
 
-    ranked = [finding for finding in rated if finding.is_flaw or not _is_trivial(finding)]
+    ranked = [finding for finding in rated if _is_worth_listing(finding)]
     ranked.sort(key=lambda finding: finding.weighted_s, reverse=True)
     _add_weaknesses(ranked, weaknesses)
 
@@ -197,6 +197,10 @@ def _find_main_source(findings: Sequence[Finding], harm: HarmKind) -> _HarmSourc
         weighted_s = WEIGHTS_S[ANNUAL_HARMS[harm]] * finding.amounts[harm]
         sources.append(_HarmSource(finding=finding, weighted_s=weighted_s))
     return max(sources, key=lambda source: source.weighted_s, default=None)
+
+
+def _is_worth_listing(finding: Finding) -> bool:
+    return finding.is_flaw or finding.outcome.split_brain_s > 0 or not _is_trivial(finding)
 
 
 def _is_minor(finding: Finding, least_s: float) -> bool:

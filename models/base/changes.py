@@ -640,14 +640,16 @@ def propose_supervisor(design: DesignSpec, system: System) -> Iterator[ProposedC
     The delay is systemd's: ``DefaultRestartSec`` in systemd-system.conf(5).
     """
     managed_stores = design.endpoint if system.stores_data else ()
-    for path, name, block in groups_of(design, system):
+    groups = list(groups_of(design, system))
+    for path, name, block in groups:
         delay = getattr(block, "restart", "")
         is_slow = getattr(delay, "mean_s", 0.0) >= _SLOW_RESTART_S
         if (delay is None or is_slow) and name not in managed_stores:
             programs = (program for program in programs_of(design, system) if program.group == name)
             targets = tuple(f"{program.process}@{program.host}" for program in programs)
             when = "at once after a crash" if is_slow else "after a crash"
-            text = f"Let a supervisor restart {system.plural} {when}"
+            subject = f"{system.plural} ({name})" if len(groups) > 1 else system.plural
+            text = f"Let a supervisor restart {subject} {when}"
             yield ProposedChange(
                 text, (f"{path}.restart=100ms",), "down_s", targets, labels=("a supervisor",)
             )

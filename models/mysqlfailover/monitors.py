@@ -108,8 +108,16 @@ class FailoverMonitors(ManagerOf[MySqlStore]):
         return NO_CAUSE
 
     @property
+    def detects_hung_server(self) -> bool:
+        """Whether a monitor's queries have a timeout; see ``connections.py``."""
+        return any(tool.spec.connector_timeout is not None for tool in self.programs)
+
+    @property
     def detection_gap(self) -> Cause:
         """The reason for slow detection of a silent master: queries have no timeout."""
+        if self.detects_hung_server:
+            return NO_CAUSE
+
         reaches_master = all(self._can_reach(tool, tool.master) for tool in self.programs)
         if reaches_master and all(tool.master.process.host.running for tool in self.programs):
             return NO_CAUSE

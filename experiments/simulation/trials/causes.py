@@ -43,7 +43,9 @@ HarmKind = Literal["split brain", "lost writes", "outage", "lost redundancy"]
 
 _DETECTION: Final = "clients wait for {manager} to detect the failure"
 
-_FAILOVER_STAGES: Final = ("detect", "agree", "elect", "promote")
+_DETECTION_STAGES: Final = ("detect", "agree")
+
+_FAILOVER_STAGES: Final = (*_DETECTION_STAGES, "elect", "promote")
 """The stages in which a manager detects a failure and replaces the master."""
 
 _DELAYS: Final[dict[Stage, str]] = {
@@ -269,11 +271,10 @@ class CauseRecorder:
         first = self._first_master(manager)
         if _describe_read_only_successor(manager, first):
             return cause.with_failover
-        host = _host(first)
         if cause.is_hang:
-            text = f"{manager.title} does not detect that the $master on {{}} hangs"
-            return master_cause(text, (host,), key=f"undetected-hang/{manager.title}")
+            return _describe_undetected_hang(manager, first)
 
+        host = _host(first)
         targets = {fault.target.rpartition("@")[2] for fault in trial.config.faults}
         master_targets = {host, trial.config.design.hosts[host].site, cause.store}
         if targets & master_targets:
@@ -377,6 +378,8 @@ class CauseRecorder:
 
         has_master = bool(manager.store.writable_masters)
         stalled = NO_CAUSE if has_master else self._describe_stalled_master(manager)
+        if stage in _DETECTION_STAGES and (cause := self._describe_undetectable(manager)):
+            return cause, cause
         if stage in _FAILOVER_STAGES:
             is_gone = stage == "detect" and not (first.is_master and first.process.running)
             obstacle = stalled or _describe_hung_manager(manager) or manager.partition_note
@@ -397,6 +400,19 @@ class CauseRecorder:
             text = f"{manager.title} does not replace $the_master"
             cause = master_cause(text, key=f"not-replaced/{manager.title}")
         return cause, cause
+
+    def _describe_undetectable(self, manager: Manager) -> Cause:
+        """Report a hung master that no wait would replace, however long the hang lasted."""
+        history = self._stores[manager.store.name]
+        master = history.first_master
+        if master.process.running or not master.process.alive or manager.is_superseded(master):
+            return NO_CAUSE
+
+        if not master.process.host.running:
+            return NO_CAUSE if history.was_protected else _describe_hung_manager(manager)
+        if manager.detects_hung_server:
+            return NO_CAUSE
+        return _describe_undetected_hang(manager, master)
 
     def _is_refused(self, blocker: Blocker, manager: Manager) -> bool:
         """Return whether a client reaches a healthy master whose own settings refuse writes."""
@@ -728,6 +744,11 @@ def _describe_stalled_disk(manager: Manager) -> tuple[Cause, Cause] | None:
     return None
 
 
+def _describe_undetected_hang(manager: Manager, master: Server) -> Cause:
+    text = f"{manager.title} does not detect that the $master on {{}} hangs"
+    return master_cause(text, (_host(master),), key=f"undetected-hang/{manager.title}")
+
+
 def _describe_hung_manager(manager: Manager) -> Cause:
     """Report that a hung failover manager prevents the failover, if one is hung."""
     processes = (program.process for program in manager.programs)
@@ -753,7 +774,7 @@ def _reaches_master(blocker: Blocker) -> bool:
 
 def _describe_delay(stage: Stage, manager: Manager) -> Cause:
     text = _DELAYS[stage].format(manager=manager.title)
-    is_detecting = stage in ("detect", "agree")
+    is_detecting = stage in _DETECTION_STAGES
     key = "delay/detect" if is_detecting else f"delay/{stage}"
     if is_detecting or stage == "false-alarm":
         key += f"/{manager.title}"

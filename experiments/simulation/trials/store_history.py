@@ -50,12 +50,14 @@ class _Replication(NamedTuple):
     Attributes:
         masters: the hosts whose servers accept writes.
         behind: the hosts of the other servers that do not get those writes.
-        is_alone: the initial master accepts writes, and no replica gets them.
+        is_alone: clients write to the initial master, and no replica gets their writes.
+        is_diverging: clients write to the older of two masters.
     """
 
     masters: tuple[str, ...] = ()
     behind: tuple[str, ...] = ()
     is_alone: bool = False
+    is_diverging: bool = False
 
 
 class StoreHistory:
@@ -66,6 +68,7 @@ class StoreHistory:
     Attributes:
         first_master: the master at that time.
         earlier_losses: what the store had lost by then.
+        was_protected: it would then have survived the loss of the master's host.
     """
 
     def __init__(self, trial: Trial, manager: Manager) -> None:
@@ -74,7 +77,9 @@ class StoreHistory:
         self._network = world.network
         self._manager = manager
         self._store = store
+        self._pools = world.service.pools[store.name]
 
+        self.was_protected = manager.is_protected
         self.first_master: Server = store.first_master
         if store.writable_masters and store.first_master not in store.writable_masters:
             self.first_master = store.writable_masters[0]
@@ -82,7 +87,6 @@ class StoreHistory:
         self._incarnations = {
             address: max(1, server.process.incarnation) for address, server in store.servers.items()
         }
-        self._written_ns = trial.recorder.written.totals_ns.get(True, 0)
         self._earlier_failback = manager.failback_cause
         self._earlier_promotion = store.stale_promotion
 
@@ -129,18 +133,18 @@ class StoreHistory:
             )
 
         split = self.find_longest_split().cause
-        is_written = split and trial.recorder.written.totals_ns.get(True, 0) > self._written_ns
+        is_written = split and any(state.is_diverging for state, _, _ in self._replication)
         if stale := self._describe_stale_promotion(trial):
             return Cause("{}; {}", (stale, split), key="both") if is_written else stale
 
-        alone_ns = sum(end - start for state, start, end in self._replication if state.is_alone)
-        was_alone = alone_ns > NS_PER_S
-        if split and (was_alone or is_written):
+        # A second master that no client uses loses nothing.
+        if is_written:
             return split
         if not has_failed_over:
             return self._describe_rollback()
 
-        if was_alone:
+        alone_ns = sum(end - start for state, start, end in self._replication if state.is_alone)
+        if alone_ns > NS_PER_S:
             text = (
                 "$the_master keeps acknowledging writes that reach no replica, and is then replaced"
             )
@@ -196,12 +200,16 @@ class StoreHistory:
         split = self._read_split() if len(accepting) > 1 else None
         return _StoreState(accepting=accepting, hung=hung, split=split)
 
-    def _read_split(self) -> _SplitBrain:
+    def _rank_masters(self) -> list[Server]:
+        """Return the writable masters, the newest last."""
         first = self.first_master
-        old, *_, new = sorted(
+        return sorted(
             self._store.writable_masters,
             key=lambda server: (not self._manager.is_superseded(server), server is not first),
         )
+
+    def _read_split(self) -> _SplitBrain:
+        old, *_, new = self._rank_masters()
         return _SplitBrain(
             old=_host(old),
             new=_host(new),
@@ -220,11 +228,19 @@ class StoreHistory:
 
         replicas = {master: [*store.in_sync_replicas(master)] for master in store.writable_masters}
         current = set(replicas).union(*replicas.values())
+        has_no_replica = replicas.get(self.first_master) == []
+        old_masters = self._rank_masters()[:-1] if len(replicas) > 1 else []
         return _Replication(
             masters=tuple(map(_host, replicas)),
             behind=tuple(_host(each) for each in store.servers.values() if each not in current),
-            is_alone=replicas.get(self.first_master) == [],
+            is_alone=has_no_replica and self._is_written(self.first_master),
+            is_diverging=any(map(self._is_written, old_masters)),
         )
+
+    def _is_written(self, master: Server) -> bool:
+        """Return whether clients write to a master, or to a node that shares its writes."""
+        writers = self._store.co_writers(master)
+        return any(server in writers for pool in self._pools for server, _ in pool.write_shares)
 
 
 def _describe_split(manager: Manager, states: Sequence[_StoreState], settled: _StoreState) -> Cause:

@@ -120,6 +120,11 @@ class ManagerOf(Entity, Generic[D_co]):
         return NO_CAUSE
 
     @property
+    def detects_hung_server(self) -> bool:
+        """Whether it ever notices a server that hangs while its host still answers."""
+        return True
+
+    @property
     def partition_note(self) -> Cause:
         """The partition that made the manager demote the master, if any."""
         return NO_CAUSE
