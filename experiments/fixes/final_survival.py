@@ -1,7 +1,7 @@
 """The closing verdict: the single faults that a design with all steps still does not survive.
 
 It screens every fault with one seed, mostly with the trials that have checked the last step. The
-faults that the unchanged design does not survive get all seeds.
+faults that are fatal with or without the steps get all seeds, as do the failures of a master.
 """
 
 from __future__ import annotations
@@ -12,13 +12,21 @@ from itertools import islice
 from typing import TYPE_CHECKING
 
 from sengu.experiments.fmea.analysis import find_weaknesses
+from sengu.experiments.fmea.clauses import hosts_of_masters
 from sengu.experiments.fmea.evaluator import BASELINE, FixEvaluator, Scenario, Settings
-from sengu.experiments.fmea.failovers import measure_failovers
+from sengu.experiments.fmea.failovers import choose_failover_seeds, measure_failovers
 from sengu.experiments.fmea.failure_modes import possible_faults
 from sengu.experiments.fmea.finding_builder import describe_harm
 from sengu.experiments.fmea.harm_groups import ANNUAL_HARMS
 from sengu.experiments.fmea.placements import INITIAL, Placement, reached_placements
-from sengu.experiments.fmea.survival import FatalFault, Survival, build_survival
+from sengu.experiments.fmea.rates import FaultRates
+from sengu.experiments.fmea.survival import (
+    FatalFault,
+    Survival,
+    judge_losses,
+    judge_other_faults,
+    select_lasting_trials,
+)
 from sengu.experiments.fmea.verdict import design_verdict
 from sengu.experiments.fmea.weaknesses import MAX_PLACEMENTS, list_weaknesses
 from sengu.experiments.fmea.wording import fault_row
@@ -28,6 +36,7 @@ if TYPE_CHECKING:
     from sengu.experiments.fmea.findings import Finding
     from sengu.experiments.fmea.regressions import Regression
     from sengu.experiments.fmea.survey import FaultOutcome
+    from sengu.experiments.simulation.trials.causes import HarmKind
     from sengu.models.assembly.design.design import DesignSpec
 
 _Tables = defaultdict[Placement, dict["FailureMode", "FaultOutcome"]]
@@ -61,7 +70,58 @@ def find_final_survival(
     flaws = [*remaining, *(weakness for weakness in weaknesses if weakness.is_flaw)]
 
     failovers = measure_failovers(evaluator, scenario, outcomes[INITIAL])
-    return build_survival(design, outcomes, flaws, failovers)
+    survival = judge_losses(design, outcomes, failovers)
+    survival = judge_other_faults(survival, outcomes, flaws, FaultRates(design, evaluator.profile))
+    return _mark_new_faults(evaluator, survival, opening)
+
+
+def _mark_new_faults(evaluator: FixEvaluator, closing: Survival, opening: Survival) -> Survival:
+    """Mark the faults that the steps make fatal. None of them passes as a usual limit."""
+
+    def mark(faults: Sequence[FatalFault], *harms: HarmKind) -> tuple[FatalFault, ...]:
+        marked = []
+        for fatal in faults:
+            new_harms = _find_new_harms(evaluator, fatal, opening)
+            marked.append(fatal._replace(is_new=not new_harms.isdisjoint(harms)))
+        return tuple(marked)
+
+    limits = mark(closing.limits, "outage", "split brain")
+    new_limits = tuple(fatal for fatal in limits if fatal.is_new)
+    return closing._replace(
+        losses=mark(closing.losses, "outage", "split brain"),
+        other_faults=mark(closing.other_faults, "outage", "split brain") + new_limits,
+        limits=tuple(fatal for fatal in limits if not fatal.is_new),
+        data_losses=mark(closing.data_losses, "lost writes"),
+    )
+
+
+def _find_new_harms(evaluator: FixEvaluator, fatal: FatalFault, opening: Survival) -> set[HarmKind]:
+    """Return the fatal harms of a fault that the unchanged design does not have."""
+    harms = _name_fatal_harms(fatal.outcome)
+    unchanged = Scenario((), fatal.placement)
+
+    # Only the steps create this placement, so compare it with all that there were.
+    if evaluator.build(unchanged) is None:
+        for earlier in (*opening.fatal_faults, *opening.limits):
+            if earlier.fault == fatal.fault:
+                harms -= _name_fatal_harms(earlier.outcome)
+        return harms
+
+    # A few trials can miss a harm that was always possible.
+    for seeds in (evaluator.seeds[:1], evaluator.seeds, choose_failover_seeds(evaluator)):
+        before = evaluator.replay_one(unchanged, fatal.outcome.mode, seeds)
+        if before is not None:
+            harms -= _name_fatal_harms(before)
+        if not harms:
+            break
+    return harms
+
+
+def _name_fatal_harms(outcome: FaultOutcome) -> set[HarmKind]:
+    harms = set(select_lasting_trials(outcome))
+    if outcome.erased:
+        harms.add("lost writes")
+    return harms
 
 
 def _find_opening_survival(evaluator: FixEvaluator, findings: Sequence[Finding]) -> Survival:
@@ -94,20 +154,35 @@ def _screen_faults(evaluator: FixEvaluator, settings: Settings) -> _Tables:
 def _screen_placement(
     evaluator: FixEvaluator, scenario: Scenario
 ) -> dict[FailureMode, FaultOutcome]:
-    """Simulate the faults that a verdict tries in a placement. Initial failovers get all seeds."""
-    first_seed = evaluator.seeds[:1]
-    if scenario.placement != INITIAL:
-        modes = evaluator.faults(scenario).values()
-        relevant = [mode for mode in modes if mode.fault.depends_on_placement]
-        return evaluator.replay(scenario, relevant, first_seed)
+    """Simulate the faults that a verdict tries in a placement."""
+    design = evaluator.build(scenario)
+    if design is None:
+        return {}
 
-    table = evaluator.replay(scenario, _list_table_faults(evaluator, scenario), first_seed)
+    is_initial = scenario.placement == INITIAL
+    if is_initial:
+        modes = _list_table_faults(evaluator, scenario)
+    else:
+        faults = evaluator.faults(scenario)
+        modes = [mode for fault, mode in faults.items() if fault.depends_on_placement]
+    table = evaluator.replay(scenario, modes, evaluator.seeds[:1])
+
     suspects = []
     for mode, outcome in table.items():
-        needs_failover = mode.fault.is_loss and outcome.trials[0].failover_s is not None
-        if needs_failover and not fault_row(outcome).is_lasting:
+        is_slow_loss = mode.fault.is_loss and fault_row(outcome).is_slow
+        is_named = is_slow_loss or bool(_name_fatal_harms(outcome))
+        if is_named or (is_initial and _may_race(outcome, design)):
             suspects.append(mode)
     return table | evaluator.replay(scenario, suspects)
+
+
+def _may_race(outcome: FaultOutcome, design: DesignSpec) -> bool:
+    """Return whether timing may decide a fault: a loss with a failover, or a crash at a master."""
+    fault = outcome.mode.fault
+    if fault.is_loss:
+        return outcome.trials[0].failover_s is not None
+    is_crash = fault.kind in ("kill", "restart") and not outcome.harmless
+    return is_crash and fault.host in hosts_of_masters(design)
 
 
 def _replay_fatal(
@@ -122,18 +197,8 @@ def _replay_fatal(
         scenario = Scenario(settings, placement)
         modes = [fatal.outcome.mode, *_follow_programs(evaluator, scenario, fatal)]
 
-        outcomes = evaluator.replay(scenario, modes, evaluator.seeds[:1])
-        survived = [mode for mode, outcome in outcomes.items() if not _repeats(fatal, outcome)]
-        outcomes |= evaluator.replay(scenario, survived)
-        for outcome in outcomes.values():
+        for outcome in evaluator.replay(scenario, modes).values():
             yield placement, outcome
-
-
-def _repeats(fatal: FatalFault, outcome: FaultOutcome) -> bool:
-    """Return whether some trials already show that a fault is as fatal as it was."""
-    if fatal.outcome.erased and not outcome.erased:
-        return False
-    return fault_row(outcome).is_lasting or not fault_row(fatal.outcome).is_lasting
 
 
 def _follow_programs(

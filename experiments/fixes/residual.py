@@ -20,7 +20,10 @@ from sengu.experiments.fmea.failure_modes import QUICK_RESTART
 from sengu.experiments.fmea.harm_groups import ANNUAL_HARMS
 from sengu.experiments.fmea.rates import FaultRates
 from sengu.experiments.fmea.regressions import Regression, find_regression
+from sengu.experiments.fmea.survival import rank_faults
 from sengu.experiments.fmea.survival_wording import describe_survival
+from sengu.experiments.fmea.verdict_lines import list_fault_lines, list_loss_lines
+from sengu.experiments.fmea.wording import PERSON, fault_row
 from sengu.experiments.spec.phrases import pluralise
 
 if TYPE_CHECKING:
@@ -59,6 +62,20 @@ class RemainingCost(NamedTuple):
         return any(self.is_part_of(rise) for rise in rises)
 
     @property
+    def loses_data(self) -> bool:
+        """Whether the harm that has grown loses acknowledged writes."""
+        cost = self.regression
+        if cost.harm == "split brain":
+            return cost.outcome.trial_of(cost.harm).split_writes_lost >= 1
+        return cost.harm == "lost writes"
+
+    @property
+    def needs_operator(self) -> bool:
+        """Whether the harm lasts until an operator acts, which an annual mean would hide."""
+        cost = self.regression
+        return fault_row(cost.outcome).duration_of(cost.harm).ends == PERSON
+
+    @property
     def text(self) -> str:
         """The fault and its effect, as a clause."""
         cost = self.regression
@@ -66,7 +83,7 @@ class RemainingCost(NamedTuple):
         if cost.mode.fault.host != cost.placement.host:
             when += cost.placement.condition
         if not self.has_rate:
-            when += " (no rate)"
+            return cost._replace(when=f"{when} (no rate)", is_rare=False).text
         return cost._replace(when=when).text
 
 
@@ -97,7 +114,9 @@ class Residual(NamedTuple):
     trade_off: str = ""
     rises: tuple[AnnualRise, ...] = ()
 
-    def describe(self, *, everything: bool = False, details: str = "--all") -> Iterator[str]:
+    def describe(
+        self, *, everything: bool = False, details: str = "--all", with_verdict: bool = True
+    ) -> Iterator[str]:
         """Yield the sentences that follow the annual figures.
 
         By default they have only the main costs, and refer to ``details`` for the others.
@@ -106,7 +125,9 @@ class Residual(NamedTuple):
             yield self.unlisted.text
         if self.trade_off:
             yield self.trade_off
-        yield f"Then it {describe_survival(self.survival, with_slowest=True)}"
+        if with_verdict:
+            yield f"Then it {describe_survival(self.survival, with_slowest=True)}"
+            yield from self._describe_fatal_faults(everything)
         if self.errors:
             yield describe_errors(self.errors, with_titles=True)
 
@@ -118,10 +139,35 @@ class Residual(NamedTuple):
         if shown.hidden:
             yield f"The steps make {pluralise(shown.hidden, 'more fault')} worse; see {details}."
 
+    def _describe_fatal_faults(self, everything: bool) -> Iterator[str]:
+        """Yield a sentence for each fault that the steps make fatal, or for every fatal one."""
+        survival = self.survival
+        ranked = rank_faults(survival.other_faults + survival.limits)
+        losses = [loss for loss in survival.losses if everything or loss.is_new]
+        others = [fatal for fatal in ranked if everything or fatal.is_new]
+
+        for line in list_loss_lines(survival, losses) + list_fault_lines(others, survival.design):
+            yield f"If {line}."
+
+    def _list_unnamed_costs(self) -> list[RemainingCost]:
+        """Return the costs that the closing verdict does not state. It counts no lost writes."""
+        lasting = self.survival.losses + self.survival.other_faults
+        named = {fatal.fault for fatal in lasting if fatal.is_new}
+        return [
+            cost
+            for cost in self.costs
+            if cost.loses_data or cost.regression.mode.fault not in named
+        ]
+
     def select_costs(self) -> ShownCosts:
-        """Return the main costs. An annual rise stands for the trials of its fault."""
+        """Return the main costs. One without a rate is only counted, unless it loses data."""
         rises = self.rises[:_SHOWN_COSTS]
-        others = [cost for cost in self.costs if not cost.is_part_of_any(rises)]
+        others = []
+        for cost in self._list_unnamed_costs():
+            is_replaced = cost.is_part_of_any(rises) and not cost.needs_operator
+            if (cost.has_rate or cost.loses_data) and not is_replaced:
+                others.append(cost)
+
         costs = _select_main_costs(others, shown=len(rises))
         return ShownCosts(rises=rises, costs=costs, hidden=self._count_hidden(rises, costs))
 
@@ -137,7 +183,7 @@ class Residual(NamedTuple):
         # A cost that is part of a rise is already counted with it.
         counted_rises = (*shown_rises, *hidden_rises)
         hidden_costs = []
-        for cost in self.costs:
+        for cost in self._list_unnamed_costs():
             if cost not in shown_costs and not cost.is_part_of_any(counted_rises):
                 hidden_costs.append(cost)
 
@@ -156,6 +202,7 @@ class Residual(NamedTuple):
             "fatal_losses": [loss.to_json() for loss in losses],
             "fatal_faults": [fatal.to_json() for fatal in self.survival.other_faults],
             "data_losses": [fatal.to_json() for fatal in self.survival.data_losses],
+            "new_faults": [fatal.to_json() for fatal in self.survival.fatal_faults if fatal.is_new],
             "costs": [
                 {
                     "step": cost.step,

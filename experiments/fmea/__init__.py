@@ -18,6 +18,7 @@ pair_examples.py     a trial for each group of overlapping faults
 incident_causes.py   the cause of a group that no trial reproduces, from the estimate's own incident
 weaknesses.py        the findings of the table, whatever their rates
 survival.py          the single faults that a design does not survive; survival_wording.py: words
+verdict_fields.py    the same as labelled fields; verdict_lines.py: a line for each fault
 failovers.py         the outage of a failover, and its slow case
 verdict.py           what the design survives, and its worst fault; violations.py: its rules
 verdict_table.py     the faults that support the verdict; harm_cells.py: their cells

@@ -32,7 +32,7 @@ from sengu.experiments.fmea.pair_examples import find_pair_example
 from sengu.experiments.fmea.ranking import rank_findings
 from sengu.experiments.fmea.rates import FaultRates
 from sengu.experiments.fmea.verdict import DesignVerdict, design_verdict
-from sengu.experiments.fmea.weaknesses import list_weaknesses, survey_placements
+from sengu.experiments.fmea.weaknesses import list_weaknesses, survey_placements, survey_slow_losses
 from sengu.experiments.fmea.worst_loss import FatalLoss, find_worst_loss
 from sengu.experiments.simulation.trials.quiet_minute import splits_without_faults
 from sengu.experiments.study.analysis.materiality import ANNUAL_SHARE
@@ -93,11 +93,19 @@ def analyse(
 
     failovers = measure_failovers(evaluator, BASELINE, outcomes)
     files = evaluator.design.deployment
-    verdict = design_verdict(design, outcomes, weaknesses, rated, files, failovers)
+    verdict = design_verdict(
+        design,
+        outcomes,
+        weaknesses,
+        rated,
+        files,
+        failovers,
+        slow_losses=survey_slow_losses(evaluator),
+        rates=evaluator.rates,
+    )
 
     ranked = rank_findings(weaknesses, rated, loss.finding if loss else None)
-    rates = FaultRates(design, evaluator.profile)
-    findings = [_add_source(finding, rates) for finding in ranked]
+    findings = [_add_source(finding, evaluator.rates) for finding in ranked]
     return Analysis(verdict=verdict, findings=findings)
 
 

@@ -1,33 +1,47 @@
-"""The single faults that a design does not survive; ``survival_wording.py`` words them."""
+"""The single faults that a design does not survive.
+
+``verdict_lines.py`` words them as lines, and ``survival_wording.py`` as sentences.
+"""
 
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Sequence
+from dataclasses import replace
 from typing import TYPE_CHECKING, NamedTuple
 
+from sengu.experiments.fmea.consequences import LASTING_RETURNS
 from sengu.experiments.fmea.failovers import Failover
 from sengu.experiments.fmea.finding_builder import describe_harm
 from sengu.experiments.fmea.placements import INITIAL, Placement
 from sengu.experiments.fmea.weaknesses import Tables, measure_severity
-from sengu.experiments.fmea.wording import NO_HARM, FaultRow, fault_row
+from sengu.experiments.fmea.wording import fault_row
 
 if TYPE_CHECKING:
     from sengu.experiments.fmea.fault import Fault
     from sengu.experiments.fmea.findings import Finding
+    from sengu.experiments.fmea.rates import FaultRates
     from sengu.experiments.fmea.survey import FaultOutcome
+    from sengu.experiments.simulation.trials.causes import HarmKind
     from sengu.models.assembly.design.design import DesignSpec
 
 
 class FatalFault(NamedTuple):
     """The trials of a fault that is not survived, with the masters in some placement.
 
-    ``when`` is the fault as a clause, as in a `Finding`; only a loss of all data has it.
+    Attributes:
+        when: the fault as a clause, as in a `Finding`; only a loss of all data has it.
+        per_year: its rate, by which it is ranked; 0 without one.
+        has_exact_rate: the profile gives that rate to this very fault.
+        is_new: one of its harms is due to the recommended changes.
     """
 
     outcome: FaultOutcome
     placement: Placement = INITIAL
     when: str = ""
+    per_year: float = 0.0
+    has_exact_rate: bool = False
+    is_new: bool = False
 
     @property
     def fault(self) -> Fault:
@@ -37,36 +51,6 @@ class FatalFault(NamedTuple):
     def to_json(self) -> dict[str, object]:
         """Convert to JSON data."""
         return {"fault": self.outcome.fault, "masters": self.placement.moves}
-
-
-class Survival(NamedTuple):
-    """The fatal faults of a design, before or after the recommended changes.
-
-    Attributes:
-        losses: the fatal losses of hosts, then of sites, except that of the only site.
-        other_faults: the other faults with a lasting outage or split brain, the most severe first.
-        data_losses: the faults that lose all data of a store.
-        has_sites: the design has several sites.
-        failovers: the losses of the masters' hosts that users wait for, the slowest first.
-        slowest: a loss that it survives only slowly; that of a host, if there is one.
-    """
-
-    losses: tuple[FatalFault, ...] = ()
-    other_faults: tuple[FatalFault, ...] = ()
-    data_losses: tuple[FatalFault, ...] = ()
-    has_sites: bool = False
-    failovers: tuple[Failover, ...] = ()
-    slowest: Failover | None = None
-
-    @property
-    def survives_hosts(self) -> bool:
-        """Whether the design survives the loss of any host."""
-        return all(loss.fault.sort == "site" for loss in self.losses)
-
-    @property
-    def fatal_faults(self) -> tuple[FatalFault, ...]:
-        """All faults that the design does not survive."""
-        return *self.losses, *self.other_faults, *self.data_losses
 
 
 class FatalLosses(NamedTuple):
@@ -80,71 +64,164 @@ class FatalLosses(NamedTuple):
     always: list[str]
 
 
-def select_losses(outcomes: Iterable[FaultOutcome]) -> dict[str, FaultRow]:
-    """Return the consequences of losing each host and site."""
-    rows = {}
-    for outcome in outcomes:
-        fault = outcome.mode.fault
-        if fault.is_loss:
-            rows[fault.target] = fault_row(outcome)
-    return rows
+class Survival(NamedTuple):
+    """The fatal faults of a design, before or after the recommended changes.
+
+    Attributes:
+        losses: the fatal losses of hosts, then of sites, except that of the only site.
+        other_faults: the other faults with a lasting outage or split brain, the most severe first.
+        limits: further such faults, which sound designs do not survive either.
+        data_losses: the faults that lose all data of a store.
+        failovers: the losses of the masters' hosts that users wait for, the slowest first.
+        slow_losses: the survived losses whose median outage is slow.
+        slowest: a survived loss with a slow median or slow case; that of a host, if there is one.
+    """
+
+    design: DesignSpec
+    losses: tuple[FatalFault, ...] = ()
+    other_faults: tuple[FatalFault, ...] = ()
+    limits: tuple[FatalFault, ...] = ()
+    data_losses: tuple[FatalFault, ...] = ()
+    failovers: tuple[Failover, ...] = ()
+    slow_losses: tuple[Failover, ...] = ()
+    slowest: Failover | None = None
+
+    @property
+    def has_sites(self) -> bool:
+        """Whether the design has several sites. None survives the loss of its only site."""
+        return len(self.design.sites) > 1
+
+    @property
+    def survives_hosts(self) -> bool:
+        """Whether the design survives the loss of any host."""
+        return all(loss.fault.sort == "site" for loss in self.losses)
+
+    @property
+    def is_fragile(self) -> bool:
+        """Whether one of the ``losses`` is fatal with no master moved."""
+        return any(loss.placement == INITIAL for loss in self.losses)
+
+    @property
+    def fatal_faults(self) -> tuple[FatalFault, ...]:
+        """All faults that the design does not survive, except the ``limits``."""
+        return *self.losses, *self.other_faults, *self.data_losses
+
+    @property
+    def fatal_targets(self) -> FatalLosses:
+        """The names of the hosts and sites whose loss is fatal, with that of the only site."""
+        only_site = [] if self.has_sites else list(self.design.sites)
+        hosts, sites = self.list_targets(loss.fault for loss in self.losses)
+
+        initial = [loss.fault for loss in self.losses if loss.placement == INITIAL]
+        initial_hosts, initial_sites = self.list_targets(initial)
+        always = initial_hosts + initial_sites + only_site
+        return FatalLosses(hosts=hosts, sites=sites + only_site, always=always)
+
+    def list_targets(self, losses: Iterable[Fault]) -> tuple[list[str], list[str]]:
+        """Return the hosts and the sites of some losses, except the only site.
+
+        A site with one host has no trials of its own, and is lost with that host.
+        """
+        design = self.design
+        targets = {loss.target for loss in losses}
+        hosts = [host for host in design.hosts if host in targets]
+        if not self.has_sites:
+            return hosts, []
+
+        sizes = Counter(host.site for host in design.hosts.values())
+        sites_of_hosts = [design.hosts[host].site for host in hosts]
+        targets.update(site for site in sites_of_hosts if sizes[site] == 1)
+        return hosts, [site for site in design.sites if site in targets and site not in hosts]
 
 
-def find_fatal_losses(
-    design: DesignSpec, rows: Mapping[str, FaultRow], findings: Sequence[Finding]
-) -> FatalLosses:
-    """Return the hosts and sites whose loss causes a lasting outage or split brain."""
-    # The table omits a site with one host, since its loss is that of the host.
-    sizes = _count_hosts_by_site(design)
-    only_host_of = {host.site: name for name, host in design.hosts.items() if sizes[host.site] == 1}
-
-    always = []
-    for target in (*design.hosts, *design.sites):
-        row_name = only_host_of.get(target, target)
-        if rows.get(row_name, NO_HARM).is_lasting:
-            always.append(target)
-
-    fatal = set(always)
-    for finding in findings:
-        if finding.placement != INITIAL:
-            fatal.update(_list_fatal_targets(finding))
-
-    hosts = [host for host in design.hosts if host in fatal]
-    fatal.update(site for site, host in only_host_of.items() if host in hosts)
-    sites = [site for site in design.sites if site in fatal and site not in design.hosts]
-    return FatalLosses(hosts=hosts, sites=sites, always=always)
-
-
-def _count_hosts_by_site(design: DesignSpec) -> Counter[str]:
-    return Counter(host.site for host in design.hosts.values())
-
-
-def _list_fatal_targets(finding: Finding) -> list[str]:
-    """Return the hosts and sites whose loss does lasting harm in the trials of a finding."""
-    rows = select_losses(finding.outcomes)
-    return [target for target, row in rows.items() if row.is_lasting]
-
-
-def build_survival(
-    design: DesignSpec, tables: Tables, flaws: Sequence[Finding], failovers: Sequence[Failover]
+def judge_losses(
+    design: DesignSpec, tables: Tables, failovers: Sequence[Failover] = ()
 ) -> Survival:
-    """Judge the losses by their trials in ``tables``, and all other faults by the ``flaws``."""
+    """Judge the loss of each host and site; `judge_other_faults` completes the result."""
     losses = list(_list_losses(design, tables))
     fatal_losses = _select_fatal(design, losses)
 
     # A failover has more trials than the same loss in the table.
     by_case = {(loss.fault, loss.placement): loss for loss in (*losses, *failovers)}
-    fatal = {loss.fault for loss in fatal_losses}
-    survived = [loss for loss in by_case.values() if loss.fault not in fatal]
+    fatal_in = {loss.fault: loss.placement for loss in fatal_losses}
+    survived = [loss for loss in by_case.values() if loss.fault not in fatal_in]
+
+    # A loss that is fatal only after a failover may be slow before it.
+    slow: dict[Fault, Failover] = {}
+    for loss in by_case.values():
+        is_fatal = fatal_in.get(loss.fault) in (INITIAL, loss.placement)
+        if loss.row.is_slow and not is_fatal:
+            slow.setdefault(loss.fault, loss)
 
     return Survival(
+        design=design,
         losses=fatal_losses,
-        other_faults=_drop_repeats(_list_other_faults(flaws)),
-        data_losses=_drop_repeats(_list_data_losses(design, flaws)),
-        has_sites=len(design.sites) > 1,
         failovers=tuple(failovers),
+        slow_losses=tuple(slow.values()),
         slowest=select_slowest(survived),
     )
+
+
+def judge_other_faults(
+    survival: Survival, tables: Tables, flaws: Sequence[Finding], rates: FaultRates | None = None
+) -> Survival:
+    """Add the fatal faults of the ``flaws``. Any others in ``tables`` are limits."""
+    other_faults = _drop_repeats(_list_other_faults(flaws))
+    all_lasting = _drop_repeats([*other_faults, *_list_lasting_faults(tables)])
+    limits = all_lasting[len(other_faults) :]
+
+    return survival._replace(
+        other_faults=tuple(_add_rate(fatal, rates) for fatal in other_faults),
+        limits=tuple(_add_rate(fatal, rates) for fatal in limits),
+        data_losses=_drop_repeats(_list_data_losses(survival.design, flaws)),
+    )
+
+
+def rank_faults(faults: Iterable[FatalFault]) -> list[FatalFault]:
+    """Return each fault once, the most frequent first.
+
+    Of its placements, one in which it is new is preferred, and then the initial one.
+    """
+    by_fault: dict[Fault, list[FatalFault]] = {}
+    for fatal in faults:
+        by_fault.setdefault(fatal.fault, []).append(fatal)
+
+    chosen = [
+        max(cases, key=lambda fatal: (fatal.is_new, fatal.placement == INITIAL))
+        for cases in by_fault.values()
+    ]
+    return sorted(chosen, key=lambda fatal: -fatal.per_year)
+
+
+def select_lasting_trials(outcome: FaultOutcome) -> dict[HarmKind, FaultOutcome]:
+    """Return each harm that ends only with the repair or by an operator, with those trials."""
+    outages = tuple(trial for trial in outcome.trials if trial.serving in LASTING_RETURNS)
+    splits = tuple(trial for trial in outcome.trials if trial.one_master in LASTING_RETURNS)
+
+    lasting: dict[HarmKind, FaultOutcome] = {}
+    if outages:
+        lasting["outage"] = replace(outcome, trials=outages)
+    if splits:
+        lasting["split brain"] = replace(outcome, trials=splits)
+    return lasting
+
+
+def _add_rate(fatal: FatalFault, rates: FaultRates | None) -> FatalFault:
+    if rates is None:
+        return fatal
+
+    exact_per_year = rates.exact_per_year(fatal.fault)
+    per_year = exact_per_year or rates.per_year(fatal.fault)
+    return fatal._replace(per_year=per_year, has_exact_rate=exact_per_year > 0)
+
+
+def _list_lasting_faults(tables: Tables) -> Iterator[FatalFault]:
+    """Yield the single faults other than losses whose harm lasts."""
+    for placement, table in tables.items():
+        for outcome in table:
+            is_single = len(outcome.mode.faults) == 1
+            if is_single and not outcome.mode.fault.is_loss and select_lasting_trials(outcome):
+                yield FatalFault(outcome, placement)
 
 
 def _list_losses(design: DesignSpec, tables: Tables) -> Iterator[Failover]:

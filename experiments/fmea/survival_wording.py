@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING, Final
 
 from sengu.experiments.fmea.failure_modes import QUICK_RESTART, STOP_ALL, UPGRADE
 from sengu.experiments.fmea.placements import UNTIL_MOVED
+from sengu.experiments.fmea.survival import rank_faults
 from sengu.experiments.fmea.verdict_table import MAX_NAMED
 from sengu.experiments.spec.phrases import join_words, lowercase_first
 from sengu.models.base.spec.host_ranges import compress_names
@@ -122,8 +123,8 @@ def _name_targets(losses: Sequence[Fault]) -> list[str]:
 
 
 def name_faults(faults: Sequence[FatalFault]) -> str:
-    """Name the first of some faults other than losses, and count the rest."""
-    names = dict.fromkeys(name_fault(fatal.fault) for fatal in faults)
+    """Name the most frequent of some faults other than losses, and count the rest."""
+    names = dict.fromkeys(name_fault(fatal.fault) for fatal in rank_faults(faults))
     return _list_some(list(names), _MAX_KINDS, "other faults")
 
 

@@ -13,9 +13,8 @@ from sengu.experiments.fmea.placements import INITIAL
 from sengu.experiments.fmea.survival import (
     FatalLosses,
     Survival,
-    build_survival,
-    find_fatal_losses,
-    select_losses,
+    judge_losses,
+    judge_other_faults,
 )
 from sengu.experiments.fmea.survival_wording import describe_survival
 from sengu.experiments.fmea.verdict_table import VerdictTable, build_verdict_table
@@ -32,6 +31,7 @@ from sengu.models.base.files.findings import finding_sort_key
 
 if TYPE_CHECKING:
     from sengu.experiments.fmea.findings import Finding
+    from sengu.experiments.fmea.rates import FaultRates
     from sengu.experiments.fmea.survey import FaultOutcome
     from sengu.models.assembly.configs.deployment import Deployment
     from sengu.models.assembly.design.design import DesignSpec
@@ -59,11 +59,10 @@ class DesignVerdict(NamedTuple):
     Attributes:
         simulated: the verdict of the trials, with the fatal faults and its qualifiers.
         table: the single faults that support it.
-        fatal: the losses that it does not survive.
+        survival: the fatal faults and the failover times, as records.
         is_sound: it has no flaw; see `design_verdict`.
         worst_flaw: its worst flaw, if a trial shows one.
         failover: the failover time as a sentence, for places without the table; it may be empty.
-        survival: the fatal faults and the failover times, as records.
         errors: the unsimulated errors that can prevent a failover; all else assumes their fixes.
         reservations: what else speaks against the design.
         is_partly_invented: it is a draft with uncertain guesses or extra hosts.
@@ -72,15 +71,19 @@ class DesignVerdict(NamedTuple):
 
     simulated: str
     table: VerdictTable
-    fatal: FatalLosses
+    survival: Survival
     is_sound: bool = False
     worst_flaw: Finding | None = None
     failover: str = ""
-    survival: Survival = Survival()
     errors: tuple[BlockingError, ...] = ()
     reservations: tuple[Reservation, ...] = ()
     is_partly_invented: bool = False
     decisive_guesses: tuple[str, ...] = ()
+
+    @property
+    def fatal(self) -> FatalLosses:
+        """The hosts and sites whose loss the design does not survive."""
+        return self.survival.fatal_targets
 
     @property
     def text(self) -> str:
@@ -103,6 +106,9 @@ def design_verdict(
     rated: Sequence[Finding] = (),
     files: Deployment | None = None,
     failovers: Sequence[Failover] | None = None,
+    *,
+    slow_losses: Sequence[Failover] = (),
+    rates: FaultRates | None = None,
 ) -> DesignVerdict:
     """Judge a design by its table of single faults, and the weaknesses in it.
 
@@ -111,6 +117,7 @@ def design_verdict(
     neither it nor its ``files`` break a rule of `sengu check`, and sengu invented no part of it.
     The ``rated`` findings of the annual estimate matter only if the table shows no flaw.
     ``failovers`` may have more trials than the table; see `measure_failovers`.
+    ``slow_losses`` are those with a master moved, and ``rates`` rank the fatal faults.
     """
     errors = find_design_errors(design, files)
     if design.provenance and errors:
@@ -118,27 +125,22 @@ def design_verdict(
 
     single_rated = [finding for finding in rated if not finding.is_pair]
 
-    # No design survives the loss of its only site.
-    losses = select_losses(outcomes)
-    fatal = find_fatal_losses(design, losses, weaknesses)
-    is_fragile = any(
-        row.is_lasting and not _is_only_site(target, design) for target, row in losses.items()
-    )
-
-    flaws = [finding for finding in weaknesses if finding.is_flaw]
-    if not flaws and not is_fragile:
-        flaws = [finding for finding in single_rated if finding.is_flaw and finding.reason]
-
     if failovers is None:
         failovers = list_failovers(design, outcomes)
-    survival = build_survival(design, _collect_tables(outcomes, weaknesses), flaws, failovers)
+    tables = _collect_tables(outcomes, weaknesses, slow_losses)
+    survival = judge_losses(design, tables, failovers)
+
+    flaws = [finding for finding in weaknesses if finding.is_flaw]
+    if not flaws and not survival.is_fragile:
+        flaws = [finding for finding in single_rated if finding.is_flaw and finding.reason]
+    survival = judge_other_faults(survival, tables, flaws, rates)
 
     cases = _list_worst_cases(design, flaws) if flaws else weaknesses[:1]
     table = build_verdict_table(design, outcomes, weaknesses, cases, failovers)
 
     # A design without a flaw may still have something else that keeps it from being sound.
     objection = None if flaws else _describe_objection(design, files, single_rated, errors)
-    is_sound = not (flaws or is_fragile or objection or errors)
+    is_sound = not (flaws or survival.is_fragile or objection or errors)
 
     if is_sound and any(finding.is_pair and finding.known_cause for finding in rated):
         objection = _HARMFUL_PAIRS
@@ -148,7 +150,7 @@ def design_verdict(
     if is_sound:
         sentences = [f"The design is sound: it {predicate}"]
     else:
-        sentences = [_qualify_survival(design, predicate, fatal)]
+        sentences = [_qualify_survival(design, predicate, survival.fatal_targets)]
 
     if objection:
         sentences.append(objection.sentence)
@@ -159,7 +161,6 @@ def design_verdict(
         simulated=" ".join(sentences),
         errors=errors,
         table=table,
-        fatal=fatal,
         is_sound=is_sound,
         worst_flaw=cases[0] if flaws else None,
         failover="" if _is_inconclusive(design) else describe_failovers(design, failovers),
@@ -170,12 +171,16 @@ def design_verdict(
     )
 
 
-def _collect_tables(outcomes: Sequence[FaultOutcome], weaknesses: Sequence[Finding]) -> Tables:
+def _collect_tables(
+    outcomes: Sequence[FaultOutcome], weaknesses: Sequence[Finding], slow_losses: Sequence[Failover]
+) -> Tables:
     """Return the table, and the faults that are worse in each other placement of the masters."""
     tables = {INITIAL: list(outcomes)}
     for weakness in weaknesses:
         if weakness.placement != INITIAL:
             tables.setdefault(weakness.placement, []).extend(weakness.outcomes)
+    for loss in slow_losses:
+        tables.setdefault(loss.placement, []).append(loss.outcome)
     return tables
 
 
@@ -191,7 +196,7 @@ def _describe_survived_flaw(survival: Survival, flaws: Sequence[Finding]) -> Res
 
 def _describe_faults(survival: Survival, survived_flaw: Reservation | None) -> str:
     """State the fatal faults, or else the worst flaw. The first sentence lacks its subject."""
-    sentences = [describe_survival(survival)]
+    sentences = [describe_survival(survival, with_slowest=bool(survival.slow_losses))]
     if survived_flaw:
         sentences.append(survived_flaw.sentence)
     if not survival.has_sites:

@@ -10,6 +10,7 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 from sengu.experiments.fmea.changes import worsened_harm
 from sengu.experiments.fmea.clauses import hosts_of_masters
 from sengu.experiments.fmea.evaluator import BASELINE, FixEvaluator, Scenario
+from sengu.experiments.fmea.failovers import Failover
 from sengu.experiments.fmea.failure_modes import STOP_ALL
 from sengu.experiments.fmea.fault import lose_host
 from sengu.experiments.fmea.finding_builder import describe_harm
@@ -37,11 +38,10 @@ Tables = Mapping[Placement, Sequence["FaultOutcome"]]
 """The outcomes of single faults in each placement of the masters."""
 
 
-def survey_placements(evaluator: FixEvaluator) -> Tables:
-    """Return the weaknesses of each other master placement that failovers lead to.
+def _screen_placements(evaluator: FixEvaluator) -> dict[Placement, dict[FailureMode, FaultOutcome]]:
+    """Return one trial of the losses and partitions in each placement that failovers lead to.
 
-    A host that is interchangeable with one already examined is skipped. If an operator moves a
-    Sentinel after the failover, the time until then is a temporary placement.
+    A host that is interchangeable with one already examined is skipped.
     """
     design = evaluator.design.spec
     seen = {
@@ -62,11 +62,38 @@ def survey_placements(evaluator: FixEvaluator) -> Tables:
             continue
         seen.add(signature)
 
-        # Screen the faults with one seed.
         modes = evaluator.faults(scenario).values()
         relevant = [mode for mode in modes if mode.fault.depends_on_placement]
         screened = evaluator.replay(scenario, relevant, evaluator.seeds[:1])
         queue += [new for new in reached_placements(screened.values()) if new not in queue]
+        tables[placement] = screened
+    return tables
+
+
+def survey_slow_losses(evaluator: FixEvaluator) -> list[Failover]:
+    """Return the losses from which service usually recovers slowly, once a master has moved."""
+    losses = []
+    for placement, screened in _screen_placements(evaluator).items():
+        suspects = [
+            mode
+            for mode, outcome in screened.items()
+            if mode.fault.is_loss and fault_row(outcome).is_slow
+        ]
+        outcomes = evaluator.replay(Scenario((), placement), suspects)
+        losses += [Failover(outcome, placement) for outcome in outcomes.values()]
+    return [loss for loss in losses if loss.row.is_slow]
+
+
+def survey_placements(evaluator: FixEvaluator) -> Tables:
+    """Return the weaknesses of each other master placement that failovers lead to.
+
+    If an operator moves a Sentinel after the failover, the time until then is a temporary
+    placement.
+    """
+    design = evaluator.design.spec
+    tables = {}
+    for placement, screened in _screen_placements(evaluator).items():
+        scenario = Scenario((), placement)
 
         # Use all seeds for the fatal faults that are worse than in the initial placement.
         fatal = _list_fatal(screened)

@@ -38,6 +38,8 @@ Values = Mapping[Path, Any]
 AFTERWARDS: Final = "afterwards, "
 """The beginning of a step that describes a structural change."""
 
+_WARNING: Final = "warning: "
+
 _DURATION: Final = re.compile(r"\d+(\.\d+)?(ns|us|ms|s|min|h|d|y)")
 _UNITS_NS: Final = {"h": 3600 * NS_PER_S, "s": NS_PER_S, "ms": NS_PER_S // 1000}
 
@@ -66,6 +68,11 @@ class Step(NamedTuple):
     def comment(self) -> str:
         """The text as it is printed above the lines, without the comment sign."""
         return f"{self.text}:" if self.lines else self.text
+
+    @property
+    def statement(self) -> str:
+        """The text for a place that has its own label for warnings."""
+        return self.text.removeprefix(_WARNING)
 
     def to_json(self) -> dict[str, object]:
         """Convert to JSON data."""
@@ -381,7 +388,7 @@ def require(state: str, procedure: str = "") -> Step:
 
 def warn(text: str, summary: str = "") -> Step:
     """Return a warning that a change can stop a healthy system."""
-    return Step(f"warning: {text}", is_risk=True, summary=summary or text, is_warning=True)
+    return Step(_WARNING + text, is_risk=True, summary=summary or text, is_warning=True)
 
 
 def caution(harm: str) -> Step:

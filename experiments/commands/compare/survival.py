@@ -5,7 +5,8 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from typing import TYPE_CHECKING, NamedTuple
 
-from sengu.experiments.fmea.survival import find_fatal_losses, select_losses
+from sengu.experiments.fmea.placements import INITIAL
+from sengu.experiments.fmea.survival import judge_losses
 from sengu.experiments.spec.phrases import join_first, join_words
 
 if TYPE_CHECKING:
@@ -24,7 +25,7 @@ class Resilience(NamedTuple):
     @classmethod
     def of(cls, design: DesignSpec, outcomes: Sequence[FaultOutcome]) -> Resilience:
         """Read the trials of a design's single faults."""
-        fatal = find_fatal_losses(design, select_losses(outcomes), findings=()).always
+        fatal = judge_losses(design, {INITIAL: outcomes}).fatal_targets.always
         survived = [target for target in (*design.hosts, *design.sites) if target not in fatal]
         return cls(hosts=len(design.hosts), sites=len(design.sites), fatal=fatal, survived=survived)
 

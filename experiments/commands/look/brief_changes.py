@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING
 
 from sengu.experiments.api.annual_table import HEADLINE, formatter_for
 from sengu.experiments.api.fields import Field, format_fields, format_heading
-from sengu.experiments.commands.look.brief_verdict import align_with_verdict, list_survival_fields
+from sengu.experiments.commands.look.brief_verdict import align_with_verdict
 from sengu.experiments.commands.look.brief_year import compare_years
 from sengu.experiments.fixes.error_line import list_error_needs
 from sengu.experiments.fixes.proposals import (
@@ -18,6 +18,7 @@ from sengu.experiments.fixes.proposals import (
     list_needs,
 )
 from sengu.experiments.fmea.regressions import list_costs
+from sengu.experiments.fmea.verdict_fields import list_survival_fields
 from sengu.experiments.spec.blocking_errors import format_condition
 from sengu.experiments.spec.fault_names import name_profile_fault
 from sengu.experiments.spec.phrases import join_words, lowercase_first, pluralise
@@ -29,11 +30,10 @@ if TYPE_CHECKING:
     from sengu.experiments.fixes.plan import Plan
     from sengu.experiments.fixes.rises import AnnualRise
     from sengu.experiments.fmea.verdict import DesignVerdict
-    from sengu.models.assembly.design.design import DesignSpec
 
 
 def format_advice(
-    plan: Plan, verdict: DesignVerdict, design: DesignSpec, *, full_warnings: bool = False
+    plan: Plan, verdict: DesignVerdict, *, full_warnings: bool = False
 ) -> Iterator[Table | str]:
     """Yield the changes, and then the year and the verdict, which must not scroll away."""
     if plan.steps:
@@ -54,9 +54,9 @@ def format_advice(
             yield from _format_proposal(fix, _list_fix_fields(fix, plan), full_warnings)
 
     if plan.steps:
-        yield from _format_result(plan, verdict, design)
+        yield from _format_result(plan, verdict)
     elif plan.findings or plan.errors:
-        yield from _format_unchanged(plan, verdict, design)
+        yield from _format_unchanged(plan, verdict)
 
 
 def _format_proposal(
@@ -69,7 +69,7 @@ def _format_proposal(
 
     notes = []
     if full_warnings:
-        care += [step.text for step in remedy.steps if step.summary]
+        care += [step.statement for step in remedy.steps if step.summary]
         notes = [action.note for action in remedy.change.actions if action.note]
     else:
         care += summarise_risks(remedy.steps)
@@ -146,7 +146,7 @@ def _describe_rise(rise: AnnualRise) -> str:
     return f"{amount} more {HEADLINE[rise.harm]} a year from {faults} (included below)"
 
 
-def _format_result(plan: Plan, verdict: DesignVerdict, design: DesignSpec) -> Iterator[Table | str]:
+def _format_result(plan: Plan, verdict: DesignVerdict) -> Iterator[Table | str]:
     """Yield the year before and after the steps, and the closing verdict."""
     yield ""
     if plan.effect is None:
@@ -162,7 +162,7 @@ def _format_result(plan: Plan, verdict: DesignVerdict, design: DesignSpec) -> It
         yield residual.unlisted.text
 
     fields = [
-        *list_survival_fields(residual.survival, verdict, design),
+        *list_survival_fields(residual.survival, verdict),
         *_list_open_problems(plan),
         Field("Errors left", list_error_needs(residual.errors, with_titles=False)),
     ]
@@ -171,11 +171,11 @@ def _format_result(plan: Plan, verdict: DesignVerdict, design: DesignSpec) -> It
     yield from align_with_verdict(fields)
 
 
-def _format_unchanged(plan: Plan, verdict: DesignVerdict, design: DesignSpec) -> Iterator[str]:
+def _format_unchanged(plan: Plan, verdict: DesignVerdict) -> Iterator[str]:
     """Yield what stays broken in a design that gets no step."""
     fields: list[Field] = []
     if verdict.survival.fatal_faults:
-        fields += list_survival_fields(verdict.survival, verdict, design)
+        fields += list_survival_fields(verdict.survival, verdict)
     fields += _list_open_problems(plan)
     fields.append(Field("Errors left", list_error_needs(plan.errors, with_titles=False)))
 

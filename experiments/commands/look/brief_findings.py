@@ -154,10 +154,18 @@ def _weigh_other_faults(finding: Finding) -> dict[str, float]:
     """Return the weighted annual harm of each fault but the main one, by its description."""
     harms_s = defaultdict[str, float](float)
     for share in finding.repeats:
-        harms_s[_describe_event(share)] += share.weighted_s
-    if finding.annual:
-        harms_s.pop(_describe_event(finding.annual), None)
+        if not (finding.annual and _is_included(share, finding.annual)):
+            harms_s[_describe_event(share)] += share.weighted_s
     return harms_s
+
+
+def _is_included(share: AnnualShare, main: AnnualShare) -> bool:
+    """Return whether the description of the main fault covers some other incidents too."""
+    is_same_fault = share.group.causes == main.group.causes
+    has_same_extent = main.group.extent in (None, share.group.extent)
+    if is_same_fault and has_same_extent and set(share.targets) <= set(main.targets):
+        return True
+    return _describe_event(share) == _describe_event(main)
 
 
 def _add_other_faults(main_fault: str, finding: Finding) -> list[str]:
@@ -174,9 +182,9 @@ def _add_other_faults(main_fault: str, finding: Finding) -> list[str]:
 
 
 def _list_causes(finding: Finding) -> list[str]:
-    """Return the cause for each store. One of them may say where the masters are."""
+    """Return the cause for each store. One of them says where the trial has moved a master."""
     causes = list_store_causes(finding)
-    premise = _describe_premise(finding.placement) if _depends_on_placement(finding) else ""
+    premise = _describe_premise(finding.placement) if finding.reason else ""
     moved = [cause for cause in causes if cause.stores in finding.placement.moves]
     conditional = (moved or causes)[0]
 
@@ -186,17 +194,6 @@ def _list_causes(finding: Finding) -> list[str]:
         is_in_heading = finding.stores == {cause.stores}
         lines.append(f"{cause.stores}: {text}" if cause.stores and not is_in_heading else text)
     return lines
-
-
-def _depends_on_placement(finding: Finding) -> bool:
-    """Return whether the example's moved masters help to explain it.
-
-    A rated example has the masters of some incident. They decide who is cut off for long, but
-    seldom any other harm, so naming them would suggest a condition.
-    """
-    if not finding.reason:
-        return False
-    return finding.annual is None or (finding.harm == "outage" and finding.is_lasting)
 
 
 def _describe_premise(placement: Placement) -> str:

@@ -162,8 +162,7 @@ def _write_metric(year: YearlyTotal, metric: Metric) -> _Cells:
     if not risk.estimate:
         return _write_unseen(text)
 
-    bare = write_probability(risk, lambda p: format_percent(p).removesuffix(" %"))
-    return _Cells(text.estimate, bare.remark)
+    return _Cells(*text)
 
 
 def _write_harm(year: YearlyTotal, harm: str) -> _Cells:
@@ -176,11 +175,11 @@ def _write_harm(year: YearlyTotal, harm: str) -> _Cells:
     unit, size = _choose_unit(harm, mean.estimate)
 
     def number(value: float) -> str:
-        return short_number(value / size) if unit else formatter_for(harm)(value)
+        return f"{short_number(value / size)} {unit}" if unit else formatter_for(harm)(value)
 
     text = write_estimate(mean, number)
     return _Cells(
-        estimate=f"{text.estimate} {unit}".rstrip(),
+        estimate=text.estimate,
         interval=text.remark,
         rate_range=format_wide_range(year.rate_range_of(harm), number),
     )
@@ -208,8 +207,12 @@ def _list_details(column: YearColumn, metric: Metric) -> list[str]:
 
     if metric == SPLIT_BRAIN and column.shows_written:
         written_s = column.written_s or 0.0
-        if written_s < column.split_s / 2:
-            details.append(f"clients write to both masters for {format_seconds(written_s)}")
+        if not written_s:
+            details.append("but clients never write to both masters")
+        elif written_s < column.split_s / 2:
+            details.append(
+                f"but clients write to both masters for only {format_seconds(written_s)}"
+            )
     return details
 
 

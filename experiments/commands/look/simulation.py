@@ -21,9 +21,8 @@ from sengu.experiments.commands.faults.answer import Faults, analyse_design
 from sengu.experiments.commands.look.brief_changes import format_advice
 from sengu.experiments.commands.look.brief_findings import format_chain, format_problems
 from sengu.experiments.commands.look.brief_verdict import (
-    align_with_verdict,
     format_safeguard,
-    list_verdict_fields,
+    format_verdict,
 )
 from sengu.experiments.commands.look.brief_year import format_year
 from sengu.experiments.commands.look.violations import (
@@ -254,7 +253,7 @@ class FirstLook:
     def _format_verdict(self, verdict: DesignVerdict, everything: bool) -> list[Table | str]:
         if everything:
             return [verdict.simulated, *verdict.table.parts()]
-        return list(align_with_verdict(list_verdict_fields(verdict, self._design.spec)))
+        return list(format_verdict(verdict))
 
     def _print_changes(
         self, evaluator: FixEvaluator, assessment: _Assessment, everything: bool, *, is_saved: bool
@@ -272,7 +271,7 @@ class FirstLook:
             if everything:
                 emit(*format_changes(latest, command, everything=True))
             else:
-                emit(*format_advice(latest, verdict, self._design.spec, full_warnings=is_saved))
+                emit(*format_advice(latest, verdict, full_warnings=is_saved))
 
                 # --save would finish the search, so only this command gives these very steps.
                 is_interrupted = latest.residual is None

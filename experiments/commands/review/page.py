@@ -37,6 +37,7 @@ from sengu.experiments.fixes.proposals import (
     describe_unfixed,
     format_command,
 )
+from sengu.experiments.fmea import verdict_fields
 from sengu.experiments.fmea.table import finding_command
 from sengu.experiments.results.formatting import format_odds, format_seconds
 from sengu.experiments.results.wrapping import keep_units_attached
@@ -61,6 +62,7 @@ _HELPERS: Final = {
     "charts": charts,
     "assumptions": assumptions,
     "verdict": verdict,
+    "verdict_fields": verdict_fields,
     "list_own_options": list_own_options,
     "describe_layout": describe_layout,
     "describe_unchanged_errors": describe_unchanged_errors,

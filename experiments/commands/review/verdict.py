@@ -37,9 +37,7 @@ def build_verdict(review: Review) -> PageVerdict:
     if len(review.designs) == 1:
         return _judge_design(review)
 
-    title, reasons = choose_design(review)
-    verdicts = [(name, design.verdict.text) for name, design in review.designs.items()]
-    return PageVerdict(title, reasons + verdicts)
+    return choose_design(review)
 
 
 def list_commit_costs(review: Review) -> list[tuple[str, str]]:

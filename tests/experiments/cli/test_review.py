@@ -250,9 +250,10 @@ applications: {web: [a, b]}
     assert "--set " in read(text).words("details") and "`" not in front
     top = front.partition("An average year")[0]
     assert "east and west partitioned" in top and "lasting" in top
+    assert "Survives the loss of any" in top and "Does not survive" in top
+    assert "With the changes Survives the loss of any" in front
     # It is printed before the annual figures are estimated.
-    (redundancy,) = re.findall(r"(The design survives .*?\.) One fault of 30 min", front)
-    assert redundancy in " ".join(capsys.readouterr().err.split())
+    assert "The design survives the loss of any host" in " ".join(capsys.readouterr().err.split())
 
 
 @pytest.mark.usefixtures("few_trials")

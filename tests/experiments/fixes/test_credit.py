@@ -35,7 +35,8 @@ from sengu.experiments.fmea.survival import Survival, select_slowest
 from sengu.models.base.system import ProposedChange
 from tests.support.single_faults import make_outcome, year_with
 
-NOTHING_LEFT = Residual((), Survival(has_sites=True), (), UnlistedTargets())
+TWO_SITES = parse_design("{hosts: {a: east, b: west}, redis: [a, b], applications: {web: [a]}}")
+NOTHING_LEFT = Residual((), Survival(TWO_SITES.spec), (), UnlistedTargets())
 STEPS = tuple(PlanStep(Remedy(ProposedChange(text, ()), ""), (), None) for text in "ABC")
 
 
@@ -137,23 +138,38 @@ def test_a_rise_is_found_although_the_total_falls():
     ]
 
 
-def test_a_rise_replaces_the_trials_of_its_fault():
-    """One cost would be printed twice, or a rise would hide a cost that has no rate."""
-
-    def cost_of(fault, *sources):
-        outcome = make_outcome(fault, wait(600, "by a person"))
-        regression = Regression(outcome, INITIAL, fault, "it is down", True, "outage", False)
-        return RemainingCost(1, regression, has_rate=bool(sources), sources=sources)
-
+@pytest.mark.parametrize(
+    ("sources", "harm", "ends", "line"),
+    [
+        (("crash",), "outage", "after repair", None),
+        (
+            ("crash",),
+            "outage",
+            "by a person",
+            "Remaining cost of step 1: when X (a rare fault), Y.",
+        ),
+        (
+            ("hang",),
+            "outage",
+            "after repair",
+            "Remaining cost of step 1: when X (a rare fault), Y.",
+        ),
+        ((), "outage", "after repair", "The steps make 1 more fault worse; see --all."),
+        ((), "lost writes", "by itself", "Remaining cost of step 1: when X (no rate), Y."),
+    ],
+)
+def test_a_rise_replaces_the_trials_of_its_fault(sources, harm, ends, line):
+    """One cost would be printed twice, or a mean would hide an outage that needs an operator."""
+    outcome = make_outcome("kill mysql@a", wait(600, ends))
+    regression = Regression(outcome, INITIAL, "X", "Y", is_serious=True, harm=harm, is_rare=True)
+    cost = RemainingCost(1, regression, has_rate=bool(sources), sources=sources)
     rises = find_rises(AnnualEffect(year_of(crash=8), year_of(crash=84)))
-    costs = cost_of("kill mysql@a", "crash"), cost_of("hang a"), cost_of("hang b")
-    residual = NOTHING_LEFT._replace(rises=rises, costs=costs)
-    assert [*residual.describe()][1:] == [
-        "The steps raise the downtime due to crash from 8 s to 84 s a year.",
-        "Remaining cost of step 1: when hang a (no rate), it is down.",
-        "The steps make 1 more fault worse; see --all.",
-    ]
-    assert len(residual.to_json()["costs"]) == 3
+    residual = NOTHING_LEFT._replace(rises=rises, costs=(cost,))
+
+    _, rise, *costs = residual.describe()
+    assert rise == "The steps raise the downtime due to crash from 8 s to 84 s a year."
+    assert costs == ([line] if line else [])
+    assert len(residual.to_json()["costs"]) == 1
 
 
 @pytest.mark.parametrize(
@@ -182,7 +198,7 @@ def test_a_slow_failover_qualifies_the_survival(trial, ending):
     outcome = make_outcome("down db1", trial)
     slowest = select_slowest([Failover(outcome)])
     (survival,) = NOTHING_LEFT._replace(
-        survival=Survival(has_sites=True, slowest=slowest)
+        survival=Survival(TWO_SITES.spec, slowest=slowest)
     ).describe()
     assert survival == f"Then it survives the loss of any host or {ending}"
 

@@ -17,6 +17,7 @@ from sengu.experiments.fixes.steps import PlanStep
 from sengu.experiments.fmea.annual_effect import AnnualEffect
 from sengu.experiments.fmea.evaluator import FixEvaluator
 from sengu.experiments.fmea.remedy import Remedy
+from sengu.experiments.fmea.survival import Survival
 from sengu.experiments.fmea.verdict import DesignVerdict
 from sengu.models.base.system import ProposedChange
 from tests.support.single_faults import year_with
@@ -153,7 +154,7 @@ def test_a_design_without_steps_learns_what_its_error_needs():
     """The screen would end with "no change", although `check` fails."""
     design = parse_design(TWO_SITES + "sentinel: {kv: [a, b, c]}")
     plan = Plan(errors=list_remaining_errors(FixEvaluator(design, map), ()))
-    text = render_text(format_advice(plan, DesignVerdict("", None, None), design.spec))
+    text = render_text(format_advice(plan, DesignVerdict("", None, Survival(design.spec))))
     assert text.endswith("Errors left       majority-at-one-site needs a third site")
 
 

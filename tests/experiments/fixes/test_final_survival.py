@@ -1,5 +1,7 @@
 """The closing verdict names the fatal faults of the opening one that remain."""
 
+import re
+
 from sengu.experiments.api.designs import parse_design
 from sengu.experiments.fixes.residual import find_residual
 from sengu.experiments.fixes.steps import PlanStep
@@ -58,3 +60,25 @@ def test_a_fault_follows_its_program_and_its_placement():
     moved_master = residual_after(evaluator, "redis.kv.master=d").to_json()
     assert {"fault": "kill redis@d", "masters": {}} in moved_master["data_losses"]
     assert not residual_after(evaluator, "redis.kv.appendonly=yes").survival.data_losses
+
+
+def test_a_fault_that_a_step_makes_fatal_is_new():
+    """An outage after every other crash would show only as a few minutes of annual downtime."""
+    design = parse_design("""
+    hosts: [a, b, c]
+    mysql: {db: [a, b]}
+    mysqlfailover: {monitor: c}
+    consul: [c]
+    applications: {web: {instances: [c], stores: {db: {resolver: consul, read-timeout: 5s}}}}
+    """)
+    evaluator = FixEvaluator(design, map, survey(design, "down a", trials=4), profile=HOST_CRASHES)
+    hooks = "mysqlfailover.monitor.exec-after=[make-new-master-writable, register-master-db.sh]"
+    residual = residual_after(evaluator, "mysql.db.read-only=yes", hooks)
+
+    text = " ".join(residual.describe())
+    assert re.search(r"If mysql on a crashes: down in \d of 4 trials \(new\)", text)
+    assert "If all servers of db are shut down and started again: down (new)" in text
+
+    hang = {"fault": "hang mysql@a", "masters": {}}
+    assert hang in residual.to_json()["fatal_faults"]
+    assert hang not in residual.to_json()["new_faults"]

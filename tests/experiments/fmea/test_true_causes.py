@@ -101,6 +101,20 @@ def test_the_sysctl_that_decides_the_mean_outage_is_blamed():
     assert [option.key for option in verified.blamed] == ["tcp-retries2"]
 
 
+def test_a_timer_is_named_beside_a_longer_outage():
+    """A wait of two minutes would be blamed on Sentinel, without the setting."""
+    design = parse_design("""
+    hosts: {east: [a, db], west: [b], north: [c]}
+    redis: {carts: [a, b], orders: [db]}
+    sentinel: {carts: {processes: [a, b, c], down-after-milliseconds: 120s}}
+    applications: {web: {instances: [c], stores: [carts, orders]}}
+    """)
+    (outcome,) = survey(design, "down east")
+    finding = describe_harm(outcome, "outage", design.spec)
+    (verified,) = verify_causes([finding], FixEvaluator(design, map, [outcome]))
+    assert "detect the failure (down-after-milliseconds: 2min)" in verified.cause
+
+
 def test_an_error_without_a_candidate_says_what_it_needs():
     """The user would be sent to `sengu check`, which names no edit."""
     design = Design.of(REDIS, ["sentinel.shop.processes=[b, c, d]"])

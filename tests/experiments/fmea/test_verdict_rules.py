@@ -12,7 +12,6 @@ from sengu.experiments.fmea.finding_builder import describe_harm
 from sengu.experiments.fmea.findings import Finding
 from sengu.experiments.fmea.placements import Placement
 from sengu.experiments.fmea.survey import FaultOutcome
-from sengu.experiments.fmea.survival import find_fatal_losses, select_losses
 from sengu.experiments.fmea.verdict import design_verdict
 from sengu.experiments.fmea.weaknesses import explain_inherent
 from sengu.models.base.stores.cause import Cause
@@ -82,8 +81,7 @@ HALF_CUT_OFF = outage(300, REPAIR, "client-partition", unserved=UnservedUsers(0.
 )
 def test_a_loss_is_survived_if_service_returns_by_itself(fault, trials, hosts, sites):
     """The verdict would name the wrong single points of failure."""
-    rows = select_losses([outcome_of(fault, *trials)])
-    fatal = find_fatal_losses(THREE_SITES.spec, rows, [])
+    fatal = design_verdict(THREE_SITES.spec, [outcome_of(fault, *trials)], []).fatal
     assert fatal == (hosts, sites, hosts + sites)
 
 
@@ -93,7 +91,7 @@ def test_a_loss_is_survived_if_service_returns_by_itself(fault, trials, hosts, s
 def test_a_loss_can_be_fatal_only_after_a_failover(trial, expected):
     """A design would be said to survive a loss that is fatal once the master has moved."""
     finding = finding_of(lose_host("b"), trial)._replace(placement=Placement("shop", "b"))
-    assert find_fatal_losses(THREE_SITES.spec, {}, [finding]) == expected
+    assert design_verdict(THREE_SITES.spec, [], [finding]).fatal == expected
 
 
 @pytest.mark.parametrize(

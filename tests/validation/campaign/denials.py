@@ -19,6 +19,7 @@ from sengu.experiments.annual.estimate import YearlyTotal
 from sengu.experiments.api.display import render_text
 from sengu.experiments.commands.faults.answer import Faults
 from sengu.experiments.commands.look.brief_changes import format_advice
+from sengu.experiments.fixes.plan import Plan
 from sengu.experiments.fmea.findings import Finding
 from sengu.experiments.fmea.harm_groups import ANNUAL_HARMS
 from sengu.experiments.fmea.violations import list_violations
@@ -45,13 +46,13 @@ def check_denials(faults: Faults, path: Path) -> int:
     plan = faults._plan
     unsearched = [each._replace(remedy=None, is_searched=False) for each in plan.findings]
     verdict = faults._analysis.verdict
-    advice = format_advice(replace(plan, findings=unsearched), verdict, faults.design.spec)
+    advice = format_advice(replace(plan, findings=unsearched), verdict)
     screen = render_text(advice)
     text = " ".join(screen.split())
 
     denials = [
         *_check_unreduced(text, faults, path),
-        *_check_survival(text, path, plan.settings),
+        *_check_survival(text, path, plan),
         *_check_rates(text, faults, path),
         *_check_needs(text, path, plan.settings),
     ]
@@ -107,17 +108,26 @@ def _find_trial_gain(finding: Finding, faults: Faults, path: Path) -> str:
     return f"its trials fall from {before} to {after}" if is_halved else ""
 
 
-def _check_survival(text: str, path: Path, settings: Sequence[str]) -> Iterator[tuple[str, str]]:
+def _check_survival(text: str, path: Path, plan: Plan) -> Iterator[tuple[str, str]]:
     """Yield each loss that the final design is said to survive, and any harm that it hides."""
-    match = re.search(r"With the changes .*?(Survives the loss of any host( or site)?)(.*)", text)
+    pattern = r"With the changes .*?(Survives the loss of any (?:other )?host( or site)?)(.*)"
+    match = re.search(pattern, text)
     if match is None:
         return
 
+    settings = plan.settings
     design = sengu.Design.of(path, settings).spec
     targets = {program.host for program in design.programs() if program.text}
     if match[2]:
         targets.update(design.sites)
-    mentions_wait = re.search(r"Slow recovery|Typical failover .*?\d (min|h)\b", match[3])
+    mentions_wait = "trials take over" in match[3]
+
+    # The other lines name the exceptions; these trials have no master moved.
+    assert plan.residual is not None
+    survival = plan.residual.survival
+    named = [*survival.losses, *survival.slow_losses]
+    hosts, sites = survival.list_targets(loss.fault for loss in named if not loss.placement.moves)
+    targets -= {*hosts, *sites}
 
     for target in sorted(targets):
         # A sentence that rests on a few trials can miss a rare outcome, but not a usual one.

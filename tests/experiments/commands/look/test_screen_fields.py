@@ -18,6 +18,7 @@ from sengu.experiments.fmea.annual_effect import AnnualEffect
 from sengu.experiments.fmea.clauses import describe_any
 from sengu.experiments.fmea.fault import Fault
 from sengu.experiments.fmea.remedy import Remedy
+from sengu.experiments.fmea.survey import FaultOutcome
 from sengu.experiments.fmea.survival import FatalFault, Survival
 from sengu.experiments.fmea.verdict import DesignVerdict
 from sengu.experiments.spec.blocking_errors import BlockingError
@@ -26,7 +27,7 @@ from sengu.experiments.spec.shipped import shipped
 from sengu.models.assembly.instructions import list_steps
 from sengu.models.base.instructions import caution, warn
 from sengu.models.base.system import ProposedChange
-from tests.support.single_faults import make_outcome, make_trial, year_with
+from tests.support.single_faults import make_trial, modes_of, year_with
 
 DESIGN = sengu.parse_design("{hosts: [a, w], redis: {db: [a]}, applications: {web: [w]}}")
 VERDICT = DesignVerdict("", None, None)
@@ -36,13 +37,14 @@ def print_advice(verdict=VERDICT, risks=(), **options):
     """Return the advice of nine steps, after which a hang is still fatal."""
     remedy = Remedy(ProposedChange("Do it", ("a=1",)), "", steps=risks, added_hosts=1)
     step = PlanStep(remedy=remedy, settings=("a=1",), example=None)
-    hang = FatalFault(make_outcome("hang haproxy@a", make_trial()))
+    lasting = make_trial(unserved_s=1800, serving="after repair")
+    hang = FatalFault(FaultOutcome(*modes_of(DESIGN, "hang redis@a"), "1h", 0, (lasting,)))
     plan = Plan(
         steps=(step._replace(completed_by=2), *[step] * 8),
         effect=AnnualEffect(year_with(down_s=600), year_with(down_s=60)),
-        residual=Residual((), Survival(other_faults=(hang,)), (), UnlistedTargets()),
+        residual=Residual((), Survival(DESIGN.spec, other_faults=(hang,)), (), UnlistedTargets()),
     )
-    return render_text(format_advice(plan, verdict, DESIGN.spec, **options))
+    return render_text(format_advice(plan, verdict, **options))
 
 
 def test_values_share_a_column_and_a_command_stays_whole(monkeypatch, capsys):
@@ -63,7 +65,7 @@ def test_the_result_and_its_condition_come_last():
     error = BlockingError("rule", "Sentinel cannot authenticate", "", "", "")
     ending = " ".join(print_advice(VERDICT._replace(errors=(error,))).splitlines()[-20:])
 
-    parts = [error.title, "Once this is fixed", "10 min", "Survives", "a hang of haproxy on a"]
+    parts = [error.title, "Once this is fixed", "10 min", "Survives", "redis on a hangs: down"]
     assert sorted(parts, key=ending.index) == parts
 
 
@@ -87,12 +89,17 @@ def test_a_risky_step_keeps_a_line(risks, care):
     assert "9 more hosts" in advice
 
     in_full = print_advice(risks=risks, full_warnings=True)
-    assert all(risk.text in in_full for risk in risks)
+    assert all(risk.text.removeprefix("warning: ") in in_full for risk in risks)
+    assert "warning:" not in in_full
 
 
 @pytest.mark.parametrize(
     ("down_s", "cells"),
-    [(89, r"89 s +8\d to 9\d"), (5280, r"88 min +8\d to \d\d"), (36_000, r"10 h +9\.\d to 10")],
+    [
+        (89, r"89 s +8\d to 9\d s"),
+        (5280, r"88 min +8\d to \d\d min"),
+        (36_000, r"10 h +9\.\d to 10 h"),
+    ],
 )
 def test_an_interval_has_the_unit_of_its_estimate(down_s, cells):
     """A reader would have to compare seconds with minutes."""

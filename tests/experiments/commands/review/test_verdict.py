@@ -61,15 +61,13 @@ def make_review() -> Any:
     )
 
 
-def test_a_comparison_has_its_reasons_and_each_verdict() -> None:
+def test_a_comparison_has_its_reasons() -> None:
     """If this fails, the title would differ from the recommendation of `compare`."""
     title, lines = build_verdict(make_review())
     assert title.startswith("A trade-off: “fast” has less downtime (1.7 min against 5 min a year)")
     assert lines == [
         ("Why", "“fast” has 450 more lost writes a year than “safe”, all of it from crash (a)."),
         ("Why", "“safe” has 3.3 min more downtime a year than “fast”, all of it from crash (a)."),
-        ("fast", "It survives."),
-        ("safe", "It survives."),
     ]
 
 
