@@ -57,10 +57,7 @@ class Renderable(Exclusive, ABC):
         return render_text(self._reword_parts())
 
     def _repr_html_(self) -> str | None:
-        return "\n".join(
-            f"<p>{_escape_lines(part)}</p>" if isinstance(part, str) else render_html(part)
-            for part in self._reword_parts()
-        )
+        return "\n".join(map(_render_part, self._reword_parts()))
 
     def _reword_parts(self) -> Iterator[Table | str]:
         """Yield the parts, with hints that name Python arguments instead of options."""
@@ -268,6 +265,12 @@ def _break_cell(cell: str, longest: int) -> str:
 
 def _measure_width(texts: Iterable[str]) -> int:
     return max((len(line) for text in texts for line in text.splitlines()), default=0)
+
+
+def _render_part(part: Table | str) -> str:
+    if isinstance(part, Labelled):  # Fields are aligned with spaces.
+        return f'<pre style="margin: 0">{escape(part)}</pre>'
+    return f"<p>{_escape_lines(part)}</p>" if isinstance(part, str) else render_html(part)
 
 
 def render_html(table: Table) -> str:

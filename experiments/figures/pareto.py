@@ -1,4 +1,4 @@
-"""Plot the Pareto front: downtime against split brain, with each design's number of hosts."""
+"""Plot the Pareto front: downtime against a second harm, with each design's number of hosts."""
 
 from __future__ import annotations
 
@@ -22,8 +22,9 @@ from sengu.experiments.figures.size import em, is_narrow
 from sengu.experiments.figures.style import figure_style, series_style
 from sengu.experiments.figures.text_size import wrap_name
 from sengu.experiments.figures.ticks import format_tick, log_tick_values
-from sengu.experiments.results.metrics import DOWNTIME, SPLIT_BRAIN, Metric
+from sengu.experiments.results.metrics import DOWNTIME, SPLIT_BRAIN, SPLIT_BRAIN_RISK, Metric
 from sengu.experiments.spec.phrases import join_words
+from sengu.experiments.study.analysis.sweep.metrics import name_briefly
 
 if TYPE_CHECKING:
     from matplotlib.axes import Axes
@@ -31,9 +32,6 @@ if TYPE_CHECKING:
 
     from sengu.experiments.figures.point_names import NamedPoint
     from sengu.experiments.results.statistics.interval import Interval
-
-PARETO_METRICS: Final = (DOWNTIME, SPLIT_BRAIN)
-"""The metrics on the x-axis and on the y-axis."""
 
 CLIP_FACTOR: Final = 30.0
 """Bounds are clipped at this multiple of the largest estimate, or they would dominate the axis."""
@@ -67,13 +65,13 @@ class DesignPoint(NamedTuple):
 
     Attributes:
         is_dominated: whether another design significantly dominates this one.
-        means: the estimates of `PARETO_METRICS`, for its label.
+        means: the estimates of both axes, for its label.
     """
 
     name: str
     hosts: int
     downtime: Coordinate
-    split_brain: Coordinate
+    harm: Coordinate
     is_dominated: bool = False
     means: Sequence[Interval] = ()
 
@@ -102,6 +100,7 @@ def plot_pareto(
     dominated: Collection[tuple[str, str]],
     *,
     title: str,
+    metric: Metric = SPLIT_BRAIN,
     sample: SampleText = NO_SAMPLE,
 ) -> Axes:
     """Draw each design as a point with error bars; significantly dominated designs are hollow.
@@ -114,14 +113,15 @@ def plot_pareto(
         ax: the axes to draw on, which are also returned.
         dominated: the (design, profile) pairs that another design significantly dominates.
         title: the result.
+        metric: the metric on the y-axis.
         sample: the texts that describe the sample.
 
     Raises:
         NotDrawable: if a design is missing from ``hosts``.
     """
-    designs = build_design_points(points, hosts, dominated)
+    designs = build_design_points(points, hosts, dominated, metric)
     x_axis = _fit_axis(DOWNTIME, [design.downtime for design in designs])
-    y_axis = _fit_axis(SPLIT_BRAIN, [design.split_brain for design in designs])
+    y_axis = _fit_axis(metric, [design.harm for design in designs])
 
     with figure_style(em(ax)):
         ax.set_xscale("log")
@@ -152,6 +152,7 @@ def build_design_points(
     points: Sequence[NamedPoint],
     hosts: Mapping[str, int],
     dominated: Collection[tuple[str, str]],
+    metric: Metric = SPLIT_BRAIN,
 ) -> list[DesignPoint]:
     """Return each design's host count and metrics, and whether it is dominated."""
     unknown = sorted({point.summary.design for point in points} - set(hosts))
@@ -162,14 +163,14 @@ def build_design_points(
     for point in points:
         summary = point.summary
         downtime = collect_intervals([summary], DOWNTIME.number)[0]
-        split_brain = collect_intervals([summary], SPLIT_BRAIN.number)[0]
+        harm = collect_intervals([summary], metric.number)[0]
         design = DesignPoint(
             name=point.label(),
             hosts=hosts[summary.design],
             downtime=_to_coordinate(downtime),
-            split_brain=_to_coordinate(split_brain),
+            harm=_to_coordinate(harm),
             is_dominated=summary.point in dominated,
-            means=[downtime, split_brain],
+            means=[downtime, harm],
         )
         designs.append(design)
     return designs
@@ -187,7 +188,8 @@ def _fit_axis(metric: Metric, coordinates: Sequence[Coordinate]) -> _LogAxis:
     has_zero = any(coordinate.estimate == 0 for coordinate in coordinates)
     estimates = [coordinate.estimate for coordinate in coordinates if coordinate.estimate > 0]
     if not estimates:
-        return _LogAxis(low=0.01, high=100.0, unit=unit, has_zero=has_zero)
+        high = 1.0 if metric.total == SPLIT_BRAIN_RISK else 100.0
+        return _LogAxis(low=high / 10_000, high=high, unit=unit, has_zero=has_zero)
 
     lows = [low for estimate, low, _ in coordinates if estimate > 0 and low]
     smallest = min(estimates + lows)
@@ -209,6 +211,8 @@ def _label_axis(axis: Axis, scale: _LogAxis) -> None:
     lowest_tick = low * _ZERO_GAP / 2 if scale.has_zero else low
     factor = scale.unit.amounts.factor
     numbers = log_tick_values(factor * lowest_tick, factor * high, None)
+    if scale.unit.metric.total == SPLIT_BRAIN_RISK:
+        numbers = [percent for percent in numbers if percent <= 100]
 
     labels = {number / factor: format_tick(number) for number in numbers}
     if scale.has_zero:
@@ -223,7 +227,7 @@ def _is_numbered(designs: Sequence[DesignPoint], ax: Axes) -> bool:
 
 
 def _locate(design: DesignPoint, x_axis: _LogAxis, y_axis: _LogAxis) -> tuple[float, float]:
-    return x_axis.locate(design.downtime.estimate), y_axis.locate(design.split_brain.estimate)
+    return x_axis.locate(design.downtime.estimate), y_axis.locate(design.harm.estimate)
 
 
 def _draw_design(
@@ -248,8 +252,8 @@ def _draw_design(
 
     if design.downtime.estimate != 0:
         draw_error_bar("downtime", x_axis.locate_bounds(design.downtime), [y, y])
-    if design.split_brain.estimate != 0:
-        draw_error_bar("split_brain", [x, x], y_axis.locate_bounds(design.split_brain))
+    if design.harm.estimate != 0:
+        draw_error_bar("split_brain", [x, x], y_axis.locate_bounds(design.harm))
 
     ax.plot(
         x,
@@ -291,12 +295,12 @@ def _describe_design(
     """Return the label of a marker: the design, its hosts, and its two values."""
     heading = wrap_name(f"{design.name}, {design.hosts}\N{NO-BREAK SPACE}hosts", ax, 40)
 
-    mean_downtime, mean_split_brain = design.means
+    mean_downtime, mean_harm = design.means
     downtime = x_unit.estimate(mean_downtime)
-    split_brain = y_unit.estimate(mean_split_brain)
+    harm = y_unit.estimate(mean_harm)
     if names_metrics:
-        return f"{heading}\ndowntime {downtime}\nsplit brain {split_brain}"
-    return f"{heading}\n{downtime}; {split_brain}"
+        return f"{heading}\ndowntime {downtime}\n{name_briefly(y_unit.metric)} {harm}"
+    return f"{heading}\n{downtime}; {harm}"
 
 
 def _add_key(ax: Axes, designs: Sequence[DesignPoint]) -> None:
@@ -323,7 +327,7 @@ def _compose_footnote(designs: Sequence[DesignPoint], ax: Axes) -> str:
     notes = ["Lower left is better. Lines: 95 % CI."]
     if any(design.is_dominated for design in designs):
         notes.append("Hollow: another design is significantly better.")
-    if any(0 in (design.downtime.estimate, design.split_brain.estimate) for design in designs):
+    if any(0 in (design.downtime.estimate, design.harm.estimate) for design in designs):
         notes.append("None: not seen, but not ruled out.")
     if any(line.get_gid() == "clipped" for line in ax.lines):
         notes.append("Arrow: the interval extends beyond the axis.")

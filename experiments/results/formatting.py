@@ -146,8 +146,11 @@ def format_range(low: float, high: float, number: Formatter = short_number) -> s
 
     Bounds that round to the same text are written as one number.
     """
-    first = number(low)
-    last = number(high)
+    return join_range(number(low), number(high))
+
+
+def join_range(first: str, last: str) -> str:
+    """Like `format_range`, for two numbers that are already formatted."""
     if first == last:
         return first
 

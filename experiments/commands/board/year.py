@@ -90,7 +90,8 @@ def describe_yearly_change(current: YearlyTotal, before: YearlyTotal) -> str:
     differences += (
         f"perhaps more {m.name}" for m in advice.possible["Worse", "Better"] if not advice.design
     )
-    return f"{advice.design or 'Trade-off'}: {', '.join(differences)}."
+    outcome = "Trade-off" if advice.lead.is_trade_off else "Unclear"
+    return f"{advice.design or outcome}: {', '.join(differences)}."
 
 
 def list_main_rates(

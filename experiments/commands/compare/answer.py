@@ -10,6 +10,7 @@ from typing import TYPE_CHECKING, Any, Protocol
 from sengu.experiments.api.annual_results import AnnualResults
 from sengu.experiments.api.arguments import expose_to_python, read_choice
 from sengu.experiments.api.display import format_notes, format_paragraph
+from sengu.experiments.api.fields import Field, format_fields, format_heading
 from sengu.experiments.api.latent_faults import describe_study_latent_faults
 from sengu.experiments.api.studies import derive_exit_status
 from sengu.experiments.commands.compare.headline import format_comparison
@@ -330,19 +331,15 @@ class Comparison(AnnualResults):
                 yield f"{winner.design} has the {ranking.metric.least}{condition}."
 
     def _draw(self) -> Picture:
-        """Draw the figure of ``--figure``: the first harm that differs enough to matter."""
-        decisive: set[Metric] = set()
-        for advice in self.recommendations.values():
-            for metrics in advice.decisive.values():
-                decisive.update(metrics)
-
-        for harm in HARM:
-            if harm in decisive:
-                return self.figure(harm.word)
-        return self.figure(DOWNTIME.word)
+        """Draw the figure of ``--figure``: downtime and risk, or the metric of ``--decide``."""
+        stopping = self._stored.stopping if self._stored else None
+        if stopping and stopping.decision_metric:
+            return self.figure(stopping.decision_metric.word)
+        metrics = [DOWNTIME.word, SPLIT_BRAIN_RISK.word]
+        return self._require_results().figure("nines", metric=metrics)
 
     def parts(self) -> Iterable[Table | str]:
-        """Yield the single faults, then each profile's recommendation and headline metrics."""
+        """Yield the single faults, then each profile's headline metrics and recommendation."""
         return self._build_parts(complete=False)
 
     def printed(self) -> Iterable[Table | str]:
@@ -374,14 +371,8 @@ class Comparison(AnnualResults):
         yield from format_notes(self.notes)
 
     def _compare_under(self, profile: str, *, complete: bool) -> Iterable[Table | str]:
-        """Yield the recommendation and the table of one profile."""
+        """Yield the table and the recommendation of one profile."""
         advice = self.recommendations.get(profile)
-        if advice is not None:
-            text = advice.text if complete else advice.brief
-            recommendation = self._name_profile(profile) + text + self._host_count_note
-            gaps = describe_gaps(self._shown, profile)
-            explanations = self._explain(advice, profile)
-            yield from format_paragraph([recommendation, *gaps, *explanations])
         yield from self._describe_profile(profile)
 
         summaries = self._select_summaries(profile)
@@ -390,6 +381,30 @@ class Comparison(AnnualResults):
         else:
             first = next(ranking for ranking in self._shown if ranking.profile == profile)
             yield from format_comparison(first, summaries, advice)
+
+        if advice is not None:
+            yield ""
+            yield from self._conclude(advice, profile)
+            if complete:
+                yield from advice.details
+            yield ""
+
+    def _conclude(self, advice: Recommendation, profile: str) -> Iterable[str]:
+        """Yield the outcome, and the fields that compare the leader with the runner-up."""
+        totals = self._stored.estimates.totals if self._stored else {}
+        years = {design: year for (design, under), year in totals.items() if under == profile}
+        fields = [Field(label, facts) for label, facts in advice.fields.items()]
+        fields.append(Field("Cause", list(explain_differences(advice, years))))
+
+        yield format_heading(f"{advice.headline}.")
+        if advice.fields:
+            yield f"Compared with {advice.lead.runner_up}, {advice.lead.leader} is"
+            yield from format_fields(fields, indent=2)
+        yield from advice.remarks
+        yield from describe_gaps(self._shown, profile)
+        if len(set(self.hosts.values())) > 1:
+            counts = [f"{design} {count}" for design, count in self.hosts.items()]
+            yield f"Hosts needed: {join_words(counts)}."
 
     def _describe_profile(self, name: str) -> Iterable[str]:
         """Say that a profile was guessed, or that it does not fit the sites."""
@@ -404,7 +419,6 @@ class Comparison(AnnualResults):
     def _describe_sources(self) -> Iterable[Table | str]:
         """Yield the table of sources under one profile; under several, only the main rates."""
         if self._points and len(self.recommendations) == 1:
-            yield ""
             yield from format_study_sources(self._shown_summaries, merge_faults(self._points))
         else:
             yield from self.rates
@@ -414,21 +428,6 @@ class Comparison(AnnualResults):
     @property
     def _points(self) -> Sequence[StudyPoint]:
         return self._stored.points if self._stored else ()
-
-    def _explain(self, advice: Recommendation, profile: str) -> list[str]:
-        """Name the main source of each design's disadvantage; whole years have no such estimate."""
-        totals = self._stored.estimates.totals if self._stored else {}
-        years = {design: year for (design, under), year in totals.items() if under == profile}
-        sources = explain_differences(advice, years)
-        return [f"{source.describe(name, rival)}." for name, rival, source in sources]
-
-    @property
-    def _host_count_note(self) -> str:
-        """A sentence on the hosts that each design needs; empty if all need equally many."""
-        if len(set(self.hosts.values())) <= 1:
-            return ""
-        counts = join_words([f"{design} {count}" for design, count in self.hosts.items()])
-        return f" Hosts needed: {counts}."
 
     def __repr__(self) -> str:
         designs = dict.fromkeys(row.design for ranking in self._shown for row in ranking.standings)

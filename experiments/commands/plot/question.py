@@ -65,7 +65,7 @@ def plot(
     * `tornado`: the effect of each parameter; needs a sensitivity study
     * `curve`: a metric against a parameter of a sweep, with intervals
     * `heat`: a metric over two parameters of a sweep
-    * `pareto`: downtime against split brain, with the number of hosts
+    * `pareto`: downtime against split brain, its risk or another metric
     * `paired`: one design against another, year by year
     * `convergence`: the running mean as years are added
     * `names`: how long each name resolved to no address, a wrong one, or two
@@ -86,7 +86,7 @@ def plot(
             missed-failovers, needless-failovers; convergence adds availability, recovery-debt.
             curve takes those of heat, split-brain-risk, overload, true-failovers, false-removals,
             detection-time, failover-outage, busiest-share, peak-load or a JSON key; A,B draws two.
-            nines takes up to four of the named ones, and draws a panel for each.
+            nines takes up to four of the named ones, a panel for each; pareto takes one.
         rows: for timeline, the maximum number of rows. Default: 8.
         title: replace the generated title.
         xlabel: replace the label of the x-axis.

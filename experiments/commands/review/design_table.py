@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import math
-from collections.abc import Iterator
+from collections.abc import Collection, Iterator
 from typing import TYPE_CHECKING, Final, NamedTuple
 
 from sengu.experiments.api.prices import list_paid_hosts
@@ -15,7 +15,14 @@ from sengu.experiments.commands.review.annual_figures import (
     loses_many_writes,
     measure,
 )
-from sengu.experiments.results.metrics import DOWNTIME, SPLIT_BRAIN_RISK, WORST_YEAR, WRITES_LOST
+from sengu.experiments.fmea.contrast import QUOTED
+from sengu.experiments.results.metrics import (
+    DOWNTIME,
+    SPLIT_BRAIN_RISK,
+    WORST_YEAR,
+    WRITES_LOST,
+    Metric,
+)
 from sengu.experiments.study.analysis.materiality import ANNUAL_SHARE
 from sengu.experiments.study.analysis.promise import format_exact_percent
 
@@ -29,10 +36,16 @@ class DesignCell(NamedTuple):
     """A figure as it is printed, and the value by which it is ranked.
 
     A lower value is better. A cell with the value `_UNRANKED` is never marked as the best.
+
+    Attributes:
+        beaten: the designs that are clearly worse, if the designs were compared in this figure.
+        bounds: otherwise, its confidence interval; None if it is exact.
     """
 
     value: float
     number: HeadlineNumber
+    beaten: Collection[str] | None = None
+    bounds: tuple[float, float] | None = None
 
 
 class DesignRow(NamedTuple):
@@ -59,26 +72,27 @@ def build_rows(review: Review) -> list[DesignRow]:
 
 
 def is_best(rows: list[DesignRow], row: DesignRow, column: int) -> bool:
-    """Return whether a cell has the least value under its profile, and another cell does not.
-
-    Values that print the same, or whose difference is too small to matter, are equal.
-    """
+    """Return whether a cell is clearly better than another of its profile, and none beats it."""
     if row.cells[column].number.is_missed_slo:  # a missed SLO must not look good
         return False
 
-    cells = [other.cells[column] for other in rows if other.profile == row.profile]
-    ranked = [cell for cell in cells if cell.value < _UNRANKED]
-    if not ranked:
-        return False
-    least = min(ranked, key=lambda cell: (cell.value, cell.number.estimate))
+    rivals = [other for other in rows if other.profile == row.profile]
+    is_beaten = any(_beats(rival, row, column) for rival in rivals)
+    return not is_beaten and any(_beats(row, rival, column) for rival in rivals)
 
-    best = []
-    for cell in ranked:
-        prints_the_same = cell.number.estimate == least.number.estimate
-        is_close = cell.value - least.value <= ANNUAL_SHARE * cell.value
-        if prints_the_same or is_close:
-            best.append(cell)
-    return row.cells[column] in best and len(best) < len(ranked)
+
+def _beats(row: DesignRow, rival: DesignRow, column: int) -> bool:
+    """Return whether a row's advantage is visible, significant and large enough to matter."""
+    cell = row.cells[column]
+    other = rival.cells[column]
+    if _UNRANKED in (cell.value, other.value) or cell.number.estimate == other.number.estimate:
+        return False
+    if cell.beaten is not None:
+        return rival.design in cell.beaten
+
+    high = cell.bounds[1] if cell.bounds else cell.value
+    other_low = other.bounds[0] if other.bounds else other.value
+    return high < other_low and other.value - cell.value > ANNUAL_SHARE * other.value
 
 
 def has_heavy_tail(rows: list[DesignRow]) -> bool:
@@ -98,10 +112,17 @@ def _list_cells(review: Review, name: str, profile: str, hosts: int) -> Iterator
     # A few writes are far within every interval, so no design is marked as the best.
     writes_value = measure(review, year, WRITES_LOST) if loses_many_writes(review) else _UNRANKED
 
-    yield DesignCell(measure(review, year, DOWNTIME), downtime)
-    yield DesignCell(bad_year_value, build_bad_year(year))
-    yield DesignCell(measure(review, year, SPLIT_BRAIN_RISK), risk)
-    yield DesignCell(writes_value, lost_writes)
+    advice = review.recommendations.get(profile)
+    clear = advice.clear if advice else {}
+
+    def list_beaten(metric: Metric) -> list[str]:
+        pairs = {rival: (QUOTED.format(name), QUOTED.format(rival)) for rival in review.designs}
+        return [rival for rival, pair in pairs.items() if metric in clear.get(pair, ())]
+
+    yield DesignCell(measure(review, year, DOWNTIME), downtime, list_beaten(DOWNTIME))
+    yield DesignCell(bad_year_value, build_bad_year(year), list_beaten(WORST_YEAR))
+    yield DesignCell(measure(review, year, SPLIT_BRAIN_RISK), risk, list_beaten(SPLIT_BRAIN_RISK))
+    yield DesignCell(writes_value, lost_writes, list_beaten(WRITES_LOST))
 
     if review.plan.slo:
         yield _build_slo_cell(review, name, profile, review.plan.slo.share)
@@ -109,7 +130,10 @@ def _list_cells(review: Review, name: str, profile: str, hosts: int) -> Iterator
     prices = review.plan.prices
     if prices.host or prices.minute:
         cost, number = build_cost(year, hosts, prices)
-        yield DesignCell(cost, number)
+        outages = year.interval_of(DOWNTIME.harm).scaled(prices.minute / 60)
+        fixed = cost - outages.estimate
+        bounds = fixed + (outages.low or 0.0), fixed + (outages.high or outages.estimate)
+        yield DesignCell(cost, number, bounds=bounds)
 
 
 def _build_slo_cell(review: Review, name: str, profile: str, availability: float) -> DesignCell:
@@ -130,4 +154,4 @@ def _build_slo_cell(review: Review, name: str, profile: str, availability: float
         status = "undecided"
 
     number = HeadlineNumber(label, slo.rate, interval=status, is_missed_slo=slo.answer == "no")
-    return DesignCell(slo.months.share, number)
+    return DesignCell(slo.months.share, number, bounds=(slo.months.low, slo.months.high))

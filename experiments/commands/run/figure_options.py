@@ -16,7 +16,7 @@ OPTION_KINDS: Final = {
     "incident": ("timeline", "names"),
     "rows": ("timeline", "names"),
     "by": ("waterfall", "curve"),
-    "metric": ("nines", "waterfall", "curve", "heat", "paired", "convergence"),
+    "metric": ("nines", "waterfall", "curve", "heat", "pareto", "paired", "convergence"),
 }
 """The kinds that take each of these fields of `PlotOptions`."""
 

@@ -169,7 +169,7 @@ def _name_points(study: StoredStudy) -> list[NamedPoint]:
 
     if _is_sweep(study):
         return name_sweep_points(_select_finished(study))
-    return name_designs(study.finished_summaries)
+    return name_designs(_select_finished(study).summaries)
 
 
 def _describe_sample(study: StoredStudy) -> SampleText:
@@ -206,15 +206,7 @@ def _draw_nines(study: StoredStudy, target: PlotTarget) -> Axes:
     from sengu.experiments.figures.nines import plot_nines
     from sengu.experiments.figures.point_names import name_designs, name_sweep_points
 
-    metrics = _choose_default_panels(study)
-    if study.choice.metric:
-        try:
-            study, metrics = _measure_panels(study, study.choice.metric)
-        except (ArgumentError, NotDrawable) as error:
-            if study.choice.is_strict:
-                raise
-            warn_ignored("metric", error.why if isinstance(error, ArgumentError) else str(error))
-
+    study, metrics = _choose_panels(study, default=_choose_default_panels(study))
     selected = _select_finished(study)
     points = name_sweep_points(selected) if _is_sweep(study) else name_designs(selected.summaries)
     title, subtitle = _title_comparison(study, metrics)
@@ -228,6 +220,18 @@ def _draw_nines(study: StoredStudy, target: PlotTarget) -> Axes:
         notes=[*define_metrics(selected, metrics), sample.size],
         grow=target.is_resizable,
     )
+
+
+def _choose_panels(study: StoredStudy, default: list[Metric]) -> tuple[StoredStudy, list[Metric]]:
+    """Return the study with the chosen metrics, and those; Python warns if it cannot draw them."""
+    if study.choice.metric:
+        try:
+            return _measure_panels(study, study.choice.metric)
+        except (ArgumentError, NotDrawable) as error:
+            if study.choice.is_strict:
+                raise
+            warn_ignored("metric", error.why if isinstance(error, ArgumentError) else str(error))
+    return study, default
 
 
 def _measure_panels(study: StoredStudy, names: str) -> tuple[StoredStudy, list[Metric]]:
@@ -421,10 +425,26 @@ def _describe_swept_sample(study: StoredStudy) -> str:
     return f"{subject}. {study.sample.size}" if subject else study.sample.size
 
 
+def _choose_pareto_metric(study: StoredStudy) -> tuple[StoredStudy, Metric]:
+    """Return the study with the metric to draw against downtime, and that metric."""
+    study, metrics = _choose_panels(study, default=[SPLIT_BRAIN])
+    first, *others = [metric for metric in metrics if metric != DOWNTIME] or [DOWNTIME]
+    is_known = all(point.estimate(first.number) for point in _select_finished(study).summaries)
+    if first != DOWNTIME and is_known and not others:
+        return study, first
+
+    reason = "pareto draws downtime against one other metric that every design has"
+    if study.choice.is_strict:
+        raise ArgumentError("metric", reason)
+    warn_ignored("metric", reason)
+    return study, SPLIT_BRAIN
+
+
 def _draw_pareto(study: StoredStudy, target: PlotTarget) -> Axes:
-    from sengu.experiments.figures.pareto import PARETO_METRICS, plot_pareto
+    from sengu.experiments.figures.pareto import plot_pareto
     from sengu.experiments.figures.stored_study import count_hosts
 
+    study, metric = _choose_pareto_metric(study)
     hosts = count_hosts(study.document)
     summaries = study.finished_summaries
     recommendations = _recommend(study)
@@ -438,13 +458,14 @@ def _draw_pareto(study: StoredStudy, target: PlotTarget) -> Axes:
         if any(hosts[better] <= hosts[summary.design] for better in better_designs):
             dominated.add(summary.point)
 
-    title, subtitle = _title_comparison(study, PARETO_METRICS)
+    title, subtitle = _title_comparison(study, (DOWNTIME, metric))
     return plot_pareto(
         _name_points(study),
         hosts,
         target.axes(),
         dominated,
         title=title,
+        metric=metric,
         sample=_describe_sample(study)._replace(condition=subtitle),
     )
 
@@ -559,7 +580,7 @@ KINDS: Final[Mapping[str, FigureKind]] = {
     "tornado": FigureKind("the effect of each parameter; needs a sensitivity study", _draw_tornado),
     "curve": FigureKind("a metric against a parameter of a sweep, with intervals", _draw_curve),
     "heat": FigureKind("a metric over two parameters of a sweep", _draw_heat),
-    "pareto": FigureKind("downtime against split brain, with the number of hosts", _draw_pareto),
+    "pareto": FigureKind("downtime against split brain, its risk or another metric", _draw_pareto),
     "paired": FigureKind("one design against another, year by year", _draw_paired),
     "convergence": FigureKind("the running mean as years are added", _draw_convergence),
     "names": FigureKind(

@@ -53,7 +53,7 @@ _MAX_GAPS: Final = 3
 
 
 def describe_gaps(rankings: Sequence[Ranking], profile: str) -> list[str]:
-    """Return sentences on how far the designs are behind the best one under a profile."""
+    """Return what is known of the differences whose means are not significant."""
     downtime_gaps: list[Verdict] = []
     harm_gaps: list[Verdict] = []
     for ranking in rankings:
@@ -63,9 +63,8 @@ def describe_gaps(rankings: Sequence[Ranking], profile: str) -> list[str]:
             if ranking.metric == DOWNTIME:
                 downtime_gaps += gaps[:_MAX_GAPS]
 
-    sentences = [f"{gap.text()}." for gap in downtime_gaps if gap.more.is_significantly_positive]
-
     # Where the means are inconclusive, one design may still be better in most years.
+    sentences = []
     for gap in harm_gaps:
         if not gap.more.is_significantly_positive and gap.apart.is_significant():
             sentences.append(f"{gap.text()}.")

@@ -6,7 +6,7 @@ from collections import defaultdict
 from collections.abc import Iterator, Mapping
 from typing import TYPE_CHECKING, NamedTuple
 
-from sengu.experiments.results.metrics import HARM, Metric
+from sengu.experiments.results.metrics import HARM, SPLIT_BRAIN, SPLIT_BRAIN_RISK, Metric
 from sengu.experiments.results.wording import cause_label
 
 if TYPE_CHECKING:
@@ -35,43 +35,33 @@ class DifferenceSource(NamedTuple):
         """Return whether a source of incidents, in either design, has this cause and target."""
         return source.cause == self.cause and self.target in ("", source.target)
 
-    def describe(self, worse: str, better: str) -> str:
-        """Say how much more one design has than another, and where that comes from."""
+    def describe(self, worse: str) -> str:
+        """Say how much of a design's excess comes from this fault."""
         part = self.metric.format(self.part)
         whole = self.metric.format(self.whole)
         explains_all = self.part >= self.whole or part == whole
-        amount = "all of it" if explains_all else f"{part} of it"
+        amount = "all" if explains_all else part
 
         fault = cause_label(self.cause)
         if self.target:
             fault += f" ({self.target})"
-
-        excess = f"{worse} has {whole} more {self.metric.name} a year than {better}"
-        return f"{excess}, {amount} from {fault}"
+        return f"{fault}: {amount} of the extra {self.metric.name} of {worse}"
 
 
-def explain_differences(
-    advice: Recommendation, years: Mapping[str, YearlyTotal]
-) -> Iterator[tuple[str, str, DifferenceSource]]:
-    """Yield (design, best rival, main source of the difference) for each design that is beaten.
+def explain_differences(advice: Recommendation, years: Mapping[str, YearlyTotal]) -> Iterator[str]:
+    """Name the main source of the leader's largest advantage, and of its largest disadvantage.
 
-    ``years`` has each design's annual estimate. Only the first harm in which a design is decisively
-    beaten is explained, and the recommended design is skipped.
+    ``years`` has each design's annual estimate; whole years have none.
     """
-    for design, year in years.items():
-        if design == advice.design:
-            continue
+    if not years:
+        return
 
-        for metric in HARM:
-            rival_means = {
-                rival: rival_year.mean_of(metric.harm)
-                for rival, rival_year in years.items()
-                if metric in advice.decisive.get((rival, design), ())
-            }
-            if rival_means:
-                best_rival = min(rival_means, key=lambda rival: rival_means[rival])
-                yield design, best_rival, _find_main_source(metric, years[best_rival], year)
-                break
+    leader = advice.lead.leader
+    for gap in (*advice.lead.better[:1], *advice.lead.worse[:1]):
+        better, worse = (leader, gap.rival) if gap.change < 0 else (gap.rival, leader)
+        metric = SPLIT_BRAIN if gap.metric == SPLIT_BRAIN_RISK else gap.metric
+        if metric in HARM and metric in advice.clear[better, worse]:
+            yield _find_main_source(metric, years[better], years[worse]).describe(worse)
 
 
 def _find_main_source(metric: Metric, better: YearlyTotal, worse: YearlyTotal) -> DifferenceSource:

@@ -39,16 +39,6 @@ Advantages = Mapping[Pair, tuple[Metric, ...]]
 """For each ``(design, other)``, the metrics in which the design is better than the other."""
 
 
-class Excess(NamedTuple):
-    """A design's excess over another in one metric, and whether it is material."""
-
-    design: str
-    other: str
-    metric: Metric
-    amount: float
-    is_large: bool
-
-
 class Shortfall(NamedTuple):
     """The number of years, or runs, that it takes to compare the designs in a metric."""
 
@@ -153,7 +143,7 @@ class Evidence:
         self.decisive[pair] = tuple(decisive)
         self.possible[pair] = tuple(possible)
 
-    def _mean_of(self, metric: Metric, design: str) -> float:
+    def mean_of(self, metric: Metric, design: str) -> float:
         """Return a design's annual mean in the metric's unit; 0 if it is unknown."""
         if (metric, design) not in self._means:
             mean = self.estimates.estimate(self.points[design], metric)
@@ -164,7 +154,7 @@ class Evidence:
         """Return whether the first design's estimated gain is material for the second design."""
         _, other = pair
         gain = max(0.0, self.gains[pair][metric].estimate)
-        return is_material(metric, gain, self._mean_of(metric, other))
+        return is_material(metric, gain, self.mean_of(metric, other))
 
     def _matters(self, pair: Pair, metric: Metric, backed_by: Collection[Metric]) -> bool:
         """Return whether the first design's estimated gain is large enough to decide.
@@ -196,45 +186,13 @@ class Evidence:
         return [
             design
             for design in designs
-            if any(self._has_decisive_advantage(design, other) for other in designs)
+            if any(self.has_decisive_advantage(design, other) for other in designs)
         ]
 
-    def _has_decisive_advantage(self, design: str, other: str) -> bool:
+    def has_decisive_advantage(self, design: str, other: str) -> bool:
+        """Return whether a design is decisively better than another in a metric that counts."""
         wins = self.decisive.get((design, other), ())
         return any(metric in self.counted for metric in wins)
-
-    def blocks_a_winner(self, design: str) -> bool:
-        """Return whether a design's possible advantages stand against an otherwise clear winner."""
-        would_dominate = list_dominating(design, self.decisive, possible={}, counted=self.counted)
-        for winner in would_dominate:
-            is_beaten = any(self._has_decisive_advantage(other, winner) for other in self.designs)
-            if not is_beaten and self.possible[design, winner]:
-                return True
-        return False
-
-    def list_undecisive_excesses(
-        self, designs: Sequence[str], rivals: Sequence[str]
-    ) -> list[Excess]:
-        """Return the designs' disadvantages that are significant, but not decisive.
-
-        For each design and metric, only the largest excess over any of the rivals is returned.
-        """
-        excesses = []
-        for design in designs:
-            for metric in self.metrics:
-                amounts = {}
-                for rival in rivals:
-                    pair = rival, design
-                    if metric in self.better.get(pair, ()) and metric not in self.decisive[pair]:
-                        amounts[rival] = self.gains[pair][metric].estimate
-                if not amounts:
-                    continue
-
-                best_rival = max(amounts, key=lambda rival: amounts[rival])
-                amount = amounts[best_rival]
-                is_large = is_material(metric, amount, self._mean_of(metric, design))
-                excesses.append(Excess(design, best_rival, metric, amount, is_large))
-        return excesses
 
     def bound_excess(self, design: str, metric: Metric) -> float | None:
         """Return how much more of a metric a design may have than any other; None if unbounded."""
@@ -268,7 +226,7 @@ class Evidence:
             return False
 
         _, other = pair
-        return gain.high is None or is_material(metric, gain.high, self._mean_of(metric, other))
+        return gain.high is None or is_material(metric, gain.high, self.mean_of(metric, other))
 
     def find_shortfall(self) -> Shortfall | None:
         """Return the counted metric that needs the most years; None if the sample is enough."""

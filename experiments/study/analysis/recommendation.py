@@ -12,8 +12,8 @@ which clients write to both masters.
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
-from dataclasses import dataclass, field, replace
-from typing import TYPE_CHECKING, Final, NamedTuple
+from dataclasses import dataclass, replace
+from typing import TYPE_CHECKING, Final
 
 from sengu.experiments.results.metrics import (
     CLASS_DOWN,
@@ -25,8 +25,10 @@ from sengu.experiments.results.metrics import (
     WRITES_LOST,
     Metric,
 )
+from sengu.experiments.spec.phrases import join_words
 from sengu.experiments.study.analysis import recommendation_reasons as reasons
 from sengu.experiments.study.analysis.dominance import Advantages, Evidence, list_dominating
+from sengu.experiments.study.analysis.lead import Lead, find_lead
 from sengu.experiments.study.analysis.model_estimates import ModelEstimates
 
 if TYPE_CHECKING:
@@ -37,12 +39,6 @@ if TYPE_CHECKING:
 HEADLINE: Final = (DOWNTIME, WORST_YEAR, SPLIT_BRAIN, SPLIT_BRAIN_RISK, WRITES_LOST)
 """The metrics of the default table."""
 
-_HEADS: Final = {
-    "trade-off": "A trade-off",
-    "no significant difference": "A tie",
-    "too few years": "No recommendation",
-}
-
 
 @dataclass(frozen=True)
 class Recommendation:
@@ -51,29 +47,32 @@ class Recommendation:
     Attributes:
         design: the recommended design; empty if there is none.
         outcome: "take", "trade-off", "no significant difference" or "too few years".
-        reason: the justification, in sentences without a leading capital.
         better: for each (design, other), the metrics in which the design is significantly better.
         undecided: the metrics in which designs differ, but not significantly.
         decisive: the part of ``better`` that is large enough to matter.
         possible: the advantages that are large enough to matter, but not significant.
-        cost: the part of ``reason`` about much more split brain that does not decide; or empty.
         contenders: the recommended design, or those between which the rule cannot decide.
-        brief_reason: ``reason`` without the insignificant differences that decide nothing; empty
-            stands for the whole ``reason``.
         clear: the part of ``better`` that is large, even if it is split brain that decides nothing.
+        lead: how the leading design differs from the runner-up.
+        headline: the outcome in words.
+        fields: ``lead`` in words, by label.
+        remarks: sentences that follow the fields.
+        details: sentences on the differences that decide nothing.
     """
 
     design: str
     outcome: str
-    reason: str
-    better: Mapping[tuple[str, str], tuple[Metric, ...]]
-    undecided: tuple[Metric, ...] = ()
-    decisive: Mapping[tuple[str, str], tuple[Metric, ...]] = field(default_factory=dict)
-    possible: Mapping[tuple[str, str], tuple[Metric, ...]] = field(default_factory=dict)
-    cost: str = ""
-    contenders: tuple[str, ...] = ()
-    brief_reason: str = ""
-    clear: Mapping[tuple[str, str], tuple[Metric, ...]] = field(default_factory=dict)
+    better: Advantages
+    undecided: tuple[Metric, ...]
+    decisive: Advantages
+    possible: Advantages
+    contenders: tuple[str, ...]
+    clear: Advantages
+    lead: Lead
+    headline: str
+    fields: Mapping[str, Sequence[str]]
+    remarks: tuple[str, ...]
+    details: tuple[str, ...]
 
     def list_dominating(self, design: str) -> list[str]:
         """Return the designs that dominate this one; only those rule it out."""
@@ -85,26 +84,38 @@ class Recommendation:
         return list_dominating(design, self.decisive, self.possible, counted)
 
     @property
+    def cost(self) -> str:
+        """The words on much more split brain that does not decide; may be empty."""
+        return "; ".join(self.fields.get("Cost", ()))
+
+    @property
+    def brief_reason(self) -> str:
+        """The fields and the remarks, on one line."""
+        pair = f"with {self.lead.leader} instead of {self.lead.runner_up}"
+        sentences: list[str] = []
+        for label, facts in self.fields.items():
+            opening = label if sentences else f"{label} {pair}"
+            sentences.append(f"{opening}: {'; '.join(facts)}.")
+        return " ".join([*sentences, *self.remarks])
+
+    @property
+    def reason(self) -> str:
+        """``brief_reason`` with the details."""
+        return " ".join([self.brief_reason, *self.details]).strip()
+
+    @property
     def text(self) -> str:
         """The recommendation with its reason."""
-        return f"{self._head}: {self.reason}"
+        return f"{self.headline}. {self.reason}".strip()
 
     @property
     def brief(self) -> str:
         """The recommendation with its brief reason."""
-        return f"{self._head}: {self.brief_reason or self.reason}"
-
-    @property
-    def _head(self) -> str:
-        return f"{self.design} is best" if self.design else _HEADS[self.outcome]
+        return f"{self.headline}. {self.brief_reason}".strip()
 
     def add_sentence(self, sentence: str) -> Recommendation:
-        """Return the recommendation with one more sentence in both forms of its reason."""
-        return replace(
-            self,
-            reason=f"{self.reason} {sentence}",
-            brief_reason=f"{self.brief_reason or self.reason} {sentence}",
-        )
+        """Return the recommendation with one more remark."""
+        return replace(self, remarks=(*self.remarks, sentence))
 
     def to_json(self) -> dict[str, object]:
         """Convert to JSON data, with metrics by command-line name, such as ``split-brain``."""
@@ -146,47 +157,32 @@ def recommend(
 
     undominated = [design for design in designs if not evidence.list_dominating(design)]
     candidates = undominated or designs
-    choice = _choose_outcome(evidence, candidates)
-    winner = candidates[0] if choice.outcome == "take" else ""
-
-    drawbacks = ""
-    if winner and decided:
-        # One metric has decided, so the winner may be clearly worse in the others.
-        drawbacks += reasons.describe_drawbacks(evidence, winner)
-
-    rivals = designs if winner else candidates
-    large_excesses = []
-    small_excesses = []
-    for excess in evidence.list_undecisive_excesses(candidates, rivals):
-        if excess.is_large:
-            # Only split brain can be significant and large, and yet not decisive.
-            large_excesses.append(reasons.describe_split_cost(evidence, excess))
-        else:
-            small_excesses.append(reasons.describe_excess(excess))
-
-    cost = "; ".join(large_excesses)
-    if cost:
-        drawbacks += f" Cost: {cost}."
-    if small_excesses:
-        drawbacks += f" Too small to matter: {'; '.join(small_excesses)}."
-
+    outcome, contenders = _choose_outcome(evidence, candidates)
+    winner = candidates[0] if outcome == "take" else ""
     undecided = evidence.list_undecided_metrics(candidates if len(candidates) > 1 else designs)
-    doubt = ""
-    if winner and undecided:
-        doubt = reasons.describe_doubt(evidence, winner, undecided)
+    lead = find_lead(evidence, contenders)
+
+    details = list(reasons.list_details(evidence, lead, undecided if winner else ()))
+    is_tie = outcome == "no significant difference"
+    remarks = details if is_tie else []
+    ruled_out = [design for design in designs if design not in contenders]
+    if ruled_out and len(designs) > 2:
+        remarks.append(f"Ruled out: {join_words(ruled_out)}.")
 
     return Recommendation(
         design=winner,
-        outcome=choice.outcome,
-        reason=choice.reason + drawbacks + doubt,
+        outcome=outcome,
         better=evidence.better,
         undecided=undecided,
         decisive=evidence.decisive,
         possible=evidence.possible,
-        cost=cost,
-        contenders=tuple(choice.contenders),
-        brief_reason=(choice.brief_reason or choice.reason) + drawbacks,
+        contenders=tuple(contenders),
         clear=evidence.clear,
+        lead=lead,
+        headline=reasons.state_outcome(evidence, outcome, contenders, lead),
+        fields=reasons.describe_lead(evidence, lead),
+        remarks=tuple(remarks),
+        details=() if is_tie else tuple(details),
     )
 
 
@@ -203,25 +199,12 @@ def _choose_metrics(decided: Metric | None) -> list[Metric]:
     return [decided if metric.word == decided.word else metric for metric in HEADLINE]
 
 
-class _Choice(NamedTuple):
-    """The fields of a `Recommendation` that follow from the dominance between designs."""
-
-    outcome: str
-    contenders: Sequence[str]
-    reason: str
-    brief_reason: str = ""
-
-
-def _choose_outcome(evidence: Evidence, candidates: Sequence[str]) -> _Choice:
-    """Return the outcome and its reason; ``candidates`` are the designs that none dominates."""
+def _choose_outcome(evidence: Evidence, candidates: Sequence[str]) -> tuple[str, Sequence[str]]:
+    """Return the outcome and the contenders; no design dominates one of the ``candidates``."""
     # If two candidates are each better at something, that is a trade-off even in a small sample.
     has_conflict = len(evidence.list_leading(candidates)) >= 2
     if evidence.find_shortfall() and not has_conflict:
-        return _Choice(
-            outcome="too few years",
-            contenders=evidence.designs,
-            reason=reasons.describe_shortfall(evidence, candidates),
-        )
+        return "too few years", evidence.designs
 
     first = candidates[0]
     not_beaten_by_first = [
@@ -230,9 +213,7 @@ def _choose_outcome(evidence: Evidence, candidates: Sequence[str]) -> _Choice:
         if design != first and first not in evidence.list_dominating(design)
     ]
     if not not_beaten_by_first:
-        return _Choice(
-            outcome="take", contenders=[first], reason=reasons.describe_winner(evidence, first)
-        )
+        return "take", [first]
 
     contenders = candidates
     if len(candidates) == 1:
@@ -240,14 +221,5 @@ def _choose_outcome(evidence: Evidence, candidates: Sequence[str]) -> _Choice:
         contenders = [first, *not_beaten_by_first]
 
     if evidence.list_leading(contenders):
-        return _Choice(
-            outcome="trade-off",
-            contenders=contenders,
-            reason=reasons.describe_trade_off(evidence, contenders, is_brief=False),
-            brief_reason=reasons.describe_trade_off(evidence, contenders, is_brief=True),
-        )
-    return _Choice(
-        outcome="no significant difference",
-        contenders=contenders,
-        reason=reasons.describe_tie(evidence, contenders),
-    )
+        return "trade-off", contenders
+    return "no significant difference", contenders

@@ -1,105 +1,82 @@
-"""The reason for a recommendation, in words. `recommendation.py` chooses the outcome."""
+"""A recommendation in words: a headline and labelled facts. `recommendation.py` decides."""
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from typing import TYPE_CHECKING
 
-from sengu.experiments.results.formatting import format_seconds, short_number
+from sengu.experiments.results.estimate_text import write_amount, write_probability
+from sengu.experiments.results.formatting import join_range, short_number
 from sengu.experiments.results.metrics import BOTH_WRITTEN, SPLIT_BRAIN_RISK, Metric
 from sengu.experiments.spec.phrases import join_words
+from sengu.experiments.study.analysis.lead import Gap, Lead, list_gaps
 
 if TYPE_CHECKING:
-    from sengu.experiments.study.analysis.dominance import Advantages, Evidence, Excess
-
-# The first sentences: one function for each outcome. They have no leading capital. ----------------
+    from sengu.experiments.study.analysis.dominance import Evidence
 
 
-def describe_winner(evidence: Evidence, winner: str) -> str:
-    """Say in which metrics the recommended design is better than the others."""
-    wins = _name_advantages(evidence.decisive, winner, evidence.designs, evidence.counted)
-    return f"it has clearly {wins}." if wins else "it."
+def state_outcome(evidence: Evidence, outcome: str, contenders: Sequence[str], lead: Lead) -> str:
+    """Return the headline. It speaks of a trade-off only if each side has a clear advantage."""
+    scope = f" in {evidence.decided.name}" if evidence.decided else ""
+    if outcome == "take":
+        return f"{lead.leader} is best{scope}"
+    if outcome == "trade-off" and lead.is_trade_off:
+        return f"A trade-off between {join_words(contenders)}"
+    if outcome == "trade-off":
+        return f"{lead.leader} is ahead of {lead.runner_up}, but not clearly best"
+    if shortfall := evidence.find_shortfall():
+        return (
+            f"No recommendation: too few {shortfall.period}s to compare the "
+            f"{shortfall.metric_name} (about {shortfall.needed:,} needed)"
+        )
+    return f"A tie{scope} between {join_words(contenders)}"
 
 
-def describe_shortfall(evidence: Evidence, contenders: Sequence[str]) -> str:
-    """Say which metric needs more years, and which advantages are already decisive."""
-    shortfall = evidence.find_shortfall()
-    assert shortfall is not None
-    reason = (
-        f"too few {shortfall.period}s to compare the {shortfall.metric_name} "
-        f"(about {shortfall.needed:,} needed)."
-    )
+def describe_lead(evidence: Evidence, lead: Lead) -> dict[str, list[str]]:
+    """Return how the leader differs from the runner-up, by label."""
 
-    leads = _describe_decisive(evidence, contenders, evidence.designs, evidence.counted)
-    if leads:
-        reason += f" So far, {'; '.join(leads)}."
-    return reason
+    def describe(gap: Gap) -> str:
+        rival = "" if gap.rival == lead.runner_up else f", compared with {gap.rival}"
+        return describe_gap(gap) + rival
 
+    written = []
+    if lead.costs:
+        written = list_gaps(evidence, lead.leader, {BOTH_WRITTEN: lead.costs[0].rival})
 
-def describe_trade_off(evidence: Evidence, contenders: Sequence[str], *, is_brief: bool) -> str:
-    """Say what each contender is better at, or may be better at.
-
-    The brief form has only those possible advantages that keep another design from winning.
-    """
-    clauses = _describe_decisive(evidence, contenders, contenders, evidence.counted)
-    for design in contenders:
-        if is_brief and not evidence.blocks_a_winner(design):
-            continue
-
-        wins = _name_advantages(evidence.possible, design, contenders, evidence.counted)
-        if wins:
-            clauses.append(f"{design} may have {wins} (not significant)")
-    return f"{'; '.join(clauses)}.{_describe_ruled_out(evidence, contenders)}"
+    # In too small a sample, nearly everything is unclear.
+    unclear = [] if evidence.find_shortfall() else lead.unclear
+    fields = {
+        "Better": [describe(gap) for gap in lead.better],
+        "Worse": [describe(gap) for gap in lead.worse],
+        "Cost": [describe(gap) for gap in (*lead.costs, *written) if gap.change],
+        "Unclear": [f"{describe(gap)} (not significant)" for gap in unclear],
+    }
+    return {label: facts for label, facts in fields.items() if facts}
 
 
-def describe_tie(evidence: Evidence, contenders: Sequence[str]) -> str:
-    """Say that no contender has a decisive advantage over another."""
-    if evidence.decided:
-        finding = f"{evidence.decided.name} does not differ clearly"
-    elif evidence.list_undecisive_excesses(contenders, contenders):
-        finding = "no headline metric differs by enough to decide"
-    else:
-        finding = "no headline metric differs clearly"
-
-    ruled_out = _describe_ruled_out(evidence, contenders)
-    return f"{finding} between {join_words(contenders)}.{ruled_out}"
-
-
-# Further sentences: each is empty, or begins with a space. ----------------------------------------
-
-
-def _describe_ruled_out(evidence: Evidence, contenders: Sequence[str]) -> str:
-    """Name the designs that are not contenders, each with the first design that dominates it."""
-    losers = [design for design in evidence.designs if design not in contenders]
-    if not losers:
-        return ""
-
-    defeats = []
-    for loser in losers:
-        winner = evidence.list_dominating(loser)[0]
-        defeats += _describe_decisive(evidence, [winner], [loser], evidence.counted)
-    return f" Ruled out: {join_words(losers)}, since {'; '.join(defeats)}."
-
-
-def describe_drawbacks(evidence: Evidence, winner: str) -> str:
-    """Name the other designs' decisive advantages over the winner, in any compared metric."""
-    drawbacks = _describe_decisive(evidence, evidence.designs, [winner], evidence.metrics)
-    return f" But {'; '.join(drawbacks)}." if drawbacks else ""
-
-
-def describe_doubt(evidence: Evidence, winner: str, undecided: Sequence[Metric]) -> str:
-    """Say how much worse the winner may be in the metrics that are undecided."""
-    bounds = []
+def list_details(evidence: Evidence, lead: Lead, undecided: Sequence[Metric]) -> Iterator[str]:
+    """Yield the differences that decide nothing: small ones, and bounds on insignificant ones."""
+    for gap in lead.minor:
+        difference = describe_difference(gap.metric, abs(gap.change), is_less=gap.change < 0)
+        yield f"Too small to matter: {lead.leader} has {difference} than {gap.rival}."
     for metric in undecided:
-        amount = evidence.bound_excess(winner, metric)
-        if amount is None:
-            bounds.append(f"more {metric.name}")
-        else:
-            bounds.append(f"up to {describe_difference(metric, amount)}")
-    return f" Not significant, but it may have {join_words(bounds, 'or')}."
+        bound = evidence.bound_excess(lead.leader, metric)
+        excess = f"up to {describe_difference(metric, bound)}" if bound else f"more {metric.name}"
+        yield f"Not significant: {lead.leader} may have {excess}."
 
 
-# Clauses ------------------------------------------------------------------------------------------
+def describe_gap(gap: Gap) -> str:
+    """Describe a gap with the table's numbers: ``downtime from 5.3 to 4.3 min``."""
+    metric = gap.metric
+    values = (gap.before, gap.after)
+    if metric == SPLIT_BRAIN_RISK:
+        before, after = (write_probability(value).estimate for value in values)
+    else:
+        before, after = (write_amount(value.estimate, metric.format) for value in values)
+
+    if before == after or any(value.needed for value in values):
+        return f"{metric.name} by about {short_number(100 * gap.share)} %"
+    return f"{metric.name} from {join_range(before, after)}"
 
 
 def describe_difference(metric: Metric, amount: float, *, is_less: bool = False) -> str:
@@ -110,49 +87,3 @@ def describe_difference(metric: Metric, amount: float, *, is_less: bool = False)
 
     period = " a year" if metric.column else ""
     return f"{metric.format(amount)} {comparison}{period}"
-
-
-def describe_excess(excess: Excess) -> str:
-    """Describe one disadvantage: ``a has 3 min more downtime a year than b``."""
-    difference = describe_difference(excess.metric, excess.amount)
-    return f"{excess.design} has {difference} than {excess.other}"
-
-
-def describe_split_cost(evidence: Evidence, excess: Excess) -> str:
-    """Describe more split brain and, if it is known, how long clients write to both masters."""
-    written = evidence.estimates.estimate(evidence.points[excess.design], BOTH_WRITTEN)
-    other_written = evidence.estimates.estimate(evidence.points[excess.other], BOTH_WRITTEN)
-    if written is None or other_written is None:
-        return describe_excess(excess)
-
-    return (
-        f"{describe_excess(excess)}; "
-        f"clients write to both masters for {format_seconds(float(written))} a year, "
-        f"against {format_seconds(float(other_written))} with {excess.other}"
-    )
-
-
-def _describe_decisive(
-    evidence: Evidence, designs: Sequence[str], rivals: Sequence[str], metrics: Sequence[Metric]
-) -> list[str]:
-    """Return a clause for each design that has a decisive advantage over one of the rivals."""
-    clauses = []
-    for design in designs:
-        wins = _name_advantages(evidence.decisive, design, rivals, metrics)
-        if wins:
-            clauses.append(f"{design} has clearly {wins}")
-    return clauses
-
-
-def _name_advantages(
-    advantages: Advantages, design: str, rivals: Sequence[str], metrics: Sequence[Metric]
-) -> str:
-    """Name a design's advantages in these metrics: ``less downtime than b and c``; may be empty."""
-    rivals_by_wins: dict[str, list[str]] = {}
-    for rival in rivals:
-        wins = [metric.less for metric in advantages.get((design, rival), ()) if metric in metrics]
-        if wins:
-            rivals_by_wins.setdefault(join_words(wins), []).append(rival)
-
-    phrases = [f"{wins} than {join_words(names)}" for wins, names in rivals_by_wins.items()]
-    return ", and ".join(phrases)

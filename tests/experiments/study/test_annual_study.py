@@ -78,7 +78,9 @@ def test_comparisons_slos_and_sensitivities_need_no_whole_years() -> None:
     """The default would take as long as the model and a hundred years together."""
     base = sengu.Design.of(SHOP)
     designs = [base.set(QUORUM, quorum, name=f"q{quorum}") for quorum in (2, 3)]
-    assert "q2 has less downtime than q3, by" in words(sengu.compare(designs, CRASHES, workers=1))
+    assert "with q3, q2 is Better downtime from" in words(
+        sengu.compare(designs, CRASHES, workers=1)
+    )
     met, missed = sengu.run(designs, CRASHES, slo=0.9999, at_most=0.005, workers=1).promised
     assert (met.answer, missed.answer) == ("yes", "no")
     assert missed.rate.startswith("1 month in")
@@ -282,7 +284,11 @@ def test_json_has_the_verdicts_that_are_printed(released) -> None:
     comparison = sengu.run([base, base.set(QUORUM, 3)], CRASHES, workers=1).compare()
     advice = comparison.json()["recommendations"]["profile"]
     assert advice["conclusion"] == comparison.conclusion
-    assert advice["text"] in " ".join(render_text(comparison.details()).split())
+    (recommendation,) = comparison.recommendations.values()
+    details = " ".join(render_text(comparison.details()).split())
+    facts = [fact for facts in recommendation.fields.values() for fact in facts]
+    for fact in (recommendation.headline, *facts, *recommendation.details):
+        assert fact in details and fact in advice["text"]
 
 
 @pytest.mark.usefixtures("no_whole_years")
@@ -292,6 +298,5 @@ def test_a_small_difference_is_significant_everywhere_or_nowhere() -> None:
     designs = [lone.set("hosts.db.boot", boot, name=boot) for boot in ("120s", "270s")]
     rates = {"faults": {"blip": {"fault": "down", "on": ["db"], "mtbf": "30y", "lasts": "1s"}}}
     text = words(sengu.run(designs, rates, workers=1).compare())
-    assert "120s has less downtime than 270s, by 5 s a year" in text
-    assert "270s has 5 s more downtime a year than 120s" in text
-    assert "differs clearly between" not in text
+    assert "A tie between 120s and 270s." in text
+    assert "Too small to matter: 120s has 5 s less downtime a year than 270s" in text

@@ -130,11 +130,11 @@ def test_compare_prints_tables_and_json(
     shown = capsys.readouterr().out
     assert "under cloud-2015" in shown and "From 3 paired runs" in shown
     assert "more than the best" not in shown
-    # The results of single faults come first, then the recommendation, then the table.
+    # The results of single faults come first, then the table, then the recommendation.
     faults = " ".join(shown.partition("\n\n")[0].split())
     assert faults.startswith("One fault of 30 min") and shown.count("One fault") == 1
     assert "host a01 hangs" in faults and "an operator must restore" in faults
-    assert shown.index("No recommendation: ") < shown.index("paired runs")
+    assert shown.index("No recommendation: ") > shown.index("paired runs")
     assert main([*words, "--all"]) == 0
     details = capsys.readouterr().out
     assert "more than the best" in details and "split-brain risk (> 60 s in 20 days)" in details

@@ -8,7 +8,7 @@ import pytest
 from sengu.experiments.results.metrics import DOWNTIME, SPLIT_BRAIN, SPLIT_BRAIN_RISK, WRITES_LOST
 from sengu.experiments.results.statistics.decision import CONFIDENCE
 from sengu.experiments.results.statistics.interval import Interval
-from sengu.experiments.study.analysis.dominance import Evidence, Excess, Shortfall
+from sengu.experiments.study.analysis.dominance import Evidence, Shortfall
 
 NOISY_WRITES = {WRITES_LOST: {"low": -500, "high": 500}}
 
@@ -32,29 +32,30 @@ def evidence_of(means, overrides=None, decided=None):
 
 
 @pytest.mark.parametrize(
-    ("writes_lost", "overrides", "dominating", "leading", "blocks"),
+    ("writes_lost", "overrides", "dominating", "leading"),
     [
-        ([100, 100], {}, ["a"], ["a"], False),
-        ([100, 99], {}, ["a"], ["a"], False),
-        ([100, 50], {}, [], ["a", "b"], False),
-        ([100, 50], NOISY_WRITES, [], ["a"], True),
-        ([100, 99], NOISY_WRITES, ["a"], ["a"], False),
-        ([50, 100], NOISY_WRITES, ["a"], ["a"], False),
+        ([100, 100], {}, ["a"], ["a"]),
+        ([100, 99], {}, ["a"], ["a"]),
+        ([100, 50], {}, [], ["a", "b"]),
+        ([100, 50], NOISY_WRITES, [], ["a"]),
+        ([100, 99], NOISY_WRITES, ["a"], ["a"]),
+        ([50, 100], NOISY_WRITES, ["a"], ["a"]),
     ],
 )
-def test_a_large_advantage_prevents_dominance(writes_lost, overrides, dominating, leading, blocks):
+def test_a_large_advantage_prevents_dominance(writes_lost, overrides, dominating, leading):
     """A design with less downtime would win although it may lose many more writes."""
     evidence = evidence_of({DOWNTIME: [5, 20], WRITES_LOST: writes_lost}, overrides)
     assert evidence.list_dominating("a") == []
     assert evidence.list_dominating("b") == dominating
     assert evidence.list_leading(["a", "b"]) == leading
-    assert evidence.blocks_a_winner("b") == blocks
 
 
-def test_a_beaten_design_is_no_winner_to_block():
-    """More years would be requested for a comparison that is a trade-off anyway."""
-    means = {DOWNTIME: [5, 20, 40], SPLIT_BRAIN_RISK: [0.5, 0.5, 0], WRITES_LOST: [100, 50, 100]}
-    assert not evidence_of(means, NOISY_WRITES).blocks_a_winner("b")
+@pytest.mark.parametrize(("lower", "is_clear"), [(95.1, False), (95, False), (94.9, True)])
+def test_a_large_gain_exceeds_a_twentieth_of_the_higher_mean(lower, is_clear):
+    """A gain of 4.9 % would decide, because it is over 5 % of the lower mean."""
+    evidence = evidence_of({DOWNTIME: [lower, 100]})
+    assert evidence.better["a", "b"] == (DOWNTIME,)
+    assert bool(evidence.clear["a", "b"]) == bool(evidence.list_dominating("b")) == is_clear
 
 
 @pytest.mark.parametrize(
@@ -91,10 +92,6 @@ def test_an_excess_is_measured_from_the_best_rival():
     """A design's disadvantage would be understated."""
     means = {DOWNTIME: [100, 99, 97], SPLIT_BRAIN: [30, 10, 20], WRITES_LOST: [0, 50, 50]}
     evidence = evidence_of(means)
-    assert evidence.list_undecisive_excesses(["a"], ["b", "c"]) == [
-        Excess("a", "c", DOWNTIME, 3, is_large=False),
-        Excess("a", "b", SPLIT_BRAIN, 20, is_large=True),
-    ]
     assert [evidence.bound_excess(design, DOWNTIME) for design in "abc"] == [3, 2, -2]
 
     unbounded = evidence_of(means, {DOWNTIME: {"high": None}})

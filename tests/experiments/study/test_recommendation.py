@@ -13,6 +13,7 @@ from sengu.experiments.results.metrics import (
     BOTH_WRITTEN,
     DOWNTIME,
     SPLIT_BRAIN,
+    SPLIT_BRAIN_RISK,
     WORST_YEAR,
     WRITES_LOST,
     Metric,
@@ -32,17 +33,18 @@ MARGIN = 5.0
 def apply_rule(
     means: Mapping[str, tuple[float, ...]], decided: Metric | None = None, needed: int | None = None
 ) -> Recommendation:
-    """Apply the rule to designs with these means of `METRICS`, a bad year and `BOTH_WRITTEN`."""
+    """Apply the rule to designs with these means of `METRICS`, then the bad year and two more."""
 
-    def estimate(point: Point, metric: Metric) -> float:
-        return dict(zip((*METRICS, WORST_YEAR, BOTH_WRITTEN), means[point[0]], strict=False)).get(
-            metric, 0.0
-        )
+    def estimate(point: Point, metric: Metric) -> Interval:
+        order = (*METRICS, WORST_YEAR, BOTH_WRITTEN, SPLIT_BRAIN_RISK)
+        mean = dict(zip(order, means[point[0]], strict=False)).get(metric, 0.0)
+        return Interval(mean, mean, mean, "", 40, 40)
 
     def difference(metric: Metric, first: Point, second: Point, _: float) -> Interval | None:
-        more = estimate(first, metric) - estimate(second, metric)
+        more = float(estimate(first, metric)) - float(estimate(second, metric))
+        margin = MARGIN / 100 if metric == SPLIT_BRAIN_RISK else MARGIN
         short = needed if metric == DOWNTIME else None
-        interval = Interval(more, more - MARGIN, more + MARGIN, "", 40, 40, needed=short)
+        interval = Interval(more, more - margin, more + margin, "", 40, 40, needed=short)
         return interval if more else None
 
     figures: Any = SimpleNamespace(estimate=estimate, difference=difference)
@@ -54,28 +56,27 @@ def apply_rule(
     [
         (
             {"a": (11, 90, 90), "b": (10, 9, 9)},
-            "b is best: it has clearly less split brain and fewer lost writes than a. Not "
-            "significant, but it may have up to 4 min more downtime a year.",
+            "b is best. Better with b instead of a: split brain from 1.5 min to 9 s; lost writes "
+            "from 90 to 9. Not significant: b may have up to 4 min more downtime a year.",
         ),
         (
             {"a": (10, 0, 90), "b": (14, 0, 9)},
-            "A trade-off: b has clearly fewer lost writes than a; a may have less downtime "
-            "than b (not significant).",
+            "b is ahead of a, but not clearly best. Better with b instead of a: lost writes from "
+            "90 to 9. Unclear: downtime from 10 to 14 min (not significant).",
         ),
         (
             {"a": (60, 0, 0, 215), "b": (50, 0, 0, 450)},
-            "A trade-off: a has clearly less downtime in a bad year than b; b has "
-            "clearly less downtime than a.",
+            "A trade-off between a and b. Better with b instead of a: downtime from 1 h to 50 min. "
+            "Worse: downtime in a bad year from 3 h 35 min to 7 h 30 min.",
         ),
         (
             {"a": (10, 9000, 0), "b": (50, 9, 0)},
-            "A trade-off: a has clearly less downtime than b; b has clearly less split "
-            "brain than a.",
+            "A trade-off between a and b. Better with b instead of a: split brain from 2 h 30 min "
+            "to 9 s. Worse: downtime from 10 to 50 min.",
         ),
         (
             {"a": (10, 0, 0), "b": (11, 0, 0), "c": (50, 0, 0)},
-            "A tie: no headline metric differs clearly between a and b. "
-            "Ruled out: c, since a has clearly less downtime than c.",
+            "A tie between a and b. Ruled out: c.",
         ),
     ],
 )
@@ -109,11 +110,11 @@ def test_a_recommended_design_is_never_significantly_worse() -> None:
 def test_an_idle_second_master_is_not_a_trade_off() -> None:
     """If this fails, seconds of an old master without clients veto hours of saved downtime."""
     advice = apply_rule({"stuck": (145, 0, 5300), "third-site": (0.15, 132, 0.3)})
-    assert advice.text == (
-        "third-site is best: it has clearly less downtime and fewer lost writes than stuck. "
-        "Cost: third-site has 2.2 min more split brain a year than stuck; clients write to both "
-        "masters for 0 s a year, against 0 s with stuck."
-    )
+    assert advice.headline == "third-site is best"
+    assert advice.fields == {
+        "Better": ["downtime from 2 h 25 min to 9 s", "lost writes from 5,300 to 0.3"],
+        "Cost": ["split brain from none seen to 2.2 min"],
+    }
     assert advice.better["stuck", "third-site"] == (SPLIT_BRAIN,)
     assert advice.decisive["stuck", "third-site"] == ()
 
@@ -121,10 +122,9 @@ def test_an_idle_second_master_is_not_a_trade_off() -> None:
 def test_much_more_split_brain_is_a_cost() -> None:
     """If this fails, 56 % more split brain is called too small to matter."""
     advice = apply_rule({"two": (100, 3060, 0, 0, 660), "three": (50, 4800, 0, 0, 114)})
-    assert advice.text == (
-        "three is best: it has clearly less downtime than two. Cost: three has 29 min more "
-        "split brain a year than two; clients write to both masters for 1.9 min a year, against "
-        "11 min with two."
+    assert advice.design == "three"
+    assert advice.cost == (
+        "split brain from 51 min to 1 h 20 min; time with writes to both masters from 11 to 1.9 min"
     )
     slight = apply_rule({"two": (100, 3060, 0), "three": (50, 3090, 0)})
     assert "Too small to matter: three has 30 s more" in slight.text and not slight.cost
@@ -141,7 +141,7 @@ def test_a_tiny_relative_difference_decides_nothing() -> None:
     """If this fails, pairing makes 1 % significant, and a design is recommended for it."""
     advice = apply_rule({"a": (1000, 0, 0), "b": (1010, 0, 0)})
     assert not advice.design
-    assert "b has 10 min more downtime a year than a" in advice.text
+    assert "a has 10 min less downtime a year than b" in advice.text
 
 
 def test_decide_follows_its_metric_and_names_the_cost() -> None:
@@ -150,7 +150,7 @@ def test_decide_follows_its_metric_and_names_the_cost() -> None:
     assert apply_rule(means, DOWNTIME).design == "a"
     advice = apply_rule(means, SPLIT_BRAIN)
     assert advice.design == "b"
-    assert advice.text.endswith("But a has clearly less downtime than b.")
+    assert advice.text.endswith("Worse: downtime from 10 to 50 min.")
     assert not apply_rule(means, WRITES_LOST).design
 
 
@@ -174,4 +174,44 @@ def test_an_insignificant_difference_is_printed_only_if_it_blocks() -> None:
     clear = apply_rule({"a": (11, 90, 90), "b": (10, 9, 9)})
     assert clear.brief == clear.text.partition(" Not significant")[0] != clear.text
     blocked = apply_rule({"a": (10, 0, 90), "b": (14, 0, 9)})
-    assert "a may have less downtime" in blocked.brief
+    assert "Unclear: downtime from 10 to 14 min" in blocked.brief
+
+
+@pytest.mark.parametrize(
+    ("before", "after", "better"),
+    [
+        (
+            (26, 720, 1700, 90, 0, 0.22),
+            (20, 88, 15, 70, 0, 0.013),
+            [
+                "split-brain risk from 22 to 1.3 %",
+                "downtime from 26 to 20 min",
+                "lost writes from 1,700 to 15",
+            ],
+        ),
+        (
+            (1, 36_000, 0, 0, 0, 0.98),
+            (1, 3600, 0, 0, 0, 0.9),
+            ["split brain from 10 to 1 h", "split-brain risk from 98 to 90 %"],
+        ),
+        ((1, 0, 1140), (1, 0, 1060), ["lost writes by about 7 %"]),
+    ],
+)
+def test_the_largest_difference_comes_first(before, after, better) -> None:
+    """If this fails, a headline names a minor gain, or one from a number to the same number."""
+    assert apply_rule({"old": before, "new": after}).fields == {"Better": better}
+
+
+def test_the_runner_up_shows_the_choice_in_any_order() -> None:
+    """If this fails, a trade-off is illustrated by two equal designs, or by one that is out."""
+    means = {"fast": (10, 0, 900), "twin": (11, 0, 900), "safe": (30, 0, 9), "bad": (90, 0, 900)}
+    for order in permutations(means.items()):
+        advice = apply_rule(dict(order))
+        assert (advice.lead.leader, advice.lead.runner_up) == ("fast", "safe")
+        assert advice.remarks == ("Ruled out: bad.",)
+
+
+def test_a_disadvantage_against_a_third_design_is_named() -> None:
+    """If this fails, --decide hides that another design loses far fewer writes."""
+    advice = apply_rule({"a": (10, 0, 900), "b": (20, 0, 900), "c": (50, 0, 9)}, DOWNTIME)
+    assert advice.fields["Worse"] == ["lost writes from 9 to 900, compared with c"]

@@ -249,9 +249,12 @@ def check_agreement(case: Case) -> Figures:
         (title,) = re.findall("<h1>(.*)</h1>", page.read_text("utf-8"))
     board = describe_yearly_change(*(estimate_year(each.spec, profile.spec) for each in designs))
     if advice.design:
-        expected = f"Take “{advice.design}”", "Better" if advice.design == "design" else "Worse"
-    elif advice.outcome == "trade-off":
+        title = title.removeprefix("Take ")
+        expected = f"“{advice.design}”", "Better" if advice.design == "design" else "Worse"
+    elif advice.lead.is_trade_off:
         expected = "A trade-off", "Trade-off"
+    elif advice.outcome == "trade-off":
+        expected = f"“{advice.lead.leader}” cuts", "Unclear"
     else:
         expected = "The simulation does not show", "No meaningful"
     if not (title.startswith(expected[0]) and board.startswith(expected[1])):

@@ -12,11 +12,8 @@ import pytest
 from sengu.experiments.commands.review import charts, design_table, verdict
 from sengu.experiments.commands.review.annual_figures import HeadlineNumber
 from sengu.experiments.commands.run.promises import Promises
-from sengu.experiments.results.metrics import DOWNTIME, WRITES_LOST
 from sengu.experiments.results.statistics.interval import Interval
 from sengu.experiments.study.analysis.promise import Broken, Promise
-from sengu.experiments.study.analysis.recommendation import Recommendation
-from tests.support.single_faults import year_with
 
 
 def make_year(down_s: float, risk: float = 0.0, lost: float = 0.0) -> Any:
@@ -88,31 +85,6 @@ def test_a_clipped_interval_ends_in_an_arrow() -> None:
     vague.risk = lambda long_s: Interval(0.1, 0.05, 0.5, "given", 1, 1)
     chart = charts.plot_trade_off({"vague": vague, "precise": make_year(60, 0.1)}, 60)
     assert [len(series.lines) for series in chart.series] == [3, 2]
-
-
-def test_the_verdict_rules_out_a_design_that_another_beats() -> None:
-    """If this fails, a trade-off between two designs would hide that the third is worse."""
-    a, b, c = "“a”", "“b”", "“c”"
-    decisive = {(x, y): () for x in (a, b, c) for y in (a, b, c) if x != y}
-    decisive |= {(a, b): (DOWNTIME,), (b, a): (WRITES_LOST,), (a, c): (DOWNTIME,)}
-    review: Any = SimpleNamespace(
-        designs=dict.fromkeys("abc", SimpleNamespace(findings=[])),
-        findings=[],
-        annual={
-            (name, "any"): year_with(down_s=down_s, writes_lost=lost)
-            for name, down_s, lost in (("a", 20, 9), ("b", 40, 2), ("c", 50, 9))
-        },
-        recommendations={"any": Recommendation("", "trade-off", "why.", {}, (), decisive)},
-        results=SimpleNamespace(slo_results=[], decisions=()),
-    )
-    title, lines = verdict.choose_design(review)
-    assert title == (
-        "A trade-off: “a” has less downtime (20 s against 40 s a year); "
-        "“b” has fewer lost writes (2 against 9 a year)"
-    )
-    assert dict(lines[-1:]) == {
-        "Ruled out": "“c”, because “a” has less downtime (20 s against 50 s a year)."
-    }
 
 
 @pytest.mark.parametrize("months", [0, 12])

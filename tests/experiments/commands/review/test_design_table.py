@@ -14,3 +14,11 @@ def test_a_missed_slo_is_not_the_best(status: str) -> None:
     better = DesignRow("a", "rooms", [DesignCell(0.01, rarely)])
     worse = DesignRow("b", "rooms", [DesignCell(0.1, often)])
     assert is_best([better, worse], better, 0) == (status == "met")
+
+
+@pytest.mark.parametrize(("high", "is_clear"), [(1.4, True), (1.6, False)])
+def test_overlapping_intervals_have_no_best(high: float, is_clear: bool) -> None:
+    """If this fails, a cost or an SLO is shaded green because of noise."""
+    lower = DesignRow("a", "rooms", [DesignCell(1, HeadlineNumber("", "1"), bounds=(0.5, high))])
+    higher = DesignRow("b", "rooms", [DesignCell(2, HeadlineNumber("", "2"), bounds=(1.5, 3))])
+    assert is_best([lower, higher], lower, 0) == is_clear

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import re
 from pathlib import Path
 from types import SimpleNamespace
 from typing import Any
@@ -16,6 +15,7 @@ from sengu.experiments.annual.harm import coefficients_of
 from sengu.experiments.annual.sources import IncidentSource
 from sengu.experiments.commands.review import contrast_table
 from sengu.experiments.commands.review.annual_figures import list_annual_rows
+from sengu.experiments.commands.review.design_table import build_rows, is_best
 from sengu.experiments.commands.review.review import DesignReview
 from sengu.experiments.commands.review.verdict import build_verdict
 from sengu.experiments.fmea.counterparts import MatchedFault
@@ -23,18 +23,18 @@ from sengu.experiments.fmea.evaluator import FixEvaluator, Scenario
 from sengu.experiments.fmea.failure_modes import REPAIRED_NS, possible_faults
 from sengu.experiments.fmea.verdict import DesignVerdict, design_verdict
 from sengu.experiments.fmea.wording import NO_HARM
-from sengu.experiments.results.metrics import DOWNTIME, WRITES_LOST
-from sengu.experiments.study.analysis.recommendation import Recommendation, recommend_by_year
+from sengu.experiments.study.analysis.recommendation import recommend_by_year
 
 CRASH = IncidentSource("crash", "a", 1.0)
 
 
-def make_year(down_s: float, lost: float) -> YearlyTotal:
-    """Return an exact estimate."""
+def make_year(down_s: float, lost: float, lost_error: float = 0.0) -> YearlyTotal:
+    """Return an estimate whose downtime is exact."""
     harms = np.array([coefficients_of(harm, ("db",)) for harm in ("down_s", "writes_lost")])
     mean = np.zeros(harms.shape[1])
     mean[harms.argmax(axis=1)] = down_s, lost
     errors = np.zeros((REPLICATES, len(mean)))
+    errors[:, harms[1].argmax()] = np.resize([lost_error, -lost_error], REPLICATES)
     return YearlyTotal((YearlyFault(CRASH, ("db",), mean, errors, 0 * mean),), sample_size=100)
 
 
@@ -64,28 +64,41 @@ def make_review() -> Any:
 def test_a_comparison_has_its_reasons() -> None:
     """If this fails, the title would differ from the recommendation of `compare`."""
     title, lines = build_verdict(make_review())
-    assert title.startswith("A trade-off: “fast” has less downtime (1.7 min against 5 min a year)")
+    assert title == "A trade-off: “fast” has less downtime, “safe” fewer lost writes"
     assert lines == [
-        ("Why", "“fast” has 450 more lost writes a year than “safe”, all of it from crash (a)."),
-        ("Why", "“safe” has 3.3 min more downtime a year than “fast”, all of it from crash (a)."),
+        ("Result", "A trade-off between “fast” and “safe”."),
+        ("Compared", "“fast” instead of “safe”"),
+        ("Better", "downtime from 5 to 1.7 min"),
+        ("Worse", "lost writes from 50 to 500"),
+        ("Cause", "crash (a): all of the extra downtime of “safe”"),
+        ("Cause", "crash (a): all of the extra lost writes of “fast”"),
     ]
 
 
-def test_an_uncertain_side_of_a_trade_off_is_called_so() -> None:
-    """If this fails, a title would state what may be noise as a fact."""
-    review, pair = make_review(), ("“fast”", "“safe”")
-    decisive, possible = {pair: (DOWNTIME,), pair[::-1]: ()}, {pair[::-1]: (WRITES_LOST,)}
-    review.recommendations["any"] = Recommendation("", "trade-off", "", {}, (), decisive, possible)
-    assert "; “safe” may have fewer lost writes" in build_verdict(review).title
+def test_an_insignificant_disadvantage_is_no_trade_off_and_not_green() -> None:
+    """If this fails, a title or a green cell would state what may be noise as a fact."""
+    review = make_review()
+    review.annual["fast", "any"] = make_year(100, 500, lost_error=2000)
+    years = {f"“{name}”": year for (name, _), year in review.annual.items()}
+    review.recommendations["any"] = recommend_by_year(years)
+    title, lines = build_verdict(review)
+    assert title == "“fast” cuts downtime from 5 to 1.7 min a year"
+    assert dict(lines)["Unclear"] == "lost writes from 50 to 500 (not significant)"
+
+    review.plan.slo = None
+    review.plan.prices = SimpleNamespace(host=0, minute=0)
+    rows = build_rows(review)
+    green = [(row.design, n) for row in rows for n in range(4) if is_best(rows, row, n)]
+    assert green == [("fast", 0)]
 
 
 @pytest.mark.parametrize(("own", "others", "reason"), [
-    (["host", "site"], ["host"], " and survives the loss of any site"),
-    (["host", "site"], [], " and survives the loss of any host or site"),
+    (["host", "site"], ["host"], "survives the loss of any site"),
+    (["host", "site"], [], "survives the loss of any host or site"),
     (["host"], ["host"], ""),
     ([], ["host"], ""),
 ])  # fmt: skip
-def test_the_title_names_a_loss_that_only_the_winner_survives(
+def test_the_page_names_a_loss_that_only_the_winner_survives(
     own: list[str], others: list[str], reason: str
 ) -> None:
     """If this fails, a few seconds a year would stand for surviving the loss of a site."""
@@ -94,8 +107,9 @@ def test_the_title_names_a_loss_that_only_the_winner_survives(
     years = {f"“{name}”": year for (name, _), year in review.annual.items()}
     review.recommendations["any"] = recommend_by_year(years)
     review.designs["fast"].survived_losses, review.designs["safe"].survived_losses = own, others
-    lead = "Take “fast”: it has less downtime (1.7 min against 5 min a year)"
-    assert build_verdict(review).title == lead + reason
+    title, lines = build_verdict(review)
+    assert title == "Take “fast”: it cuts downtime from 5 to 1.7 min a year"
+    assert dict(lines).get("Only “fast”", "") == reason
 
 
 @pytest.mark.usefixtures("few_trials")
@@ -117,7 +131,7 @@ def test_the_losses_that_a_design_survives(sites: str, sentinels: str, survived:
     assert DesignReview(design.spec, outcomes, [], verdict, None).survived_losses == survived
 
 
-def test_a_trade_off_is_named_with_both_figures() -> None:
+def test_a_trade_off_is_named_with_both_sides() -> None:
     """If this fails, the title would not say what the reader has to weigh."""
     review = make_review()
     years = {"fast": make_year(100, 500), "bad": make_year(900, 900), "safe": make_year(300, 50)}
@@ -125,11 +139,8 @@ def test_a_trade_off_is_named_with_both_figures() -> None:
     review.annual = {(name, "any"): year for name, year in years.items()}
     review.recommendations = {"any": recommend_by_year({f"“{k}”": v for k, v in years.items()})}
     title, lines = build_verdict(review)
-    assert title == (
-        "A trade-off: “fast” has less downtime (1.7 min against 5 min a year); "
-        "“safe” has fewer lost writes (50 against 500 a year)"
-    )
-    assert dict(lines)["Ruled out"].startswith("“bad”, because “fast” has less downtime (")
+    assert title == "A trade-off: “fast” has less downtime, “safe” fewer lost writes"
+    assert dict(lines)["Result"].endswith("Ruled out: “bad”.")
 
 
 @pytest.mark.parametrize(("frequency", "remark"), [
@@ -159,9 +170,7 @@ def test_a_harm_without_a_rate_is_weighed(tmp_path: Path) -> None:
     stalls = sengu.profile({"title": "Stalls", "faults": faults})
     sengu.review([fast, safe], profiles=stalls, out=tmp_path / "page.html", workers=1)
     page = " ".join((tmp_path / "page.html").read_text(encoding="utf-8").split())
-    assert re.search(
-        "<h1>Take “fast”: it has less downtime .*, but unlike “safe” it has lost wri", page
-    )
+    assert "<h1>“fast” cuts downtime from " in page
     assert "acknowledged writes are lost. Not so in “safe”." in page
 
 
@@ -201,7 +210,7 @@ def test_a_difference_is_explained_by_its_finding(tmp_path: Path) -> None:
     loss = {"fault": "down", "on": ["west"], "every": "1y", "lasts": "2h", "source": "assumed"}
     profile = sengu.profile({"title": "Site losses", "faults": {"site-loss": loss}})
     page = sengu.review(designs, profile, out=tmp_path / "page.html", workers=1).read_text("utf-8")
-    reason = "more downtime a year than “three”, all of it from site-loss (west).</dd>"
+    reason = "site-loss (west): all of the extra downtime of “two”</dd>"
     assert reason in " ".join(page.split())
     comparison = " ".join(str(sengu.run(designs, profile, workers=1).compare()).split())
-    assert "more downtime a year than three, all of it from site-loss (west)." in comparison
+    assert "Cause site-loss (west): all of the extra downtime of two" in comparison

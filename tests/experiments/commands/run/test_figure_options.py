@@ -79,6 +79,8 @@ def test_each_harm_is_split_by_cause(study: Any, metric: str, column: str) -> No
         ("nines", {"metric": "split-brain:absent"}, "metric is ignored: no data store"),
         ("nines", {"metric": "peak-load"}, "metric is ignored: the study has no value"),
         ("pareto", {"by": "cause"}, "by is ignored"),
+        ("pareto", {"metric": "downtime"}, "against one other metric"),
+        ("pareto", {"metric": "split-brain,writes-lost"}, "against one other metric"),
         ("nines", {"rows": 3}, "rows is ignored"),
         ("ccdf", {"incident": "a/b/1/2"}, "incident is ignored"),
         ("names", {"rows": 3}, "only with an incident"),
@@ -148,3 +150,19 @@ def test_a_later_y_label_stands_beside_its_axis(study: Any, kind: str) -> None:
     ticks_px = min(tick.get_window_extent().x0 for tick in ax.get_yticklabels())
     assert 0 <= box.x0 < box.x1 <= ticks_px
     assert label.get_rotation() == 90
+
+
+def test_pareto_draws_the_risk(study: Any) -> None:
+    """If this fails, no figure has the two headline metrics against each other."""
+    expected = study.frame[["downtime_min_per_year", "split_brain_risk"]].to_numpy().tolist()
+    for results in (study, study.compare()):
+        figure = results.figure("pareto", metric="split-brain-risk").figure
+        markers, _ = figure.axes[0].get_legend_handles_labels()
+        assert [marker.get_xydata()[0].tolist() for marker in markers] == expected
+        assert read_headings(figure)[0].startswith("Split-brain risk, %")
+
+
+def test_the_command_compare_draws_downtime_and_risk(study: Any) -> None:
+    """If this fails, the figure of a comparison hides a large change in the risk."""
+    downtime, risk = read_headings(study.compare()._draw().figure)
+    assert downtime.startswith("Downtime") and risk == "Split-brain risk, %"
