@@ -86,6 +86,7 @@ def plot_timeline(
     grow: bool = False,
     shorten: bool = False,
     named: Sequence[str] = (),
+    source: str = "",
 ) -> Axes:
     """Draw the lanes, with the users on top and the length of each outage on its bar.
 
@@ -100,6 +101,7 @@ def plot_timeline(
         grow: enlarge the figure if the lanes need it.
         shorten: omit long intervals without events if they would dwarf the outages.
         named: the lanes to prefer, such as those of the programs that caused the harm.
+        source: a sentence for the end of the footnote.
 
     Raises NotDrawable if there are no intervals, or if a mark is on a lane that has no intervals.
     """
@@ -134,7 +136,7 @@ def plot_timeline(
 
         set_heading(ax, title, subtitle)
         _add_legend(ax, lanes)
-        _add_footnote(ax, hidden_lanes, has_breaks=bool(bands), has_marks=not marks.empty)
+        _add_footnote(ax, hidden_lanes, source, has_breaks=bool(bands), has_marks=not marks.empty)
         if grow:
             ensure_height(ax, _min_height_ems(lanes))
         apply_layout(ax)
@@ -144,7 +146,9 @@ def plot_timeline(
     return ax
 
 
-def _add_footnote(ax: Axes, hidden_lanes: int, *, has_breaks: bool, has_marks: bool) -> None:
+def _add_footnote(
+    ax: Axes, hidden_lanes: int, source: str, *, has_breaks: bool, has_marks: bool
+) -> None:
     notes = []
     if has_breaks:
         notes.append(BREAK_NOTE)
@@ -152,7 +156,7 @@ def _add_footnote(ax: Axes, hidden_lanes: int, *, has_breaks: bool, has_marks: b
         notes.append(f"{pluralise(hidden_lanes, 'more row')} not shown.")
     if has_marks:
         notes.append("Log events are labelled where there is room.")
-    set_footnote(ax, " ".join(notes))
+    set_footnote(ax, " ".join([*notes, source]).strip())
 
 
 def _build_lane(
@@ -287,6 +291,7 @@ def draw_timeline(
     subtitle: str = "",
     rows: int = MAX_ROWS,
     shorten: bool = False,
+    source: str = "",
 ) -> Axes:
     """Draw a `Timeline` on the axes of ``target``; see `plot_timeline` for the options."""
     return plot_timeline(
@@ -300,6 +305,7 @@ def draw_timeline(
         grow=target.is_resizable,
         shorten=shorten,
         named=timeline.named,
+        source=source,
     )
 
 
@@ -331,8 +337,10 @@ def draw_trial(
     split_brain_s = trial.class_seconds().get("split-brain", 0.0)
     writes_lost = sum(harm.lost for harm in harm_of(trial))
     title = capitalise_first(harm_title(trial.unserved_s, split_brain_s, writes_lost))
-    if trial.world.service.availability_class in ("down", "split-brain"):
+    if trial.world.service.failing_applications:
         title += "; not recovered when the trial ends"
+    elif trial.world.service.availability_class == "split-brain":
+        title += "; two masters remain"
     subtitle = f"{design_title}: {_describe_faults(config)}"
 
     from_fault = replace(timeline, origin_s=to_seconds(trial.fault_ns))

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from itertools import chain
 from typing import TYPE_CHECKING, Final, NamedTuple
 
@@ -53,7 +53,7 @@ def draw_lane_bars(
     """
     labelled_states = set()
     unlabelled_by_state: dict[str, list[StateBar]] = {}
-    for bar in lane.bars:
+    for bar, length_s in zip(lane.bars, _round_lengths_s(lane.bars, unit_s), strict=True):
         left_px, right_px = _widest_part_px(ax, bar, bands)
         width_px = right_px - left_px
         _draw_bar(ax, lane, bar, middle, thickness, is_narrow=width_px < space_px(ax))
@@ -61,7 +61,7 @@ def draw_lane_bars(
         text = _name_state(bar.state)
         weight = "normal"
         if lane.is_harmful(bar):
-            text += f" {format_elapsed((bar.end - bar.start) * unit_s)}"
+            text += f" {format_elapsed(length_s)}"
             weight = "bold"
 
         if text_width_px(text, ax, weight=weight) + 2 * space_px(ax) <= width_px:
@@ -77,6 +77,17 @@ def draw_lane_bars(
         text = f"also {total}" if state in labelled_states else total
         notes.append(_Note(bars[0].start, text, state_style(lane.kind, state).face))
     _draw_notes(ax, notes, middle + thickness / 2 + 0.15)
+
+
+def _round_lengths_s(bars: Sequence[StateBar], unit_s: float) -> Iterator[float]:
+    """Yield each bar's length, rounded so that the labels of a state add up to its total."""
+    totals_s: dict[str, float] = {}
+    for bar in bars:
+        length_s = (bar.end - bar.start) * unit_s
+        before_s = totals_s.get(bar.state, 0.0)
+        totals_s[bar.state] = before_s + length_s
+        has_tenths = length_s < 10
+        yield length_s if has_tenths else round(before_s + length_s) - round(before_s)
 
 
 def _name_state(state: str) -> str:

@@ -98,7 +98,8 @@ def select_lanes(
         shows_impact = lane.kind in HARM_KINDS
         tiers[lane.name] = HARM_KINDS.index(lane.kind) if shows_impact else len(HARM_KINDS)
 
-    by_priority = sorted(ranks, key=lambda name: (tiers[name], name not in named, ranks[name]))
+    places = dict.fromkeys(ranks, len(named)) | {name: place for place, name in enumerate(named)}
+    by_priority = sorted(ranks, key=lambda name: (tiers[name], places[name], ranks[name]))
     selected = by_priority[:limit]
 
     in_given_order = [lane.name for lane in candidates if lane.name in selected]

@@ -71,28 +71,33 @@ def draw_incident(
     With ``differs``, the subtitle says that the replay differs from the stored incident. Raises
     NotDrawable if ``kinds`` is given and no published name changed.
     """
-    intervals = drop_always_down_lanes(timeline.intervals)
+    intervals = drop_always_down_lanes(timeline.intervals, timeline.named)
     if kinds is not None:
         intervals = intervals[intervals["kind"].isin(kinds)]
         if not intervals["kind"].isin(NAME_KINDS[:1]).any():
             raise NotDrawable(f"no name changed in {incident['id']}")
     marks = timeline.marks[timeline.marks["lane"].isin(set(intervals["lane"]))]
-    lanes = Timeline(intervals, marks, timeline.origin_s)
-    subtitle = f"Incident {incident['id']}{', replayed with a different result' * differs}"
+    lanes = Timeline(intervals, marks, timeline.origin_s, timeline.named)
+    subtitle = f"Design: {incident['design']}. Failure profile: {incident['profile']}."
+    if differs:
+        subtitle += " Replayed with a different result."
     title = format_incident_title(incident)
-    return draw_timeline(lanes, target, title=title, subtitle=subtitle, rows=rows or MAX_ROWS)
+    source = f"Incident {incident['id']}."
+    return draw_timeline(
+        lanes, target, title=title, subtitle=subtitle, rows=rows or MAX_ROWS, source=source
+    )
 
 
-def drop_always_down_lanes(intervals: pd.DataFrame) -> pd.DataFrame:
+def drop_always_down_lanes(intervals: pd.DataFrame, named: tuple[str, ...] = ()) -> pd.DataFrame:
     """Drop the lanes that are down throughout, such as Sentinels that were moved long ago.
 
     The figure starts before the first fault, so everything that the incident affects is up at
-    first.
+    first. The ``named`` lanes stay.
     """
     always_down = intervals.groupby("lane", sort=False)["state"].agg(
         lambda states: set(states) == {DOWN}
     )
-    return intervals[~intervals["lane"].map(always_down)]
+    return intervals[~intervals["lane"].map(always_down) | intervals["lane"].isin(named)]
 
 
 def select_incident(study: StoredStudy) -> dict[str, Any]:

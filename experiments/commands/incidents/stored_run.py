@@ -95,7 +95,7 @@ def resimulate(config: RunConfig, stored: Mapping[str, Any], margin_share: float
     Raises NotReproduced if no incident occurs at the time of the stored incident.
     """
     run = build_run(config, traced=True)
-    collector = Collector(run.world)
+    collector = Collector(run.world, run.recorder.outage)
     _, end_ns = _compute_report_window(stored, margin_share, config)
     run.kernel.run_until(end_ns)
     stored_end_ns = config.start_ns + from_seconds(stored["end_s"])

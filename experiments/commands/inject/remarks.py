@@ -54,7 +54,8 @@ def list_remarks(trial: Trial, outlook: Outlook | None = None) -> Iterator[str]:
     failures = describe_failures(trial.world)
     if failures:
         state = f"{trial.world.service.availability_class} ({_join_failures(failures)})"
-        yield f"not recovered when the trial ends: {state}. {outlook.describe()}"
+        status = "not recovered" if trial.world.service.failing_applications else "not over"
+        yield f"{status} when the trial ends: {state}. {outlook.describe()}"
 
 
 def _name_fault(fault: FaultCommand) -> str:

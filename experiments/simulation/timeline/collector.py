@@ -5,6 +5,8 @@ from __future__ import annotations
 from functools import partial
 
 from sengu.experiments.simulation.timeline.lanes import lower_lanes, upper_lanes
+from sengu.experiments.simulation.timeline.named_lanes import BlockerRecorder
+from sengu.experiments.simulation.world.outage_stage import OutageStage
 from sengu.experiments.simulation.world.world import World
 from sengu.models.base.stores.failover import Manager
 from sengu.models.base.system import Lane
@@ -18,8 +20,10 @@ class Collector:
     `bars` returns the intervals of a lane as (state, start_ns, end_ns).
     """
 
-    def __init__(self, world: World) -> None:
+    def __init__(self, world: World, outage: OutageStage | None = None) -> None:
+        """Start recording; with ``outage``, also which programs block users."""
         self.world = world
+        self.blockers = None if outage is None else BlockerRecorder(world, outage)
         self.kinds: dict[str, str] = {}
         self.groups: dict[str, str] = {}
         self._bars: dict[str, list[tuple[str, int, int]]] = {}
@@ -74,6 +78,8 @@ class Collector:
         """Close the intervals that are still open."""
         for meter in self._meters:
             meter.close()
+        if self.blockers is not None:
+            self.blockers.meter.close()
 
     @property
     def lanes(self) -> list[str]:

@@ -61,7 +61,7 @@ def lower_lanes(world: World) -> list[Lane]:
 
     lanes = world.cluster_lanes
     if world.names is not None and (host := find_templated_host(world)):
-        lanes.append(Lane(NAMES_PREFIX + host, "names", _make_names_reader(world.names, host)))
+        lanes.append(Lane(NAMES_PREFIX + host, "names", make_names_reader(world.names, host)))
     for front in reversed(world.frontends.values()):
         lanes += front.lanes
     for _, script in sorted(world.scripts.items()):
@@ -115,7 +115,7 @@ def _make_host_reader(world: World, host: Host) -> Callable[[], str]:
     return condition
 
 
-def _make_names_reader(names: Names, host: str) -> Callable[[], str]:
+def make_names_reader(names: Names, host: str) -> Callable[[], str]:
     """Return a function that reports whether dnsmasq is running and the hosts file is current."""
     template = names.templates[host]
     dnsmasq = names.dnsmasqs[host]

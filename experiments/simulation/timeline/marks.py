@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Collection, Iterable
+from collections.abc import Callable, Collection, Iterable, Sequence
 from dataclasses import dataclass
 from typing import Final, NamedTuple
 
@@ -41,10 +41,11 @@ class LaneMap:
     by_file: dict[str, str]
     by_store: dict[str, str]
     consul: str = "consul"
+    involved_hosts: Sequence[str] = ()
 
     @classmethod
-    def from_world(cls, world: World) -> LaneMap:
-        """Build the mapping for a world."""
+    def from_world(cls, world: World, involved_hosts: Sequence[str] = ()) -> LaneMap:
+        """Build the mapping. A fault of a site or link prefers one of the ``involved_hosts``."""
         host = find_templated_host(world)
         return cls(
             targets=world.targets.names,
@@ -55,6 +56,7 @@ class LaneMap:
             },
             by_file={f"consul-template@{host}": NAMES_PREFIX + host} if host else {},
             by_store={name: min(store.servers) for name, store in world.stores.items()},
+            involved_hosts=involved_hosts,
         )
 
     def has_lane(self, target: str) -> bool:
@@ -62,7 +64,7 @@ class LaneMap:
         return target in self.targets.processes or target in self.targets.site_of
 
     def find_lane(self, target: str) -> str:
-        """Return the lane that shows a fault's target; a site or link uses its first host."""
+        """Return the lane that shows a fault's target; a site or link uses one of its hosts."""
         if target in self.targets.processes:
             return target
         if target in self.targets.site_of:
@@ -72,7 +74,10 @@ class LaneMap:
             ends = self.targets.resolve(target, ("site", "pair", "group")).names
         except ValueError:
             return ""
-        return host_lane(min(self.targets.hosts_of(ends[0]), default=""))
+
+        hosts = self.targets.hosts_of(ends[0])
+        involved = (host for host in self.involved_hosts if host in hosts)
+        return host_lane(next(involved, min(hosts, default="")))
 
 
 def _check_lanes(world: World) -> dict[tuple[str, str], str]:

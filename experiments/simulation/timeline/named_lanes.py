@@ -1,91 +1,144 @@
-"""The lanes of the programs that the causes of a trial name, so that its timeline shows them."""
+"""The lanes that a timeline must show: the programs that users waited for, and user scripts."""
 
 from __future__ import annotations
 
-import re
 from collections import Counter, defaultdict
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import TYPE_CHECKING, Final, NamedTuple
 
-from sengu.experiments.simulation.timeline.selection import LaneInterval, is_eventful
-from sengu.models.assembly.systems import SYSTEMS
+from sengu.experiments.simulation.timeline.lanes import (
+    NAMES_PREFIX,
+    find_templated_host,
+    make_names_reader,
+    name_lane,
+)
+from sengu.experiments.simulation.trials.stale_names import describe_lost_naming
+from sengu.models.application.pool import Pool
+from sengu.sim.clock import NS_PER_S
+from sengu.sim.metering import StateMeter
 
 if TYPE_CHECKING:
     from sengu.experiments.simulation.timeline.marks import MarkedEvent
+    from sengu.experiments.simulation.world.outage_stage import Blocker, OutageStage
     from sengu.experiments.simulation.world.world import World
-    from sengu.models.base.stores.cause import Factor
+    from sengu.models.base.hosts.process import Process
 
-_PROGRAMS: Final = {kind: system.name for system in SYSTEMS for kind in system.lanes}
-
-_TITLES: Final = {
-    "cloudnative_pg": "CloudNativePG|the operator",
-    "cluster-bus": "the cluster",
-    "names": "consul-template|dnsmasq",
-    "name": "the name of|clients' name",
-}
-"""The words for a kind of lane in a cause, where they are not the name of its system."""
+_LONG_NS: Final = 60 * NS_PER_S
+_MAJOR_SHARE: Final = 0.25
+"""Heuristic: a further program is shown if it blocks users this long, or for this share."""
 
 
-class _Candidate(NamedTuple):
-    """A lane of a named program. The fields are in order of priority; the greatest is shown."""
+class Suspect(NamedTuple):
+    """The lane of a blocking program. One lane stands for all of the same ``program``."""
 
-    is_on_named_host: bool
-    marks: int
-    is_eventful: bool
+    program: str
     lane: str
+    host: str = ""
+
+
+class BlockerRecorder:
+    """A recorder of the programs that block users at each moment."""
+
+    def __init__(self, world: World, outage: OutageStage) -> None:
+        self._world = world
+        self._outage = outage
+        self._processes = _index_processes(world)
+        self._intervals: list[tuple[frozenset[Suspect], int, int]] = []
+        self.meter = StateMeter(world.kernel, "timeline/blockers", self._read, frozenset[Suspect]())
+        self.meter.listen(self._record)
+
+    def measure(self, start_ns: int, end_ns: int) -> dict[Suspect, int]:
+        """Return how long the main programs' lanes blocked users, the worst program first."""
+        lanes_ns = Counter[Suspect]()
+        programs_ns = Counter[str]()
+        outage_ns = 0
+        for suspects, start, end in self._intervals:
+            lasted_ns = min(end, end_ns) - max(start, start_ns)
+            if suspects and lasted_ns > 0:
+                outage_ns += lasted_ns
+                lanes_ns.update(dict.fromkeys(suspects, lasted_ns))
+                programs_ns.update({suspect.program: lasted_ns for suspect in suspects})
+
+        least_ns = min(_LONG_NS, _MAJOR_SHARE * outage_ns, max(programs_ns.values(), default=0))
+        main = sorted(suspect for suspect in lanes_ns if programs_ns[suspect.program] >= least_ns)
+        main.sort(key=lambda suspect: (-programs_ns[suspect.program], -lanes_ns[suspect]))
+        return {suspect: lanes_ns[suspect] for suspect in main}
+
+    def _record(self, suspects: frozenset[Suspect], start_ns: int, end_ns: int) -> None:
+        self._intervals.append((suspects, start_ns, end_ns))
+
+    def _read(self) -> frozenset[Suspect]:
+        blockers = self._outage.ranked_blockers()
+        return frozenset(suspect for blocker in blockers for suspect in self._blame(blocker))
+
+    def _blame(self, blocker: Blocker) -> Iterator[Suspect]:
+        """Yield the lanes that show why an instance's requests fail."""
+        world = self._world
+        stage, instance, needs = blocker
+        if not isinstance(needs, Pool):
+            yield self._suspect(needs or instance.process)
+            return
+
+        if describe_lost_naming(world, needs):
+            yield Suspect("consul", "consul")
+
+        proxy = needs.resolution.proxy
+        if proxy is not None and (not proxy.running or stage == "publish"):
+            yield self._suspect(proxy)
+        elif not world.stores[needs.store].writable_masters:
+            for lane in world.managers[needs.store].lanes:
+                yield Suspect(f"{lane.kind}/{needs.store}", lane.name)
+        else:
+            names = list(self._list_stale_names(needs.store)) if stage == "publish" else []
+            yield from names or [self._suspect(instance.process)]
+
+    def _suspect(self, process: Process) -> Suspect:
+        return self._processes.get(process.path, Suspect(process.path, process.path))
+
+    def _list_stale_names(self, store: str) -> Iterator[Suspect]:
+        world = self._world
+        for name in world.service.published:
+            if name.store.name == store and name.state != "right":
+                yield Suspect(f"name/{store}", name_lane(name))
+
+        host = find_templated_host(world)
+        if world.names is not None and host and make_names_reader(world.names, host)() != "current":
+            yield Suspect("names", NAMES_PREFIX + host, host)
+
+
+def _index_processes(world: World) -> dict[str, Suspect]:
+    """Return the suspect for each process of the design, by its path."""
+    suspects = {}
+    for program in world.service.design.programs():
+        path = f"{program.process}@{program.host}"
+        suspects[path] = Suspect(f"{program.system.name}/{program.group}", path, program.host)
+    return suspects
 
 
 def find_named_lanes(
     world: World,
-    causes: Iterable[Factor],
-    rows: Mapping[str, Sequence[LaneInterval]],
+    blocked_ns: Mapping[Suspect, int],
+    eventful: Mapping[str, bool],
     marks: Iterable[MarkedEvent],
 ) -> list[str]:
-    """Return a lane for each program that a cause names.
+    """Return a lane for the main blocker, for each script, and for each further blocker.
 
-    Of several instances, that is the one on the named host, or else the one with most to show.
+    ``eventful`` has an entry for each lane. Of several instances, the one that blocked users for
+    longest is chosen, or else the one with most to show.
     """
     mark_counts = Counter(mark.lane for mark in marks)
-    named: list[str] = []
 
-    for store, cause in causes:
-        foreign = set(_list_foreign_lanes(world, store))
-        candidates = defaultdict(list)
-        for lane, bars in rows.items():
-            if not bars or lane in foreign:
-                continue
+    def rank(suspect: Suspect) -> tuple[int, int, bool]:
+        return blocked_ns.get(suspect, 0), mark_counts[suspect.lane], eventful[suspect.lane]
 
-            kind = bars[0].kind
-            process_pattern = re.escape(lane.replace("@", " on "))
-            is_exact = "@" in lane and _mentions(cause.text, process_pattern)
-            if is_exact or _mentions(cause.text, _name_program(lane, kind)):
-                candidate = _Candidate(is_exact, mark_counts[lane], is_eventful(bars), lane)
-                candidates[kind].append(candidate)
+    def choose_lanes(suspects: Sequence[Suspect]) -> list[str]:
+        by_program = defaultdict(list)
+        for suspect in suspects:
+            if suspect.lane in eventful:
+                by_program[suspect.program].append(suspect)
+        return [max(instances, key=rank).lane for instances in by_program.values()]
 
-        for rivals in candidates.values():
-            named.append(max(rivals).lane)
-    return list(dict.fromkeys(named))
-
-
-def _list_foreign_lanes(world: World, store: str) -> Iterator[str]:
-    """Yield the lanes of the failover managers that serve only other data stores."""
-    if store in world.managers:
-        own = {lane.name for lane in world.managers[store].lanes}
-        for manager in world.managers.values():
-            yield from (lane.name for lane in manager.lanes if lane.name not in own)
-
-
-def _name_program(lane: str, kind: str) -> str:
-    """Return a pattern for the program of a lane; empty if its kind does not identify one."""
-    if kind == "application":
-        return re.escape(re.split("@| on ", lane)[0])
-    if kind in ("process", "load"):
-        return ""
-    return _TITLES.get(kind, _PROGRAMS.get(kind, ""))
-
-
-def _mentions(text: str, pattern: str) -> bool:
-    if not pattern:
-        return False
-    whole_word = rf"(?<![\w-])({pattern})s?(?![\w-])"
-    return re.search(whole_word, text, re.IGNORECASE) is not None
+    blockers = choose_lanes(list(blocked_ns))
+    processes = _index_processes(world)
+    scripts = choose_lanes([processes[script.process.path] for script in world.scripts.values()])
+    return list(dict.fromkeys([*blockers[:1], *scripts, *blockers[1:]]))

@@ -109,10 +109,11 @@ def merge_identical_lanes(
     rows: Mapping[str, list[LaneInterval]],
     marks: Iterable[MarkedEvent],
     applications: Mapping[str, Sequence[Application]],
-) -> tuple[dict[str, list[LaneInterval]], list[MarkedEvent]]:
+) -> tuple[dict[str, list[LaneInterval]], list[MarkedEvent], dict[str, str]]:
     """Merge the lanes of an application's instances that have the same history.
 
-    Of simultaneous identical marks on merged lanes, only the first is kept.
+    Of simultaneous identical marks on merged lanes, only the first is kept. Returns the rows, the
+    marks, and the new name of each merged lane.
     """
     marks = [*marks]
     labels = {lane: {mark.label for mark in marks if mark.lane == lane} for lane in rows}
@@ -130,7 +131,7 @@ def merge_identical_lanes(
         merged_lane = merged_names.get(lane, lane)
         merged.setdefault(merged_lane, [row._replace(lane=merged_lane) for row in lane_rows])
 
-    return merged, _merge_marks(marks, merged_names)
+    return merged, _merge_marks(marks, merged_names), merged_names
 
 
 def _merge_marks(

@@ -9,21 +9,18 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from typing import TYPE_CHECKING
 
-from sengu.experiments.results.metrics import LONG_SPLIT_BRAIN_S
 from sengu.experiments.simulation.timeline.collector import Collector
 from sengu.experiments.simulation.timeline.lanes import CLASS_LANE, SPLIT_BRAIN_LANE
 from sengu.experiments.simulation.timeline.marks import LaneMap, MarkedEvent, collect_marks
 from sengu.experiments.simulation.timeline.named_lanes import find_named_lanes
 from sengu.experiments.simulation.timeline.selection import (
     clip_rows,
+    is_eventful,
     merge_identical_lanes,
     select_rows,
 )
-from sengu.experiments.simulation.trials.causes import CauseRecorder
-from sengu.experiments.simulation.trials.harm import harm_of
 from sengu.experiments.simulation.trials.still_failing import describe_failures
 from sengu.experiments.simulation.trials.trial import Trial, TrialConfig, run_trial
-from sengu.models.base.stores.cause import Factor
 from sengu.sim.clock import NS_PER_S, to_seconds
 
 if TYPE_CHECKING:
@@ -34,7 +31,7 @@ if TYPE_CHECKING:
 class Timeline:
     """The lanes and marks of an incident. ``origin_s`` is the time shown as 0.
 
-    ``named`` are the lanes of the programs that the causes of its harm name.
+    ``named`` are the lanes of the programs that blocked users, and of scripts, by priority.
     """
 
     intervals: pd.DataFrame
@@ -51,11 +48,8 @@ def record_timeline(config: TrialConfig) -> tuple[Trial, Timeline]:
     is still failing.
     """
     collectors: list[Collector] = []
-    recorders: list[CauseRecorder] = []
     trial = run_trial(
-        config,
-        lambda trial: collectors.append(Collector(trial.world)),
-        lambda trial: recorders.append(CauseRecorder(trial)),
+        config, lambda trial: collectors.append(Collector(trial.world, trial.recorder.outage))
     )
     (collector,) = collectors
     collector.close()
@@ -66,8 +60,7 @@ def record_timeline(config: TrialConfig) -> tuple[Trial, Timeline]:
     if last_marks or trial.world.service.availability_class == "split-brain":
         end_ns = trial.end_ns
 
-    causes = _list_causes(trial, recorders[0]) if config.faults else []
-    timeline = build_timeline(collector, start_ns, end_ns, trial.start_ns, last_marks, causes)
+    timeline = build_timeline(collector, start_ns, end_ns, trial.start_ns, last_marks)
     return trial, timeline
 
 
@@ -82,21 +75,6 @@ def _find_eventful_span(trial: Trial, collector: Collector) -> tuple[int, int]:
     start_ns = max(trial.start_ns, trial.fault_ns - after_ns // 20)
     end_ns = min(trial.end_ns, trial.fault_ns + round(1.06 * after_ns))
     return start_ns, end_ns
-
-
-def _list_causes(trial: Trial, recorder: CauseRecorder) -> list[Factor]:
-    """Return the causes of the outage and of a harmful split brain, each with its data store."""
-    causes = recorder.causes(trial)
-    factors: list[Factor] = []
-    if outage := causes.get("outage"):
-        store = min(recorder.blocking_stores, default="")
-        factors += outage.factors or [Factor(store, outage)]
-
-    if split := causes.get("split brain"):
-        longest = max(harm_of(trial), key=lambda harm: harm.two_masters_s)
-        if longest.two_masters_s > LONG_SPLIT_BRAIN_S or longest.lost >= 1:
-            factors += split.factors or [Factor(longest.store, split)]
-    return factors
 
 
 def _build_final_marks(collector: Collector, start_ns: int) -> list[MarkedEvent]:
@@ -131,7 +109,6 @@ def build_timeline(
     end_ns: int,
     origin_ns: int,
     more_marks: Sequence[MarkedEvent] = (),
-    causes: Sequence[Factor] = (),
 ) -> Timeline:
     """Build the timeline between two simulated times from a closed collector."""
     import pandas as pd
@@ -139,10 +116,15 @@ def build_timeline(
     world = collector.world
     records = [record for record in world.trace.records if start_ns <= record.time_ns <= end_ns]
     all_rows = clip_rows(collector, start_ns, end_ns)
-    own_marks = [*collect_marks(records, collector.lanes, LaneMap.from_world(world)), *more_marks]
-    all_rows, marks = merge_identical_lanes(all_rows, own_marks, world.applications)
+    blocked_ns = collector.blockers.measure(start_ns, end_ns) if collector.blockers else {}
+    places = LaneMap.from_world(world, [suspect.host for suspect in blocked_ns])
+    own_marks = [*collect_marks(records, collector.lanes, places), *more_marks]
 
-    named = find_named_lanes(world, causes, all_rows, marks)
+    eventful = {lane: is_eventful(bars) for lane, bars in all_rows.items() if bars}
+    named = find_named_lanes(world, blocked_ns, eventful, own_marks)
+    all_rows, marks, new_names = merge_identical_lanes(all_rows, own_marks, world.applications)
+    named = [new_names.get(lane, lane) for lane in named]
+
     required = {mark.lane for mark in marks}.union(named)
     rows = select_rows(all_rows, collector.groups, required)
     lanes = {row.lane for row in rows}
