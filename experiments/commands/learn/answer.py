@@ -61,7 +61,7 @@ _FALLBACK_PROFILE: Final = "evidence-2026"
 _MAX_SHOWN_ROWS: Final = 20
 """Heuristic: more unclassified rows would bury the profile in a notebook."""
 
-_OPTION: Final = re.compile(r"(?<= )--(cause|column|since|until)\b(?: (?='))?")
+_OPTION: Final = re.compile(r"(?<= )--(cause|column|count|design|since|until)\b(?: (?='))?")
 """An option that the summary suggests."""
 
 

@@ -47,11 +47,13 @@ class FaultEffect:
         targets: the number of targets.
         by_duration: the trials, by the duration of the fault in seconds.
         by_place: trials of the longest fault on a whole site, by lower-case host and site name.
+        data_places: those of the names that have a data server, which may become the master.
     """
 
     targets: int
     by_duration: Mapping[float, Sequence[Consequences]]
     by_place: Mapping[str, Sequence[Consequences]] = field(default_factory=dict)
+    data_places: frozenset[str] = frozenset()
 
     def expected_outages(self, lasts: Distribution | None, min_outage_s: float) -> float:
         """Return the expected number of outages if the fault occurs once on each target.
@@ -85,6 +87,14 @@ class FaultEffect:
         tolerated = 0 if places else (len(outages) - 1) // 2
         fails_over = recovered_s and len(outages) - len(recovered_s) <= tolerated
         return max(recovered_s) if fails_over else None
+
+    def is_harmless_at(self, record: str) -> bool:
+        """Return whether ``record`` names only places where this fault never affects users."""
+        places = [place for place in self.by_place if _mentions(record.lower(), place)]
+        if self.data_places.intersection(places):
+            return False
+        trials = [trial for place in places for trial in self.by_place[place]]
+        return bool(trials) and not any(trial.unserved_s for trial in trials)
 
     def lasts_until_repair(self, length_s: float) -> bool:
         """Return whether most outages last as long as the fault."""
@@ -160,10 +170,19 @@ def measure_effects(
                 for length, injections in lengths.items()
             },
             _group_by_place(design, worst[cause], outcomes),
+            frozenset(_list_data_places(design)),
         )
         for cause, lengths in by_duration.items()
         if all(lengths.values())
     }
+
+
+def _list_data_places(design: DesignSpec) -> Iterator[str]:
+    """Yield the lower-case names, aliases and sites of the hosts that have a data server."""
+    for program in design.programs():
+        if program.system.stores_data:
+            host = design.hosts[program.host]
+            yield from (place.lower() for place in (program.host, *host.also, host.site))
 
 
 def _group_by_place(

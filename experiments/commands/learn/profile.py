@@ -6,6 +6,7 @@ outages that users noticed, so the underlying fault rates depend on the design.
 
 from __future__ import annotations
 
+import warnings
 from collections import Counter, defaultdict
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
@@ -38,6 +39,7 @@ from sengu.experiments.spec.phrases import capitalise_first
 from sengu.experiments.spec.profile import FaultSpec, ProfileSpec
 from sengu.models.base.files.errors import SpecError
 from sengu.models.base.local_shell import quote
+from sengu.models.base.spec.remarks import user_stacklevel
 
 _MIN_OUTAGE_S: Final = 30.0
 """Simulated outages shorter than this are ignored, as nobody would have recorded them.
@@ -47,6 +49,9 @@ The threshold is lowered to half the shortest recorded outage if that is less.
 
 _FAILED_FAILOVER_FACTOR: Final = 2.0
 """An outage longer than this multiple of the failover time, plus 60 s, is a failed failover."""
+
+_MIN_UNNOTICED: Final = 2
+"""Heuristic: one harmless fault in the records may have met another fault; this many have not."""
 
 Effects = Callable[[Mapping[str, FaultSpec]], Mapping[str, FaultEffect]]
 YearlyCounter = Callable[[ProfileSpec, float], Mapping[str, FaultCount]]
@@ -287,7 +292,25 @@ def _calibrate_to_design(
     ]
     observed = {cause: len(group) for cause, group in recorded.known.items()}
     summary += _describe_unexplained(recorded, expected, context.design)
-    summary += _describe_missed_failovers(recorded, effects, context.design)
+    summary.append(
+        "Assumed: users noticed every recorded outage. If the records list every fault, "
+        "use --count instead of --design."
+    )
+
+    unnoticed = _list_unnoticed(recorded, effects)
+    if len(unnoticed) >= _MIN_UNNOTICED:
+        summary.append(
+            f"That looks false: {len(unnoticed)} records are of {quote_examples(unnoticed)}, "
+            f"where such a fault causes no outage in {context.design}."
+        )
+        warnings.warn(
+            "the records include faults that users would not notice, so the rates are too high; "
+            "give the count of hosts instead of the design",
+            stacklevel=user_stacklevel(),
+        )
+    else:
+        summary += _describe_missed_failovers(recorded, effects, context.design)
+
     scale = apportion_unclassified(observed, expected, len(recorded.unclassified))
     lasts = {
         cause: estimate_duration(causes.faults[cause], outages, effects.get(cause))
@@ -325,6 +348,17 @@ def _calibrate_to_design(
         if initial.get(cause) and count.differs_from(initial[cause] / effects[cause].targets)
     }
     return summary, dict(estimate_rates(initial | corrected))
+
+
+def _list_unnoticed(recorded: _ClassifiedOutages, effects: Mapping[str, FaultEffect]) -> list[str]:
+    """Return the place of each recorded fault that would not affect the design's users."""
+    places = []
+    for cause, outages in recorded.known.items():
+        for outage in outages:
+            place = outage.where or outage.what
+            if cause in effects and effects[cause].is_harmless_at(place):
+                places.append(place)
+    return places
 
 
 def _describe_missed_failovers(
@@ -384,7 +418,7 @@ def _estimate_without_design(
             0,
             0,
             f"unknown cause of an outage ({quote_examples([outage.what])}); "
-            "add --design my-design.yaml to find which faults cause outages, "
+            "add --design my-design.yaml if users noticed every recorded outage, "
             "or --cause WORDS=CAUSE",
         )
     for cause, outages in recorded.known.items():
@@ -414,7 +448,8 @@ def _count_targets(fault: FaultSpec, outages: Sequence[Outage], context: Learnin
             0,
             0,
             f"the rate of {quote_examples([outages[0].what])} depends on how many {group} you "
-            f"have; add --design my-design.yaml, or --count {group}=3",
+            "have; add --design my-design.yaml if users noticed every recorded outage, "
+            f"or --count {group}=3 if the records list every fault",
         )
     return count
 

@@ -52,7 +52,8 @@ def learn(
         files: exports of pagers and status pages, spreadsheets saved as CSV, a range query of
             ``up`` from Prometheus as JSON, or the output of ``last -x`` or
             ``journalctl --list-boots``. In Python, also a DataFrame.
-        design: the design that had these outages. Rates are calibrated to match the outage count.
+        design: the design that had these outages. It assumes that users noticed every row, and adds
+            the faults that they would not have noticed. For a log of every fault, use ``--count``.
         profile: the base profile, which supplies the values for which you have no records.
         since: the start of the observation period. Default: inferred from the records.
         until: the end of the observation period.
@@ -62,7 +63,7 @@ def learn(
             what, where.
         cause: map keywords in a record to a fault of the profile, such as
             ``'core switch=zone-network'``. Mapping them to ``none`` excludes the outage.
-        count: without a design, the size of your system, such as ``hosts=12`` or ``sites=3``.
+        count: for a log of every fault, the size of your system: ``hosts=12`` or ``sites=3``.
         seed: the same seed gives the same numbers.
         workers: worker processes; 0 means one for each CPU.
 

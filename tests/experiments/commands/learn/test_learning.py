@@ -397,3 +397,27 @@ def test_downtime_during_a_split_brain_is_part_of_an_outage(both_s: float) -> No
     assert FaultEffect(1, {300.0: [waited]}).expected_outages(None, 30) == 1
     assert FaultEffect(1, {300.0: [waited]}).lasts_until_repair(300.0)
     assert FaultEffect(1, {300.0: [recovered]}).find_failover_time_s("") == 304.0
+
+
+def test_a_log_of_every_crash_is_recognised() -> None:
+    """If this fails, crashes that nobody noticed would silently multiply the rate."""
+    design = sengu.parse_design(
+        "hosts: [a, b, ops]\nredis: {shop: [a, b]}\nsentinel: {shop: {processes: [a, b, ops]}}\n"
+        "applications: {web: [a, b]}\n"
+    )
+    settings = TrialSettings(design.spec, 0, 1, lambda total: lambda finished: None)
+    effects = measure_effects(settings, {"host-crash": EVIDENCE.faults["host-crash"]})
+
+    def describe(*hosts: str) -> str:
+        outages = [
+            Outage(datetime(2025, month, 1), datetime(2025, month, 1, 1), "host crash", host)
+            for month, host in enumerate(hosts, start=1)
+        ]
+        return estimate_profile([Records(tuple(outages))], _context(effects)).description
+
+    # The replica may have been the master at the time.
+    plausible = describe("a", "b", "b", "ops")
+    assert "users noticed every" in plausible and "--count" in plausible
+    with pytest.warns(UserWarning, match="users would not notice"):
+        refuted = describe("a", "ops", "ops")
+    assert "2 records are of 'ops'" in refuted and "did not work" not in refuted
