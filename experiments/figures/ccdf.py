@@ -49,6 +49,9 @@ _LOG_FROM_RUNS = 500
 _P95_FROM_RUNS = 20
 """The minimum number of runs for a p95, which one run in twenty exceeds."""
 
+_VISIBLE_FACTOR = 1.25
+"""Heuristic: two medians that differ by this factor are visibly apart on the logarithmic axis."""
+
 
 class Percentile(NamedTuple):
     """A marked percentile: its matplotlib ``marker``, and the same shape as a text ``symbol``."""
@@ -356,6 +359,13 @@ def _compose_title(
     description = f"Downtime in good and bad {period}s"
     if not most:
         return description
+
+    if (quoted[best].high or least) >= (quoted[worst].low or most):
+        # The designs tie in a bad year, but may differ in a typical one.
+        medians = [quantile(minutes, 0.5).estimate for minutes in downtime.minutes.values()]
+        span = unit.range(min(medians), max(medians))
+        if max(medians) > _VISIBLE_FACTOR * min(medians):
+            return choose_title(f"Downtime in the median {period} ranges from {span}", description)
 
     claim = f"{subject} more than {unit.text(most)} of downtime"
     if unit.text(least) == unit.text(most):

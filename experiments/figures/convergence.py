@@ -360,8 +360,8 @@ def convergence_title(table: pd.DataFrame, period: str = "year") -> str:
     owner = f" of {least_certain}" if len(final) > 1 else ""
     return choose_title(
         f"{subject}{owner} may be up to {percent} higher",
-        f"{subject} may be up to {percent} higher",
-        f"{after}, a true mean may be up to {percent} higher",
+        f"The true mean{owner} may be up to {percent} higher",
+        f"{after}, the least certain mean may be up to {percent} higher",
     )
 
 

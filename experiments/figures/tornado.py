@@ -95,14 +95,17 @@ def plot_tornado(
         ax.set_ylim(len(top_rows) - 0.4, -0.6)
         ax.tick_params(axis="y", length=0, labelsize=em(ax))
         ax.spines["left"].set_visible(False)
-        ax.set(ylabel=unit.heading, xticks=[])
-        ax.spines["bottom"].set_visible(False)
+        ax.set_xlabel(unit.heading)
+        for row in range(0, len(top_rows), 2):  # Bands lead from each name to its bars.
+            ax.axhspan(row - 0.5, row + 0.5, color=BASELINE, alpha=0.12, linewidth=0, zorder=0)
 
         set_heading(ax, tornado_title(table, unit), sample.condition)
         set_footnote(ax, f"{_compose_footnote(table)} {sample.size}".strip())
         if grow:
             ensure_height(ax, ROW_EMS * len(top_rows))
         _make_room_for_labels(ax)
+        unit.set_ticks(ax.xaxis)
+        unit.label_ticks(ax.xaxis, [x * unit.amounts.factor for x in ax.get_xticks() if x >= 0])
     return ax
 
 

@@ -386,7 +386,8 @@ class Tuning(Rows):
         values = f"{kind} values: {describe_values(self.time_outs, self.best)}."
 
         axes = make_target(ax, size, subtitle, footnote, title).axes()
-        plot_choices(self.choices, self._tried, axes, subtitle=values)
+        options = [timeout.paths[0][-1] for timeout in self.time_outs]
+        plot_choices(self.choices, self._tried, axes, subtitle=values, options=options)
         return to_picture(axes, advice)
 
     def parts(self) -> Iterable[Table | str]:

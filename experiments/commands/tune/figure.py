@@ -3,12 +3,13 @@
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
+from itertools import compress
 from typing import TYPE_CHECKING, Final
 
 from sengu.experiments.commands.tune.choices import BEST, CURRENT
 from sengu.experiments.commands.tune.measuring import Measured
 from sengu.experiments.commands.tune.wording import lasts_until_repair
-from sengu.experiments.figures.labels import apply_layout, set_footnote, set_heading
+from sengu.experiments.figures.labels import SECONDARY_TEXT, apply_layout, set_footnote, set_heading
 from sengu.experiments.figures.palette import GREEN, INK, MUTED, WHITE
 from sengu.experiments.figures.panel_unit import PanelUnit
 from sengu.experiments.figures.size import em
@@ -26,7 +27,12 @@ _MARGIN: Final = 0.12
 
 
 def plot_choices(
-    choices: Mapping[str, Measured], candidates: Sequence[Measured], ax: Axes, *, subtitle: str
+    choices: Mapping[str, Measured],
+    candidates: Sequence[Measured],
+    ax: Axes,
+    *,
+    subtitle: str,
+    options: Sequence[str],
 ) -> Axes:
     """Plot the trade-off between outage length and needless failovers, and return the axes.
 
@@ -35,9 +41,16 @@ def plot_choices(
         candidates: all other candidates, drawn as small dots.
         ax: the axes to draw on.
         subtitle: the values that the title is about.
+        options: the name of each timeout.
     """
     named = {candidate.values for candidate in choices.values()}
     others = [candidate for candidate in candidates if candidate.values not in named]
+    tried = [candidate.values for candidate in (*choices.values(), *others)]
+    varies = [len(set(column)) > 1 for column in zip(*tried, strict=True)]
+    footnote = "Lower left is better. Dots: rough estimates of other candidates."
+    if any(varies):
+        footnote += f" Grey labels: {' / '.join(compress(options, varies))}."
+
     with figure_style(em(ax)):
         ax.set_xscale("log")
         ax.plot(*_get_coordinates(others), ".", color=MUTED, markersize=0.6 * em(ax),
@@ -48,7 +61,7 @@ def plot_choices(
                     markersize=em(ax), markeredgecolor=edge, markeredgewidth=2.2,
                     gid=name)  # fmt: skip
         ax.margins(_MARGIN)
-        ax.set_ylim(bottom=-0.04 * ax.get_ylim()[1])
+        ax.set_ylim(bottom=-0.1 * ax.get_ylim()[1])
         shortest_s = min(choice.wait_s for choice in choices.values())
         unit = PanelUnit.fit(FAILOVER_OUTAGE, [shortest_s])
         ax.set_xlabel(unit.add_unit("Outage when the master's host dies"))
@@ -56,9 +69,10 @@ def plot_choices(
         unit.set_ticks(ax.xaxis)
         ax.grid(True)
         set_heading(ax, _compose_title(choices, unit), subtitle)
-        set_footnote(ax, "Lower left is better. Dots: rough estimates of other candidates.")
+        set_footnote(ax, footnote)
         apply_layout(ax)
         _label_points(ax, choices, unit)
+        _label_values(ax, [*choices.values(), *others], varies)
     return ax
 
 
@@ -111,3 +125,25 @@ def _label_points(ax: Axes, choices: Mapping[str, Measured], unit: PanelUnit) ->
             if box.y0 >= ax.bbox.y0 and not box.count_overlaps(taken):
                 break
         taken.append(box)
+
+
+def _label_values(ax: Axes, candidates: Sequence[Measured], varies: Sequence[bool]) -> None:
+    """Write below each point the timeouts that vary, wherever there is room."""
+    taken = [text.get_window_extent() for text in ax.texts]
+    for candidate in candidates:
+        label = ax.annotate(
+            " / ".join(compress(candidate.values, varies)),
+            (candidate.wait_s, candidate.mean_of("needless_failovers")),
+            (0, -0.7 * em(ax)),
+            textcoords="offset points",
+            ha="center",
+            va="top",
+            fontsize="small",
+            color=SECONDARY_TEXT,
+            in_layout=False,
+        )
+        box = label.get_window_extent()
+        if box.count_overlaps(taken) or box.x0 < ax.bbox.x0 or box.x1 > ax.bbox.x1:
+            label.remove()
+        else:
+            taken.append(box)

@@ -14,3 +14,13 @@ def test_tiny_values_and_differences_are_not_shown() -> None:
     figure = Figure()
     assert plot_exceedance(sample, figure.add_subplot()).get_xlim()[0] > 0.01
     assert read_title(figure) == "1 year in 20 has more than 16 min of downtime"
+
+
+def test_a_tie_in_bad_years_is_titled_with_the_medians() -> None:
+    """If this fails, the title quotes the one point at which two curves cross."""
+    steady = np.linspace(80.0, 120.0, 101)
+    erratic = np.linspace(0.0, 124.0, 101)
+    figure = Figure()
+    ax = figure.add_subplot()
+    plot_exceedance(DowntimeSample({"a": steady, "b": erratic}, "year", 525_960.0), ax)
+    assert read_title(figure) == "Downtime in the median year ranges from 62 to 100 min"
