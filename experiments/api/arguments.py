@@ -21,6 +21,7 @@ from sengu.models.base.aliases import ARGUMENT_ALIASES
 from sengu.models.base.errors import SenguError
 from sengu.models.base.files.errors import SpecError
 from sengu.models.base.spec.quantities import format_value, printable
+from sengu.models.base.tracebacks import shorten_refusals
 from sengu.sim.clock import YEAR_NS, format_duration, parse_duration
 from sengu.sim.process_lock import PROCESS_LOCK
 
@@ -34,6 +35,7 @@ LONGEST_NS = 100 * YEAR_NS
 _PYTHON_FOR: Final = {
     "--force": "force=True",
     "--design A --design B": "designs=['A', 'B']",
+    "--design my-design.yaml": "design=",
     "--set ": "",
     "--script FILE.py, or scripts= in Python": "scripts='FILE.py'",
     "`sengu incidents`": "`results.incidents()`",
@@ -226,7 +228,7 @@ def expose_to_python(call: Callable[P, T]) -> Callable[P, T]:
             if old_name in kwargs and name not in kwargs:
                 kwargs[name] = kwargs.pop(old_name)
         try:
-            with PROCESS_LOCK, share_workers():
+            with PROCESS_LOCK, share_workers(), shorten_refusals():
                 return call(*args, **kwargs)
         except KeyboardInterrupt as interruption:
             # Drop sengu's internal frames, which would bury the note about saved results.
@@ -259,4 +261,5 @@ def _reword_for_python(message: str) -> str:
 def _rename_options(message: str) -> str:
     for shell, python in _PYTHON_FOR.items():
         message = message.replace(shell, python)
+    message = re.sub(r"--count ([\w-]+)=(\d+)", r'count={"\1": \2}', message)
     return re.sub(r"(?<![\w/-])--([a-z-]+)", lambda match: match[1].replace("-", "_"), message)

@@ -34,11 +34,13 @@ from sengu.experiments.spec.shipped import Kind, shipped
 from sengu.models.assembly.design.design import DesignSpec
 from sengu.models.base import local_shell
 from sengu.models.base.aliases import unlisted
+from sengu.models.base.attribute_hints import hint_attributes
 from sengu.models.base.files.contents import is_stream
 from sengu.models.base.files.errors import SpecError
 from sengu.models.base.spec.base import StrictModel
 from sengu.models.base.spec.quantities import printable
 from sengu.models.base.spec.remarks import user_stacklevel
+from sengu.models.base.tracebacks import shorten_refusals
 from sengu.models.script.code import Code, code_warnings, use_code
 from sengu.sim.distributions import distribution_from_mapping, distribution_to_text
 from sengu.sim.process_lock import Exclusive, exclusive
@@ -53,6 +55,17 @@ M = TypeVar("M", bound=StrictModel)
 
 _MAX_CHANGES_LENGTH: Final = 80
 """Heuristic: a caption only counts the changes if their list has more characters."""
+
+_VALUE_HINTS: Final = {
+    "get to_dict items keys": "spec has the values as attributes, and yaml shows them all",
+    "update replace copy": "set(path, value) returns a changed copy",
+    "save to_yaml dump": "yaml is the text of its file",
+}
+_DESIGN_HINTS: Final = {"plot draw show": "figure() draws the design"}
+_PROFILE_HINTS: Final = {
+    "frame df to_frame faults": "spec.faults has each fault, and Jupyter displays them as a table",
+    "short_yaml": "yaml has every setting, with the changes; text is the file as it was read",
+}
 
 
 @unlisted("error_at", "kind", "model", "of", "whole", "word", "written")
@@ -191,6 +204,7 @@ class Loaded(Exclusive, Generic[M]):
 
 
 @unlisted("deployment", "draft_arguments", "remarks", "require_service")
+@hint_attributes("designs", _VALUE_HINTS | _DESIGN_HINTS)
 class Design(Loaded[DesignSpec]):
     """A design: hosts, the programs on them, and their settings.
 
@@ -400,6 +414,7 @@ def _append_changes(title: str, overrides: Sequence[str]) -> str:
     return f"{title}, with {listed}" if changes else title
 
 
+@hint_attributes("profiles", _VALUE_HINTS | _PROFILE_HINTS)
 class Profile(Loaded[ProfileSpec]):
     """A failure profile: fault rates, repair times and on-call staff. See :class:`Loaded`."""
 
@@ -443,10 +458,19 @@ def design(
 
     ``scripts`` supplies the code of the scripts named in the design: functions with those names,
     or paths of files that define them. Functions are copied as source text, so they must do their
-    own imports and can refer only to each other.
+    own imports and can refer only to each other. Warns if no host runs any of that code.
     """
-    with use_code(load_scripts(scripts)):
+    codes = load_scripts(scripts)
+    with use_code(codes), shorten_refusals():
         loaded = Design.of(source)
+
+    if codes and not any(script.code in codes for script in loaded.spec.scripts.values()):
+        function = next((name for code in codes for name in code.functions), "NAME")
+        example = json.dumps({function: next(iter(loaded.spec.hosts))}, ensure_ascii=False)
+        warnings.warn(
+            f'no host runs the code in scripts=; add "scripts": {example} to the design',
+            stacklevel=user_stacklevel(),
+        )
     return loaded if name is None else loaded.named(name)
 
 
@@ -474,7 +498,8 @@ def profile(source: str | Path | Mapping[str, Any] | Profile, name: str | None =
     Timedeltas. ``name`` is the profile's name in tables. Raises SpecError if the profile does not
     exist or is invalid, and ValueError for a SciPy distribution that sengu cannot represent.
     """
-    loaded = Profile.of(source)
+    with shorten_refusals():
+        loaded = Profile.of(source)
     return loaded if name is None else loaded.named(name)
 
 

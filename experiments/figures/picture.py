@@ -26,6 +26,7 @@ from sengu.experiments.figures.size import (
     parse_size,
 )
 from sengu.experiments.figures.style import figure_style
+from sengu.models.base.attribute_hints import hint_attributes
 from sengu.models.base.errors import SenguError
 from sengu.models.base.spec.remarks import user_stacklevel
 from sengu.sim.process_lock import Exclusive
@@ -164,6 +165,16 @@ def make_target(
     return PlotTarget(parsed_size, ax, captions)
 
 
+@hint_attributes(
+    "pictures",
+    {
+        "savefig write_image": "save('slide.png') saves it; figure.savefig takes options like dpi",
+        "ax axes gca get_axes": "figure.axes has the matplotlib axes",
+        "fig get_figure tight_layout": "figure is the matplotlib figure",
+        "title set_title suptitle": "pass title= to the call that draws it",
+        "show plot": "Jupyter displays it as a cell's last line; save('slide.png') writes a file",
+    },
+)
 class Picture(Exclusive):
     """A figure that can be displayed, saved or modified.
 

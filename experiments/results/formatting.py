@@ -102,18 +102,20 @@ def format_clock(seconds: float) -> str:
     return f"{sign}{hours}:{minutes:02d}:{whole_s:02d}{fraction}"
 
 
-def format_percent(share: float) -> str:
+def format_percent(share: float, digits: int = 2) -> str:
     """Format a share as a percentage, with more digits near 100 %: ``7.5 %``, ``99.95 %``."""
     if 0.99 < share < 1:
-        decimals = min(12, math.ceil(-math.log10(1 - share)) - 1)
+        decimals = min(12, math.ceil(-math.log10(1 - share)) + digits - 3)
 
         # Rounding must not add a nine: 99.9895 % misses an SLO of 99.99 %.
         percent = round(100 * share, 12)
-        next_nines = round(100 - 10.0 ** (1 - decimals), 12)
+        next_nines = round(100 - 10.0 ** (digits - 1 - decimals), 12)
         if percent < next_nines <= round(percent, decimals):
             share = (next_nines - 10.0**-decimals) / 100
         return f"{100 * share:.{decimals}f}".rstrip("0").rstrip(".") + " %"
-    return f"{short_number(100 * share)} %"
+    if 0.985 <= share < 0.99 and digits <= 3:
+        return f"{min(100 * share, 98.9):.1f} %"
+    return f"{short_number(100 * share, digits)} %"
 
 
 def format_availability(share: float) -> str:

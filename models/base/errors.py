@@ -30,3 +30,11 @@ class SenguError(Exception):
 
     exit_code: int = 2
     has_location: ClassVar[bool] = False
+
+    def _render_traceback_(self) -> list[str]:
+        """Return what Jupyter shows; sengu's frames only if the input is not at fault."""
+        from traceback import format_exception
+
+        from sengu.models.base.tracebacks import render_briefly
+
+        return render_briefly(self) if self.exit_code == 2 else ["".join(format_exception(self))]

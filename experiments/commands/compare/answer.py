@@ -19,7 +19,7 @@ from sengu.experiments.commands.compare.survival import Resilience, describe_sur
 from sengu.experiments.figures.plot_options import join_metrics
 from sengu.experiments.figures.stored_study import count_hosts
 from sengu.experiments.fmea.source_table import format_study_sources
-from sengu.experiments.results.metrics import DOWNTIME, HARM, SPLIT_BRAIN_RISK, Metric
+from sengu.experiments.results.metrics import DOWNTIME, HARM, SPLIT_BRAIN_RISK
 from sengu.experiments.results.summary_table import replace_infinities
 from sengu.experiments.spec.phrases import join_words
 from sengu.experiments.study.analysis.assumed_rates import (
@@ -45,6 +45,7 @@ from sengu.experiments.study.plan import StudyPoint
 from sengu.experiments.study.result import StudyResult
 from sengu.experiments.study.stored_years import read_provenance
 from sengu.models.base.aliases import unlisted
+from sengu.models.base.attribute_hints import hint_attributes
 
 if TYPE_CHECKING:
     import pandas as pd
@@ -88,6 +89,13 @@ def _delegate_kinds(draw: Callable[..., Picture]) -> Callable[..., Picture]:
 
 
 @unlisted("of", "ranges", "rates", "said")
+@hint_attributes(
+    "comparisons",
+    {
+        "plot draw chart": "figure('nines') draws the designs, and figure() their differences",
+        "df data to_frame dataframe to_pandas to_csv": "by_design has a row for each design",
+    },
+)
 class Comparison(AnnualResults):
     """Designs ranked by downtime, split brain and lost writes, by paired differences.
 

@@ -49,6 +49,7 @@ from sengu.experiments.spec.catalogue import split_overrides
 from sengu.experiments.spec.phrases import pluralise
 from sengu.experiments.study.worker_map import worker_map
 from sengu.models.base.aliases import aliases
+from sengu.models.base.attribute_hints import hint_attributes
 from sengu.sim.clock import NS_PER_S, format_duration
 
 if TYPE_CHECKING:
@@ -133,6 +134,15 @@ def _run_batch(configs: Iterable[tuple[int, TrialConfig]]) -> dict[int, Mileston
 
 
 @aliases(timeline="figure")
+@hint_attributes(
+    "trials",
+    {
+        "plot draw chart timeline": "figure() draws the timeline of a trial",
+        "events log history": "trace() has the events of a trial, and milestones the main times",
+        "df data to_frame dataframe to_pandas to_csv": "frame has a row for each trial",
+        "save savefig": "figure().save('timeline.png') saves a timeline",
+    },
+)
 class Trials(Answer):
     """Repeated trials of a design, each with the same injected faults.
 

@@ -6,7 +6,7 @@ import warnings
 from collections.abc import Iterable, Mapping, Sequence
 from functools import cached_property, partial
 from pathlib import Path
-from typing import TYPE_CHECKING, Any, Final, NoReturn, Union
+from typing import TYPE_CHECKING, Any, Final, Union
 
 from sengu.experiments.api.annual_results import AnnualResults
 from sengu.experiments.api.answer import ExitStatus
@@ -78,6 +78,7 @@ from sengu.experiments.study.execution import Execution
 from sengu.experiments.study.result import StudyResult
 from sengu.experiments.study.stored_years import StoredYears, read_provenance
 from sengu.models.base.aliases import aliases
+from sengu.models.base.attribute_hints import hint_attributes
 from sengu.models.base.local_shell import quote
 from sengu.models.base.spec.remarks import user_stacklevel
 from sengu.sim.clock import NS_PER_S
@@ -96,17 +97,20 @@ IncidentLike = Union[str, int, Mapping[str, Any], "pd.Series[Any]", "pd.DataFram
 """A reference to an incident: its id, its rank among the worst, or its row."""
 
 _ATTRIBUTE_HINTS: Final = {
-    "plot draw chart hist": ": figure('ccdf') draws a figure; help(results.figure) lists others",
+    "plot draw chart hist": "figure('ccdf') draws a figure; help(results.figure) lists others",
     "df data to_frame dataframe to_pandas to_csv to_excel to_parquet": (
-        ": frame has a row for each design, as in results.frame.to_csv('designs.csv')"
+        "frame has a row for each design, as in results.frame.to_csv('designs.csv')"
     ),
-    "runs causes stages": ": tables.runs, tables.causes and others are data frames",
-    "save": ": out='results' saves a study; figure('ccdf').save('ccdf.png') saves a figure",
+    "runs causes stages": "tables.runs, tables.causes and others are data frames",
+    "conf_int ci": "frame has each 95 % CI, in the columns that end in _low and _high",
+    "differences": "compare().differences has the paired differences",
+    "save": "out='results' saves a study; figure('ccdf').save('ccdf.png') saves a figure",
 }
 """Hints for attribute names that users know from other libraries."""
 
 
 @aliases(promise="check_slo", promised="slo_results")
+@hint_attributes("results", _ATTRIBUTE_HINTS)
 class Results(AnnualResults):
     """The results of a study.
 
@@ -159,17 +163,6 @@ class Results(AnnualResults):
     def failed(self) -> int:
         """The number of failed runs. They appear in ``tables.runs`` and are otherwise ignored."""
         return self._simulate_years().failed
-
-    if not TYPE_CHECKING:
-
-        def __getattr__(self, name: str) -> NoReturn:
-            """Raise AttributeError, with a hint if another library uses this name."""
-            hint = ""
-            for names, text in _ATTRIBUTE_HINTS.items():
-                if name in names.split():
-                    hint = text
-                    break
-            raise AttributeError(f"results have no '{name}'{hint}", name=name, obj=self)
 
     def _list_points(self) -> list[DesignSummary]:
         return list(self._sweep.summaries) if self._is_sweep else self._stored.estimates.summaries
@@ -467,7 +460,8 @@ class Results(AnnualResults):
             designs, profile: the names of those to draw; by default all.
             by: for waterfall, "stage" or "cause". For curve, the parameter on the x-axis.
             metric: downtime, split-brain, writes-lost, ... for nines, waterfall, curve, heat,
-                paired and convergence. A list gives a curve two panels, and nines up to four;
+                paired, convergence and pareto, which draws it against downtime.
+                A list gives a curve two panels, and nines up to four;
                 both take those of one data store: ["downtime", "split-brain-risk:cache"].
             incident: for timeline and names, as in :meth:`replay`; by default the worst.
             ax: existing matplotlib axes to draw on, as in seaborn; they are cleared first.

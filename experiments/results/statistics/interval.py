@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import math
 from dataclasses import dataclass, field, replace
+from functools import partial
 
 from sengu.experiments.results.formatting import (
     Formatter,
@@ -46,6 +47,9 @@ PROBABILITY = "probability"
 
 _TOO_WIDE_FACTOR = 100.0
 """An upper bound that is this many times the estimate is too wide to act on (a design choice)."""
+
+_MAX_DIGITS = 6
+"""The most significant digits that `str` uses (a design choice)."""
 
 _NEGLIGIBLE = 1e-4
 """A lower bound below this share of the upper bound is written as 0."""
@@ -252,9 +256,17 @@ class Interval:
         return format(self.estimate, spec) if spec else str(self)
 
     def __str__(self) -> str:
-        if self.unit == PROBABILITY:
-            return self.text(format_percent)
-        return self.text(unit=f" {self.unit}" if self.unit else "")
+        is_share = self.unit == PROBABILITY
+        unit = f" {self.unit}" if self.unit and not is_share else ""
+        bounds = [bound for bound in (self.low, self.high) if bound is not None]
+        bounds = [bound for bound in bounds if not math.isclose(bound, self.estimate)]
+
+        # Add digits until the bounds differ from the estimate.
+        for digits in range(2, _MAX_DIGITS + 1):
+            number = partial(format_percent if is_share else short_number, digits=digits)
+            if number(self.estimate) not in map(number, bounds):
+                break
+        return self.text(number, unit)
 
     def __repr__(self) -> str:
         return f"<Interval {self}>"

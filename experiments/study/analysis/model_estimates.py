@@ -145,8 +145,11 @@ class ModelEstimates(AnnualEstimates):
     def sample_downtime(self, point: Point) -> Floats:
         years = self.totals[point].distribution
         assert years is not None
-        levels = (np.arange(_QUANTILES) + 0.5) / _QUANTILES
-        return np.quantile(years.totals(), levels) / DOWNTIME.scale
+        # At these levels, the sample has the same percentiles as all drawn years. The last level
+        # stops short of the single worst year.
+        ranks = np.arange(1.0, _QUANTILES + 1).clip(max=_QUANTILES - 0.5)
+        sample = np.quantile(years.totals(), ranks / _QUANTILES, method="inverted_cdf")
+        return sample / DOWNTIME.scale
 
     def mean_with_error(self, point: Point, metric: Metric) -> tuple[float, float]:
         estimate = self.totals[point].estimate_of(_name_harm(metric))

@@ -1,0 +1,26 @@
+"""Hints for attribute names that users know from other libraries, such as ``savefig``."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Mapping
+from typing import Any, TypeVar
+
+C = TypeVar("C", bound=type)
+
+
+def hint_attributes(plural: str, hints: Mapping[str, str]) -> Callable[[C], C]:
+    """Add a hint to the AttributeError of a class. Each key has names, separated by spaces."""
+    by_name = {name: f": {hint}" for names, hint in hints.items() for name in names.split()}
+
+    def refuse(self: object, name: str) -> Any:
+        if hasattr(type(self), name):
+            # A property has raised AttributeError; do not hide its cause.
+            return object.__getattribute__(self, name)
+        message = f"{plural} have no '{name}'{by_name.get(name, '')}"
+        raise AttributeError(message, name=name, obj=self)
+
+    def decorate(cls: C) -> C:
+        setattr(cls, "__getattr__", refuse)  # noqa: B010
+        return cls
+
+    return decorate
