@@ -179,9 +179,8 @@ def test_a_comparison_writes_its_figure(profiles: list[str]) -> None:
     options = [f"--profile={name}" for name in profiles]
     words = ["compare", "alone.yaml", "_$slow$<1>.yaml", *options, "--workers", "1"]
     assert main([*words, "--figure", "both.svg"]) == 0
-    assert {"18 min more", "_$slow$<1>" + ", power" * (len(profiles) > 1)} <= {
-        *read_texts("both.svg")
-    }
+    expected = {"_$slow$<1>", "Downtime, minutes a year", "Split-brain risk, %"}
+    assert expected <= {*read_texts("both.svg")}
 
 
 @pytest.mark.parametrize(

@@ -80,7 +80,9 @@ def test_every_result_gives_the_same_estimates(sweep: Any) -> None:
     outage = ["failover_outage_s", "failover_outage_s_low", "failover_outage_s_high"]
     assert comparison.by_design.equals(sweep.frame.drop(columns=outage))
     assert comparison.frame["difference"].equals(comparison.frame["more_than_best"])
-    assert comparison.conclusion in " ".join(str(comparison).split())
+    (advice,) = comparison.recommendations.values()
+    for fact in (advice.headline, *advice.fields["Better"]):
+        assert fact in comparison.conclusion and fact in " ".join(str(comparison).split())
     design = sengu.design(DESIGN).set(TIMEOUT, "5s")
     alone: Any = sengu.run(design, PROFILE, workers=1)
     by_fault: Any = sengu.faults(design, profile=PROFILE, workers=1)
