@@ -95,7 +95,7 @@ def plot_tornado(
         ax.set_ylim(len(top_rows) - 0.4, -0.6)
         ax.tick_params(axis="y", length=0, labelsize=em(ax))
         ax.spines["left"].set_visible(False)
-        ax.set_xlabel(unit.heading)
+        ax.set_ylabel(unit.heading)
         for row in range(0, len(top_rows), 2):  # Bands lead from each name to its bars.
             ax.axhspan(row - 0.5, row + 0.5, color=BASELINE, alpha=0.12, linewidth=0, zorder=0)
 

@@ -226,7 +226,7 @@ def test_hosts_with_the_same_history_share_a_lane_if_there_are_many() -> None:
     """If this fails, a partition between two sites is drawn as nine identical lanes."""
     shown = picture("deck-full", "cut east-west at 60s for 45s")
     hosts = [lane for lane in shown.intervals["lane"].unique() if lane.startswith("host ")]
-    assert hosts == ["host b01"], "the host of the backend that callers cannot reach"
+    assert hosts == ["host b01"], "a host whose program blocks users"
 
 
 def test_a_planned_switchover_is_marked_on_its_server() -> None:
