@@ -35,6 +35,7 @@ _BESIDE: Final = (
     _Side(-0.55, 0.2, "right", "bottom"),
     _Side(-0.55, -0.2, "right", "top"),
     _Side(0.55, 0.7, "left", "bottom"),
+    _Side(0.55, -0.7, "left", "top"),
     _Side(0.0, 0.6, "center", "bottom"),
     _Side(0.0, -0.6, "center", "top"),
     _Side(1.2, 0.0, "left", "center"),
@@ -74,7 +75,7 @@ class LabelPlacer:
                 return
 
         # A value on a line or a pale bar is better than none.
-        for may_cross, side in product((False, True), _BESIDE):
+        for may_cross, side in product((False, True), self._list_value_places(line, point)):
             label = self._annotate(line, index, text, side, weight="bold")
             box = label.get_window_extent()
             if self._is_free(box, may_cross=may_cross):
@@ -84,6 +85,18 @@ class LabelPlacer:
                 self._values.append((text, point))
                 return
             label.remove()
+
+    def _list_value_places(self, line: Line2D, point: np.ndarray) -> list[_Side]:
+        """Return the places of a value; those that face the nearest other line come last."""
+        x, y = point
+        gaps_px = [other_y - y for other_y in self._list_other_heights(line, x)]
+        nearest_px = min(gaps_px, key=abs, default=0.0)
+        return sorted(_BESIDE, key=lambda side: side.up_ems * nearest_px > 0)
+
+    def _list_other_heights(self, line: Line2D, x: float) -> list[float]:
+        """Return the height of each other line at a horizontal position, in pixels."""
+        others = [_to_pixels(other) for other in self._curves if other is not line]
+        return [float(np.interp(x, other[:, 0], other[:, 1])) for other in others if len(other)]
 
     def label_lines(self, lines: Sequence[Line2D], texts: Sequence[str]) -> bool:
         """Write a label at each line if there is room for all of them; return whether there is."""
@@ -120,14 +133,8 @@ class LabelPlacer:
         """Return whether a label is clearly nearer to its own line than to any other."""
         x, y = _to_pixels(line)[index]
         middle = (box.y0 + box.y1) / 2
-        for other in self._curves:
-            points = _to_pixels(other)
-            if other is line or not len(points):
-                continue
-            other_y = np.interp(x, points[:, 0], points[:, 1])
-            if abs(other_y - middle) < abs(y - middle) + 1.5 * self._em_px:
-                return False
-        return True
+        least_px = abs(y - middle) + 1.5 * self._em_px
+        return all(abs(other - middle) >= least_px for other in self._list_other_heights(line, x))
 
     def _is_free(self, box: Bbox, *, may_cross: bool) -> bool:
         """Return whether a label fits here; with ``may_cross``, it may cover lines and bars."""
