@@ -170,21 +170,26 @@ class AnnualResults(Answer):
         )
         return next(iter(estimates.values())) if len(points) == len(estimates) == 1 else estimates
 
-    def _tabulate(self, requested: Sequence[Metric] = ()) -> pd.DataFrame:
+    def _tabulate(
+        self, requested: Sequence[Metric] = (), required: Sequence[Metric] = ()
+    ) -> pd.DataFrame:
         """Return a row for each design and profile; `sengu.Results.frame` describes it."""
         import pandas as pd
 
         points = self._list_points()
         names = {key: [getattr(point, key) for point in points] for key in ("design", "profile")}
-        rows = [_build_row(point.numbers, [*SWEPT, *requested]) for point in points]
+        rows = [_build_row(point.numbers, [*SWEPT, *requested], required) for point in points]
         numbers = pd.DataFrame(rows, dtype=float)
         return pd.DataFrame(names | _list_swept_columns(names["design"])).join(numbers)
 
 
 def _build_row(
-    numbers: Mapping[str, Interval], metrics: Sequence[Metric] = ()
+    numbers: Mapping[str, Interval], metrics: Sequence[Metric] = (), required: Sequence[Metric] = ()
 ) -> dict[str, float | None]:
-    """Return the standard columns, those of the metrics that they lack, and the other bounds."""
+    """Return the standard columns, those of the metrics that they lack, and the other bounds.
+
+    An optional metric that is ``required`` has its columns even without an estimate.
+    """
 
     def read(name: str, attribute: str = "estimate") -> float | None:
         return getattr(numbers.get(name), attribute, None)
@@ -196,8 +201,8 @@ def _build_row(
         ranged = f"{name}_with_unknown_rates"
         return read_bounds(f"{column}_rates", ranged) if ranged in numbers else {}
 
-    measured = {each.frame_column: each.number for each in _OPTIONAL if each.number in numbers}
-    others = _OTHER_COLUMNS | measured
+    measured = [each for each in _OPTIONAL if each.number in numbers or each in required]
+    others = _OTHER_COLUMNS | {each.frame_column: each.number for each in measured}
     requested = {_name_column(each): each.number for each in metrics if each.number in numbers}
 
     row: dict[str, float | None] = {}

@@ -1,4 +1,4 @@
-"""Curves of a sweep: one or two metrics against a parameter, with confidence intervals."""
+"""Curves of a sweep: up to three metrics against a parameter, with confidence intervals."""
 
 from __future__ import annotations
 
@@ -23,9 +23,14 @@ from sengu.experiments.figures.style import figure_style, harm_colour, series_st
 from sengu.experiments.figures.ticks import format_tick
 from sengu.experiments.results.estimate_text import is_unseen
 from sengu.experiments.results.statistics.interval import NONE_SEEN
-from sengu.experiments.spec.phrases import pluralise
+from sengu.experiments.spec.phrases import capitalise_first, pluralise
 from sengu.experiments.study.analysis.sweep.conclusion import describe_fatal_hosts
-from sengu.experiments.study.analysis.sweep.metrics import STILL_DOWN, to_display
+from sengu.experiments.study.analysis.sweep.metrics import (
+    FAILOVER_LIMIT,
+    STILL_DOWN,
+    name_briefly,
+    to_display,
+)
 
 if TYPE_CHECKING:
     from matplotlib.axes import Axes
@@ -100,7 +105,7 @@ def plot_curve(
     Args:
         record: the sweep.
         ax: the axes to draw on, which are also returned.
-        metrics: one or two. They stand side by side, or one above the other if that is too narrow.
+        metrics: up to three. They stand side by side, or stacked if that is too narrow.
         x_parameter: the parameter on the x-axis.
         text: the title and the labels.
 
@@ -126,6 +131,7 @@ def plot_curve(
             colours = _choose_colours(record, lines, metric, is_only_panel=len(metrics) == 1)
             curves = _draw_lines(panel, lines, colours, metric, axis.positions, axis.is_joined)
             curves_by_panel.append(curves)
+            _mark_endless(panel, record, metric, x_parameter, axis.positions)
 
         bottom_panels = panels[-1:] if axis.is_stacked else panels
         for panel in bottom_panels:
@@ -163,7 +169,7 @@ def _require_drawable(
             f"{len(MARKERS)}. Select points with --design, or another axis with --by"
         )
     for metric in metrics:
-        if not any(metric in point.estimates for point in record.points):
+        if not record.is_measured(metric):
             raise NotDrawable(f"no point of the sweep has a value for {metric.word}")
 
 
@@ -194,6 +200,11 @@ def _set_y_axis(ax: Axes, record: SweepRecord, metric: Metric, headroom: float) 
     from matplotlib.ticker import MaxNLocator
 
     values = [point.estimates[metric] for point in record.points if metric in point.estimates]
+    if not values:  # Every outage outlasts its trials.
+        ax.set_yticks([])
+        ax.set_ylabel(capitalise_first(name_briefly(metric)))
+        return
+
     largest_mean = max(value.estimate for value in values)
     highest_bound = max(value.high or 0.0 for value in values)
     highest_shown = max(largest_mean, highest_bound)
@@ -263,6 +274,18 @@ def _draw_lines(
                 ax.plot([x], [value.estimate], markerfacecolor="white", zorder=3, **style)
         curves.append(_Curve(points, artist))
     return curves
+
+
+def _mark_endless(
+    ax: Axes, record: SweepRecord, metric: Metric, parameter: str, positions: Mapping[str, float]
+) -> None:
+    """Write the limit of the trials at the top, above each value whose outage outlasts them."""
+    for value, x in positions.items():
+        points = [point for point in record.points if point.values[parameter] == value]
+        if all(record.outlasts_trials(point, metric) for point in points):
+            place = ax.get_xaxis_transform()
+            text = f"> {FAILOVER_LIMIT}"
+            ax.text(x, 1, text, transform=place, ha="center", va="top", weight="bold")
 
 
 def _draw_interval(ax: Axes, x: float, value: Interval, style: Mapping[str, Any]) -> None:

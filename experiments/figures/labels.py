@@ -29,6 +29,7 @@ from sengu.experiments.figures.text_size import (
 )
 from sengu.experiments.figures.y_label import move_y_label_above
 from sengu.experiments.results.wrapping import count_columns, wrap
+from sengu.experiments.study.analysis.sweep.labels import label_names
 
 if TYPE_CHECKING:
     import pandas as pd
@@ -456,15 +457,17 @@ def mark_clipped(ax: Axes, x: float, y: float, colour: str, **options: Any) -> N
 
 def summary_names(summaries: Sequence[DesignSummary]) -> list[str]:
     """Return the name of each design, plus its profile if the summaries have several profiles."""
+    labels = label_names(summary.design for summary in summaries)
     profiles = {summary.profile for summary in summaries}
     if len(profiles) > 1:
-        return [f"{summary.design}, {summary.profile}" for summary in summaries]
-    return [summary.design for summary in summaries]
+        return [f"{labels[summary.design]}, {summary.profile}" for summary in summaries]
+    return [labels[summary.design] for summary in summaries]
 
 
 def point_names(table: pd.DataFrame) -> list[str]:
     """Return the design name of each row, plus its profile if the table has several profiles."""
+    labels = label_names(table["design"].unique())
     if table["profile"].nunique() > 1:
         points = zip(table["design"], table["profile"], strict=True)
-        return [f"{design}, {profile}" for design, profile in points]
-    return [str(design) for design in table["design"]]
+        return [f"{labels[design]}, {profile}" for design, profile in points]
+    return [labels[design] for design in table["design"]]

@@ -9,10 +9,13 @@ from typing import Any, Final
 from sengu.experiments.results.wording import cause_label
 from sengu.experiments.spec.phrases import capitalise_first
 from sengu.experiments.study.analysis.sweep.grid import find_swept_paths, parse_numeric_values
+from sengu.experiments.study.analysis.sweep.labels import collect_values, quote_label, varies_shape
 from sengu.models.assembly.systems import SYSTEMS
 
 _FAULT_SETTING: Final = re.compile(r"([^.]+)\.(every|mtbf|lasts|mttr)(?:\.(\w+))?")
 """A fault, the key of its rate or its duration, and optionally a parameter of that distribution."""
+
+_HOSTS_ENTRY: Final = "hosts-file.entries."
 
 _RECONNECT: Final = "clients reconnect after a read-only error"
 _SWITCHOVER_INTERVAL: Final = "time between switchovers"
@@ -45,6 +48,9 @@ def name_in_words(path: str) -> str:
         fault, key, parameter = match.groups()
         return _name_fault_setting(fault, key, parameter)
 
+    if path.startswith(_HOSTS_ENTRY):
+        return f"hosts order of {path.removeprefix(_HOSTS_ENTRY)}"
+
     block, *keys = path.split(".")
     programs = {system.name: system.evidence.program for system in SYSTEMS if system.evidence}
     if block in programs and keys:
@@ -60,6 +66,8 @@ def _name_fault_setting(fault: str, key: str, parameter: str | None) -> str:
     if key in ("lasts", "mttr"):
         duration = f"duration of {cause_label(fault)}"
         return f"{duration} ({parameter})" if parameter else duration
+    if parameter in ("distribution", "law"):
+        return f"{fault} distribution"
     if parameter:
         return f"{parameter} of the {fault} distribution"
     return f"MTBF of {cause_label(fault)}"
@@ -78,6 +86,9 @@ def name_distinctly(paths: Iterable[str]) -> list[str]:
 def name_swept(document: Mapping[str, Any], keys: Iterable[str]) -> dict[str, str]:
     """Name the parameters of a sweep, given its ``spec.json`` and the ends of their paths."""
     paths = find_swept_paths(document, keys)
+    for key, texts in collect_values(document["designs"]).items():
+        if key in paths and varies_shape(texts):
+            paths[key] += ".distribution"
     return dict(zip(paths, name_distinctly(paths.values()), strict=True))
 
 
@@ -86,7 +97,8 @@ def list_subjects(name: str, old: str, new: str) -> list[str]:
     noun, has_owner, owner = name.partition(" of ")
     is_number = new[:1].isdigit()
     if not is_number:
-        return [f"Setting {as_noun(name)} to {new}", capitalise_first(f"{as_noun(noun)} “{new}”")]
+        in_full = f"Setting {as_noun(name)} to {quote_label(new)}"
+        return [in_full, capitalise_first(f"{as_noun(noun)} “{new}”")]
     if name == _SWITCHOVER_INTERVAL:
         return [f"Switching every {new}"]
 

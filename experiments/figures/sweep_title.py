@@ -3,7 +3,7 @@
 It renders a `SweepRecord`. A claim must hold on every line of the figure; if there is no such
 claim, or it is too long, the title only describes the figure. It recommends no value.
 
-The terms are those of `sweep_record`. On a *line*, one parameter varies and the others are
+The terms are those of `SweepRecord`. On a *line*, one parameter varies and the others are
 constant. A *pair* is the step from a line's reference value to another value, and a *shift* is the
 change of one metric in that step. A shift is *clear* if it is significant and large enough to
 matter.
@@ -24,6 +24,7 @@ from sengu.experiments.results.metrics import DOWNTIME, SPLIT_BRAIN_RISK, Metric
 from sengu.experiments.results.wrapping import count_columns
 from sengu.experiments.spec.phrases import capitalise_first, join_words
 from sengu.experiments.study.analysis.sweep.conclusion import format_bound
+from sengu.experiments.study.analysis.sweep.labels import quote_label
 from sengu.experiments.study.analysis.sweep.metrics import (
     name_briefly,
 )
@@ -75,14 +76,20 @@ def render_title(
 ) -> SweepTitle:
     """Return the title of a figure of these metrics; ``words`` names each parameter.
 
-    A claim about the parameter on the ``axis`` takes precedence.
+    A claim about the parameter on the ``axis`` takes precedence, and then one about the row that
+    the conclusion describes.
     """
     claims = _list_claims(record, metrics)
     on_axis = [claim for claim in claims if claim.line.parameter == axis]
-    claim = max(on_axis or claims, key=lambda claim: claim.pair.size, default=None)
+    candidates = on_axis or claims
+    in_focus = [claim for claim in candidates if _is_in_focus(record, claim)]
+    claim = max(in_focus or candidates, key=lambda claim: claim.pair.size, default=None)
 
-    if claim and not _praises_fatal_value(record, claim):
-        text = _choose_fitting(_list_wordings(claim, words[claim.line.parameter]))
+    if claim:
+        predicates = list(_list_predicates(claim))
+        if _praises_fatal_value(record, claim):
+            predicates = _list_warnings(record, claim)
+        text = _choose_fitting(_list_wordings(claim, words[claim.line.parameter], predicates))
         points = {point.name for pair in claim.parallel_pairs for point in (pair.start, pair.end)}
         if text:
             condition = _name_reference(record, claim.line)
@@ -110,10 +117,27 @@ def _list_claims(record: SweepRecord, metrics: Sequence[Metric]) -> list[_Claim]
     return [claim for claim in claims if claim.pair.clear]
 
 
+def _is_in_focus(record: SweepRecord, claim: _Claim) -> bool:
+    """Return whether a claim is about a value of the row that the conclusion describes."""
+    value_of = claim.line.value_of
+    return record.focus is not None and value_of(record.focus.end) == value_of(claim.pair.end)
+
+
 def _praises_fatal_value(record: SweepRecord, claim: _Claim) -> bool:
     """Return whether a claim would name only the gains of a value that leaves users down."""
     is_fatal = any(record.leaves_users_down(pair.end) for pair in claim.parallel_pairs)
     return is_fatal and not claim.pair.costs
+
+
+def _list_warnings(record: SweepRecord, claim: _Claim) -> list[str]:
+    """Return ever shorter ways to say that a step adds a fatal host; none unless it always does."""
+    for pair in claim.parallel_pairs:
+        if record.leaves_users_down(pair.start) or not record.leaves_users_down(pair.end):
+            return []
+
+    warning = "can leave users down"
+    gains = _rank(claim.pair.gains)[:1]
+    return [*(f"cuts {_name(gain.metric)}, but {warning}" for gain in gains), warning]
 
 
 def _generalise(
@@ -131,17 +155,16 @@ def _generalise(
     return _Claim(line=line, pair=replace(pair, shifts=common), parallel_pairs=pairs)
 
 
-def _list_wordings(claim: _Claim, name: str) -> Iterator[str]:
+def _list_wordings(claim: _Claim, name: str, predicates: Sequence[str]) -> Iterator[str]:
     """Yield ever shorter sentences for a claim."""
     line = claim.line
     value = line.value_of(claim.pair.end)
     subjects = list_subjects(name, line.value_of(line.reference), value)
-    predicates = list(_list_predicates(claim))
 
     for predicate, subject in product(predicates, subjects):
         yield f"{subject} {predicate}"
     for predicate in predicates:
-        yield f"{line.parameter}={value} {predicate}"
+        yield f"{line.parameter}={quote_label(value)} {predicate}"
 
 
 def _list_predicates(claim: _Claim) -> Iterator[str]:
@@ -167,6 +190,8 @@ def _list_predicates(claim: _Claim) -> Iterator[str]:
 
 def _name(metric: Metric) -> str:
     """Name a metric within a sentence."""
+    if metric.store and metric.total == SPLIT_BRAIN_RISK:
+        return f"the risk in {metric.store}"  # The heading of its panel has the full name.
     article = "the " if metric.name.startswith("the ") else ""
     return article + name_briefly(metric)
 
@@ -213,8 +238,8 @@ def _name_reference(record: SweepRecord, line: SweepLine) -> str:
     """Name the value that a claim compares with."""
     reference = line.value_of(line.reference)
     if record.current.get(line.parameter) == reference:
-        return f"Compared with the current value, {reference}."
-    return f"Compared with {reference}."
+        return f"Compared with the current value, {quote_label(reference)}."
+    return f"Compared with {quote_label(reference)}."
 
 
 # Without a claim ----------------------------------------------------------------------------------
@@ -224,6 +249,9 @@ def _list_descriptions(
     record: SweepRecord, metrics: Sequence[Metric], words: Mapping[str, str], names: Sequence[str]
 ) -> Iterator[str]:
     """Yield ever shorter titles that bound the effect, or only describe the figure."""
+    if len(record.parameters) == 1 and all(map(record.leaves_users_down, record.points)):
+        yield f"Changing {as_noun(words[names[0]])} moves a single point of failure"
+
     first = metrics[0]
     pairs = [pair for name in names for line in record.lines[name] for pair in line.pairs]
     is_flat = all(pair.direction_of(metric) == "unclear" for pair in pairs for metric in metrics)

@@ -23,6 +23,7 @@ stored_specs    continues a study after a release has extended a shipped design 
 spec_json       spec.json, the study's inputs; serialization: its designs and profiles
 chunk_files     the finished chunks of an unfinished study
 stored_years    StoredYears: the tables and summaries of a complete study
+swept_parts     the stores and hosts that a sweep touches; failover_outages: trials of their loss
 context         what an answer needs beyond the tables, such as a sweep's current values
 result          StudyResult: the estimates of a study, with its years and its context
 version         sengu's version; version_check: whether it reproduces stored results

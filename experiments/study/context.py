@@ -13,6 +13,7 @@ from typing import Any
 
 import numpy as np
 
+from sengu.experiments.annual.harm import Floats
 from sengu.experiments.results.atomic_write import atomic_replace
 from sengu.experiments.results.checksums import digest
 from sengu.experiments.results.metrics import LONG_SPLIT_BRAIN_S
@@ -62,8 +63,7 @@ def save_context(directory: Path, context: StudyContext) -> None:
             return
         values = asdict(context)
         if context.outages is not None:
-            seconds = {name: trials.tolist() for name, trials in context.outages.seconds.items()}
-            values["outages"] = context.outages._asdict() | {"seconds": seconds}
+            values["outages"] = _write_outages(context.outages)
         values["checksum"] = _compute_checksum(directory, values)
         with atomic_replace(directory / CONTEXT, synced=True) as path:
             path.write_text(json.dumps(values) + "\n")
@@ -94,11 +94,28 @@ def read_context(directory: Path) -> StudyContext:
     )
 
 
+def _write_outages(outages: FailoverOutages) -> dict[str, Any]:
+    values = outages._asdict()
+    for key in ("seconds", "write_seconds"):
+        values[key] = {name: trials.tolist() for name, trials in values[key].items()}
+    return values
+
+
 def _read_outages(stored: Mapping[str, Any] | None) -> FailoverOutages | None:
     if stored is None:
         return None
-    seconds = {name: np.array(trials) for name, trials in stored["seconds"].items()}
-    return FailoverOutages(stored["host"], seconds, stored.get("other_fatal_hosts", {}))
+
+    def read_trials(key: str) -> dict[str, Floats]:
+        return {name: np.array(trials) for name, trials in stored.get(key, {}).items()}
+
+    return FailoverOutages(
+        host=stored["host"],
+        seconds=read_trials("seconds"),
+        other_fatal_hosts=stored.get("other_fatal_hosts", {}),
+        store=stored.get("store", ""),
+        write_seconds=read_trials("write_seconds"),
+        worst_first_s=stored.get("worst_first_s", {}),
+    )
 
 
 def _compute_checksum(directory: Path, values: Mapping[str, Any]) -> str:

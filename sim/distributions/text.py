@@ -20,22 +20,22 @@ def distribution_to_text(dist: Distribution) -> str:
     match dist:
         case Counted():
             counted = f"{dist.events:g} in {dist.years:,g} years"
-            return f"exponential(mean {_duration_text(dist.mean_s)}: {counted})"
+            return f"exponential(mean {format_rounded(dist.mean_s)}: {counted})"
         case Ranged():
-            between = f"{_duration_text(dist.low_s)} to {_duration_text(dist.high_s)}"
-            return f"exponential(mean {_duration_text(dist.mean_s)}, plausible range {between})"
+            between = f"{format_rounded(dist.low_s)} to {format_rounded(dist.high_s)}"
+            return f"exponential(mean {format_rounded(dist.mean_s)}, plausible range {between})"
         case Exponential():
-            return f"exponential(mean {_duration_text(dist.mean_s)})"
+            return f"exponential(mean {format_rounded(dist.mean_s)})"
         case Weibull():
-            return f"weibull(shape {dist.shape:.4g}, mean {_duration_text(dist.mean_s)})"
+            return f"weibull(shape {dist.shape:.4g}, mean {format_rounded(dist.mean_s)})"
         case Lognormal():
-            return f"lognormal(median {_duration_text(dist.median_s)}, log-sd {dist.log_sd:.4g})"
+            return f"lognormal(median {format_rounded(dist.median_s)}, log-sd {dist.log_sd:.4g})"
         case Gamma():
-            return f"gamma(shape {dist.shape:.4g}, mean {_duration_text(dist.mean_s)})"
+            return f"gamma(shape {dist.shape:.4g}, mean {format_rounded(dist.mean_s)})"
         case Uniform():
-            return f"uniform({_duration_text(dist.low_s)} to {_duration_text(dist.high_s)})"
+            return f"uniform({format_rounded(dist.low_s)} to {format_rounded(dist.high_s)})"
         case Fixed():
-            return f"fixed({_duration_text(dist.value_s)})"
+            return f"fixed({format_rounded(dist.value_s)})"
         case Mixture():
             parts = zip(dist.weights, dist.laws, strict=True)
             texts = (f"{weight:.4g} {distribution_to_text(part)}" for weight, part in parts)
@@ -48,14 +48,30 @@ def distribution_to_text(dist: Distribution) -> str:
             return repr(dist)
 
 
+def describe_shape(dist: Distribution) -> str:
+    """Name a distribution without its scale: ``exponential``, ``Weibull, shape 3``."""
+    match dist:
+        case Counted() | Ranged():
+            return "exponential"
+        case Weibull():
+            return f"Weibull, shape {dist.shape:.3g}"
+        case Gamma():
+            return f"gamma, shape {dist.shape:.3g}"
+        case Lognormal():
+            return f"lognormal, log-sd {dist.log_sd:.3g}"
+        case _:
+            return type(dist).__name__.lower()
+
+
 def _format_values(dist: Empirical | Replay) -> str:
     count = len(dist.values_s)
     # Show both: either one alone would hide a heavy tail.
-    summary = f"mean {_duration_text(dist.mean_s)}, median {_duration_text(dist.median_s)}"
+    summary = f"mean {format_rounded(dist.mean_s)}, median {format_rounded(dist.median_s)}"
     return f"{count} {'value' if count == 1 else 'values'}, {summary}"
 
 
-def _duration_text(seconds: float) -> str:
+def format_rounded(seconds: float) -> str:
+    """Format a duration as in a profile, rounded if it would be long."""
     ns = from_seconds(seconds)
     days = f"{ns / _DAY_NS:.{_DIGITS}g}"
     if ns >= _IN_DAYS_FROM_NS and ns % YEAR_NS and round(float(days) * _DAY_NS) == ns:

@@ -17,7 +17,6 @@ from sengu.experiments.fmea.harm_groups import count_total_losses
 from sengu.experiments.results.estimate_text import EstimateText, write_estimate, write_probability
 from sengu.experiments.results.formatting import (
     format_availability,
-    format_percent,
     format_rate,
     format_seconds,
     short_number,

@@ -29,6 +29,7 @@ from sengu.experiments.commands.compare.answer import Comparison
 from sengu.experiments.commands.run.breakdown_table import tabulate_breakdown
 from sengu.experiments.commands.run.callable_risk import RiskAttribute
 from sengu.experiments.commands.run.data_frames import (
+    add_failover_columns,
     add_swept_columns,
     add_total_downtime,
     convert_tables,
@@ -71,6 +72,7 @@ from sengu.experiments.study.analysis.sweep.changes import SweptPoints
 from sengu.experiments.study.analysis.sweep.conclusion import conclude
 from sengu.experiments.study.analysis.sweep.grid import list_swept_keys
 from sengu.experiments.study.analysis.sweep.judging import judge_sweep
+from sengu.experiments.study.analysis.sweep.metrics import FAILOVER_OUTAGE
 from sengu.experiments.study.annual_tables import estimate_study
 from sengu.experiments.study.context import read_context
 from sengu.experiments.study.decision import Decision
@@ -181,8 +183,16 @@ class Results(AnnualResults):
         median), detection_time_s, failovers_true_per_year, failovers_false_per_year,
         other counters (such as false_removals_per_year), the load (such as
         busiest_instance_percent), and a sweep's ``metric``, such as ``split_brain_risk:cache``.
+
+        A sweep ends with failover_host, whose death failover_outage_s describes, and, if that host
+        has the master of a swept store, write_outage_s: how long the store cannot be written. Both
+        times are NaN if they exceed the 30 min of a trial.
         """
-        return self._tabulate(self._metrics)
+        outages = self._stored.context.outages
+        if not (self._is_sweep and outages and outages.host):
+            return self._tabulate(self._metrics)
+        frame = self._tabulate(self._metrics, required=[FAILOVER_OUTAGE])
+        return add_failover_columns(frame, outages)
 
     @cached_property
     def years(self) -> pd.DataFrame:

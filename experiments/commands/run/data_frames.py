@@ -15,12 +15,14 @@ from sengu.experiments.study.analysis.sweep.grid import (
     parse_durations_s,
     parse_numeric_values,
 )
+from sengu.experiments.study.analysis.sweep.metrics import WRITE_OUTAGE
 
 if TYPE_CHECKING:
     import pandas as pd
 
     from sengu.experiments.annual.estimate import YearlyTotal
     from sengu.experiments.results.summary import Point
+    from sengu.experiments.study.failover_outages import FailoverOutages
 
 _DRAWN_COLUMNS = {"total_downtime_s": DOWN, "split_brain_s": SPLIT, "writes_lost": LOST}
 """The columns of the drawn years, each with its index in an incident's vector of harms."""
@@ -64,6 +66,19 @@ def tabulate_drawn_years(totals: Mapping[Point, YearlyTotal]) -> pd.DataFrame:
 def add_total_downtime(table: pd.DataFrame) -> pd.DataFrame:
     """Append the printed downtime under its standard name; ``downtime_s`` excludes split brain."""
     return table.assign(total_downtime_s=table[DOWNTIME.column])
+
+
+def add_failover_columns(table: pd.DataFrame, outages: FailoverOutages) -> pd.DataFrame:
+    """Append the host whose death a sweep measured, and the write outage of its swept store."""
+    table = table.assign(failover_host=outages.host)
+    if not outages.store:
+        return table
+
+    medians = {point: outages.of_writes.median(point) for point in outages.write_seconds}
+    for suffix, attribute in (("", "estimate"), ("_low", "low"), ("_high", "high")):
+        values = {point: getattr(median, attribute) for point, median in medians.items()}
+        table[WRITE_OUTAGE.number + suffix] = table["design"].map(values).astype(float)
+    return table
 
 
 def convert_to_numpy_types(table: pd.DataFrame) -> pd.DataFrame:

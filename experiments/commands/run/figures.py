@@ -41,13 +41,17 @@ from sengu.experiments.results.schema import ResultsError
 from sengu.experiments.results.statistics.interval import NONE_SEEN
 from sengu.experiments.spec.phrases import join_words
 from sengu.experiments.study.analysis.sweep.changes import SweptPoints
-from sengu.experiments.study.analysis.sweep.conclusion import describe_fatal_hosts
+from sengu.experiments.study.analysis.sweep.conclusion import (
+    describe_fatal_hosts,
+    describe_total_risk,
+)
 from sengu.experiments.study.analysis.sweep.grid import list_swept_keys
 from sengu.experiments.study.analysis.sweep.judging import judge_sweep
 from sengu.experiments.study.analysis.sweep.metrics import (
     FAILOVER_OUTAGE,
     LOAD_METRICS,
     SWEPT,
+    WRITE_OUTAGE,
     define_metrics,
 )
 from sengu.experiments.study.analysis.sweep.record import choose_default_metrics
@@ -247,6 +251,7 @@ def _measure_panels(study: StoredStudy, names: str) -> tuple[StoredStudy, list[M
     summaries = _select_finished(study).summaries
     stores = [store for summary in summaries for store in summary.stores]
     require_stores(metrics, stores, has_model=bool(study.result.estimates.totals))
+    metrics = _replace_endless_outage(study, metrics)
     require_panels(summaries, metrics)
     return study, metrics
 
@@ -307,7 +312,8 @@ def _draw_curve(study: StoredStudy, target: PlotTarget) -> Axes:
 
     parameter_names = name_swept(study.document, parameters)
     title = render_title(record, metrics, parameter_names, x_parameter)
-    subtitle = _describe_conditions(study, title) if choice.subtitle is None else choice.subtitle
+    conditions = [_describe_conditions(study, title), *describe_total_risk(record, metrics)]
+    subtitle = " ".join(conditions) if choice.subtitle is None else choice.subtitle
     text = CurveText(
         title=title.text,
         named_points=title.points,
@@ -350,7 +356,15 @@ def _find_curve_metrics(
     stores = [store for summary in sweep.summaries for store in summary.stores]
     stores += [store for point in study.result.points for store in point.design.stores]
     require_stores(metrics, stores, has_model=bool(study.result.estimates.totals))
-    return metrics
+    return _replace_endless_outage(study, metrics)
+
+
+def _replace_endless_outage(study: StoredStudy, metrics: list[Metric]) -> list[Metric]:
+    """Draw the swept store's outage for that of the users, if they stay down at every point."""
+    outages = study.result.context.outages
+    if outages is None or outages.seconds or not outages.write_seconds:
+        return metrics
+    return [WRITE_OUTAGE if metric == FAILOVER_OUTAGE else metric for metric in metrics]
 
 
 def _measure_missing(study: StoredStudy, metric_names: set[str]) -> StoredStudy:

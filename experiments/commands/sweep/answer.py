@@ -43,7 +43,11 @@ from sengu.experiments.study.analysis.loads import (
     render_balances,
 )
 from sengu.experiments.study.analysis.stages import describe_stuck_clients
-from sengu.experiments.study.analysis.sweep.conclusion import describe_effect, describe_fatal_hosts
+from sengu.experiments.study.analysis.sweep.conclusion import (
+    describe_always_fatal,
+    describe_effect,
+    describe_fatal_values,
+)
 from sengu.experiments.study.analysis.sweep.grid import (
     Variation,
     combinations,
@@ -53,6 +57,7 @@ from sengu.experiments.study.analysis.sweep.grid import (
 from sengu.experiments.study.analysis.sweep.metrics import (
     FAILOVER_OUTAGE,
     LOAD_METRICS,
+    TRIAL_METRICS,
     add_sweep_metrics,
 )
 from sengu.experiments.study.analysis.sweep.no_effect import describe_ineffective
@@ -234,13 +239,14 @@ class Sweep(Results):
             yield from self._render_main_table()
         yield ""
 
-        paragraphs = describe_fatal_hosts(self._record)
+        paragraphs = describe_fatal_values(self._record)
         if has_effect:
             paragraphs += describe_effect(self._record) or [self._describe_no_effect()]
             paragraphs[0] = f"Conclusion: {paragraphs[0]}"
         if not stored.known_errors:  # Otherwise their warning replaces the conclusion.
             yield from paragraphs
             yield from ineffective.values()
+            yield from describe_always_fatal(self._record)
 
         for metric in self._metrics:
             is_risk_of_store = metric.store and metric.total == SPLIT_BRAIN_RISK
@@ -311,6 +317,7 @@ class Sweep(Results):
 
             point["reference"] = reference.design
             point["differences"] = differences
-            if outage := summary.estimate(FAILOVER_OUTAGE.number):
-                point[FAILOVER_OUTAGE.number] = asdict(outage)
+            for metric in TRIAL_METRICS:
+                if outage := summary.estimate(metric.number):
+                    point[metric.number] = asdict(outage)
         return points

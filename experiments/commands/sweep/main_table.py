@@ -12,10 +12,12 @@ from sengu.experiments.results.formatting import format_seconds
 from sengu.experiments.results.metrics import DOWNTIME, SPLIT_BRAIN_RISK, Metric
 from sengu.experiments.results.number_table import MAX_ROWS_WITH_INTERVALS
 from sengu.experiments.spec.phrases import capitalise_first, join_words
-from sengu.experiments.study.analysis.sweep.conclusion import format_values
+from sengu.experiments.study.analysis.sweep.labels import format_values
 from sengu.experiments.study.analysis.sweep.metrics import (
     FAILOVER_OUTAGE,
     OVERLOAD,
+    TRIAL_METRICS,
+    WRITE_OUTAGE,
     define_metrics,
     describe_slow_trials,
     name_briefly,
@@ -36,21 +38,22 @@ _MAX_HEADING: Final = 12
 def format_main_table(record: SweepRecord, sweep: SweptPoints) -> Iterator[Table | str]:
     """Yield the table, a line for each further metric that matters, and the legend.
 
-    The columns are downtime, the other harms that occurred, and the metrics that the user asked
-    for. A side metric has no column; its values are listed in one line below the table.
+    The columns are downtime, the other harms that occurred, the risk of each swept store, and the
+    metrics that the user asked for. A side metric has one line below the table instead.
     """
     harms = [metric for metric in FOUR_HARMS if metric == DOWNTIME or record.is_seen(metric)]
     columns = list(harms)
+    if SPLIT_BRAIN_RISK in harms:
+        columns += record.store_risks
     for metric in record.asked:
-        is_measured = any(metric in point.estimates for point in record.points)
-        if is_measured and metric not in harms:
+        if record.is_measured(metric) and metric not in columns:
             columns.append(metric)
 
     side_metrics = []
     for metric in record.metrics:
         if metric in FOUR_HARMS or metric in columns:
             continue
-        if record.varies(metric) or (metric == OVERLOAD and record.is_seen(metric)):
+        if record.varies(metric) or (metric in (OVERLOAD, WRITE_OUTAGE) and record.is_seen(metric)):
             side_metrics.append(metric)
 
     heading = record.parameters[0]
@@ -61,7 +64,7 @@ def format_main_table(record: SweepRecord, sweep: SweptPoints) -> Iterator[Table
     yield BlockTable(headings, _list_rows(record, columns), first_block=len(harms))
 
     for metric in side_metrics:
-        yield _format_side_line(record, metric)
+        yield _format_side_line(record, sweep, metric)
     if legend := " ".join(_describe_table(record, sweep, columns, side_metrics)):
         yield legend
 
@@ -127,7 +130,7 @@ def _format_estimate(
     return f"{text} *" if record.is_marked(point, metric) else text
 
 
-def _format_side_line(record: SweepRecord, metric: Metric) -> str:
+def _format_side_line(record: SweepRecord, sweep: SweptPoints, metric: Metric) -> str:
     """List a metric's values in the order of the table's rows."""
     amounts = record.format_of(metric)
     groups = []
@@ -139,7 +142,9 @@ def _format_side_line(record: SweepRecord, metric: Metric) -> str:
         groups.append(", ".join(estimates))
 
     name = capitalise_first(name_briefly(metric))
-    if metric == FAILOVER_OUTAGE:
+    if metric == WRITE_OUTAGE and sweep.outages:
+        name += f" of {sweep.outages.store}"
+    if metric in TRIAL_METRICS:
         name += f" (median, if {record.dead_host} dies)"
     elif metric.number.endswith("_per_year"):
         name += " a year"
@@ -155,7 +160,7 @@ def _describe_table(
     """Yield the sentences of the legend."""
     shown = [*columns, *side_metrics]
     if any(record.is_marked(point, metric) for point in record.points for metric in shown):
-        yield f"* Differs clearly from {record.reference.name}."
+        yield f"* Differs clearly from {record.reference.label}."
         if missing := [name for name in record.parameters if name not in record.current]:
             yield f"The current {join_words(missing, 'or')} is another value or unset."
 

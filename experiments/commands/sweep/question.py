@@ -58,9 +58,9 @@ def sweep(
         vary: a setting and its values: ``sentinel.foo.quorum=1,2,3``. For a setting of the
             profile, add a prefix: ``profile.people.crew=1,2``.
         metric: the metric to draw, or two as A,B, named as for ``sengu plot curve``. The tables
-            then include them. Default: downtime, and the split-brain risk or else a metric that
-            changes. For one data store, add its name to split-brain, split-brain-risk or
-            writes-lost, as in ``split-brain-risk:cache``.
+            then include them. Default: downtime, and the split-brain risk (of the swept store, if
+            there are several) or a metric that changes. For one data store, add its name to
+            split-brain, split-brain-risk or writes-lost, as in ``split-brain-risk:cache``.
         years: see :func:`run` for this and the remaining arguments, and for the errors.
     """
     from sengu.experiments.api.arguments import ArgumentError

@@ -12,11 +12,13 @@ from sengu.experiments.results.estimate_text import is_unseen, write_probability
 from sengu.experiments.results.metrics import HARM, SPLIT_BRAIN_RISK, Metric
 from sengu.experiments.results.number_table import fit_number_table, stacked_cell
 from sengu.experiments.results.scale import Scale
+from sengu.experiments.study.analysis.sweep.labels import format_values, quote_label
 from sengu.experiments.study.analysis.sweep.metrics import (
     FAILOVER_LIMIT,
     FAILOVER_OUTAGE,
     LOAD_METRICS,
     MEASURED_METRICS,
+    TRIAL_METRICS,
     define_metrics,
     describe_slow_trials,
     name_with_unit,
@@ -51,7 +53,7 @@ def choose_columns(sweep: SweptPoints, asked: Sequence[Metric] = ()) -> list[Met
     The main metrics come first, then those that were ``asked`` for, then the others. The load has
     a table of its own, so it is a column only on request, at the end.
     """
-    candidates = list(asked)
+    candidates = [*asked, *sweep.store_metrics]
     if sweep.outages and len(sweep.outages.seconds) < len(sweep.summaries):
         candidates.append(FAILOVER_OUTAGE)  # Some point does not recover.
     candidates.extend(MEASURED_METRICS)
@@ -93,7 +95,7 @@ def render_differences(sweep: SweptPoints, metrics: Sequence[Metric]) -> Table:
         if name not in sweep.current:
             notes.append(f"The current {name} is another value or unset, so the first is used.")
 
-    title = f"Paired difference from {reference.design}"
+    title = f"Paired difference from {format_values(sweep.labels[reference.design])}"
     format_cell = partial(_format_difference, sweep, reference)
     return _render(sweep, others, columns, format_cell, title, notes)
 
@@ -128,22 +130,22 @@ def _render(
 
 def _label_rows(sweep: SweptPoints, points: Sequence[DesignSummary]) -> list[str]:
     """Return the first column with its heading: the swept values, or else the points' names."""
-    values_by_point = [point.swept_values for point in points]
+    values_by_point = [sweep.labels[point.design] for point in points]
     parameters = list(values_by_point[0])
     share_parameters = all(list(values) == parameters for values in values_by_point)
     if not parameters or not share_parameters:
         return ["", *(point.design for point in points)]
 
     labels = [",\n".join(parameters)]
-    for values in values_by_point:
-        label = ", ".join(values.values())
-        labels.append(f"{label} (current)" if values == sweep.current else label)
+    for point, values in zip(points, values_by_point, strict=True):
+        label = ", ".join(map(quote_label, values.values()))
+        labels.append(f"{label} (current)" if point.swept_values == sweep.current else label)
     return labels
 
 
 def format_missing(metric: Metric) -> str:
     """Return the cell of a point without an estimate."""
-    return f"over {FAILOVER_LIMIT}" if metric == FAILOVER_OUTAGE else "-"
+    return f"over {FAILOVER_LIMIT}" if metric in TRIAL_METRICS else "-"
 
 
 def _format_level(point: DesignSummary, metric: Metric, scale: Scale, width: int) -> str:

@@ -6,7 +6,7 @@ from collections.abc import Sequence
 from dataclasses import replace
 from functools import partial
 from statistics import fmean
-from typing import Final
+from typing import Final, NamedTuple
 
 from sengu.experiments.cache.keys import hash_design
 from sengu.experiments.cache.memoize import cached
@@ -17,10 +17,12 @@ from sengu.experiments.simulation.recording.driven_world import (
     build_run,
 )
 from sengu.experiments.simulation.trials.fault_script import parse_fault
-from sengu.experiments.simulation.trials.trial import REST_NS
+from sengu.experiments.simulation.trials.trial import REST_NS, no_faults
+from sengu.experiments.simulation.world.world import World
 from sengu.experiments.spec.profile import ProfileSpec
 from sengu.models.assembly.design.design import DesignSpec
-from sengu.sim.clock import from_seconds
+from sengu.sim.clock import from_seconds, to_seconds
+from sengu.sim.metering import StateMeter
 from sengu.sim.streams import Streams
 
 FAILURE_DURATION_S: Final = 1800.0
@@ -49,6 +51,42 @@ def measure_waits_s(
     design: DesignSpec, profile: ProfileSpec, seed: int, trial: int, hosts: Sequence[str]
 ) -> list[float]:
     """Return the outage after each of the hosts fails alone."""
+    start = Resettable(partial(_build_run, design, profile, seed, trial), once=len(hosts) == 1)
+    return [_measure_outage_s(start.reset(), host, seed, trial) for host in hosts]
+
+
+class HostLoss(NamedTuple):
+    """How long users were down after a host failed, and how long one store could not be written."""
+
+    outage_s: float
+    write_outage_s: float
+
+
+def _make_loss_key(design: DesignSpec, seed: int, trial: int, host: str, store: str) -> object:
+    return hash_design(design), seed, trial, host, store
+
+
+@cached(_make_loss_key)
+def measure_host_loss(design: DesignSpec, seed: int, trial: int, host: str, store: str) -> HostLoss:
+    """Run a trial of `measure_waits_s` without other faults, and also watch one data store."""
+    run = _build_run(design, no_faults(), seed, trial)
+    is_writable = partial(_is_writable, run.world, store)
+    meter = StateMeter(run.world.kernel, f"sweep/{store}/writable", is_writable, initial=True)
+
+    outage_s = _measure_outage_s(run, host, seed, trial)
+    meter.close()
+    return HostLoss(outage_s=outage_s, write_outage_s=to_seconds(meter.totals_ns.get(False, 0)))
+
+
+def _is_writable(world: World, store: str) -> bool:
+    """Return whether any client can write to a store; if none runs, whether it accepts writes."""
+    pools = [pool for pool in world.service.pools[store] if pool.process.running]
+    if not pools:
+        return bool(world.stores[store].writable_masters)
+    return not all(pool.is_failing for pool in pools)
+
+
+def _build_run(design: DesignSpec, profile: ProfileSpec, seed: int, trial: int) -> DrivenWorld:
     config = RunConfig(
         design_name="",
         design=design,
@@ -57,19 +95,12 @@ def measure_waits_s(
         seed=seed,
         replication=trial,
     )
-    start = Resettable(partial(build_run, config, driven=True), once=len(hosts) == 1)
-    streams = Streams(seed, trial)
-
-    outages_s = []
-    for host in hosts:
-        run = start.reset()
-        failure_ns = streams.stream("tuning", "death", host).between(0, REST_NS)
-        outages_s.append(_measure_outage_s(run, host, failure_ns))
-    return outages_s
+    return build_run(config, driven=True)
 
 
-def _measure_outage_s(run: DrivenWorld, host: str, at_ns: int) -> float:
+def _measure_outage_s(run: DrivenWorld, host: str, seed: int, trial: int) -> float:
     world, recorder = run
+    at_ns = Streams(seed, trial).stream("tuning", "death", host).between(0, REST_NS)
     world.kernel.run_until(at_ns)
 
     failure = parse_fault(f"down {host} at 0s", world.targets.names)

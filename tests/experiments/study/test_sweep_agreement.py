@@ -147,12 +147,16 @@ def test_the_conclusion_follows_from_the_table(names):
 
 
 def check_fatal_hosts(text, table, sweep):
-    """Check that the opening sentences cover exactly the rows and hosts that stay down."""
+    """Check that the warnings cover exactly the rows and hosts that stay down."""
     named = set()
     for line in text.splitlines():
         warning = re.fullmatch(r"With (.*), users are still down .* host (.*) dies\.", line)
         if not warning:
-            break
+            continue
+        if warning[1] == "any of these values":
+            assert text.endswith(line)
+        else:
+            assert all("still down" in earlier for earlier in text.split(line)[0].splitlines())
         values = re.findall(r"(?<=\[)[^]]+|[xy]=\d", warning[1])
         rows = [row for row in table.rows if not values or any(value in row for value in values)]
         named.update(product(rows, warning[2].split(" or ")))
@@ -191,18 +195,16 @@ def check_ranking(text, table, sweep):
         unnamed = re.search(r" and (\d) more lead,", text)
         count = len(lowest) + (int(unnamed[1]) if unnamed else 0)
         others = sorted((row for row in harms_s if row not in lowest), key=harms_s.get)
-        is_fatal = any(map(sweep.outages.list_fatal_hosts, [*lowest, *others][:count]))
+        lowest = [*lowest, *others][:count]
+        fatal = {row: set(sweep.outages.list_fatal_hosts(row)) for row in table.rows}
+        is_fatal = any(fatal[row] - set.intersection(*fatal.values()) for row in lowest)
         assert ("leave users down" in text) == is_fatal, text
 
-    del harms_s[table.reference]
-    least = [row for row in harms_s if harms_s[row] == pytest.approx(min(harms_s.values()))]
+    marked_s = {row: harm_s for row, harm_s in harms_s.items() if any(table.split_marks(row))}
+    least = [row for row in marked_s if marked_s[row] == pytest.approx(min(marked_s.values()))]
     heading = re.search(r"(?m)^(Compared with|The runner-up is|With) (.*):$", text)
-    if not heading:
-        assert any(table.split_marks(row) == (set(), set()) for row in least), text
-        return
-
     row = lowest[0] if heading[1] == "Compared with" else read_rows(heading[2])[0]
-    assert row in least, text
+    assert row in marked_s and row in (*lowest, *least), text
     sides = dict(re.findall(r"(Better|Worse): (.*)", text))
     quoted = tuple(table.check_quotes(row, sides.get(side, "")) for side in ("Better", "Worse"))
     assert quoted == table.split_marks(row), text
@@ -228,6 +230,20 @@ def test_the_title_follows_from_the_table(names):
                 check_claim(title, table)
             elif not names and not any(map(record.leaves_users_down, record.points)):
                 assert not any(name == name_briefly(metrics[0]) for _, name in table.marked), title
+
+    assert claims > len(SEEDS) / 2
+
+
+def test_the_default_title_names_the_row_of_the_conclusion():
+    """A slide would praise one value, and the text beside it another."""
+    claims = 0
+    for seed in SEEDS:
+        record = judge_sweep(generate(seed, None))
+        title = render_title(record, choose_default_metrics(record), {"x": "x"}, "x")
+        if value := re.search(r"x(?: to | |=)(\d) ", title.text):
+            claims += 1
+            described = rf"With (x=)?{value[1]} instead|runner-up is {value[1]}|{value[1]} has the"
+            assert re.search(described, " ".join(conclude(record))), title
 
     assert claims > len(SEEDS) / 2
 

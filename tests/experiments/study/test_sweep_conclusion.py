@@ -121,7 +121,7 @@ def test_a_rate_has_only_effects(downtimes, sentences, title) -> None:
                 "  Better: downtime from 15 to 3 min.",
                 "  Worse: split brain from 5 to 10 s.",
             ],
-            "Reducing the x to 1 cuts downtime, but raises split brain",
+            "Reducing the x to 2 cuts downtime, but raises split brain",
         ),
         (
             [1, 3, 15],
@@ -131,7 +131,7 @@ def test_a_rate_has_only_effects(downtimes, sentences, title) -> None:
                 "Compared with 3 (current):",
                 "  Better: downtime from 15 to 3 min.",
             ],
-            "Reducing the x to 1 cuts downtime, but raises split brain",
+            "Reducing the x to 2 cuts downtime by 80 %",
         ),
         (
             [9, 2, 15],
@@ -151,7 +151,7 @@ def test_a_rate_has_only_effects(downtimes, sentences, title) -> None:
                 "The runner-up is 1:",
                 "  Worse: downtime from 2 to 9 min.",
             ],
-            "Reducing the x to 2 raises downtime 10-fold",
+            "Reducing the x to 1 raises downtime 4.5-fold",
         ),
         (
             [2, 2.01, 15],
@@ -194,7 +194,24 @@ def test_a_value_without_a_failover_is_never_simply_best() -> None:
         "  Better: downtime from 9 to 2 min.",
         "  Worse: outage per failover from 7 s to over 30 min.",
     ]
-    assert title_of(sweep, [DOWNTIME]) == "Downtime by x"
+    assert (
+        title_of(sweep, [DOWNTIME])
+        == "Increasing the x to 2 cuts downtime, but can leave users down"
+    )
+
+
+def test_a_tie_describes_the_row_of_the_title_and_a_common_fatal_host_last() -> None:
+    """If this fails, noise picks the row, and a host that no value affects opens the text."""
+    names = ["x=1", "x=2", "x=3"]
+    means = {DOWNTIME: [10, 8, 9], SPLIT_BRAIN: [9000, 9100, 8900]}
+    fatal = {name: ["d"] for name in names}
+    sweep = given_sweep(names, means, error=0.2, settings=["x"], other_fatal_hosts=fatal)
+
+    opening, heading, *_, last = conclude_on(sweep)
+    assert opening == "All values of x are tied in weighted harm."
+    assert heading == "With 2 instead of 1:"
+    assert last == "With any of these values, users are still down after 30 min when host d dies."
+    assert title_of(sweep, [DOWNTIME]) == "Increasing the x to 2 cuts downtime by 20 %"
 
 
 GRID = ["x=1, y=1", "x=2, y=1", "x=1, y=2", "x=2, y=2"]

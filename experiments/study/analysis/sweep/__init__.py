@@ -1,6 +1,7 @@
 """The analysis of a sweep, from its points to its conclusion.
 
 grid.py         one design, simulated with every combination of the varied values
+labels.py       readable labels for swept lists and distributions
 metrics.py      the metrics of a sweep, with detection time and load
 changes.py      the measured change of each metric between two points
 record.py       the record that a sweep's table, conclusion and title render

@@ -4,19 +4,26 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field, replace
+from functools import cached_property
 from typing import TYPE_CHECKING, NamedTuple
 
+from sengu.experiments.results.metrics import SPLIT_BRAIN_RISK
 from sengu.experiments.results.scale import Scale
 from sengu.experiments.results.statistics.differences import difference_of_means, subtract_paired
 from sengu.experiments.study.analysis.materiality import NOTABLE_S, is_material, judge_trials
 from sengu.experiments.study.analysis.sweep.grid import group_into_lines
+from sengu.experiments.study.analysis.sweep.labels import label_points
 from sengu.experiments.study.analysis.sweep.metrics import (
     FAILOVER_OUTAGE,
+    TRIAL_METRICS,
+    WRITE_OUTAGE,
     add_store_metrics,
+    add_write_outage,
     read_sweep_points,
     to_display,
 )
 from sengu.experiments.study.analysis.verdict import SignTestCounts
+from sengu.experiments.study.swept_parts import find_swept_stores
 
 if TYPE_CHECKING:
     from sengu.experiments.results.metrics import Metric
@@ -52,7 +59,7 @@ class MetricChange(NamedTuple):
         """Whether the change is significant, and large enough to matter."""
         old = self.before.estimate
         new = self.after.estimate
-        if self.metric == FAILOVER_OUTAGE:
+        if self.metric in TRIAL_METRICS:
             return self.is_significant and judge_trials(old, new, NOTABLE_S) != "small"
         return self.is_significant and is_material(self.metric.total, new - old, max(old, new))
 
@@ -65,6 +72,7 @@ class SweptPoints:
         current: each parameter's unchanged value, if it is swept.
         settings: the parameters that a designer chooses. Only these can have a best value.
         inputs: each point's design and profile, by its name; empty if they cannot be read.
+        stores: the data stores whose settings are swept.
     """
 
     estimates: AnnualEstimates
@@ -73,24 +81,47 @@ class SweptPoints:
     outages: FailoverOutages | None = None
     settings: Sequence[str] = ()
     inputs: Mapping[str, StudyPoint] = field(default_factory=dict)
+    stores: Sequence[str] = ()
     _changes: dict[object, MetricChange | None] = field(default_factory=dict, init=False)
 
     @classmethod
     def of(cls, result: StudyResult) -> SweptPoints:
         """Return all points of a study."""
+        summaries = [add_store_metrics(summary) for summary in read_sweep_points(result)]
         return cls(
             result.estimates,
-            [add_store_metrics(summary) for summary in read_sweep_points(result)],
+            [add_write_outage(summary, result.context.outages) for summary in summaries],
             current=result.context.current,
             outages=result.context.outages,
             settings=_list_settings(result),
             inputs={point.design_name: point for point in result.points},
+            stores=find_swept_stores([point.design for point in result.points]),
         )
 
     @property
     def names(self) -> list[str]:
         """The names of the parameters."""
         return list(self.summaries[0].swept_values)
+
+    @cached_property
+    def labels(self) -> dict[str, dict[str, str]]:
+        """The label of each parameter's value, by the name of the point."""
+        return label_points(point.design for point in self.summaries)
+
+    @property
+    def store_risks(self) -> list[Metric]:
+        """The split-brain risks of the swept stores, if the total includes other stores."""
+        if len(self.summaries[0].stores) < 2:
+            return []
+        risks = [SPLIT_BRAIN_RISK.of_store(store) for store in self.stores]
+        return [risk for risk in risks if self.summaries[0].estimate(risk.number)]
+
+    @property
+    def store_metrics(self) -> list[Metric]:
+        """The metrics of the swept stores that the figures of the whole design would hide."""
+        if self.outages and self.outages.outlasts_store:
+            return [*self.store_risks, WRITE_OUTAGE]
+        return self.store_risks
 
     def find_reference(self, points: Sequence[DesignSummary]) -> DesignSummary:
         """Return the first of the points that have the most current values."""
@@ -150,6 +181,8 @@ class SweptPoints:
     def _subtract(self, metric: Metric, start: DesignSummary, end: DesignSummary) -> Interval:
         if metric == FAILOVER_OUTAGE and self.outages:
             return self.outages.subtract(end.design, start.design)
+        if metric == WRITE_OUTAGE and self.outages:
+            return self.outages.of_writes.subtract(end.design, start.design)
 
         paired = self.estimates.difference(metric, end.point, start.point)
         if paired is not None:

@@ -1,18 +1,19 @@
 """The conclusion of a sweep in words. It renders a `SweepRecord`.
 
 It names the values that leave users down, and compares one row with the reference. The marks of
-the table speak for the other rows.
+the table speak for the other rows. A host that is fatal in every row comes last.
 """
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterator, Sequence
 from math import ceil
 from typing import TYPE_CHECKING, Final
 
-from sengu.experiments.results.metrics import DOWNTIME, Metric
+from sengu.experiments.results.metrics import DOWNTIME, SPLIT_BRAIN_RISK, Metric
 from sengu.experiments.spec.phrases import join_first, join_words
 from sengu.experiments.study.analysis.materiality import MANY_WRITES
+from sengu.experiments.study.analysis.sweep.labels import format_values
 from sengu.experiments.study.analysis.sweep.metrics import FAILOVER_LIMIT, STILL_DOWN, name_briefly
 from sengu.experiments.study.analysis.sweep.record import bound_share
 
@@ -36,43 +37,69 @@ _MAX_TIED_NAMES: Final = 4
 
 def conclude(record: SweepRecord) -> list[str]:
     """Return the paragraphs of the conclusion; none if nothing can be said."""
-    return [*describe_fatal_hosts(record), *describe_effect(record)]
+    return [
+        *describe_fatal_values(record),
+        *describe_effect(record),
+        *describe_always_fatal(record),
+    ]
 
 
 def describe_fatal_hosts(record: SweepRecord) -> list[str]:
-    """Name the values under which the death of a master's host leaves users down."""
+    """Name all hosts whose death leaves users down, for the footnote of a figure."""
+    return [*describe_fatal_values(record), *describe_always_fatal(record)]
+
+
+def describe_fatal_values(record: SweepRecord) -> list[str]:
+    """Name the values under which the death of a host leaves users down, unless all do."""
     hosts_by_values: dict[str, list[str]] = {}
     for host in sorted({host for point in record.points for host in point.fatal_hosts}):
         affected = [point for point in record.points if host in point.fatal_hosts]
-        hosts_by_values.setdefault(_name_by_values(record, affected), []).append(host)
+        if len(affected) < len(record.points):
+            hosts_by_values.setdefault(_name_by_values(record, affected), []).append(host)
+    return [_describe_deaths(values, hosts) for values, hosts in hosts_by_values.items()]
 
-    return [
-        f"With {values}, users are {STILL_DOWN} when host {join_words(hosts, 'or')} dies."
-        for values, hosts in hosts_by_values.items()
-    ]
+
+def describe_always_fatal(record: SweepRecord) -> list[str]:
+    """Name the hosts whose death leaves users down in every row, in at most one sentence."""
+    hosts = sorted(set.intersection(*(set(point.fatal_hosts) for point in record.points)))
+    return [_describe_deaths("any of these values", hosts)] if hosts else []
+
+
+def _describe_deaths(values: str, hosts: Sequence[str]) -> str:
+    return f"With {values}, users are {STILL_DOWN} when host {join_words(hosts, 'or')} dies."
 
 
 def describe_effect(record: SweepRecord) -> list[str]:
     """Compare one row with the reference, and bound the downtime if no row changes it clearly."""
     pairs = list(record.marks.values())
-    marked = [pair for pair in pairs if pair.clear]
+    focus = record.focus
 
     bounds = []
     is_downtime_marked = any(record.is_marked(point, DOWNTIME) for point in record.points)
     if not is_downtime_marked and (bound := format_bound(pairs, DOWNTIME)):
         bounds.append(f"In every row, downtime changes by {bound}.")
-    if not marked:
+    if focus is None:
         reference = _name_row(record, record.reference)
         return [f"No row differs clearly from {reference}.", *bounds] if bounds else []
 
     ranking = record.ranking
-    if ranking and any(pair.end in ranking.points for pair in marked):
-        return [*_describe_ranking(record, ranking), *bounds, _WEIGHTS]
+    if ranking and focus.end in ranking.points:
+        return [*_describe_ranking(record, ranking, focus), *bounds, _WEIGHTS]
 
-    largest = max(marked, key=lambda pair: pair.size)
     reference = _name_again(record, record.reference)
-    shifts = _describe_shifts(record, largest, largest.clear)
-    return [f"With {_name_row(record, largest.end)} instead of {reference}: {shifts}.", *bounds]
+    shifts = _describe_shifts(record, focus, focus.clear)
+    return [f"With {_name_row(record, focus.end)} instead of {reference}: {shifts}.", *bounds]
+
+
+def describe_total_risk(record: SweepRecord, drawn: Sequence[Metric]) -> list[str]:
+    """State the risk of the whole design, for a figure that shows only that of a swept store."""
+    if SPLIT_BRAIN_RISK in drawn or set(drawn).isdisjoint(record.store_risks):
+        return []
+
+    amounts = record.format_of(SPLIT_BRAIN_RISK)
+    risks = sorted((point.estimates[SPLIT_BRAIN_RISK] for point in record.points), key=float)
+    ends = dict.fromkeys(str(amounts.estimate(risk)) for risk in (risks[0], risks[-1]))
+    return [f"Risk in all stores: {' to '.join(ends)}."]
 
 
 def format_bound(pairs: Sequence[PointPair], metric: Metric) -> str:
@@ -81,14 +108,9 @@ def format_bound(pairs: Sequence[PointPair], metric: Metric) -> str:
     return "" if share is None else f"under {max(1, ceil(100 * share)):,} %"
 
 
-def format_values(values: Mapping[str, str]) -> str:
-    """Write the values of some parameters: ``quorum=2, pings=3``."""
-    return ", ".join(f"{name}={value}" for name, value in values.items())
-
-
 def _name_row(record: SweepRecord, point: SweepPoint) -> str:
     """Name a row: ``quorum=2 (current)``, or a combination in brackets."""
-    name = point.name if len(point.values) == 1 else f"[{point.name}]"
+    name = point.label if len(point.values) == 1 else f"[{point.label}]"
     return f"{name} (current)" if record.is_current(point) else name
 
 
@@ -100,20 +122,18 @@ def _name_again(record: SweepRecord, point: SweepPoint) -> str:
 def _name_by_values(record: SweepRecord, points: Sequence[SweepPoint]) -> str:
     """Name exactly these rows, by a single value wherever all of its rows are among them."""
     others = [point for point in record.points if point not in points]
-    if not others:
-        return "any of these values"
-
     elsewhere = {item for point in others for item in point.values.items()}
     names = []
     for point in points:
         exclusive = [item for item in point.values.items() if item not in elsewhere]
-        names += [f"{name}={value}" for name, value in exclusive] or [_name_row(record, point)]
+        values = [format_values({name: value}) for name, value in exclusive]
+        names += values or [_name_row(record, point)]
     return join_words(list(dict.fromkeys(names)), "or")
 
 
 def _name_fatal_rows(record: SweepRecord, points: Sequence[SweepPoint]) -> str:
-    """Refer to those of some rows, just named, in which users stay down; may be empty."""
-    fatal = [point for point in points if point.fatal_hosts]
+    """Refer to those of some rows, just named, that leave users down; may be empty."""
+    fatal = [point for point in points if record.leaves_users_down(point)]
     if not fatal:
         return ""
     if len(fatal) == len(points):
@@ -121,26 +141,23 @@ def _name_fatal_rows(record: SweepRecord, points: Sequence[SweepPoint]) -> str:
     return join_words([_name_again(record, point) for point in fatal])
 
 
-def _describe_ranking(record: SweepRecord, ranking: Ranking) -> Iterator[str]:
-    """Name the lowest rows, and compare the first that is not the reference with it."""
+def _describe_ranking(record: SweepRecord, ranking: Ranking, pair: PointPair) -> Iterator[str]:
+    """Name the lowest rows, and compare the focus with the reference."""
     condition = f" (with {format_values(ranking.rates)})" if ranking.rates else ""
     statement = _state_lowest(record, ranking) + condition
-    is_tie = len(ranking.lowest) > 1
-    leader = ranking.points[0]
     if subject := _name_fatal_rows(record, ranking.lowest):
         statement += f", but {subject} can leave users down"
     yield f"{statement}."
 
-    row = next(point for point in ranking.points if point is not record.reference)
-    pair = record.marks[row]
     if pair.gains or pair.costs:
+        row = _name_again(record, pair.end)
         reference = _name_again(record, record.reference)
-        if is_tie:
-            yield f"With {_name_again(record, row)} instead of {reference}:"
-        elif row is leader:
+        if list(ranking.lowest) == [pair.end]:
             yield f"Compared with {reference}:"
+        elif list(ranking.lowest) == [pair.start] and pair.end is ranking.points[1]:
+            yield f"The runner-up is {row}:"
         else:
-            yield f"The runner-up is {_name_again(record, row)}:"
+            yield f"With {row} instead of {reference}:"
 
     for label, shifts in (("Better", pair.gains), ("Worse", pair.costs)):
         if shifts:

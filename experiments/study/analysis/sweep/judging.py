@@ -15,7 +15,11 @@ from sengu.experiments.study.analysis.sweep.best_value import (
     weigh_point,
 )
 from sengu.experiments.study.analysis.sweep.caveats import find_caveat
-from sengu.experiments.study.analysis.sweep.metrics import FAILOVER_OUTAGE, SIDE_METRICS
+from sengu.experiments.study.analysis.sweep.metrics import (
+    FAILOVER_OUTAGE,
+    SIDE_METRICS,
+    TRIAL_METRICS,
+)
 from sengu.experiments.study.analysis.sweep.record import (
     FOUR_HARMS,
     Direction,
@@ -40,7 +44,7 @@ def judge_sweep(sweep: SweptPoints, asked: Sequence[Metric] = ()) -> SweepRecord
     reference = sweep.find_reference(sweep.summaries)
     ranked = _rank_choices(sweep, reference)
 
-    metrics = list(dict.fromkeys((*FOUR_HARMS, *asked, *SIDE_METRICS)))
+    metrics = list(dict.fromkeys((*FOUR_HARMS, *sweep.store_metrics, *asked, *SIDE_METRICS)))
     if ranked and WORST_YEAR not in metrics and _wins_by_bad_year(sweep, reference, ranked[0]):
         metrics.append(WORST_YEAR)
 
@@ -51,22 +55,48 @@ def judge_sweep(sweep: SweptPoints, asked: Sequence[Metric] = ()) -> SweepRecord
     }
 
     marks = _compare_with(sweep, points, reference, sweep.summaries, metrics)
+    ranking = _build_ranking(sweep, points, reference, ranked) if ranked else None
     return SweepRecord(
         points=list(points.values()),
-        current=sweep.current,
+        current=_label_current(sweep),
         reference=points[reference.design],
         marks={pair.end: pair for pair in marks},
         lines=lines,
         metrics=metrics,
         asked=asked,
         dead_host=sweep.outages.host if sweep.outages else "",
-        ranking=_build_ranking(sweep, points, reference, ranked) if ranked else None,
+        ranking=ranking,
+        focus=_choose_focus(marks, ranking),
+        store_risks=sweep.store_risks,
     )
+
+
+def _choose_focus(marks: Sequence[PointPair], ranking: Ranking | None) -> PointPair | None:
+    """Return the row to describe: the best one that differs clearly from the reference.
+
+    The order of tied rows is noise, and rates have none, so there the largest difference decides.
+    """
+    marked = {pair.end: pair for pair in marks if pair.clear}
+    candidates = list(marked.values())
+    if ranking:
+        lowest = [marked[point] for point in ranking.lowest if point in marked]
+        ranked = [marked[point] for point in ranking.points if point in marked]
+        candidates = lowest or ranked[:1] or candidates
+    return max(candidates, key=lambda pair: pair.size, default=None)
+
+
+def _label_current(sweep: SweptPoints) -> dict[str, str]:
+    """Return the labels of the current values."""
+    current = dict(sweep.current)
+    for point in sweep.summaries:
+        for name, _ in point.swept_values.items() & sweep.current.items():
+            current[name] = sweep.labels[point.design][name]
+    return current
 
 
 def _read_rates(sweep: SweptPoints, point: DesignSummary) -> dict[str, str]:
     """Return a point's values of the parameters that nobody chooses."""
-    values = point.swept_values
+    values = sweep.labels[point.design]
     return {name: value for name, value in values.items() if name not in sweep.settings}
 
 
@@ -119,7 +149,7 @@ def _read_point(
 
     return SweepPoint(
         name=summary.design,
-        values=summary.swept_values,
+        values=sweep.labels[summary.design],
         estimates=estimates,
         fatal_hosts=sweep.outages.list_fatal_hosts(summary.design) if sweep.outages else (),
     )
@@ -151,23 +181,34 @@ def _compare_with(
 ) -> list[PointPair]:
     """Return the pair from the reference to each of the other summaries."""
     start = points[reference.design]
-    dead_host = sweep.outages.host if sweep.outages else ""
     pairs = []
     for summary in summaries:
         if summary is reference:
             continue
 
-        end = points[summary.design]
-        stays_down = dead_host in end.fatal_hosts
         shifts = {}
         for metric in metrics:
-            if metric == FAILOVER_OUTAGE and stays_down != (dead_host in start.fatal_hosts):
-                # An outage that does not end is a cost, even if the profile rarely causes one.
-                shifts[metric] = Shift(metric, "higher" if stays_down else "lower")
-            elif change := sweep.compare(metric, reference, summary):
-                shifts[metric] = _judge_change(change, has_model=bool(sweep.estimates.totals))
-        pairs.append(PointPair(start=start, end=end, shifts=shifts))
+            if shift := _judge_metric(sweep, metric, reference, summary):
+                shifts[metric] = shift
+        pairs.append(PointPair(start=start, end=points[summary.design], shifts=shifts))
     return pairs
+
+
+def _judge_metric(
+    sweep: SweptPoints, metric: Metric, start: DesignSummary, end: DesignSummary
+) -> Shift | None:
+    """Return the shift of a metric; None if it is unknown."""
+    if metric in TRIAL_METRICS and sweep.outages:
+        if metric == FAILOVER_OUTAGE and sweep.outages.only_moves(start.design, end.design):
+            return Shift(metric, "unclear")
+
+        # An outage that does not end is a cost, even if the profile rarely causes one.
+        recovers = metric.number in end.numbers
+        if recovers != (metric.number in start.numbers):
+            return Shift(metric, "lower" if recovers else "higher")
+
+    change = sweep.compare(metric, start, end)
+    return _judge_change(change, has_model=bool(sweep.estimates.totals)) if change else None
 
 
 def _judge_change(change: MetricChange, *, has_model: bool) -> Shift:

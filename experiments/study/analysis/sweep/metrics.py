@@ -24,11 +24,13 @@ from sengu.experiments.results.metrics import (
 from sengu.experiments.simulation.trials.waits import FAILURE_DURATION_S
 from sengu.experiments.study.analysis.loads import read_balances
 from sengu.experiments.study.analysis.stages import detection_times
+from sengu.experiments.study.analysis.sweep.labels import label_names
 
 if TYPE_CHECKING:
     from sengu.experiments.results.statistics.interval import Interval
     from sengu.experiments.results.summary import DesignSummary
     from sengu.experiments.study.analysis.sweep.changes import SweptPoints
+    from sengu.experiments.study.failover_outages import FailoverOutages
     from sengu.experiments.study.result import StudyResult
 
 FAILOVER_OUTAGE: Final = Metric(
@@ -37,6 +39,14 @@ FAILOVER_OUTAGE: Final = Metric(
     number="failover_outage_s",
     word="failover-outage",
     name="the median outage per failover",
+    unit=" s",
+)
+WRITE_OUTAGE: Final = Metric(
+    column="",
+    label="median write outage, s",
+    number="write_outage_s",
+    word="write-outage",
+    name="the write outage",
     unit=" s",
 )
 BUSIEST_SHARE: Final = Metric(
@@ -69,6 +79,9 @@ FAILOVER_LIMIT: Final = format_seconds(FAILURE_DURATION_S)
 
 STILL_DOWN: Final = f"still down after {FAILOVER_LIMIT}"
 """The mark of a point at which most of those trials end with users down."""
+
+TRIAL_METRICS: Final = (FAILOVER_OUTAGE, WRITE_OUTAGE)
+"""The medians of those trials. A point lacks one if its outage outlasts them."""
 
 LOAD_METRICS: Final = (BUSIEST_SHARE, PEAK_LOAD, OVERLOAD)
 """The metrics that only whole years measure."""
@@ -150,6 +163,14 @@ def add_store_metrics(summary: DesignSummary) -> DesignSummary:
     return replace(summary, numbers=numbers)
 
 
+def add_write_outage(summary: DesignSummary, outages: FailoverOutages | None) -> DesignSummary:
+    """Return the summary with the time in which the swept store cannot be written, if known."""
+    if outages is None or summary.design not in outages.write_seconds:
+        return summary
+    added = {WRITE_OUTAGE.number: outages.of_writes.median(summary.design)}
+    return replace(summary, numbers=summary.numbers | added)
+
+
 def to_display(value: Interval, metric: Metric) -> Interval:
     """Convert the split-brain risk to a percentage; other values are unchanged."""
     return value.scaled(100) if metric.total == SPLIT_BRAIN_RISK else value
@@ -188,6 +209,7 @@ def define_metrics(
     """Return a sentence on each of the metrics whose name does not explain it."""
     point = sweep.summaries[0]
     host = sweep.outages.host if sweep.outages else ""
+    store = sweep.outages.store if sweep.outages else ""
     limit = format_seconds(point.long_split_brain_s)
     definitions = {
         DETECTION_TIME: (
@@ -195,6 +217,7 @@ def define_metrics(
             "all stores' true failovers in which users wait for that."
         ),
         FAILOVER_OUTAGE: f"Outage per failover: the median when the master's host {host} dies.",
+        WRITE_OUTAGE: f"Write outage: the median time without writes to {store} when {host} dies.",
         SPLIT_BRAIN_RISK: f"Risk: a split brain of over {limit} in a {point.period}.",
     }
     if brief:
@@ -210,7 +233,8 @@ def describe_slow_trials(sweep: SweptPoints) -> list[str]:
     """Return a warning if the median outage per failover hides much longer ones."""
     if sweep.outages is None:
         return []
-    warning = sweep.outages.describe_slow_trials([point.design for point in sweep.summaries])
+    labels = label_names(point.design for point in sweep.summaries)
+    warning = sweep.outages.describe_slow_trials(labels)
     return [warning] if warning else []
 
 

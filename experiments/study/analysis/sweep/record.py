@@ -22,7 +22,8 @@ from sengu.experiments.results.metrics import (
     Metric,
 )
 from sengu.experiments.study.analysis.materiality import weigh
-from sengu.experiments.study.analysis.sweep.metrics import SWEPT
+from sengu.experiments.study.analysis.sweep.labels import format_values
+from sengu.experiments.study.analysis.sweep.metrics import FAILOVER_OUTAGE, SWEPT, WRITE_OUTAGE
 
 if TYPE_CHECKING:
     from sengu.experiments.results.statistics.interval import Interval
@@ -41,15 +42,20 @@ class SweepPoint:
 
     Attributes:
         name: its name as a design of the study.
-        values: the value of each parameter.
+        values: the label of each parameter's value.
         estimates: the metrics that were measured for it.
-        fatal_hosts: the masters' hosts after whose death most trials end with users down.
+        fatal_hosts: the hosts after whose death most trials end with users down.
     """
 
     name: str
     values: Mapping[str, str]
     estimates: Mapping[Metric, Interval]
     fatal_hosts: Sequence[str] = ()
+
+    @property
+    def label(self) -> str:
+        """Its name in a sentence."""
+        return format_values(self.values)
 
     def has(self, metric: Metric) -> bool:
         """Return whether any of a metric was seen."""
@@ -97,7 +103,7 @@ class Shift(NamedTuple):
 
 def _is_bad(metric: Metric) -> bool:
     """Return whether less of a metric is better. A true failover is neither good nor bad."""
-    return metric.total in SWEPT and metric != FAILOVERS_TRUE
+    return metric.total in (*SWEPT, WRITE_OUTAGE) and metric != FAILOVERS_TRUE
 
 
 @dataclass(frozen=True, eq=False)
@@ -205,6 +211,8 @@ class SweepRecord:
         metrics: the metrics that were compared; ``asked`` are those that the user named.
         dead_host: the host whose loss the outage per failover describes, if that was measured.
         ranking: None if only rates vary, or if the sample is too small to rank the points.
+        focus: the pair that the conclusion and the title describe; None if no point has a mark.
+        store_risks: the split-brain risks of the swept stores, if the design has several stores.
     """
 
     points: Sequence[SweepPoint]
@@ -216,6 +224,8 @@ class SweepRecord:
     asked: Sequence[Metric] = ()
     dead_host: str = ""
     ranking: Ranking | None = None
+    focus: PointPair | None = None
+    store_risks: Sequence[Metric] = ()
 
     @property
     def parameters(self) -> list[str]:
@@ -246,9 +256,22 @@ class SweepRecord:
         """Return whether a point's values are to blame for a fatal host: another survives it."""
         return any(set(point.fatal_hosts) - set(other.fatal_hosts) for other in self.points)
 
+    def outlasts_trials(self, point: SweepPoint, metric: Metric) -> bool:
+        """Return whether a point lacks a metric because its outage usually does not end."""
+        if metric == FAILOVER_OUTAGE:
+            return self.dead_host in point.fatal_hosts
+        return metric == WRITE_OUTAGE and metric not in point.estimates
+
     def is_marked(self, point: SweepPoint, metric: Metric) -> bool:
         """Return whether a point's metric differs clearly from the reference's."""
         return point in self.marks and self.marks[point].direction_of(metric) != "unclear"
+
+    def is_measured(self, metric: Metric) -> bool:
+        """Return whether any point has an estimate of a metric, or `outlasts_trials`."""
+        return any(
+            metric in point.estimates or self.outlasts_trials(point, metric)
+            for point in self.points
+        )
 
     def is_seen(self, metric: Metric) -> bool:
         """Return whether any point has some of a metric."""
@@ -285,9 +308,22 @@ def bound_share(pairs: Sequence[PointPair], metric: Metric) -> float | None:
 
 
 def choose_default_metrics(record: SweepRecord) -> list[Metric]:
-    """Return the two metrics to draw: downtime, and the risk or else another one that changes."""
+    """Return the two or three metrics to draw.
+
+    These are downtime, and the risk of a swept store; without one, the total risk or else another
+    metric that changes. A third is added if they hide what the setting or the focus changes.
+    """
     others = [SPLIT_BRAIN_RISK, *(metric for metric in record.metrics if metric != DOWNTIME)]
     changing = [metric for metric in others if record.varies(metric) and record.is_seen(metric)]
-    if changing:
-        return [DOWNTIME, changing[0]]
-    return [DOWNTIME, SPLIT_BRAIN_RISK] if record.is_seen(SPLIT_BRAIN_RISK) else [DOWNTIME]
+    risks = [SPLIT_BRAIN_RISK] if record.is_seen(SPLIT_BRAIN_RISK) else []
+
+    drawn = [DOWNTIME, *(changing or risks)[:1]]
+    if record.store_risks and risks:
+        drawn = [DOWNTIME, max(record.store_risks, key=record.varies)]
+
+    in_focus = [shift.metric for shift in record.focus.clear] if record.focus else []
+    if in_focus and set(in_focus).isdisjoint(drawn):
+        return [*drawn, in_focus[0]]
+    if changing and set(changing).isdisjoint(drawn):
+        return [*drawn, changing[0]]
+    return drawn

@@ -78,6 +78,7 @@ def test_every_result_gives_the_same_estimates(sweep: Any) -> None:
     """If this fails, `run`, `compare`, `sweep` and `faults` would disagree about one design."""
     comparison = sweep.compare()
     outage = ["failover_outage_s", "failover_outage_s_low", "failover_outage_s_high"]
+    outage += ["failover_host", "write_outage_s", "write_outage_s_low", "write_outage_s_high"]
     assert comparison.by_design.equals(sweep.frame.drop(columns=outage))
     assert comparison.frame["difference"].equals(comparison.frame["more_than_best"])
     (advice,) = comparison.recommendations.values()

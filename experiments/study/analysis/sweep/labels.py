@@ -1,0 +1,126 @@
+"""Labels for swept lists, mappings and distributions: ``db2, db1``, ``Weibull, shape 3``.
+
+The names of the points, and the columns of data frames, keep the values as they were written.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Mapping, Sequence
+from typing import Final
+
+from sengu.experiments.results.swept_values import parse_swept_values
+from sengu.experiments.spec.overrides import read_value
+from sengu.models.base.files.errors import SpecError
+from sengu.sim.distributions.base import Distribution
+from sengu.sim.distributions.mapping import distribution_from_mapping
+from sengu.sim.distributions.text import describe_shape, distribution_to_text, format_rounded
+
+_SAME_MEAN_RATIO: Final = 1.01
+"""Heuristic: means this close were meant to be equal, and differ by a rounded scale."""
+
+
+def label_points(names: Iterable[str]) -> dict[str, dict[str, str]]:
+    """Return the label of each parameter's value, by the name of the point."""
+    points = {name: parse_swept_values(name) for name in names}
+    labels = {key: label_values(texts) for key, texts in collect_values(points).items()}
+    return {
+        name: {key: labels[key][text] for key, text in values.items()}
+        for name, values in points.items()
+    }
+
+
+def label_names(names: Iterable[str]) -> dict[str, str]:
+    """Return each design's name with the labels of its values, if it has any that need one."""
+    return {
+        name: name if labels == parse_swept_values(name) else format_values(labels)
+        for name, labels in label_points(names).items()
+    }
+
+
+def collect_values(names: Iterable[str]) -> dict[str, list[str]]:
+    """Return the distinct values of each parameter in the names of some points."""
+    values: dict[str, list[str]] = {}
+    for name in names:
+        for key, text in parse_swept_values(name).items():
+            values.setdefault(key, []).append(text)
+    return {key: list(dict.fromkeys(texts)) for key, texts in values.items()}
+
+
+def label_values(texts: Sequence[str]) -> dict[str, str]:
+    """Return the shortest labels that distinguish the values of one parameter."""
+    plain = {text: _flatten(_parse(text)) for text in texts}
+    distributions = _read_distributions(texts)
+
+    shapes = {text: describe_shape(each) for text, each in distributions.items()}
+    with_means = {
+        text: f"{shapes[text]}, mean {format_rounded(each.mean_s)}"
+        for text, each in distributions.items()
+    }
+    complete = {text: distribution_to_text(each) for text, each in distributions.items()}
+
+    candidates = [with_means, complete]
+    means_s = [each.mean_s for each in distributions.values()]
+    if len(means_s) == len(texts) and max(means_s) <= _SAME_MEAN_RATIO * min(means_s):
+        candidates.insert(0, shapes)
+
+    for candidate in candidates:
+        labels = plain | candidate
+        if len(set(labels.values())) == len(texts):
+            return labels
+    return {text: text for text in texts}
+
+
+def varies_shape(texts: Sequence[str]) -> bool:
+    """Return whether some values are distributions, which may differ in more than their mean."""
+    distributions = _read_distributions(texts)
+    shapes = {describe_shape(each) for each in distributions.values()}
+    return len(shapes) > 1 or 0 < len(distributions) < len(texts)
+
+
+def quote_label(label: str) -> str:
+    """Return a label for use in a sentence, where its own commas would be ambiguous."""
+    return f'"{label}"' if ", " in label else label
+
+
+def format_values(values: Mapping[str, str]) -> str:
+    """Write the labels of some parameters: ``quorum=2, api="db2, db1"``."""
+    return ", ".join(f"{name}={quote_label(label)}" for name, label in values.items())
+
+
+def _parse(text: str) -> object:
+    """Parse a list or a mapping. Any other value stays as it was written."""
+    if not text.startswith(("[", "{")):
+        return text
+    try:
+        return read_value(f"value={text}")
+    except SpecError:
+        return text  # The name of a design may merely look like that of a point.
+
+
+def _flatten(value: object, *, is_nested: bool = False) -> str:
+    """Write a value without quotes and outer brackets."""
+    if isinstance(value, dict):
+        parts = [f"{key}: {_flatten(item, is_nested=True)}" for key, item in value.items()]
+    elif isinstance(value, list | tuple):
+        parts = [_flatten(item, is_nested=True) for item in value]
+    elif isinstance(value, bool):
+        return "yes" if value else "no"
+    else:
+        return "none" if value is None else str(value)
+
+    text = ", ".join(parts) or "none"
+    return f"({text})" if is_nested and len(parts) > 1 else text
+
+
+def _read_distributions(texts: Sequence[str]) -> dict[str, Distribution]:
+    """Return the values that are distributions. A trace is left out: its file may be gone."""
+    distributions = {}
+    for text in texts:
+        value = _parse(text)
+        if not isinstance(value, dict) or "trace" in value.values():
+            continue
+        try:
+            distributions[text] = distribution_from_mapping(value)
+        except ValueError:
+            continue
+    return distributions

@@ -1,0 +1,63 @@
+"""A sweep finds the store and the hosts that its setting touches, and shows that store's risk."""
+
+from dataclasses import replace
+from pathlib import Path
+
+import pytest
+
+import sengu
+from sengu.experiments.commands.sweep.main_table import format_main_table
+from sengu.experiments.results.metrics import DOWNTIME, SPLIT_BRAIN_RISK
+from sengu.experiments.study.analysis.sweep.conclusion import describe_total_risk
+from sengu.experiments.study.analysis.sweep.judging import judge_sweep
+from sengu.experiments.study.analysis.sweep.record import choose_default_metrics
+from sengu.experiments.study.swept_parts import find_first_hosts, find_swept_stores
+from tests.support.given_sweeps import given_sweep
+
+BASELINE = Path(__file__).parents[3] / "notebooks" / "baseline.yaml"
+
+
+@pytest.mark.parametrize(
+    ("path", "value", "stores"),
+    [
+        ("sentinel.cache.quorum", 3, ["cache"]),
+        ("mysql.db.restart", "9s", ["db"]),
+        ("mysqlfailover.monitor.pings", 9, ["db"]),
+        ("consul.services.cache.check.interval", "9s", ["cache"]),
+        ("applications.web.stores.db.read-timeout", "9s", ["db"]),
+        ("consul.services.api.http-check.interval", "9s", []),
+        ("hosts.db01.boot", "9s", []),
+    ],
+)
+def test_a_setting_belongs_to_its_store(path, value, stores):
+    """A setting would be judged by the figures of another store."""
+    design = sengu.design(BASELINE)
+    assert find_swept_stores([design.spec, design.set(path, value).spec]) == stores
+
+
+@pytest.mark.parametrize(("order", "host"), [("by-name", "api01"), ("as-listed", "api03")])
+def test_a_generated_name_has_a_first_host(order, host):
+    """The host that gets all requests would not be tried."""
+    design = sengu.design(BASELINE).set("names.consul-template.order", order)
+    assert find_first_hosts(design.spec) == {host}
+
+
+@pytest.mark.parametrize("stores", [["cache"], ["cache", "db"]])
+def test_the_risk_of_the_swept_store_stands_beside_the_total(stores):
+    """Another store's risk would hide the effect, or the only store's would be shown twice."""
+    own = SPLIT_BRAIN_RISK.of_store("cache")
+    means = {DOWNTIME: [9, 9], SPLIT_BRAIN_RISK: [0.9, 0.9], own: [0.17, 0]}
+    sweep = given_sweep(["x=1", "x=2"], means, stores=["cache"])
+    summaries = [replace(each, stores=dict.fromkeys(stores)) for each in sweep.summaries]
+    record = judge_sweep(replace(sweep, summaries=summaries))
+
+    table, *_ = format_main_table(record, sweep)
+    risks = [column.header for column in table.columns[2:]]
+    drawn = choose_default_metrics(record)
+    if len(stores) == 1:
+        assert risks == ["split-brain risk"]
+        assert drawn == [DOWNTIME, SPLIT_BRAIN_RISK]
+    else:
+        assert risks == ["split-brain risk", "split-brain risk in cache"]
+        assert drawn == [DOWNTIME, own]
+        assert describe_total_risk(record, drawn) == ["Risk in all stores: 90 %."]
