@@ -85,6 +85,8 @@ def _read_family(value: Any) -> str:
 
 def _read_parameters(frozen: Any) -> dict[str, float]:
     """Return the shape, ``loc`` and ``scale``, whether they were given by position or by name."""
+    import numpy as np
+
     family = frozen.dist.name
     names = filter(None, (frozen.dist.shapes, "loc", "scale"))
     given = {"loc": 0, "scale": 1} | dict(zip(names, frozen.args, strict=False)) | frozen.kwds
@@ -92,7 +94,9 @@ def _read_parameters(frozen: Any) -> dict[str, float]:
     parameters = {}
     for name, value in given.items():
         try:
-            number = float(value)
+            # `float` would take a duration's nanoseconds for seconds.
+            is_time = np.asarray(value).dtype.kind in "mM"
+            number = math.nan if is_time else float(value)
         except (TypeError, ValueError):
             number = math.nan
 

@@ -67,6 +67,7 @@ def test_timedeltas_are_an_empirical_distribution(series) -> None:
         (stats.uniform(-5, 10), "loc=-5"),
         (stats.gamma(-1), "one positive number"),
         (stats.expon(scale=[1, 2]), "one positive number"),
+        (stats.expon(scale=np.timedelta64(3600 * 10**9, "ns")), "one positive number"),
         (stats.expon, "has no parameters"),
         (stats.pareto(2), "pd.to_timedelta"),
         (stats.poisson(2), "weibull_min"),
