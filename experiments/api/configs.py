@@ -13,6 +13,7 @@ from sengu.experiments.api.display import render_html_table
 from sengu.experiments.spec.configs.drafts.sites import infer_sites_from_directories
 from sengu.experiments.spec.configs.file_set import read_files
 from sengu.experiments.spec.configs.reports import as_text, finding_to_row, format_counts
+from sengu.experiments.spec.yaml_document import decode
 from sengu.models.application.config.reader import APPLICATION_FILES, connections
 from sengu.models.assembly.configs.config import Config
 from sengu.models.assembly.configs.deployment import Deployment
@@ -23,6 +24,7 @@ from sengu.models.assembly.configs.text import MAX_BYTES
 from sengu.models.base.files.contents import read_bytes
 from sengu.models.base.files.errors import SpecError
 from sengu.models.base.files.findings import LEVELS, Finding, Level, Rule, find, finding_sort_key
+from sengu.models.base.files.formats.mappings import is_yaml, read_documents
 from sengu.models.base.spec.remarks import warn_once
 from sengu.sim.process_lock import exclusive
 
@@ -106,15 +108,27 @@ def read_deployment(
     """Read files into one deployment; raises the same errors as :func:`draft`."""
     inputs = read_files(files).require_readable()
     for word in sorted(inputs.designs):
-        is_empty = not read_bytes(Path(word), MAX_BYTES).strip()  # raises if there is no such file
-        reason = "is a design, a profile, or a file of an unsupported program"
-        inputs.skipped.append(
-            ForeignFileError(word, 0, 0, "the file is empty" if is_empty else reason)
-        )
+        inputs.skipped.append(_explain_skipped(word))
     inputs.designs.clear()
     inputs.require_readable()
     reject_unused_options(inputs.configs, sites, versions, clients, places)
     return inputs.deployment(sites, versions, clients, places)
+
+
+def _explain_skipped(file: str) -> ForeignFileError:
+    """Return why a file configures no program; raise SpecError if it is missing."""
+    data = read_bytes(Path(file), MAX_BYTES)
+    if not data.strip():
+        return ForeignFileError(file, 0, 0, "the file is empty")
+
+    if is_yaml(file):
+        try:
+            read_documents(decode(data, file), file)
+        except SpecError as error:
+            return ForeignFileError(*error.args)
+
+    reason = "is a design, a profile, or a file of an unsupported program"
+    return ForeignFileError(file, 0, 0, reason)
 
 
 def reject_unused_options(

@@ -613,3 +613,11 @@ def test_a_directory_of_files_is_a_design(tmp_path: Path) -> None:
     design = Design.of(tmp_path)
     assert (design.name, design.word) == (tmp_path.name, str(tmp_path))
     assert design.spec.sites == ("10.40.1.x", "10.40.2.x")
+
+
+def test_a_syntax_error_is_named(tmp_path: Path) -> None:
+    """If this fails, a file with broken indentation is said to be of an unsupported program."""
+    file = tmp_path / "patroni.yml"
+    file.write_text("scope: shop\nname: pg1\nrestapi: listen: 0.0.0.0:8008\netcd3:\nhosts: e1\n")
+    with pytest.raises(sengu.SpecError, match=r"patroni\.yml:3:\d+: not valid YAML"):
+        sengu.draft(file)
