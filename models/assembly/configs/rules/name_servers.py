@@ -89,7 +89,11 @@ def consul_among_other_resolvers(deployment: Deployment) -> Iterator[Breach]:
             agent = _format(consul, "#")
             values = f"dnsmasq asks {agent} or {other.address} for the same names"
             if order == "as listed":
-                values = f"strict-order asks {other.address} before {agent}"
+                # https://github.com/openwrt/openwrt/issues/12470
+                values = (
+                    f"strict-order asks {other.address} before {agent} "
+                    "(in dnsmasq 2.90; some older releases start at the last server= line)"
+                )
             instead = f"server=/{domain}/{agent}, and no other resolver for that domain"
             yield Breach(consul.line.mark, values, instead, _DNSMASQ_MANUAL)
         else:
