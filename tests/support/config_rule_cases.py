@@ -468,9 +468,14 @@ CASES = {
         ),
     ),
     "master-cannot-log-in": Case(
-        files(redis=f"replicaof {A} 6379\nrequirepass one\nmasterauth two"),
+        files(
+            sentinel=SENTINEL_MONITOR, redis=f"replicaof {A} 6379\nrequirepass one\nmasterauth two"
+        ),
         "requirepass and masterauth differ",
-        files(redis=f"replicaof {A} 6379\nrequirepass one\nmasterauth ${{PASSWORD}}"),
+        files(
+            sentinel=SENTINEL_MONITOR,
+            redis=f"replicaof {A} 6379\nrequirepass one\nmasterauth ${{PASSWORD}}",
+        ),
     ),
     "sentinel-cannot-log-in": Case(
         files(sentinel=sentinel(2, B, C), redis="requirepass one\nmasterauth one"),
@@ -507,7 +512,13 @@ CASES = {
     ),
     "sentinels-disagree": Case(
         files(one=f"sentinel monitor shop {A} 6379 2", two=f"sentinel monitor shop {B} 6379 2"),
-        f"shop: {B}:6379 here, {A}:6379 in one",
+        f"shop: {B}:6379 here, {A}:6379 in one; a failover needs 2 Sentinels that agree, "
+        "and these files show 1",
+        files(one=f"sentinel monitor shop {A} 6379 2", two=f"sentinel monitor cart {B} 6379 2"),
+    ),
+    "masters-share-sentinels": Case(
+        files(one=f"sentinel monitor shop {A} 6379 2\nsentinel monitor cart {B} 6379 2"),
+        "cart, shop have the same Sentinels",
         files(one=f"sentinel monitor shop {A} 6379 2", two=f"sentinel monitor cart {B} 6379 2"),
     ),
     "same-name": Case(

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from itertools import product
 from typing import TYPE_CHECKING, Final
 
 from sengu.models.application.config.connections.driver import (
@@ -19,7 +20,7 @@ from sengu.models.base.files.addresses import address_of
 from sengu.models.base.files.errors import Mark
 from sengu.models.base.files.findings import Breach, rule
 from sengu.models.base.files.values import format_seconds, is_enabled
-from sengu.models.mysql.config.reader import is_galera, mysql_servers
+from sengu.models.mysql.config.reader import is_galera, is_on, mysql_servers
 from sengu.sim.clock import to_seconds
 
 if TYPE_CHECKING:
@@ -284,7 +285,22 @@ def balances_over_replicas(deployment: Deployment) -> Iterator[Breach]:
         ports = {address_of(host, "3306").port for host in connection.hosts}
         if ports <= server_ports:
             values = f"loadbalance over {len(connection.hosts)} hosts, of which one accepts writes"
-            yield Breach(connection.mark, values, _ONE_ADDRESS)
+            doubt = _find_balancing_doubt(deployment, connection)
+            yield Breach(connection.mark, values, _ONE_ADDRESS, unless=doubt)
+
+
+def _find_balancing_doubt(deployment: Deployment, connection: Connection) -> str:
+    """Return why all the hosts of a connection may accept writes; else empty."""
+    option = "group-replication-single-primary-mode"
+    modes = (server.last(option) for server in mysql_servers(deployment))
+    is_multi_primary = any(mode and not is_on(mode) for mode in modes)
+    if is_multi_primary or deployment.inventory.has_co_primaries:
+        return "each of them is a primary"
+
+    hosts = [address_of(host) for host in connection.hosts]
+    pairs = product(hosts, deployment.listening["mysql"])
+    matches = {host.has_same_host(server, deployment.machines) for host, server in pairs}
+    return "they are proxies, or another cluster" if matches == {False} else ""
 
 
 @rule(

@@ -9,7 +9,10 @@ from typing import Final, NamedTuple
 
 from sengu.models.base.files.directives import Directive
 from sengu.models.base.files.errors import Mark
+from sengu.models.base.files.findings import OTHER_VALUE, UNREAD_SETTING
+from sengu.models.base.files.placeholders import is_placeholder
 from sengu.models.base.files.programs import ConfiguredProgram
+from sengu.models.base.files.shell.expansion import is_known
 from sengu.models.kubernetes.config.pods import PodSet
 from sengu.models.redis.config.role_reset import RoleReset
 
@@ -46,6 +49,9 @@ class Instance:
         written_to: the names of the Ansible host that gets a file, if the file selects a name
             server or an agent. Such a program is no part of the design, so it has no ``hosts``.
         has_password_variables: whether its image may set passwords from its environment.
+        variable_defaults: what stands in for unset variables in its command and environment.
+        lacks_files: whether it reads a configuration file that was not provided.
+        has_unknown_flags: whether a variable may add flags to its command.
     """
 
     mark: Mark
@@ -60,6 +66,9 @@ class Instance:
     extra_hosts: tuple[str, ...] = ()
     written_to: tuple[str, ...] = ()
     has_password_variables: bool = False
+    variable_defaults: tuple[str, ...] = ()
+    lacks_files: bool = False
+    has_unknown_flags: bool = False
 
 
 @dataclass(frozen=True)
@@ -95,13 +104,41 @@ class Config:
     @cached_property
     def is_complete(self) -> bool:
         """Whether all of its lines are known. A known image without a file has only defaults."""
-        gaps = (line.mark.gap for line in self.root.everywhere())
-        if self.perhaps or any(gap and gap.hides_lines for gap in gaps):
+        if self.perhaps or self.has_unread_settings:
             return False
 
         has_lines = any(line.inside or line.value for line in self.root.inside)
-        is_known = has_lines or bool(self.instance and self.instance.release)
-        return is_known and not any("not read" in note for note in self.unread)
+        return has_lines or bool(self.instance and self.instance.release)
+
+    @cached_property
+    def has_unread_settings(self) -> bool:
+        """Whether it refers to a file, a command or a variable that may set further options."""
+        if self.instance and (self.instance.lacks_files or self.instance.has_unknown_flags):
+            return True
+
+        gaps = (line.mark.gap for line in self.root.everywhere())
+        hides_lines = any(gap and gap.hides_lines for gap in gaps)
+        return hides_lines or any("not read" in note for note in self.unread)
+
+    def is_certain(self, line: Directive) -> bool:
+        """Return whether a line's whole value is known. A variable's default may be overridden."""
+        words = line.words[1:]
+        if line.mark.gap or any(is_placeholder(word) or not is_known(word) for word in words):
+            return False
+
+        defaults = line.mark.defaults
+        if self.instance:
+            defaults += self.instance.variable_defaults
+        parts = [part for default in defaults for part in default.split()]
+        is_defaulted = any(part in word for part in parts for word in words)
+        is_left_empty = "" in defaults and not line.value
+        return not is_defaulted and not is_left_empty
+
+    def find_doubt(self, line: Directive | None) -> str:
+        """Return why a line, or the absence of one (None), is no proof of an error; else empty."""
+        if line is None:
+            return UNREAD_SETTING if self.has_unread_settings else ""
+        return "" if self.is_certain(line) else OTHER_VALUE
 
 
 def attach_notes(configs: list[Config], notes: Iterable[str]) -> list[Config]:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterable, Iterator, Mapping, Sequence
+from copy import copy
 from dataclasses import dataclass, field, replace
 from fnmatch import fnmatchcase
 from functools import cached_property
@@ -16,7 +17,12 @@ from sengu.models.assembly.configs.inventory import Inventory, build_inventory
 from sengu.models.assembly.configs.kubernetes.workloads import resolve_pods
 from sengu.models.assembly.configs.machines import Machines
 from sengu.models.assembly.configs.overlooked import OverlookedTimer
-from sengu.models.assembly.configs.placement import choose_platform, place_files
+from sengu.models.assembly.configs.placement import (
+    choose_platform,
+    drop_redis_includes,
+    drop_unrelated_redis,
+    place_files,
+)
 from sengu.models.assembly.configs.programs import PROGRAMS, STORES, SYSTEMD
 from sengu.models.assembly.configs.units import (
     apply_role_resets,
@@ -30,14 +36,16 @@ from sengu.models.base.files.gaps import Gap, is_within
 from sengu.models.base.files.hosts import host_in_path
 from sengu.models.base.files.placeholders import is_placeholder
 from sengu.models.base.files.programs import ConfiguredProgram
+from sengu.models.haproxy.config.defaults import sort_parts
 from sengu.models.names.config.lookups import Lookups
 from sengu.models.names.config.name_servers import NameServers
+from sengu.models.sentinel.config.membership import Membership
 
 _SKIPPED_FILE: Final = re.compile(
     r"(?:.*: not read|left out): (?P<file>\S+)"
-    r"(?:, which was (?P<missing>not found)| \((?P<other>another deployment) .*)"
+    r"(?:, which was (?P<missing>not found)| \((?P<other>another deployment|a separate Redis)\b.*)"
 )
-"""Matches a note about a missing include or mount, or about a file from another deployment."""
+"""Matches a note about a missing include or mount, or about a file that belongs elsewhere."""
 
 
 @dataclass(frozen=True, eq=False)
@@ -127,14 +135,21 @@ class Deployment:
         return host_in_path(path)
 
     def __post_init__(self) -> None:
-        """Assign files to containers and pods."""
+        """Assign files to containers and pods, and drop those of unrelated servers."""
         configs: Sequence[Config] = resolve_pods(self.configs)
+        configs = drop_redis_includes(configs)
         configs = place_files(configs)
+        configs = _join_haproxy_parts(configs)
         configs = choose_platform(configs)
         configs = apply_unit_options(configs)
         if not self.is_design:  # its units state only the restart policy
             configs = apply_role_resets(configs)
         object.__setattr__(self, "configs", configs)
+
+        if sum(config.program.store == "redis" for config in configs) > 2 and not self.is_design:
+            # A copy answers, so that no cached property includes the files that are dropped.
+            unrelated = copy(self).redis_membership.unrelated
+            object.__setattr__(self, "configs", drop_unrelated_redis(configs, unrelated))
 
     @property
     def notes(self) -> list[str]:
@@ -206,6 +221,11 @@ class Deployment:
     def inventory(self) -> Inventory:
         """The data stores and their managers, each with its hosts."""
         return build_inventory(self)
+
+    @cached_property
+    def redis_membership(self) -> Membership:
+        """Which Redis servers belong to which master, for both the rules and the draft."""
+        return Membership(self)
 
     @cached_property
     def writers(self) -> list[Connection]:
@@ -311,6 +331,23 @@ def merge_parts(configs: Sequence[Config]) -> list[Config]:
         by_directory.setdefault(key, []).append(config)
 
     return [config for group in by_directory.values() for config in _merge_directory(group)]
+
+
+def _join_haproxy_parts(configs: Sequence[Config]) -> list[Config]:
+    """Concatenate the files of a directory that one HAProxy loads together."""
+    by_directory: dict[str, list[Config]] = {}
+    for config in configs:
+        is_assigned = config.instance or config.pod_set or config.hosts
+        if config.program.block == "haproxy" and not is_assigned:
+            by_directory.setdefault(_base_directory(config.name), []).append(config)
+
+    joined = list(configs)
+    for files in by_directory.values():
+        parts = sort_parts(files)
+        if len({part.name for part in parts}) > 1:
+            joined[joined.index(parts[0])] = _concatenate(parts)
+            joined = [config for config in joined if config not in parts[1:]]
+    return joined
 
 
 def _base_directory(name: str) -> str:

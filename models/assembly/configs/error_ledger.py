@@ -18,12 +18,11 @@ if TYPE_CHECKING:
 
 
 @lru_cache(maxsize=1)  # a command builds several drafts of one deployment
-def _find_errors(deployment: Deployment) -> tuple[Finding, ...]:
+def _run_error_rules(deployment: Deployment) -> tuple[Finding, ...]:
     rules = [rule for rule in FILE_RULES if rule.level == "error"]
     with warnings.catch_warnings():
         warnings.simplefilter("ignore")  # `sengu check` warns about invalid values
-        findings = find_every(rules, deployment)
-    return tuple(finding for finding in findings if finding.rule.level == "error")
+        return tuple(find_every(rules, deployment))
 
 
 class ErrorLedger:
@@ -31,7 +30,9 @@ class ErrorLedger:
 
     def __init__(self, inventory: Inventory) -> None:
         self._inventory = inventory
-        self.findings = _find_errors(inventory.deployment)
+        findings = _run_error_rules(inventory.deployment)
+        self.findings = [finding for finding in findings if finding.rule.level == "error"]
+        self._unproven = [finding for finding in findings if finding.breach.unless]
         self._unsimulated = [error for error in self.findings if error.rule.effect != "simulated"]
 
     def of_rule(self, name: str) -> list[Finding]:
@@ -64,6 +65,18 @@ class ErrorLedger:
             self._inventory.decisive.append(AssumedFix(rule, evidence).guess)
         for rule, evidence in others.items():
             self._inventory.uncertain.append(AssumedFix(rule, evidence).guess)
+        self._report_unproven()
+
+    def _report_unproven(self) -> None:
+        """Add a guess for each rule that suspects a blocking error, but cannot prove it."""
+        places: dict[str, str] = {}
+        for finding in self._unproven:
+            if finding.rule.effect == "blocks failover" and not self.of_rule(finding.rule.name):
+                place = self._inventory.place(Directive((), finding.breach.mark))
+                places.setdefault(finding.rule.name, place)
+
+        for rule, place in places.items():
+            self._inventory.decisive.append(f"that the warning {rule} does not apply ({place})")
 
     def cite(self, finding: Finding) -> str:
         """Return the offending values of an error, with their file and line."""

@@ -8,6 +8,7 @@ from __future__ import annotations
 import os
 import re
 from collections.abc import Mapping
+from dataclasses import replace
 from pathlib import Path
 from typing import Final
 
@@ -26,8 +27,13 @@ _MAX_DEPTH: Final = 20
 _MAX_LENGTH: Final = 100_000
 
 
-def interpolate(text: str, values: Mapping[str, str], depth: int = 0) -> str:
-    """Substitute variables. An unset variable without a default is left as a placeholder."""
+def interpolate(
+    text: str, values: Mapping[str, str], defaults: list[str] | None = None, depth: int = 0
+) -> str:
+    """Substitute variables. An unset variable without a default is left as a placeholder.
+
+    Each text that stands in for an unset variable is appended to ``defaults``.
+    """
     result = ""
     position = 0
     while len(result) < _MAX_LENGTH:
@@ -49,12 +55,14 @@ def interpolate(text: str, values: Mapping[str, str], depth: int = 0) -> str:
         if match[0] == "$$":
             value = "$"
         elif uses_default or uses_alternative:
-            value = interpolate(text[match.end() : end - 1], values, depth + 1)
+            value = interpolate(text[match.end() : end - 1], values, defaults, depth + 1)
         elif sign.endswith("+"):
             value = ""
         elif value is None:
             value = f"${{{name}}}" if sign else text[match.start() : end]
 
+        if defaults is not None and name not in values and sign.endswith(("-", "+")):
+            defaults.append(value)
         result += text[position : match.start()] + value
         position = end
     return result + text[position:]
@@ -72,9 +80,12 @@ def _find_closing_brace(text: str, start: int) -> int | None:
 
 def interpolate_directive(line: Directive, values: Mapping[str, str]) -> Directive:
     """Substitute the variables in a directive and in its children."""
-    words = tuple(interpolate(word, values) if "$" in word else word for word in line.words)
+    defaults = list(line.mark.defaults)
+    words = [interpolate(word, values, defaults) if "$" in word else word for word in line.words]
+    mark = replace(line.mark, defaults=tuple(defaults)) if defaults else line.mark
+
     children = tuple(interpolate_directive(child, values) for child in line.inside)
-    return Directive(words, line.mark, children)
+    return Directive(tuple(words), mark, children)
 
 
 def read_env_file(file: Path, values: Mapping[str, str] | None = None) -> dict[str, Directive]:

@@ -66,6 +66,8 @@ class Inventory:
             one primary. A proxy without a role check would then send writes to a simulated replica,
             so the simulated clients bypass the proxy.
         sidecar_hosts: the hosts of a proxy that binds to loopback, and therefore of its clients.
+        unrelated: the settings of the servers that were left out of their store's group.
+        unconfirmed: the settings of the MySQL servers that are only assumed to be in their group.
         used: the positions of the directives that were used.
         gaps: the parts of the input that were skipped or guessed, and affect the design.
         decisive: guesses that let clients write after the loss of a server. If one is wrong, the
@@ -91,6 +93,8 @@ class Inventory:
         self.files: dict[str, str] = {}
         self.has_co_primaries = False
         self.sidecar_hosts: list[str] = []
+        self.unrelated: list[Directive] = []
+        self.unconfirmed: list[Directive] = []
         self._located: set[str] = set()
 
         self.used: set[Mark] = set()

@@ -19,6 +19,7 @@ from sengu.models.base.files.directives import Directive
 from sengu.models.base.files.hosts import is_address, own_aliases
 from sengu.models.base.files.placeholders import is_placeholder
 from sengu.models.base.files.programs import ConfiguredProgram
+from sengu.models.redis.config.reader import drop_included
 from sengu.models.redis.config.start_command import master_line
 
 _DEFAULT_STEMS: Final = ("compose", "docker-compose")
@@ -119,6 +120,25 @@ def _drop_single_redis(configs: list[Config]) -> list[Config]:
 
     name = redis.hosts[0] if redis.hosts else redis.name
     return _exclude_configs(configs, {id(redis): f"{name} (a single Redis)"})
+
+
+def drop_redis_includes(configs: Sequence[Config]) -> list[Config]:
+    """Drop the files that another Redis or Sentinel includes; they are no servers of their own."""
+    unassigned = (config for config in configs if not (config.instance or config.pod_set))
+    files = [config for config in unassigned if config.program.store == "redis"]
+    main_files = drop_included(files) or files  # they may include each other
+
+    included = {id(file) for file in files} - {id(file) for file in main_files}
+    return [config for config in configs if id(config) not in included]
+
+
+def drop_unrelated_redis(configs: Sequence[Config], unrelated: Sequence[Config]) -> list[Config]:
+    """Drop and report the Redis servers that are no part of the replicated ones."""
+    reasons = {}
+    for config in unrelated:
+        name = config.hosts[0] if config.hosts else config.name
+        reasons[id(config)] = f"{name} (a separate Redis: no file connects it to the master)"
+    return _exclude_configs(list(configs), reasons)
 
 
 def _exclude_configs(configs: list[Config], reasons: Mapping[int, str]) -> list[Config]:
@@ -299,6 +319,6 @@ def _attach_file(config: Config, file: Config) -> Config:
         unread=(*config.unread, *file.unread),
         hosts=config.hosts,
         perhaps=None,
-        instance=replace(config.instance, files=(file.name,)),
+        instance=replace(config.instance, files=(file.name,), lacks_files=False),
         role_reset=config.role_reset,
     )

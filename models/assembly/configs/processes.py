@@ -46,6 +46,15 @@ _IMAGE_LAUNCHER: Final = (
 _DECISIVE_WORD: Final = re.compile(r"--(?!replicaof|slaveof|\w*(?:auth|pass)).*|.*\.(?:conf|cnf)")
 """An argument that affects the settings, other than the role and passwords."""
 
+_FLAGS_VARIABLE: Final = re.compile(r"\$\{?\w*(?:ARGS|OPTS|OPTIONS|FLAGS|EXTRA)\w*\}?")
+"""Heuristic: an unset variable that stands for any number of flags."""
+
+_CONFIG_DIRECTORY: Final = re.compile(r"/(?:conf|config|(?:conf|consul)\.d)$")
+"""Heuristic: a directory from which an image loads settings."""
+
+_PATH_FLAG: Final = re.compile(r"-f|--?config-(?:dir|file)|--defaults(?:-extra)?-file")
+"""The flags of HAProxy, Consul and MySQL that name a configuration file or directory."""
+
 _HARMLESS: Final = re.compile(
     r"PASS|PWD|SECRET|TOKEN|KEY|USER|AUTH|SSL|TLS|CERT|DATABASE|_DB|NAME|HOST|ADDR|PORT|URL|_IP|ID$"
     r"|^TZ$|LANG|^LC_|^TERM$|^DEBIAN|PATH|HOME|DIR|DATA|FILE|LOG|DEBUG|VERSION|CHARSET|COLLAT",
@@ -244,20 +253,40 @@ class ContainerPrograms:
     def _find_named_files(self, program: ConfiguredProgram) -> list[Config]:
         is_redis = program in (REDIS_FILES, SENTINEL_FILES)
         own_commands = self._list_start_commands(program)
-        launchers = list(self.container.find_commands(_IMAGE_LAUNCHER))
 
-        for command in own_commands + launchers:
-            paths = []
-            for span in command.spans:
-                argument = span.text.rpartition("=")[2]
-                path = posixpath.normpath(posixpath.join(command.directory, argument))
-                if CONFIG_NAME.search(path) and (file := self.container.files.find(path)):
-                    paths.append(file)
-
+        for command in own_commands + self._list_launchers(program):
+            named = _list_config_paths(command)
+            paths = [file for path in named for file in self._list_files_at(program, path)]
             fallback = program if command in own_commands and not is_redis else None
             if configs := self._parse_files(program, paths, fallback):
                 return configs
         return []
+
+    def _list_launchers(self, program: ConfiguredProgram) -> list[Command]:
+        """Return the commands that an image passes on to its program, such as ``agent``."""
+        pattern = f"{_IMAGE_LAUNCHER}|agent" if program.block == "consul" else _IMAGE_LAUNCHER
+        return list(self.container.find_commands(pattern))
+
+    def _list_files_at(self, program: ConfiguredProgram, path: str) -> list[str]:
+        """Return the file at a path, or the files that a program loads from that directory."""
+        files = self.container.files
+        if file := files.find(path):
+            return [file]
+        entries = files.list_directory(path)
+        return [entry for entry in entries if entry.endswith(program.directory_suffixes)]
+
+    def _lacks_files(self, program: ConfiguredProgram, commands: Sequence[Command]) -> bool:
+        """Return whether a named file, or the content of a mounted directory, is missing."""
+        container = self.container
+        for command in commands:
+            for path in _list_config_paths(command):
+                is_expected = CONFIG_NAME.search(path) or container.find_mount(path)
+                if is_expected and not self._list_files_at(program, path):
+                    return True
+
+        targets = (mount.target for mount in container.mounts)
+        directories = filter(_CONFIG_DIRECTORY.search, targets)
+        return not all(map(container.files.list_directory, directories))
 
     def _find_files_by_format(self, program: ConfiguredProgram) -> list[Config]:
         files = self.container.files
@@ -353,9 +382,14 @@ class ContainerPrograms:
             root = overlay_settings(root, layer)
 
         sources = (line.mark.source for file in files for line in file.root.everywhere())
+        commands = self._list_start_commands(program) or self._list_launchers(program)
+        arguments = [span for command in commands for span in command.spans]
         instance = replace(
             instance,
             files=tuple(dict.fromkeys(sources)),
+            variable_defaults=self.container.variable_defaults,
+            lacks_files=instance.is_container and self._lacks_files(program, commands),
+            has_unknown_flags=any(map(_may_add_flags, arguments)),
             has_password_variables=self._has_password_variables(),
         )
         return Config(
@@ -376,6 +410,23 @@ class ContainerPrograms:
 
     def _find_role_reset(self, program: ConfiguredProgram, root: Directive) -> RoleReset | None:
         return find_container_reset(self.container, root) if program is REDIS_FILES else None
+
+
+def _list_config_paths(command: Command) -> Iterator[str]:
+    """Yield the configuration files and directories that a command names."""
+    previous = ""
+    for span in command.spans:
+        flag, _, argument = span.text.rpartition("=")
+        is_state_file = previous == "--cluster-config-file"  # Redis creates it
+        is_config = CONFIG_NAME.search(argument) or _PATH_FLAG.fullmatch(flag or previous)
+        if is_config and not is_state_file:
+            yield posixpath.normpath(posixpath.join(command.directory, argument))
+        previous = span.text
+
+
+def _may_add_flags(argument: Span) -> bool:
+    has_empty_default = "" in argument.mark.defaults
+    return has_empty_default or _FLAGS_VARIABLE.fullmatch(argument.text) is not None
 
 
 def overlay_settings(base: Directive, overlay: Directive) -> Directive:

@@ -1,7 +1,7 @@
 """Shared code for configuration readers: syntax tree, formats, errors, rules and edits.
 
-It is independent of any system. Each system defines its options in its own ``config.py``, and its
-lint rules in ``rules.py``.
+It is independent of any system. Each system defines its options in ``config/reader.py``, and its
+lint rules in ``config/rules.py``.
 
 contents.py       read a file, with a size limit
 errors.py         positions in files, and errors at a position
@@ -20,6 +20,7 @@ hosts.py          host names and IP addresses
 addresses.py      listen addresses
 containers.py     the image, command and environment of a container
 servers.py        deduplication of the servers that several files mention
+components.py     connected components, such as servers that replicate from each other
 chains.py         the guess that a chain of replicas is flat
 differences.py    options whose values differ between the servers of a group
 groups.py         entries of the inventory: the instances of one program

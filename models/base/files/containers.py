@@ -78,6 +78,13 @@ class Container:
         mapped = (line.words[0] for line in self.service.inside_of("extra_hosts"))
         return (*listed, *mapped)
 
+    @property
+    def variable_defaults(self) -> tuple[str, ...]:
+        """The texts that stand in for unset variables in its command and environment."""
+        lines = [*self.service.each("entrypoint"), *self.service.each("command")]
+        lines += self.variables.values()
+        return tuple(text for line in lines for text in line.mark.defaults)
+
     @cached_property
     def _shell(self) -> Shell:
         values = {name: line.value for name, line in self.variables.items()}

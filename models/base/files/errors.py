@@ -65,6 +65,7 @@ class Mark:
 
     ``gap`` is set if the line at this position depends on something that was not evaluated.
     ``alias`` is set if the key at this position has another spelling: (canonical, as written).
+    ``defaults`` are the texts that stand in for unset variables here, as in ``${NAME:-text}``.
     """
 
     source: str
@@ -72,6 +73,7 @@ class Mark:
     column: int
     gap: Gap | None = field(default=None, compare=False, repr=False)
     alias: tuple[str, str] | None = field(default=None, compare=False, repr=False)
+    defaults: tuple[str, ...] = field(default=(), compare=False, repr=False)
 
     def error(self, message: str) -> SpecError:
         """Return a `SpecError` at this position."""

@@ -27,6 +27,11 @@ A draft reproduces a ``simulated`` error. It lacks the other two kinds, which di
 can keep clients from writing to a new master. Results hold only once such an error is fixed.
 """
 
+OTHER_GROUP: Final = "this server belongs to another group"
+OTHER_VALUE: Final = "a variable or a script changes this line"
+UNREAD_SETTING: Final = "that is set in a file or variable that was not read"
+"""Common values of `Breach.unless`."""
+
 
 class Breach(NamedTuple):
     """A violation of a rule: its position, the offending ``values``, and the fix (``instead``).
@@ -34,7 +39,8 @@ class Breach(NamedTuple):
     ``source`` overrides the rule's source, if another document applies to this program.
     ``may_start`` marks an exception to the rule's ``prevents_start``. ``level``, ``title`` and
     ``effect`` override the rule's. ``warnings`` are those of the advised options, from
-    ``instructions.py``.
+    ``instructions.py``. ``unless`` is a possibility that the files leave open, and in which the
+    setting is right. An error needs proof, so it then becomes a warning.
     """
 
     mark: Mark
@@ -46,6 +52,7 @@ class Breach(NamedTuple):
     warnings: tuple[str, ...] = ()
     title: str = ""
     effect: Effect | None = None
+    unless: str = ""
 
     @property
     def advice(self) -> str:
@@ -151,7 +158,7 @@ def find_every(rules: Sequence[Rule], deployment: Deployment) -> list[Finding]:
     """Like `find`, but in the order of the rules, and with each repetition of the same values."""
     confirmed = {finding.rule.name for finding in find(rules, deployment)}
     return [
-        Finding(_apply_overrides(rule, breach), breach)
+        _build_finding(rule, breach)
         for rule in rules
         if rule.name in confirmed
         for breach in rule.look(deployment)
@@ -159,22 +166,28 @@ def find_every(rules: Sequence[Rule], deployment: Deployment) -> list[Finding]:
 
 
 def _run_rules(rules: Sequence[Rule], deployment: Deployment) -> list[Finding]:
-    """Return one finding for each rule and offending values: the first that the rule yields."""
+    """Return one finding for each rule and offending values: the first, preferably proven."""
     findings: dict[tuple[str, str], Finding] = {}
     for rule in rules:
-        breaches = list(rule.look(deployment))
+        breaches = sorted(rule.look(deployment), key=lambda breach: bool(breach.unless))
         for breach in reversed(breaches):
-            findings[rule.name, breach.values] = Finding(_apply_overrides(rule, breach), breach)
+            findings[rule.name, breach.values] = _build_finding(rule, breach)
     return list(findings.values())
 
 
-def _apply_overrides(rule: Rule, breach: Breach) -> Rule:
-    return replace(
-        rule,
-        level=breach.level or rule.level,
-        title=breach.title or rule.title,
-        effect=breach.effect or rule.effect,
-    )
+def _build_finding(rule: Rule, breach: Breach) -> Finding:
+    """Apply a violation's overrides to its rule. An error without proof becomes a warning."""
+    level = breach.level or rule.level
+    effect = breach.effect or rule.effect
+    if effect == "blocks failover" and breach.mark.gap and not breach.unless:
+        breach = breach._replace(unless=OTHER_VALUE)
+
+    if level == "error" and breach.unless:
+        level = "warning"
+        breach = breach._replace(values=f"{breach.values}; an error unless {breach.unless}")
+
+    applied = replace(rule, level=level, title=breach.title or rule.title, effect=effect)
+    return Finding(applied, breach)
 
 
 def _include_conditional_lines(deployment: Deployment) -> Deployment:

@@ -1,6 +1,6 @@
 """The plug-in interface by which a system reads, drafts and edits its configuration files.
 
-Each system whose file is read has a ``config.py`` with its :class:`ConfiguredProgram`.
+Each system whose file is read has a ``config/reader.py`` with its :class:`ConfiguredProgram`.
 ``models/assembly/configs/programs.py`` registers them.
 """
 
@@ -62,6 +62,7 @@ class ConfiguredProgram:
         in_yaml: whether its configuration can be a YAML file, or be embedded in one.
         include: the directives that include other files.
         in_parts: whether its configuration may be split over several files, as in ``conf.d``.
+        directory_suffixes: those of the files that it loads from a directory on its command line.
         started_as: the names of its executables, starting with the canonical one.
         log: a pattern that matches its log lines, to recognise a log that was passed by mistake.
         from_command: yields the settings in a container's command or variables, for any image.
@@ -101,6 +102,7 @@ class ConfiguredProgram:
     include: tuple[str, ...] = ()
     in_parts: bool = False
     in_yaml: bool = False
+    directory_suffixes: tuple[str, ...] = ()
     started_as: tuple[str, ...] = ()
     log: str = "(?!)"
     from_command: Callable[[Container], Iterator[Directive]] = lambda container: iter(())

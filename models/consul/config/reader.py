@@ -6,6 +6,7 @@ import contextlib
 import re
 from collections.abc import Iterator, Sequence
 from functools import partial
+from itertools import pairwise
 from typing import TYPE_CHECKING, Any, Final
 
 from sengu.models.base.files.containers import Container
@@ -15,12 +16,15 @@ from sengu.models.base.files.edits import Edit, format_like, manual_edit, replac
 from sengu.models.base.files.errors import Mark, SpecError
 from sengu.models.base.files.formats.hcl import read_hcl
 from sengu.models.base.files.formats.lines import numbered_lines
+from sengu.models.base.files.gaps import attach_gap, unevaluated_gap
 from sengu.models.base.files.groups import Group, Member
 from sengu.models.base.files.hosts import host_aliases, own_aliases
 from sengu.models.base.files.known_options import KnownOptions
 from sengu.models.base.files.options import Options
 from sengu.models.base.files.placeholders import is_placeholder
 from sengu.models.base.files.programs import ConfiguredProgram, VersionMarkers, name_pattern
+from sengu.models.base.files.shell.files import Span
+from sengu.models.base.files.shell.utilities import Command
 from sengu.models.base.files.sourced import ASSUMED, Sourced, as_name
 from sengu.models.base.files.values import is_enabled, read_int
 from sengu.models.consul.config.agents import (
@@ -421,12 +425,33 @@ def _read_command(container: Container) -> Iterator[Directive]:
     flags = _FLAG.findall(" ".join(texts) or "-dev")
     lines = [_read_flag(name, value, container.mark) for name, value in flags]
 
-    # The flags come last, because they override the configuration.
-    with contextlib.suppress(SpecError, KeyError):
-        local = container.variables["CONSUL_LOCAL_CONFIG"]
-        local_config = with_mark(read_hcl(local.value, ""), local.mark)
-        lines = [*local_config.inside, *lines]
+    # Flags override files, and -hcl overrides flags (``agent/config/builder.go``).
+    if local := container.variables.get("CONSUL_LOCAL_CONFIG"):
+        lines = [*_read_fragment(local.value, local.mark), *lines]
+    for text, mark in dict.fromkeys(_list_hcl_arguments(commands)):
+        lines += _read_fragment(text, mark)
     yield Directive((), container.mark, tuple(lines))
+
+
+def _list_hcl_arguments(commands: Sequence[Command]) -> Iterator[Span]:
+    flags = ("-hcl", "--hcl")
+    for command in commands:
+        for previous, argument in pairwise(command.spans):
+            name, _, value = argument.text.partition("=")
+            if previous.text in flags:
+                yield argument
+            elif name in flags and value:
+                yield Span(value, argument.mark)
+
+
+def _read_fragment(text: str, mark: Mark) -> tuple[Directive, ...]:
+    """Parse the settings in a flag or variable. Unreadable ones leave the agent incomplete."""
+    if not text.lstrip().startswith("$"):
+        with contextlib.suppress(SpecError):
+            return with_mark(read_hcl(text, ""), mark).inside
+
+    gap = unevaluated_gap("Consul's inline settings", mark, hides_lines=True)
+    return (Directive(("hcl",), attach_gap(mark, gap)),)
 
 
 CONSUL_SCRIPTS: Final = ConfiguredProgram(
@@ -446,6 +471,7 @@ CONSUL_FILES: Final = ConfiguredProgram(
     ),
     images="consul(?!.?templ)",
     from_command=_read_command,
+    directory_suffixes=(".hcl", ".json"),
     started_as=("consul",),
     log=r"consul\[|\[(?:INFO|WARN|ERROR|DEBUG)\] +(?:agent|consul|raft|serf)\b",
     known_options=KnownOptions("consul/config"),

@@ -121,7 +121,7 @@ def several_servers_bootstrap(deployment: Deployment) -> Iterator[Breach]:
     by_datacenter: dict[str, dict[str, Directive]] = {}
     for files in group_by_agent(deployment.of(CONSUL_FILES)):
         line = _find_bootstrap(files)
-        if line is None:
+        if line is None or not all(file.is_certain(line) for file in files):
             continue
         datacenter = _read_datacenter(files)
         server = _name_server(deployment, files)
@@ -152,10 +152,15 @@ def _find_bootstrap(files: AgentFiles) -> Directive | None:
 
 def _read_datacenter(files: AgentFiles) -> str:
     """Return an agent's datacenter, by default dc1; empty if it is unknown."""
-    line = last_option(files, "datacenter")
-    if line is None:
+    names = set()
+    for file in files:
+        if line := file.root.last("datacenter"):
+            names.add(line.value.lower() if file.is_certain(line) else "")
+
+    if not names:
         return "dc1" if all(file.is_complete for file in files) else ""
-    return line.value.lower() if is_filled_in(line) else ""
+    # Files that belong to no known agent are given to all, and may contradict each other.
+    return names.pop() if len(names) == 1 else ""
 
 
 def _name_server(deployment: Deployment, files: AgentFiles) -> str:

@@ -7,7 +7,7 @@ backend therefore belongs to the store whose protocol its check speaks, or whose
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from functools import cached_property
 from itertools import product
@@ -17,6 +17,7 @@ from sengu.models.base.files.addresses import Address, address_of
 from sengu.models.base.files.directives import Directive
 from sengu.models.base.files.hosts import dns_name, host_of
 from sengu.models.base.files.placeholders import is_placeholder
+from sengu.models.haproxy.config.defaults import is_fragment, pair_with_defaults
 
 if TYPE_CHECKING:
     from sengu.models.assembly.configs.config import Config
@@ -198,6 +199,7 @@ class Backend:
         store: the kind of data store behind it, if any.
         proxy: the proxy or pooler behind it, if it routes to one instead of a data store.
         is_other_cluster: whether its servers are a second cluster, which no file configures.
+        has_known_defaults: whether all the ``defaults`` that it inherits were read.
         consul_domains: the DNS domains that Consul serves.
     """
 
@@ -206,6 +208,7 @@ class Backend:
     store: str | None = None
     proxy: str = ""
     is_other_cluster: bool = False
+    has_known_defaults: bool = True
     consul_domains: tuple[str, ...] = ("consul",)
 
     @property
@@ -391,25 +394,15 @@ def _passing_roles(path: str, *, expects_error: bool = False) -> Passes:
     return "unknown"
 
 
-def iter_backends(config: Config) -> Iterator[Backend]:
-    """Yield each reachable backend, with the ``defaults`` that it names or else follows."""
-    named = {
-        defaults.words[1]: defaults
-        for defaults in config.root.each("defaults")
-        if len(defaults.words) > 1
-    }
+def iter_backends(config: Config, others: Sequence[Config] = ()) -> Iterator[Backend]:
+    """Yield each reachable backend with its ``defaults``; ``others`` are all of HAProxy's files."""
     targets = _list_route_targets(config.root)
+    proxies = pair_with_defaults(config.root, is_fragment=is_fragment(config, others))
 
-    last_defaults: Directive | None = None
-    for section in config.root.inside:
+    for section, defaults in proxies:
         keyword = section.words[0]
-        if keyword == "defaults":
-            last_defaults = section
-        elif keyword == "listen" or (keyword == "backend" and _is_reachable(section, targets)):
-            # `backend NAME from DEFAULTS`
-            names_defaults = len(section.words) > 3 and section.words[2] == "from"
-            defaults_name = section.words[3] if names_defaults else ""
-            yield Backend(section, named.get(defaults_name, last_defaults))
+        if keyword == "listen" or (keyword == "backend" and _is_reachable(section, targets)):
+            yield Backend(section, defaults.section, has_known_defaults=defaults.is_known)
 
 
 def _list_route_targets(root: Directive) -> set[str]:

@@ -82,7 +82,7 @@ def _read(text: str, name: str) -> Directive:
     """Parse the file into sections such as ``backend db``."""
     sections: list[tuple[Directive, list[Directive]]] = []
     for mark, line in numbered_lines(text, name):
-        words = tuple(split_line(line, mark, comments=True))
+        words = tuple(split_line(line, mark))
         directive = Directive(words, mark)
         if _SECTIONS.fullmatch(words[0]):
             sections.append((directive, []))
@@ -123,7 +123,7 @@ def _backends(deployment: Deployment) -> Iterator[Backend]:
     for config in deployment.of(HAPROXY_FILES):
         candidates = [
             replace(backend, consul_domains=domains)
-            for backend in iter_backends(config)
+            for backend in iter_backends(config, deployment.of(HAPROXY_FILES))
             if backend.servers and len(backend.section.words) > 1  # a name is required
         ]
         check_ports = {port for backend in candidates for port in backend.separate_check_ports}
@@ -552,6 +552,7 @@ HAPROXY_FILES: Final = ConfiguredProgram(
     # A section header. Similar lines in nginx.conf end in a semicolon or a brace.
     re.compile(r"^[ \t]*(global|defaults|frontend|backend|listen)\b[^;{=\n]*$", re.MULTILINE),
     images="haproxy",
+    directory_suffixes=(".cfg",),
     started_as=("haproxy",),
     log=r"haproxy\[|Server \S+/\S+ is (?:UP|DOWN)",
     known_options=KnownOptions("haproxy/config"),

@@ -13,6 +13,7 @@ from typing import NamedTuple
 from sengu.models.base.files.directives import Directive
 from sengu.models.base.files.placeholders import is_placeholder
 from sengu.models.haproxy.config.backends import Backend
+from sengu.models.haproxy.config.defaults import pair_with_defaults
 
 
 class _Frontend(NamedTuple):
@@ -79,16 +80,14 @@ def _list_targets(rule: Directive, backends: dict[str, Backend]) -> list[str]:
 
 
 def _read_frontends(root: Directive) -> Iterator[_Frontend]:
-    inherited = ""
-    for section in root.inside:
+    for section, defaults in pair_with_defaults(root):
         kind = section.words[0]
         name = section.words[1] if len(section.words) > 1 else ""
         default = section.text("default_backend")
         has_address = section.last("bind") is not None or len(section.words) > 2
 
-        if kind == "defaults":
-            inherited = default
-        elif kind == "frontend":
+        if kind == "frontend":
+            inherited = defaults.section.text("default_backend") if defaults.section else ""
             yield _read_rules(section, default or inherited)
         elif kind == "listen" and has_address:
             yield _read_rules(section, default or name)

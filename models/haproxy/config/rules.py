@@ -47,6 +47,11 @@ def _choose_effect(deployment: Deployment, backend: Backend) -> Effect:
     return "allows failover" if writers and backend not in writers else "blocks failover"
 
 
+def _find_doubt(backend: Backend) -> str:
+    """Return why a missing option is no proof of an error; empty if it is."""
+    return "" if backend.has_known_defaults else "defaults in another file set that"
+
+
 def _may_carry_writes(backend: Backend) -> bool:
     if backend.is_other_cluster or not (backend.store or backend.proxy):
         return False
@@ -141,7 +146,7 @@ def sessions_stay(deployment: Deployment) -> Iterator[Breach]:
             line = server.above[0] if server.above else server.line
 
         instead = "default-server on-marked-down shutdown-sessions, above the servers"
-        yield Breach(line.mark, values, instead)
+        yield Breach(line.mark, values, instead, unless=_find_doubt(backend))
 
 
 def _keeps_sessions(server: ServerLine) -> bool:
@@ -174,7 +179,8 @@ def writes_go_to_replicas(deployment: Deployment) -> Iterator[Breach]:
             values = f"{backend.name} requests {check.request}"
         else:
             values = f"{backend.name} only checks that the server responds"
-        yield _advise_leader_check(deployment, backend, values)
+        breach = _advise_leader_check(deployment, backend, values)
+        yield breach._replace(unless="" if check.request else _find_doubt(backend))
 
 
 def _has_single_leader(deployment: Deployment, store: str | None) -> bool:
@@ -252,7 +258,7 @@ def check_misses_patroni(deployment: Deployment) -> Iterator[Breach]:
 
     for backend in backends(deployment):
         check = backend.check
-        if backend.store != "postgresql" or check.kind != "httpchk":
+        if backend.store != "postgresql" or check.kind != "httpchk" or backend.is_other_cluster:
             continue
 
         if check.passes == "unknown" and check.request:
@@ -264,8 +270,26 @@ def check_misses_patroni(deployment: Deployment) -> Iterator[Breach]:
             port = backend.port(server)
             if port.isdecimal() and port not in ports:
                 values = f"check port {port}, restapi.listen port {', '.join(sorted(ports))}"
-                effect = _choose_effect(deployment, backend)
-                yield Breach(server.line.mark, values, f"check port {min(ports)}", effect=effect)
+                yield Breach(
+                    server.line.mark,
+                    values,
+                    f"check port {min(ports)}",
+                    effect=_choose_effect(deployment, backend),
+                    unless=_find_port_doubt(deployment, backend, server),
+                )
+
+
+def _find_port_doubt(deployment: Deployment, backend: Backend, server: ServerLine) -> str:
+    """Return why a check port that no file of Patroni has may still be right; else empty."""
+    if not all(port.isdecimal() for port in rest_api_ports(deployment, filled_in=False)):
+        return "a variable sets that port"
+
+    # Servers that share a host, or whose ports Docker publishes, have ports of their own.
+    database_ports = {address.port for address in deployment.listening["postgresql"]}
+    has_own_port = len({other.address.port for other in backend.servers}) > 1
+    if has_own_port and server.address.port not in database_ports:
+        return "this server has another file, or its ports are forwarded"
+    return "" if server.option("port") else _find_doubt(backend)
 
 
 @rule(
@@ -291,11 +315,12 @@ def servers_not_checked(deployment: Deployment) -> Iterator[Breach]:
                 instead=_suggest_default_check(deployment, backend),
                 effect=_choose_effect(deployment, backend),
                 warnings=_warn_of_check(backend),
+                unless=_find_doubt(backend),
             )
 
 
 def _lacks_check(backend: Backend, server: ServerLine) -> bool:
-    if server.has_health_check or not server.has_known_options:
+    if server.has_health_check or server.option("track") or not server.has_known_options:
         return False
     is_last_resort = backend.checked_servers and server.option("backup")
     return not is_last_resort
@@ -388,4 +413,5 @@ def name_resolved_once(deployment: Deployment) -> Iterator[Breach]:
             if server.service_name and server.has_known_options and not server.option("resolvers"):
                 values = f"{backend.name}: {server.service_name}, and no resolvers"
                 effect = _choose_effect(deployment, backend)
-                yield Breach(server.line.mark, values, instead, effect=effect)
+                doubt = _find_doubt(backend)
+                yield Breach(server.line.mark, values, instead, effect=effect, unless=doubt)

@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING, Final
 
 from sengu.models.base.files.errors import Mark
 from sengu.models.base.files.findings import Breach, rule
+from sengu.models.base.files.placeholders import is_placeholder
 from sengu.models.base.files.values import format_seconds, read_int, time_setting
 from sengu.models.haproxy.config.reader import HAPROXY_FILES
 from sengu.models.keepalived.config.instructions import HAPROXY_IS_ALIVE, SCRIPT_WARNING
@@ -218,16 +219,20 @@ def both_have_the_address(deployment: Deployment) -> Iterator[Breach]:
     comparable = _comparable_instances(deployment)
     for index, instance in enumerate(comparable):
         for other in _find_peers(instance, comparable[:index]):
+            shared = instance.addresses & other.addresses
+            is_variable = bool(shared) and all(map(is_placeholder, shared))
+            doubt = "their addresses differ" if is_variable else ""
+
             if instance.addresses and instance.router_id != other.router_id:
                 values = (
                     f"{instance.name}: virtual_router_id {instance.router_id} and {other.router_id}"
                 )
                 mark = _locate_option(instance, "virtual_router_id")
-                yield Breach(mark, values, instead=f"virtual_router_id {other.router_id}")
+                yield Breach(mark, values, f"virtual_router_id {other.router_id}", unless=doubt)
             elif _interval(instance) != _interval(other) and not _is_version_3(instance):
                 values = f"{instance.name}: advert_int {_interval(instance)} and {_interval(other)}"
                 mark = _locate_option(instance, "advert_int")
-                yield Breach(mark, values, instead="the same advert_int on all hosts")
+                yield Breach(mark, values, "the same advert_int on all hosts", unless=doubt)
 
 
 def _interval(instance: Instance) -> str:

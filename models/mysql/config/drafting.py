@@ -77,6 +77,7 @@ def _locate(inventory: Inventory) -> None:
 
     _report_chain(roster)
     _drop_unrelated_servers(roster)
+    inventory.unconfirmed += _list_unconfirmed(roster)
 
     members = list(roster.members("db"))
     if len(members) > 1:
@@ -159,8 +160,25 @@ def _drop_unrelated_servers(roster: Roster) -> None:
 
     if roster.is_closed and is_known and strays and len(others) > 1:
         roster.servers = others
+        roster.inventory.unrelated += [server.settings for server in strays if server.settings]
         names = ", ".join(roster.inventory.machine(server.aliases) for server in strays)
         roster.inventory.guesses.append(f"that MySQL on {names} does not replicate")
+
+
+def _list_unconfirmed(roster: Roster) -> list[Directive]:
+    """Return the settings of the servers that, unlike others, show no sign of replication."""
+    unknown = []
+    for server in roster.servers:
+        if server.settings is None or server.first is not None or len(server.lines) > 1:
+            continue
+        options = (line.words[0] for line in server.settings.inside)
+        if not any(map(_REPLICATION_OPTION.search, options)):
+            unknown.append(server.settings)
+
+    has_source = any(server.first for server in roster.servers)
+    must_be_source = len(unknown) == 1 and not has_source
+    has_spare_server = len(roster.servers) > max(2, len(unknown))
+    return unknown if has_spare_server and not must_be_source else []
 
 
 def _add(draft: Draft) -> None:

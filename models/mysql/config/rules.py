@@ -6,10 +6,11 @@ from collections.abc import Iterator
 from typing import TYPE_CHECKING
 
 from sengu.models.base.files.directives import Directive
-from sengu.models.base.files.findings import Breach, rule
+from sengu.models.base.files.findings import OTHER_GROUP, Breach, rule
 from sengu.models.base.files.placeholders import is_filled_in
 from sengu.models.base.files.values import read_int
 from sengu.models.mysql.config.instructions import SEMI_SYNC_WARNING
+from sengu.models.mysql.config.membership import GroupMember, list_members
 from sengu.models.mysql.config.reader import (
     SYNONYM,
     is_galera,
@@ -17,7 +18,6 @@ from sengu.models.mysql.config.reader import (
     is_on,
     lacks_plugin,
     mysql_servers,
-    servers_with_aliases,
 )
 
 if TYPE_CHECKING:
@@ -132,21 +132,35 @@ def errors_skipped(deployment: Deployment) -> Iterator[Breach]:
 )
 def same_server_id(deployment: Deployment) -> Iterator[Breach]:
     """Find the same ``server_id`` in two files or containers."""
-    owners: dict[str, str] = {}
-    for config, server, _ in servers_with_aliases(deployment):
-        line = server.last("server-id")
-        if line is None or not line.value.isdecimal() or is_galera(server):
+    owners: dict[tuple[str, str], GroupMember] = {}
+    clashes = []
+    for member in list_members(deployment):
+        line = member.options.last("server-id")
+        if line is None or not line.value.isdecimal() or is_galera(member.options):
             continue
 
-        owner = config.hosts[0] if config.hosts else line.mark.source
-        first_owner = owners.setdefault(line.value, owner)
-        if first_owner != owner:
-            yield Breach(
-                line.mark,
-                values=f"server_id = {line.value}, as in {first_owner}",
-                instead="a unique server_id for each server; on a cloned server, also delete "
-                "auto.cnf, which has the same server_uuid",
-            )
+        group_name = member.options.text("group-replication-group-name")
+        first = owners.setdefault((group_name, line.value), member)
+        if _name_owner(first) != _name_owner(member):
+            clashes.append((line, member, first))
+
+    # Separate groups often number their servers alike.
+    repeats_numbering = len({line.value for line, _, _ in clashes}) > 1
+    for line, member, first in clashes:
+        doubt = member.find_doubt("server-id") or first.find_doubt("server-id")
+        yield Breach(
+            line.mark,
+            values=f"server_id = {line.value}, as in {_name_owner(first)}",
+            instead="a unique server_id for each server; on a cloned server, also delete "
+            "auto.cnf, which has the same server_uuid",
+            unless=OTHER_GROUP if repeats_numbering else doubt,
+        )
+
+
+def _name_owner(member: GroupMember) -> str:
+    """Return a server's host, or else the file that has its ID."""
+    hosts = member.config.hosts
+    return hosts[0] if hosts else member.options.section("server-id").mark.source
 
 
 @rule(

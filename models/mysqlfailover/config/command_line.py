@@ -93,7 +93,7 @@ def _split_arguments(command: str, start: int, mark: Mark) -> list[str]:
             rest, _, _ = rest.partition(quote)
 
     words = []
-    for word in split_line(rest, mark, comments=True):
+    for word in split_line(rest, mark):
         if _SHELL_OPERATOR.match(word):
             break
         words.append(word.removesuffix(";"))

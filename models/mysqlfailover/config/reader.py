@@ -155,7 +155,8 @@ def _add(draft: Draft) -> None:
     if group.pop("read-only", None):
         # A design cannot express a script that turns read_only off, and the user may have one.
         _report_dropped_read_only(draft)
-    group.setdefault("gtid-mode", Sourced("yes", ASSUMED))
+    if "gtid-mode" not in group or group["gtid-mode"].value != "yes":
+        group["gtid-mode"] = Sourced("yes", ASSUMED)
 
     draft.blocks["mysqlfailover"] = {"monitor": _build_monitor_block(draft, command, group)}
     draft.add_operator(STORE, "mysqlfailover")

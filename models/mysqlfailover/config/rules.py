@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import TYPE_CHECKING, Final
 
-from sengu.models.base.files.directives import Directive
 from sengu.models.base.files.findings import Breach, Level, rule
 from sengu.models.mysql.config.instructions import READ_ONLY_WARNING, format_gtid_warning
-from sengu.models.mysql.config.reader import GTID_OPTIONS, is_mariadb, is_on, mysql_servers
+from sengu.models.mysql.config.membership import GroupMember, list_members
+from sengu.models.mysql.config.reader import GTID_OPTIONS, is_mariadb, is_on
 from sengu.models.mysqlfailover.config.reader import (
     MYSQLFAILOVER_FILES,
     WATCHES_MYSQL_8,
@@ -41,7 +41,8 @@ def monitor_needs_gtids(deployment: Deployment) -> Iterator[Breach]:
         return
 
     watches_mysql_8 = any(monitor.root.last(WATCHES_MYSQL_8) for monitor in monitors)
-    for server in mysql_servers(deployment):
+    for member in list_members(deployment):
+        server = member.options
         if is_mariadb(deployment, server):
             instead = (
                 "a monitor for MariaDB, such as MaxScale: mysqlfailover supports only MySQL's GTIDs"
@@ -54,15 +55,22 @@ def monitor_needs_gtids(deployment: Deployment) -> Iterator[Breach]:
             )
             yield Breach(server.mark, "MySQL 8 or later", instead)
         else:
-            yield from _unmet_requirements(server, deployment)
+            yield from _unmet_requirements(member, deployment)
 
 
-def _unmet_requirements(server: Directive, deployment: Deployment) -> Iterator[Breach]:
+def _unmet_requirements(member: GroupMember, deployment: Deployment) -> Iterator[Breach]:
     """Yield the options of a supported server that prevent mysqlfailover from starting."""
+    server = member.options
     line = server.last("super-read-only")
     if line and is_on(line):
         instead = "read_only = ON: the tool must be able to write"
-        yield Breach(line.mark, "super_read_only = ON", instead, warnings=(READ_ONLY_WARNING,))
+        yield Breach(
+            line.mark,
+            "super_read_only = ON",
+            instead,
+            warnings=(READ_ONLY_WARNING,),
+            unless=member.find_doubt("super-read-only"),
+        )
 
     missing = [needed for needed in GTID_OPTIONS if not needed.is_set(server.last(needed.name))]
     if not missing:
@@ -81,6 +89,7 @@ def _unmet_requirements(server: Directive, deployment: Deployment) -> Iterator[B
         values=f"{first.option} {value}",
         instead=instead,
         warnings=(format_gtid_warning(deployment),) if lacks_gtids else (),
+        unless=member.find_doubt(first.name),
     )
 
 
@@ -98,7 +107,8 @@ def fail_check_with_retry(deployment: Deployment) -> Iterator[Breach]:
         retry = monitor.root.last("master-fail-retry")
         if retry and retry.value != "0" and monitor.root.last("exec-fail-check"):
             values = f"--exec-fail-check and --master-fail-retry={retry.value}"
-            yield Breach(retry.mark, values, "no --master-fail-retry; retry in the script")
+            instead = "no --master-fail-retry; retry in the script"
+            yield Breach(retry.mark, values, instead, unless=monitor.find_doubt(retry))
 
 
 @rule(
@@ -119,12 +129,13 @@ def promoted_slave_stays_read_only(deployment: Deployment) -> Iterator[Breach]:
     if any(monitor.root.last(hook) for monitor in monitors for hook in hooks):
         return  # the script may turn read_only off
 
-    for server in mysql_servers(deployment):
+    for member in list_members(deployment):
         for name in ("read-only", "super-read-only"):
-            line = server.last(name)
+            line = member.options.last(name)
             if line and is_on(line):
                 instead = "a script for --exec-after that sets read_only = OFF"
-                yield Breach(line.mark, f"{name.replace('-', '_')} = ON", instead)
+                values = f"{name.replace('-', '_')} = ON"
+                yield Breach(line.mark, values, instead, unless=member.find_doubt(name))
 
 
 @rule(

@@ -16,13 +16,13 @@ from sengu.models.mysql.config.drafting import (
     simulated_version,
 )
 from sengu.models.mysql.config.instructions import READ_ONLY_WARNING, RENDERER, format_gtid_warning
+from sengu.models.mysql.config.membership import list_members
 from sengu.models.mysql.config.reader import (
     GTID_OPTIONS,
     group_members,
     is_galera,
     is_mariadb,
     is_on,
-    mysql_servers,
 )
 from sengu.models.mysql.versions import command_for_version, default_net_timeout_s
 from sengu.models.orchestrator.config.instructions import (
@@ -52,7 +52,10 @@ def _settings(deployment: Deployment) -> list[Directive]:
 
 
 def _monitored_servers(deployment: Deployment) -> list[Directive]:
-    servers = mysql_servers(deployment) if _settings(deployment) else ()
+    if not _settings(deployment):
+        return []
+
+    servers = [member.options for member in list_members(deployment)]
     members = group_members(deployment)
     return [
         server
@@ -126,9 +129,11 @@ def failover_needs_gtids(deployment: Deployment) -> Iterator[Breach]:
         )
 
     gtids = GTID_OPTIONS[0]
-    for server in _monitored_servers(deployment):
+    monitored = _monitored_servers(deployment)
+    for member in list_members(deployment):
+        server = member.options
         line = server.last(gtids.name)
-        if gtids.is_set(line) or is_mariadb(deployment, server):
+        if server not in monitored or gtids.is_set(line) or is_mariadb(deployment, server):
             continue
 
         mode = line.value if line else "OFF (default)"
@@ -137,6 +142,7 @@ def failover_needs_gtids(deployment: Deployment) -> Iterator[Breach]:
             values=f"gtid_mode {mode}",
             instead="gtid_mode = ON, enforce_gtid_consistency = ON",
             warnings=(format_gtid_warning(deployment),),
+            unless=member.find_doubt(gtids.name),
         )
 
 

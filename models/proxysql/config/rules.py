@@ -5,10 +5,12 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import TYPE_CHECKING
 
+from sengu.models.base.files.directives import Directive
 from sengu.models.base.files.findings import Breach, rule
 from sengu.models.mysql.config.drafting import read_only_lines
 from sengu.models.mysql.config.instructions import READ_ONLY_WARNING
-from sengu.models.mysql.config.reader import is_server_specific, mysql_servers
+from sengu.models.mysql.config.membership import list_members
+from sengu.models.mysql.config.reader import is_server_specific
 from sengu.models.mysql.config.topology import topology_lines
 from sengu.models.proxysql.config.reader import HOSTGROUPS, find_configs
 
@@ -35,14 +37,16 @@ def replica_is_a_writer(deployment: Deployment) -> Iterator[Breach]:
     if not any(row.inside for row in hostgroups):
         return
 
-    servers = (server for server in mysql_servers(deployment) if is_server_specific(server))
-    writable = [server.mark for server in servers if not read_only_lines(server)]
-    for mark in writable[1:]:
+    members = (member for member in list_members(deployment) if is_server_specific(member.options))
+    writable = [member for member in members if not read_only_lines(member.options)]
+    for member in writable[1:]:
+        first = writable[0]
         yield Breach(
-            mark,
-            values=f"no read_only, as in {writable[0].source}",
+            member.options.mark,
+            values=f"no read_only, as in {first.options.mark.source}",
             instead="read_only = ON in whichever of the two is a replica",
             warnings=(READ_ONLY_WARNING,),
+            unless=member.find_doubt("read-only") or first.find_doubt("read-only"),
         )
 
 
@@ -63,9 +67,19 @@ def monitor_disabled(deployment: Deployment) -> Iterator[Breach]:
             continue
 
         switches = [row.last("active") for row in groups]
+        has_active_row = not all(map(_is_off, switches))
         switches.append(root.at("mysql_variables", "monitor_enabled"))
         for line in switches:
-            if line is not None and line.value.lower() in ("0", "false"):
-                name = line.words[0]
-                instead = "active=1" if name == "active" else f"{name}=true"
-                yield Breach(line.mark, f"{name}={line.value}", instead)
+            if line is None or not _is_off(line):
+                continue
+
+            name = line.words[0]
+            instead = "active=1" if name == "active" else f"{name}=true"
+            doubt = config.find_doubt(line)
+            if name == "active" and has_active_row:
+                doubt = "these hostgroups are unused"
+            yield Breach(line.mark, f"{name}={line.value}", instead, unless=doubt)
+
+
+def _is_off(line: Directive | None) -> bool:
+    return line is not None and line.value.lower() in ("0", "false")

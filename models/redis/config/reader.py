@@ -66,9 +66,9 @@ def single_master_configs(
     inventory: Inventory, configs: Sequence[Config], *, has_sentinels: bool
 ) -> list[Config]:
     """Return the files of the servers that use single-master replication."""
-    plain = [config for config in configs if not _multi_master_line(config)]
+    plain = [config for config in configs if not multi_master_line(config)]
     for config in configs:
-        line = _multi_master_line(config)
+        line = multi_master_line(config)
         if line is None or line.words[0] == "cluster-enabled":
             continue
         if not plain and not has_sentinels:
@@ -91,7 +91,7 @@ def report_left_out(inventory: Inventory, config: Config, line: Directive, kind:
     inventory.doubts.append(f"{inventory.place(line)} belongs to {kind}: the file is left out")
 
 
-def _multi_master_line(config: Config) -> Directive | None:
+def multi_master_line(config: Config) -> Directive | None:
     """Return the line that makes a server one of several masters."""
     for name in _MULTI_MASTER:
         line = config.root.last(name)
@@ -199,6 +199,12 @@ def min_replicas_line(root: Directive, option: str = "to-write") -> Directive | 
     return _strip_comment(line) if line else None
 
 
+def is_promotable(server: Config) -> bool:
+    """Return whether Sentinel may promote a server: its priority is not 0."""
+    priority = server.root.text(_PRIORITY) or server.root.text("slave-priority")
+    return priority != "0"
+
+
 def announced_port(root: Directive) -> str:
     """Return the port by which Sentinel knows a server."""
     for name in _PORT:
@@ -244,6 +250,7 @@ def _read_priorities(draft: Draft, group: Group) -> dict[str, Sourced]:
 def _list_settings(draft: Draft, group: Group) -> Iterator[ServerSettings]:
     """Yield the settings of a group's servers, and of the files that belong to no group."""
     owned = [member.settings for other in draft.groups_of("redis") for member in other.members]
+    owned += draft.unrelated
     members = [*group.members]
 
     for config in drop_included(draft.deployment.of(REDIS_FILES)):
@@ -256,7 +263,7 @@ def _list_settings(draft: Draft, group: Group) -> Iterator[ServerSettings]:
             if min_replicas < len(group.hosts):
                 settings = settings._replace(decides=["min-replicas-to-write"])
             yield settings._replace(is_master=member.host == group.hosts[0])
-        elif config.root not in owned and not _multi_master_line(config):
+        elif config.root not in owned and not multi_master_line(config):
             yield draft.server_settings(config, option_lines(config), is_main=False)
 
 
@@ -330,7 +337,7 @@ def option_lines(config: Config) -> list[Directive]:
 
 def is_multi_master(deployment: Deployment) -> bool:
     """Return whether every server accepts writes, as in KeyDB or a cluster."""
-    return any(_multi_master_line(config) for config in deployment.of(REDIS_FILES))
+    return any(multi_master_line(config) for config in deployment.of(REDIS_FILES))
 
 
 def _listen_addresses(deployment: Deployment) -> Iterator[Address]:

@@ -5,11 +5,20 @@ from __future__ import annotations
 import re
 from collections.abc import Iterable, Iterator
 from dataclasses import replace
+from typing import Final
 
 from sengu.models.base.files.containers import ENTRYPOINT, Container
 from sengu.models.base.files.directives import Directive
+from sengu.models.base.files.errors import Mark, SpecError
+from sengu.models.base.files.formats.lines import split_arguments
 from sengu.models.base.files.shell.files import Span
 from sengu.models.base.files.shell.utilities import Command
+
+_WITH_SEVERAL_VALUES: Final = (
+    *("save", "bind", "replicaof", "slaveof", "client-output-buffer-limit", "oom-score-adj-values"),
+    *("shutdown-on-sigint", "shutdown-on-sigterm", "latency-tracking-info-percentiles"),
+)
+"""The options whose argument Redis splits at spaces (7.2.4, ``config.c``, ``MULTI_ARG_CONFIG``)."""
 
 
 def find_start_commands(container: Container, *, sentinel: bool = False) -> list[Command]:
@@ -60,18 +69,28 @@ def command_line_options(container: Container, *, sentinel: bool = False) -> Ite
 def flag_directives(spans: Iterable[Span]) -> tuple[Directive, ...]:
     """Convert flags to the lines of a file.
 
-    Source: redis ``src/server.c``, ``main``: each ``--name`` begins a line.
+    Source: redis ``src/server.c``, ``main``: each ``--name`` begins a line, and may include its
+    values. Any other argument is one value, such as a password with a space.
     """
     lines: list[Directive] = []
     for word, mark in spans:
         if word.startswith("--"):
-            lines.append(Directive((word[2:].lower(),), mark))
+            name, *arguments = _split_flag(word[2:], mark)
+            lines.append(Directive((name.lower(), *arguments), mark))
         elif lines:
             line = lines[-1]
-            arguments = word.split() or [""]
+            is_list = line.words[0] in _WITH_SEVERAL_VALUES or line.words == ("sentinel",)
+            arguments = word.split() if is_list and word.strip() else [word]
             lines[-1] = replace(line, words=(*line.words, *arguments))
 
     return tuple(line for line in lines if line.words != ("sentinel",))
+
+
+def _split_flag(text: str, mark: Mark) -> list[str]:
+    try:
+        return split_arguments(text, mark)
+    except SpecError:  # a variable that was split at spaces may end within quotes
+        return text.split()
 
 
 def master_line(root: Directive) -> Directive | None:

@@ -5,14 +5,15 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import TYPE_CHECKING, Final
 
-from sengu.models.base.files.addresses import address_of
 from sengu.models.base.files.directives import Directive
 from sengu.models.base.files.findings import Breach, rule
-from sengu.models.base.files.hosts import is_local
+from sengu.models.base.files.hosts import is_address, is_local
 from sengu.models.base.files.placeholders import is_placeholder
+from sengu.models.base.files.values import read_int
 from sengu.models.redis.config.reader import REDIS_FILES
 from sengu.models.redis.config.start_command import master_line
 from sengu.models.sentinel.config.blockers import (
+    find_host_doubt,
     is_protected,
     local_binds,
     protected_mode_blockers,
@@ -20,6 +21,7 @@ from sengu.models.sentinel.config.blockers import (
     renamed_commands,
     shared_ids,
 )
+from sengu.models.sentinel.config.discovery import Stray, View, find_strays
 from sengu.models.sentinel.config.monitored_address import is_vanishing
 from sengu.models.sentinel.config.reader import SENTINEL_FILES
 
@@ -53,11 +55,11 @@ def listens_at_localhost(deployment: Deployment) -> Iterator[Breach]:
         if replicaof := master_line(config.root):
             masters += replicaof.words[1:2]
 
-        for blocker in local_binds([config], masters):
+        for blocker in local_binds(deployment, [config], masters):
             instead = "an address that other hosts can reach, first in the list, before 127.0.0.1"
             if is_protected(deployment, config):
                 instead += f"; and {_PROTECTED_MODE_ADVICE}"
-            yield Breach(blocker.line.mark, blocker.values, instead)
+            yield Breach(blocker.line.mark, blocker.values, instead, unless=blocker.unless)
 
 
 @rule(
@@ -82,7 +84,8 @@ def loopback_bound_first(deployment: Deployment) -> Iterator[Breach]:
         is_remote = any(not is_local(host) for line in monitors for host in line.words[3:4])
         if is_remote and deployment.older("redis", "7", config):
             reordered = ("bind", *others, *loopback)
-            yield Breach(bind.mark, " ".join(bind.words), " ".join(reordered))
+            doubt = config.find_doubt(Directive(bind.words[:2], bind.mark))
+            yield Breach(bind.mark, " ".join(bind.words), " ".join(reordered), unless=doubt)
 
 
 _PROTECTED_MODE_ADVICE: Final = (
@@ -112,7 +115,7 @@ def protected_mode_refuses_peers(deployment: Deployment) -> Iterator[Breach]:
             instead = "protected-mode no on a trusted network"
         else:
             instead = _PROTECTED_MODE_ADVICE
-        yield Breach(blocker.line.mark, blocker.values, instead)
+        yield Breach(blocker.line.mark, blocker.values, instead, unless=blocker.unless)
 
 
 @rule(
@@ -128,7 +131,7 @@ def same_sentinel_id(deployment: Deployment) -> Iterator[Breach]:
     """Find a ``sentinel myid`` that Sentinels on different hosts share."""
     for blocker in shared_ids(deployment, deployment.of(SENTINEL_FILES)):
         instead = "no sentinel myid line; a running Sentinel writes it back"
-        yield Breach(blocker.line.mark, blocker.values, instead)
+        yield Breach(blocker.line.mark, blocker.values, instead, unless=blocker.unless)
 
 
 @rule(
@@ -145,7 +148,9 @@ def hostname_not_resolved(deployment: Deployment) -> Iterator[Breach]:
         # The entrypoint of a container often replaces the host name before Sentinel starts.
         may_start = blocker.config.instance is not None
         instead = "sentinel resolve-hostnames yes"
-        breach = Breach(blocker.line.mark, blocker.values, instead, may_start=may_start)
+        breach = Breach(
+            blocker.line.mark, blocker.values, instead, unless=blocker.unless, may_start=may_start
+        )
 
         master_host = blocker.line.words[3]
         if is_vanishing(deployment.inventory, blocker.config, master_host):
@@ -163,39 +168,65 @@ def hostname_not_resolved(deployment: Deployment) -> Iterator[Breach]:
 )
 def command_renamed(deployment: Deployment) -> Iterator[Breach]:
     """Find a server's ``rename-command`` that is missing from every Sentinel's configuration."""
-    for blocker in renamed_commands(deployment.of(REDIS_FILES), deployment.of(SENTINEL_FILES)):
+    servers = deployment.of(REDIS_FILES)
+    for blocker in renamed_commands(deployment, servers, deployment.of(SENTINEL_FILES)):
         instead = f"no {blocker.values}"
         if blocker.line.value and not deployment.older("redis", "5"):
             instead += ", or the same line as sentinel rename-command for each master"
-        yield Breach(blocker.line.mark, blocker.values, instead)
+        yield Breach(blocker.line.mark, blocker.values, instead, unless=blocker.unless)
 
 
 @rule(
     "error",
     "Sentinels monitor different servers under one name",
-    happens="Sentinels discover each other through the master, so these never find each other. "
-    "None of them has a majority, and no replica is promoted.",
+    happens="Sentinels discover each other through the master, so this one never joins the others. "
+    "It gives its clients a wrong address, and does not help to replace the master.",
     source=f"{_DOCS}/sentinel.md#sentinels-and-replicas-auto-discovery",
     effect="blocks failover",
 )
 def sentinels_disagree(deployment: Deployment) -> Iterator[Breach]:
     """Find Sentinels that have not discovered each other and monitor different masters."""
-    monitors: dict[str, Directive] = {}
-    machines = deployment.machines
+    for stray in find_strays(deployment):
+        monitor = stray.view.monitor
+        usual = max(stray.main, key=lambda view: view.epoch).monitor
+        address = ":".join(monitor.words[3:5])
+        usual_address = ":".join(usual.words[3:5])
 
-    for config in deployment.of(SENTINEL_FILES):
-        statements = config.root.each("sentinel")
-        knows_peers = any(line.words[1:2] == ("known-sentinel",) for line in statements)
-        if knows_peers:
-            continue
+        values = f"{stray.view.name}: {address} here, {usual_address} in {usual.mark.source}"
+        if not stray.is_independent:
+            values += _describe_remaining_votes(stray.main)
+        instead = "the same master address in all Sentinel files"
+        yield Breach(monitor.mark, values, instead, unless=_find_stray_doubt(deployment, stray))
 
-        for monitor in config.root.each("sentinel", "monitor"):
-            name = "".join(monitor.words[2:3])
-            first = monitors.setdefault(name, monitor)
-            address = ":".join(monitor.words[3:5])
-            first_address = ":".join(first.words[3:5])
 
-            is_same = address_of(address).is_same_endpoint(address_of(first_address), machines)
-            if is_same is False:
-                values = f"{name}: {address} here, {first_address} in {first.mark.source}"
-                yield Breach(monitor.mark, values, "the same master address in all Sentinel files")
+def _describe_remaining_votes(main: list[View]) -> str:
+    """Return a clause if the Sentinels that agree have no vote to spare."""
+    known = 1 + max(len(view.peers) for view in main)
+    count = max(len(main), known)
+    needed = max(read_int(main[0].monitor, 1), count // 2 + 1)
+
+    if count < needed:
+        return f"; a failover needs {needed} Sentinels that agree, and these files show {count}"
+    if count == needed and count > 1:
+        others = "both" if count == 2 else f"all {count}"
+        return f"; a failover now needs {others} of the Sentinels that agree"
+    return ""
+
+
+def _find_stray_doubt(deployment: Deployment, stray: Stray) -> str:
+    if stray.is_independent:
+        return "these are two deployments"
+
+    views = (stray.view, stray.main[0])
+    for view in views:
+        if doubt := find_host_doubt(view.config, view.monitor):
+            return doubt
+
+    # Sentinels that have run would have found each other through an alias.
+    have_run = all(view.myid for view in views)
+    names = [view.master.host for view in views if not is_address(view.master.host)]
+    is_declared = any(name in deployment.inventory.instances for name in names)
+    have_files = all(deployment.redis_membership.list_files_at(view.master) for view in views)
+    if any(names) and not (have_run or is_declared or have_files):
+        return "both addresses lead to one server"
+    return ""

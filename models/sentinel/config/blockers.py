@@ -10,6 +10,7 @@ from collections.abc import Iterator, Sequence
 from typing import TYPE_CHECKING, Final, NamedTuple
 
 from sengu.models.base.files.directives import Directive
+from sengu.models.base.files.findings import UNREAD_SETTING
 from sengu.models.base.files.hosts import is_address, is_local, own_aliases
 from sengu.models.base.files.placeholders import is_placeholder
 from sengu.models.base.files.values import is_enabled
@@ -26,15 +27,23 @@ sends the last five in one transaction, which a single unknown command aborts.""
 
 
 class Blocker(NamedTuple):
-    """A setting that prevents failovers: its file, its line, and the offending values."""
+    """A setting that prevents failovers: its file, its line, and the offending values.
+
+    ``unless`` says why the setting may be harmless; it is empty if the files prove the harm.
+    """
 
     config: Config
     line: Directive
     values: str
+    unless: str = ""
 
 
 def _is_sentinel(config: Config) -> bool:
     return config.program.block == "sentinel"
+
+
+def _find_doubt(deployment: Deployment, config: Config, line: Directive | None) -> str:
+    return deployment.redis_membership.find_doubt(config) or config.find_doubt(line)
 
 
 def has_password(config: Config) -> bool:
@@ -77,10 +86,15 @@ def protected_mode_blockers(deployment: Deployment, configs: Sequence[Config]) -
             continue
 
         setting = "protected-mode yes" if mode else "protected-mode yes (default)"
-        yield Blocker(config, mode or config.root, f"{setting}, and no password")
+        doubt = _find_doubt(deployment, config, mode) or config.find_doubt(None)
+        if config.instance and config.instance.has_password_variables:
+            doubt = UNREAD_SETTING
+        yield Blocker(config, mode or config.root, f"{setting}, and no password", doubt)
 
 
-def local_binds(configs: Sequence[Config], masters: Sequence[str]) -> Iterator[Blocker]:
+def local_binds(
+    deployment: Deployment, configs: Sequence[Config], masters: Sequence[str]
+) -> Iterator[Blocker]:
     """Yield the processes that listen only on loopback, although a master is elsewhere."""
     if all(is_local(master) for master in masters):
         return
@@ -90,7 +104,7 @@ def local_binds(configs: Sequence[Config], masters: Sequence[str]) -> Iterator[B
         if not bind or not bind.value:
             continue
         if all(is_local(address.lstrip("-")) for address in bind.words[1:]):
-            yield Blocker(config, bind, " ".join(bind.words))
+            yield Blocker(config, bind, " ".join(bind.words), _find_doubt(deployment, config, bind))
 
 
 def shared_ids(deployment: Deployment, sentinels: Sequence[Config]) -> Iterator[Blocker]:
@@ -128,7 +142,13 @@ def unresolved_masters(sentinels: Sequence[Config]) -> Iterator[Blocker]:
             host = "".join(line.words[3:4])
             is_variable = is_placeholder(host) or host.isupper()
             if host and not is_address(host) and not is_variable:
-                yield Blocker(config, line, f"monitor {host}, and no resolve-hostnames yes")
+                doubt = config.find_doubt(option) or find_host_doubt(config, line)
+                yield Blocker(config, line, f"monitor {host}, and no resolve-hostnames yes", doubt)
+
+
+def find_host_doubt(sentinel: Config, monitor: Directive) -> str:
+    """Return why the host in ``sentinel monitor`` may be another; empty if it is certain."""
+    return sentinel.find_doubt(Directive(("monitor", *monitor.words[3:4]), monitor.mark))
 
 
 def refused_hostnames(deployment: Deployment, sentinels: Sequence[Config]) -> Iterator[Blocker]:
@@ -137,13 +157,17 @@ def refused_hostnames(deployment: Deployment, sentinels: Sequence[Config]) -> It
     Since 6.2.0, ``createSentinelAddr`` accepts only addresses by default; older releases resolve
     the name once. A file that has the option is from 6.2 or later.
     """
-    is_new = deployment.older("redis", "6.2") is False
     for blocker in unresolved_masters(sentinels):
+        is_new = deployment.older("redis", "6.2") is False
+        if deployment.older("redis", "6.2", blocker.config):  # its own image may be older
+            is_new = False
         if is_new or blocker.config.root.last("sentinel", "resolve-hostnames"):
             yield blocker
 
 
-def renamed_commands(servers: Sequence[Config], sentinels: Sequence[Config]) -> Iterator[Blocker]:
+def renamed_commands(
+    deployment: Deployment, servers: Sequence[Config], sentinels: Sequence[Config]
+) -> Iterator[Blocker]:
     """Yield the servers that rename a failover command while Sentinel uses the old name."""
     if not sentinels:
         return
@@ -153,24 +177,29 @@ def renamed_commands(servers: Sequence[Config], sentinels: Sequence[Config]) -> 
         for line in config.root.each("sentinel", "rename-command"):
             mapped.update(word.upper() for word in line.words[3:4])
     unmapped = _FAILOVER_COMMANDS - mapped
+    may_be_mapped = any(config.has_unread_settings for config in sentinels)
 
     for config in servers:
         for line in config.root.each("rename-command"):
             command = "".join(line.words[1:2]).upper()
             if command in unmapped and line.value.upper() != command:
-                yield Blocker(config, line, f"rename-command {command}")
+                doubt = deployment.redis_membership.find_doubt(config)
+                if may_be_mapped and line.value:
+                    doubt = "an unread file of Sentinel has the new name"
+                yield Blocker(config, line, f"rename-command {command}", doubt)
 
 
 def find_blockers(
     deployment: Deployment, servers: Sequence[Config], sentinels: Sequence[Config]
 ) -> list[Blocker]:
-    """Return the blockers in the files of a master's servers and Sentinels."""
-    return [
+    """Return the proven blockers in the files of a master's servers and Sentinels."""
+    blockers = [
         *protected_mode_blockers(deployment, [*sentinels, *servers]),
         *shared_ids(deployment, sentinels),
         *refused_hostnames(deployment, sentinels),
-        *renamed_commands(servers, sentinels),
+        *renamed_commands(deployment, servers, sentinels),
     ]
+    return [blocker for blocker in blockers if not blocker.unless and not blocker.line.mark.gap]
 
 
 def harmless_access_lines(deployment: Deployment, config: Config) -> Iterator[Directive]:

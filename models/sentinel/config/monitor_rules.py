@@ -10,7 +10,7 @@ from sengu.models.sentinel.config.monitored_address import (
     find_monitored_replica,
     find_vanishing_name,
 )
-from sengu.models.sentinel.config.reader import SENTINEL_FILES, monitored_masters
+from sengu.models.sentinel.config.reader import SENTINEL_FILES, SHARED_MASTERS, monitored_masters
 
 if TYPE_CHECKING:
     from sengu.models.assembly.configs.deployment import Deployment
@@ -82,3 +82,28 @@ def sentinel_monitors_replica(deployment: Deployment) -> Iterator[Breach]:
         yield Breach(
             master.monitor.mark, values, instead, level="warning" if master.replicas else None
         )
+
+
+@rule(
+    "notice",
+    "Masters that share Sentinels can disturb each other's elections",
+    happens="A Sentinel has one epoch for all its masters, and refuses a vote for an earlier one. "
+    "If several masters fail together, an election can fail, and is repeated only after twice "
+    "failover-timeout. This is not simulated.",
+    source="https://github.com/redis/redis/blob/7.0.15/src/sentinel.c",
+)
+def masters_share_sentinels(deployment: Deployment) -> Iterator[Breach]:
+    """Find a Sentinel with several masters (``sentinelVoteLeader``)."""
+    instead = "a shorter failover-timeout to limit the delay, or separate Sentinels for each master"
+    for config in deployment.of(SENTINEL_FILES):
+        if deployment.is_design:
+            lines = list(config.root.each(SHARED_MASTERS))
+            names = {name for line in lines for name in line.words[1:]}
+            shared = "have Sentinels on the same hosts, perhaps in the same processes"
+        else:
+            lines = list(config.root.each("sentinel", "monitor"))
+            names = {name for line in lines for name in line.words[2:3]}
+            shared = "have the same Sentinels"
+
+        if len(names) > 1:
+            yield Breach(lines[0].mark, f"{', '.join(sorted(names))} {shared}", instead)

@@ -46,7 +46,7 @@ def master_cannot_log_in(deployment: Deployment) -> Iterator[Breach]:
     """Compare ``masterauth`` and ``requirepass`` in every role that a failover gives."""
     for group in list_groups(deployment):
         for mark, values in _list_problems(deployment, group):
-            yield Breach(mark, values, _ONE_PASSWORD)
+            yield Breach(mark, values, _ONE_PASSWORD, unless=group.doubt)
 
 
 def _list_problems(deployment: Deployment, group: ReplicationGroup) -> Iterator[tuple[Mark, str]]:
@@ -116,7 +116,7 @@ def _name(deployment: Deployment, config: Config) -> str:
 )
 def sentinel_cannot_log_in(deployment: Deployment) -> Iterator[Breach]:
     """Find a missing or wrong ``sentinel auth-pass``. One that no server needs is harmless."""
-    for _, masters, monitored in list_groups(deployment):
+    for _, masters, monitored, doubt in list_groups(deployment):
         if monitored is None:
             continue
 
@@ -136,7 +136,7 @@ def sentinel_cannot_log_in(deployment: Deployment) -> Iterator[Breach]:
             else:
                 values = f"{name}: requirepass and auth-pass differ"
             line = sent.line or monitor
-            yield Breach(line.mark, values, instead)
+            yield Breach(line.mark, values, instead, unless=doubt)
 
 
 @rule(

@@ -12,14 +12,17 @@ from dataclasses import dataclass, field, replace
 from hashlib import sha256
 from typing import TYPE_CHECKING, Final, NamedTuple
 
-from sengu.models.base.files.addresses import Address, address_of
 from sengu.models.base.files.directives import Directive
-from sengu.models.base.files.hosts import own_aliases
+from sengu.models.base.files.findings import OTHER_GROUP
 from sengu.models.base.files.placeholders import is_placeholder
-from sengu.models.base.files.shell.expansion import is_known
-from sengu.models.redis.config.reader import REDIS_FILES, announced_port, drop_included
+from sengu.models.base.files.values import is_enabled
+from sengu.models.redis.config.reader import (
+    REDIS_FILES,
+    drop_included,
+    is_promotable,
+)
 from sengu.models.redis.config.start_command import master_line
-from sengu.models.sentinel.config.reader import SENTINEL_FILES, MonitoredMaster, monitored_masters
+from sengu.models.sentinel.config.reader import MonitoredMaster, monitored_masters
 
 if TYPE_CHECKING:
     from sengu.models.assembly.configs.config import Config
@@ -29,6 +32,9 @@ _STAND_IN: Final = re.compile(
     r"[A-Z_]*(?:PASS|PWD|SECRET|AUTH)[A-Z_]*|[*xX.]{3,}|\W?(?i:redacted)\W?"
 )
 """Heuristic: a word that a script replaces, or a password that was removed from the file."""
+
+_VARIABLE: Final = re.compile(r"\$[A-Z_]{2}")
+"""Heuristic: a variable in the middle of a password."""
 
 
 @dataclass(frozen=True)
@@ -67,9 +73,14 @@ def _read_password(config: Config, line: Directive | None) -> Password:
         is_hidden = config.instance is not None and config.instance.has_password_variables
         return Password("") if is_complete and not is_hidden else _UNKNOWN
 
-    is_variable = is_placeholder(" ".join(line.words[1:])) or is_placeholder(line.value)
-    is_unresolved = line.mark.gap or not is_known(line.value)
-    if is_variable or is_unresolved or _STAND_IN.fullmatch(line.value):
+    is_certain = config.is_certain(line)
+    if not is_certain and not line.value:
+        return _UNKNOWN
+
+    is_variable = is_placeholder(" ".join(line.words[1:])) or _VARIABLE.search(line.value)
+    # Compose, a shell and an entrypoint each expand or remove these characters in their own way.
+    may_be_expanded = config.instance is not None and re.search("[$`\"']", line.value)
+    if not is_certain or is_variable or may_be_expanded or _STAND_IN.fullmatch(line.value):
         return Password(None, line)
     return Password(line.value, line)
 
@@ -137,88 +148,64 @@ class ReplicationGroup(NamedTuple):
         servers: all of them.
         masters: those that are the master, or that Sentinel may promote.
         monitored: the master as its Sentinels know it; None if it has none.
+        doubt: why they may not replicate from each other; empty if the files show that they do.
     """
 
     servers: Sequence[Config]
     masters: Sequence[Config]
     monitored: MonitoredMaster | None = None
+    doubt: str = ""
 
 
 def list_groups(deployment: Deployment) -> Iterator[ReplicationGroup]:
-    """Yield the groups. A file that is not known to belong to one is a group by itself."""
-    files = drop_included(deployment.of(REDIS_FILES))
-    if not files or deployment.is_design:
-        return
-    if not deployment.of(SENTINEL_FILES):
-        yield from _list_unmonitored(deployment, files)
+    """Yield the groups. A server that may belong to one is compared with it under a doubt."""
+    if not deployment.of(REDIS_FILES) or deployment.is_design:
         return
 
-    all_monitored = monitored_masters(deployment.inventory)
-    is_only_master = len(all_monitored) == 1
-    ungrouped = files
-    for monitored in all_monitored:
-        master = _find_master(deployment, monitored.name, files)
-        servers = [
-            file
-            for file in files
-            if file is master or _belongs(deployment, file, monitored, is_only_master)
-        ]
-        if not servers and len(files) == 1 and not next(own_aliases(files[0])).addresses:
-            servers = files  # all servers share this file
-
-        masters = [file for file in servers if file is master or _is_promotable(file)]
-        yield ReplicationGroup(servers, masters, monitored)
-        ungrouped = [file for file in ungrouped if file not in servers]
-
-    for file in ungrouped:
-        yield ReplicationGroup([file], [file])
+    yield from _list_cluster_nodes(deployment)
+    if deployment.redis_membership.monitored:
+        yield from _list_monitored(deployment)
+    else:
+        yield from _list_unmonitored(deployment)
 
 
-def _list_unmonitored(
-    deployment: Deployment, files: Sequence[Config]
-) -> Iterator[ReplicationGroup]:
-    """Yield each replica with its master, if only one file can be the master's."""
-    masters = [file for file in files if not master_line(file.root)]
-    replicaof_lines = [master_line(file.root) for file in files]
-    upstreams = {line.words[1:] for line in replicaof_lines if line}
-    is_certain = len(masters) == len(upstreams) == 1
-    master = _find_master(deployment, "redis", masters) if is_certain else None
+def _list_monitored(deployment: Deployment) -> Iterator[ReplicationGroup]:
+    for monitored in monitored_masters(deployment.inventory):
+        members = deployment.redis_membership.monitored.get(monitored.monitor.words[2])
+        if members is None:
+            continue
 
-    for file in files:
-        if file not in masters:
-            yield ReplicationGroup([file], [master or file])
+        masters = [file for file in members.certain if _may_be_master(file)]
+        yield ReplicationGroup(members.certain, masters, monitored)
+
+        for file in filter(_may_be_master, members.possible):
+            yield ReplicationGroup([file], [file, *masters[:1]], monitored, doubt=OTHER_GROUP)
 
 
-def _find_master(deployment: Deployment, store: str, files: Sequence[Config]) -> Config | None:
-    group = deployment.inventory.groups.get(("redis", store))
-    settings = group.members[0].settings if group else None
-    return next((file for file in files if file.root == settings), None)
+def _may_be_master(server: Config) -> bool:
+    return is_promotable(server) or not master_line(server.root)
 
 
-def _belongs(
-    deployment: Deployment, server: Config, monitored: MonitoredMaster, is_only_master: bool
-) -> bool:
-    """Return whether the Sentinels list a server, or the server that it replicates from."""
-    lines = (monitored.monitor, *monitored.replicas)
-    listed = [address_of(":".join(line.words[3:5])) for line in lines]
-
-    def compare(address: Address) -> set[bool | None]:
-        return {address.is_same_endpoint(other, deployment.machines) for other in listed}
-
-    port = announced_port(server.root)
-    hosts = (*next(own_aliases(server)).addresses, *server.hosts)
-    if any(True in compare(Address(host, port)) for host in hosts):
-        return True
-
-    replicaof = master_line(server.root)
-    if replicaof is None:
-        return False
-
-    upstream = address_of(":".join(replicaof.words[1:3]))
-    matches = compare(upstream)
-    return True in matches or (is_only_master and None in matches)
+def _list_unmonitored(deployment: Deployment) -> Iterator[ReplicationGroup]:
+    """Yield each replica with its master. If that has no file, the replica's stands in for it."""
+    for file in drop_included(deployment.of(REDIS_FILES)):
+        if master := deployment.redis_membership.find_master_file(file):
+            yield ReplicationGroup([file], [master])
+        elif master_line(file.root):
+            yield ReplicationGroup([file], [file], doubt="its master has another requirepass")
 
 
-def _is_promotable(server: Config) -> bool:
-    priority = server.root.text("replica-priority") or server.root.text("slave-priority")
-    return priority != "0"
+def _list_cluster_nodes(deployment: Deployment) -> Iterator[ReplicationGroup]:
+    """Yield each node of a Redis Cluster with replicas; any node may become one."""
+    files = deployment.of(REDIS_FILES)
+    nodes = [file for file in files if is_enabled(file.root.last("cluster-enabled"))]
+    clusters = deployment.inventory.groups_of("redis-cluster")
+    has_replicas = any(len(cluster.members) > len(cluster.voters) for cluster in clusters)
+    if clusters and not has_replicas:
+        return
+
+    # Without a list of nodes or a create command, the replicas are a guess.
+    has_topology = any(config.program.block == "redis-cluster" for config in deployment.configs)
+    doubt = "" if has_replicas and has_topology else "the cluster has no replicas"
+    for file in nodes:
+        yield ReplicationGroup([file], [file], doubt=doubt)

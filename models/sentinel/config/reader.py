@@ -16,7 +16,7 @@ from sengu.models.base.files.differences import ServerSettings, Setting
 from sengu.models.base.files.directives import Directive
 from sengu.models.base.files.formats.lines import read_lines
 from sengu.models.base.files.groups import Group, Member
-from sengu.models.base.files.hosts import host_aliases, own_aliases
+from sengu.models.base.files.hosts import host_aliases
 from sengu.models.base.files.known_options import KnownOptions
 from sengu.models.base.files.options import Options
 from sengu.models.base.files.placeholders import is_placeholder
@@ -31,10 +31,12 @@ from sengu.models.redis.config.reader import (
     build_block,
     collect_servers,
     drop_included,
+    is_promotable,
     locate_servers,
+    report_left_out,
     single_master_configs,
 )
-from sengu.models.redis.config.start_command import command_line_options
+from sengu.models.redis.config.start_command import command_line_options, master_line
 from sengu.models.sentinel.config.blockers import (
     Blocker,
     find_blockers,
@@ -46,6 +48,7 @@ from sengu.models.sentinel.config.container_settings import (
     read_cli_settings,
     read_container_settings,
 )
+from sengu.models.sentinel.config.discovery import find_strays
 from sengu.models.sentinel.config.instructions import TUNED, iter_edits
 from sengu.models.sentinel.config.monitored_address import (
     find_monitored_replica,
@@ -61,6 +64,9 @@ if TYPE_CHECKING:
     from sengu.models.assembly.configs.inventory import Inventory
 
 MASTER: Final = Options("sentinel.SentinelSpec", exclude=("quorum", "started_apart", "started_ago"))
+
+SHARED_MASTERS: Final = "shared-masters"
+"""Stands for several ``sentinel monitor`` lines in the files of a design, which have one master."""
 
 
 @dataclass
@@ -112,7 +118,8 @@ def _read_quorum(word: str) -> int | None:
 
 
 def monitored_masters(inventory: Inventory) -> list[MonitoredMaster]:
-    """Return the monitored masters. The file with the latest epoch wins."""
+    """Return the monitored masters. The latest epoch wins, unless its Sentinel is a stray."""
+    strays = {id(stray.view.monitor): stray for stray in find_strays(inventory.deployment)}
     masters: dict[str, MonitoredMaster] = {}
     for config in sorted(inventory.deployment.of(SENTINEL_FILES), key=_recency):
         lines_by_master: dict[str, list[Directive]] = {}
@@ -126,10 +133,15 @@ def monitored_masters(inventory: Inventory) -> list[MonitoredMaster]:
                 inventory.errors.append(monitor.mark.error(message))
                 continue
 
+            stray = strays.get(id(monitor))
+            if stray and stray.is_independent:
+                continue
+
             word = monitor.words[2]
             name = "redis" if is_placeholder(word) else as_name(word)
             monitored = masters.setdefault(name, MonitoredMaster(name, monitor))
-            monitored.monitor = monitor
+            if stray is None:
+                monitored.monitor = monitor
             monitored.lines += lines_by_master[word]
             monitored.files.append(config)
             if len(masters) > MAX_HOSTS:
@@ -172,16 +184,43 @@ def _locate(inventory: Inventory) -> None:
     configs = single_master_configs(inventory, files, has_sentinels=bool(masters))
 
     if not masters and (configs or inventory.assumes("redis")):
+        configs = _leave_out_other_groups(inventory, configs)
         servers = collect_servers(inventory, configs, (), is_only_master=True)
         locate_servers(inventory, "redis", servers)
 
     is_only_master = len(masters) == 1
     for monitored in masters:
-        own_files = configs if is_only_master else _server_files(inventory, monitored, configs)
+        own_files = configs if is_only_master else _server_files(inventory, monitored)
         listed = list(monitored.servers)
         servers = collect_servers(inventory, own_files, listed, is_only_master=is_only_master)
         group = locate_servers(inventory, monitored.name, servers)
         _locate_sentinels(inventory, monitored, group.hosts)
+        _report_assumed_replicas(inventory, group)
+
+
+def _leave_out_other_groups(inventory: Inventory, configs: list[Config]) -> list[Config]:
+    """Drop and report each further master that has a file and replicas of its own."""
+    groups = inventory.deployment.redis_membership.unmonitored_groups
+    complete = [group for group in groups if not all(master_line(file.root) for file in group)]
+    others = [file for group in complete[1:] for file in group]
+
+    for file in others:
+        report_left_out(inventory, file, file.root, "another replication group")
+        inventory.unrelated.append(file.root)
+    if others:
+        place = inventory.place(others[0].root)
+        inventory.guesses.append(f"that the Redis group at {place} is not the one to simulate")
+    return [config for config in configs if config not in others]
+
+
+def _report_assumed_replicas(inventory: Inventory, group: Group) -> None:
+    """Report the drafted replicas that are not shown to follow the master."""
+    deployment = inventory.deployment
+    files = [file for file in deployment.of(REDIS_FILES) if not file.pod_set]
+    unproven = [file.root for file in files if deployment.redis_membership.find_doubt(file)]
+    hosts = [member.host for member in group.members[1:] if member.settings in unproven]
+    if hosts:
+        inventory.guesses.append(f"that Redis on {', '.join(hosts)} replicates the master")
 
 
 def _locate_sentinels(inventory: Inventory, monitored: MonitoredMaster, servers: list[str]) -> None:
@@ -448,6 +487,7 @@ def _sentinel_machines(inventory: Inventory, monitored: MonitoredMaster) -> list
         config
         for config in inventory.deployment.of(SENTINEL_FILES)
         if config.hosts and (config.instance or not config.root.inside)
+        if config in monitored.files or not config.root.last("sentinel", "monitor")
     ]
     copies = [blocker.config for blocker in shared_ids(inventory.deployment, monitored.files)]
 
@@ -462,14 +502,9 @@ def _sentinel_machines(inventory: Inventory, monitored: MonitoredMaster) -> list
     return roster.machines
 
 
-def _server_files(
-    inventory: Inventory, monitored: MonitoredMaster, configs: Sequence[Config]
-) -> list[Config]:
-    """Return the files of the servers that this master's Sentinels have discovered."""
-    machines = inventory.machines
-    lines = (monitored.monitor, *monitored.replicas)
-    discovered = {machines.find(host_aliases(line.words[3:4])) for line in lines}
-    return [config for config in configs if machines.find(next(own_aliases(config))) in discovered]
+def _server_files(inventory: Inventory, monitored: MonitoredMaster) -> list[Config]:
+    """Return the files of the servers that certainly belong to one of several masters."""
+    return inventory.deployment.redis_membership.monitored[monitored.monitor.words[2]].certain
 
 
 _SERVERS: Final = (("monitor",), ("known-replica",), ("known-slave",))
@@ -484,13 +519,15 @@ def _listen_addresses(deployment: Deployment) -> Iterator[Address]:
 
 
 def _iter_groups(deployment: Deployment) -> Iterator[dict[str, Address]]:
-    """Yield the servers of each master in each file."""
+    """Yield the promotable servers of each master in each file."""
     for config in deployment.of(SENTINEL_FILES):
         groups: dict[str, dict[str, Address]] = {}
         for line in config.root.each("sentinel"):
             if line.words[1:2] in _SERVERS and len(line.words) > 4:
                 address = ":".join(line.words[3:5])
-                groups.setdefault(line.words[2], {})[address] = address_of(address)
+                files = deployment.redis_membership.list_files_at(address_of(address))
+                if line.words[1] == "monitor" or all(map(is_promotable, files)):
+                    groups.setdefault(line.words[2], {})[address] = address_of(address)
         yield from groups.values()
 
 
@@ -522,8 +559,18 @@ def _to_configs(writer: DesignFileBuilder, store: str) -> Iterator[Config]:
         replica = ("known-replica", store, host, "6379")
         lines.append(writer.line(["redis", store, "replicas"], "sentinel", *replica))
 
+    lines += _write_shared_masters(writer, store)
     yield writer.config(SENTINEL_FILES, path, lines)
     yield writer.unit("redis-sentinel", spec, path)
+
+
+def _write_shared_masters(writer: DesignFileBuilder, store: str) -> Iterator[Directive]:
+    """Yield the masters that have Sentinels on the same hosts, in the file of the first one."""
+    groups = writer.design.sentinel
+    hosts = set(groups[store].processes.values())
+    sharing = [name for name, spec in groups.items() if len(hosts & {*spec.processes.values()}) > 1]
+    if len(sharing) > 1 and sharing[0] == store:
+        yield writer.line(("sentinel", store), SHARED_MASTERS, *sharing)
 
 
 SENTINEL_FILES: Final = ConfiguredProgram(

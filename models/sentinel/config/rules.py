@@ -14,6 +14,7 @@ from sengu.models.base.files.values import is_enabled, read_int
 from sengu.models.redis.config.instructions import RENDERER
 from sengu.models.redis.config.reader import REDIS_FILES, min_replicas_line
 from sengu.models.redis.config.start_command import master_line
+from sengu.models.sentinel.config.blockers import find_host_doubt
 from sengu.models.sentinel.config.instructions import format_set
 from sengu.models.sentinel.config.reader import SENTINEL_FILES
 from sengu.models.sentinel.config.write_quorum import Topology, smallest_topology
@@ -74,7 +75,8 @@ def master_at_localhost(deployment: Deployment) -> Iterator[Breach]:
             if len(line.words) > 3 and is_local(line.words[3]):
                 name, host = line.words[2:4]
                 instead = "an address of the master that other hosts can reach"
-                yield Breach(line.mark, f"{name} at {host}", instead)
+                doubt = find_host_doubt(config, line)
+                yield Breach(line.mark, f"{name} at {host}", instead, unless=doubt)
 
 
 @rule(

@@ -39,7 +39,20 @@ def test_servers_without_names(tmp_path: Path) -> None:
     assert RULE in rules(tmp_path)
 
 
-@pytest.mark.parametrize(("flags", "fails"), [("", True), ("-datacenter=west", False)])
+@pytest.mark.parametrize(
+    ("flags", "fails"),
+    [
+        ("", True),
+        ("-datacenter=west", False),
+        ("""-hcl 'datacenter="west"'""", False),
+        ("""-hcl='datacenter="west"'""", False),
+        ("""-hcl 'datacenter="dc1"'""", True),
+        ("-hcl $SETTINGS", False),
+        ("-config-file /etc/consul/site.hcl", False),
+        ("-config-file=/etc/consul/site.json", False),
+        ("$CONSUL_FLAGS", False),
+    ],
+)
 def test_flags(tmp_path: Path, flags: str, fails: bool) -> None:
     """If this fails, a command line is judged differently from a file."""
     server = 'image: "consul:1.7.3", command: agent -server -bootstrap-expect 1'
@@ -47,3 +60,22 @@ def test_flags(tmp_path: Path, flags: str, fails: bool) -> None:
         tmp_path, {"compose.yaml": f"services:\n  c1: {{{server}}}\n  c2: {{{server} {flags}}}\n"}
     )
     assert (RULE in rules(tmp_path)) == fails
+
+
+@pytest.mark.parametrize("flag", ["", "-config-dir=/consul/config"])
+@pytest.mark.parametrize("second", ["west", "east", None])
+def test_mounted_directories(tmp_path: Path, flag: str, second: str | None) -> None:
+    """If this fails, an agent gets another's datacenter, or the default despite unread files."""
+    services = {}
+    for name, datacenter in (("c1", "east" if second else None), ("c2", second)):
+        services[name] = {
+            "image": "hashicorp/consul:1.19",
+            "command": f"agent -server -bootstrap {flag}",
+            "volumes": [f"./{name}:/consul/config"],
+        }
+        if datacenter:
+            site = f'datacenter = "{datacenter}"\nui = true'
+            write(tmp_path / name, {"a.hcl": site, "b.hcl": 'client_addr = "0.0.0.0"\nui = true'})
+
+    write(tmp_path, {"compose.yaml": json.dumps({"services": services}, indent=2)})
+    assert (RULE in rules(tmp_path)) == (second == "east")

@@ -212,6 +212,11 @@ TRIALS: Final[Mapping[str, Trial]] = {
         (Change("sentinel.conf", B, A, in_words=True),),
         tried=NO_PROGRAM,
     ),
+    "masters-share-sentinels": Trial(
+        {"sentinel.conf": f"{sentinel_file()}sentinel monitor cart {B} 6379 2\n"},
+        (Change("sentinel.conf", f"sentinel monitor cart {B} 6379 2\n", "", in_words=True),),
+        tried=NO_PROGRAM,
+    ),
     "hostname-not-resolved": Trial(
         {"sentinel.conf": sentinel_file(host="localhost")},
         (Change("sentinel.conf", "port", "sentinel resolve-hostnames yes\nport"),),

@@ -7,7 +7,7 @@ from typing import Final
 
 from sengu.models.assembly.configs.config import Config
 from sengu.models.assembly.configs.deployment import Deployment
-from sengu.models.base.files.findings import Breach, rule
+from sengu.models.base.files.findings import OTHER_GROUP, Breach, rule
 from sengu.models.base.files.hosts import is_local
 from sengu.models.base.files.placeholders import is_placeholder
 from sengu.models.base.files.sourced import as_name
@@ -78,17 +78,19 @@ def nobody_may_take_over(deployment: Deployment) -> Iterator[Breach]:
 def same_name(deployment: Deployment) -> Iterator[Breach]:
     """Find members with the same ``name`` but different addresses (``patroni/__main__.py``)."""
     for _, members, _ in _iter_clusters(deployment):
-        addresses: dict[str, str] = {}
+        addresses: dict[tuple[str, str], str] = {}
         for config in members:
             name = config.root.at("name")
             address = config.root.at("postgresql", "connect_address")
             if name is None or address is None or is_placeholder(name.value + address.value):
                 continue
 
-            first_address = addresses.setdefault(name.value, address.value)
+            namespace = config.root.text("namespace").strip("/") or "service"
+            first_address = addresses.setdefault((namespace, name.value), address.value)
             if first_address != address.value:
                 values = f"{name.value} at {first_address} and at {address.value}"
-                yield Breach(name.mark, values, "another name for each server")
+                doubt = config.find_doubt(name) or config.find_doubt(config.root.at("scope"))
+                yield Breach(name.mark, values, "another name for each server", unless=doubt)
 
 
 @rule(
@@ -105,11 +107,21 @@ def server_at_localhost(deployment: Deployment) -> Iterator[Breach]:
     if len(remote_servers) < 2:
         return
 
-    for config in deployment.of(PATRONI_FILES):
+    files = deployment.of(PATRONI_FILES)
+    remote_scopes = set()
+    for config in files:
+        host = config.root.text("postgresql", "connect_address")
+        if host and not is_local(host):
+            remote_scopes.add(config.root.text("scope"))
+
+    for config in files:
         address = config.root.at("postgresql", "connect_address")
         if address is not None and is_local(address.value):
             values = f"connect_address {address.value}, but HAProxy lists servers on other hosts"
-            yield Breach(address.mark, values, "the address by which other hosts reach this one")
+            instead = "the address by which other hosts reach this one"
+            is_other_cluster = remote_scopes and config.root.text("scope") not in remote_scopes
+            doubt = OTHER_GROUP if is_other_cluster else config.find_doubt(address)
+            yield Breach(address.mark, values, instead, unless=doubt)
 
 
 @rule(
