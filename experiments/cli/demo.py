@@ -116,6 +116,10 @@ def demo(
     from sengu.experiments.study.claiming import claim_directory
     from sengu.experiments.study.spec_json import SPEC
 
+    for name in (DESIGN_FILE, FIXED_FILE, "incident.png", "downtime.png"):
+        with report_write_errors("out", out / name):
+            require_unprotected(out / name)
+
     original = parse_design(DESIGN).named(_ORIGINAL)
     fixed = parse_design(FIXED_DESIGN).named(_FIXED)
     is_whole = is_given(context, "years")
@@ -125,9 +129,6 @@ def demo(
     # The demo has no --force: it replaces its own earlier results, and never another study.
     force = out == OUT or (out / DESIGN_FILE).exists() or not (out / SPEC).exists()
     claim_directory(out, force=force, study=study)
-    for name in (DESIGN_FILE, FIXED_FILE, "incident.png", "downtime.png"):
-        with report_write_errors("out", out / name):
-            require_unprotected(out / name)
     execution = build_execution(workers)
 
     with stream_output():

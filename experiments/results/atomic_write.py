@@ -67,7 +67,7 @@ def require_unprotected(path: Path) -> None:
     """
     try:
         mode = path.stat().st_mode
-    except FileNotFoundError:
+    except (FileNotFoundError, NotADirectoryError):
         return
 
     if not mode & 0o222 or not os.access(path, os.W_OK):
