@@ -27,6 +27,7 @@ class AnnualShare(NamedTuple):
         others: the same incidents on other targets, and the writes that its split brains lose.
         event: the fault and all its targets, as a clause.
         second_event: the same for the second of two overlapping faults.
+        kind: the verb of a single fault, such as ``hang``; faults of a profile may share it.
     """
 
     group: HarmGroup
@@ -34,6 +35,7 @@ class AnnualShare(NamedTuple):
     others: tuple[HarmGroup, ...] = ()
     event: str = ""
     second_event: str = ""
+    kind: str = ""
 
     @property
     def groups(self) -> tuple[HarmGroup, ...]:

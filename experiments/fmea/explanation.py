@@ -115,7 +115,8 @@ def _describe_events(annual: AnnualShare, evaluator: FixEvaluator) -> AnnualShar
     widest = max(annual.groups, key=lambda group: len(group.source.exposed_hosts))
     event = _describe_source(widest.source, annual.targets, evaluator)
     if not annual.group.pairs:
-        return annual._replace(event=event)
+        spec = evaluator.profile.faults.get(widest.source.cause)
+        return annual._replace(event=event, kind=spec.fault if spec else "")
 
     second_source = annual.group.pairs[0].second
     second_targets = {pair.second.target for group in annual.groups for pair in group.pairs}

@@ -64,18 +64,25 @@ def list_fault_lines(faults: Iterable[FatalFault], design: DesignSpec) -> list[s
 
 
 def select_named(ranked: Sequence[FatalFault]) -> list[FatalFault]:
-    """Return all new faults, and the first of the others."""
-    old = [fatal for fatal in ranked if not fatal.is_new]
-    return [fatal for fatal in ranked if fatal.is_new or fatal in old[:_NAMED_FAULTS]]
+    """Return the first faults, and all new ones."""
+    return [fatal for rank, fatal in enumerate(ranked) if rank < _NAMED_FAULTS or fatal.is_new]
 
 
 def describe_outcome(fatal: FatalFault) -> str:
-    """Name the lasting harms of a fault: ``down in 4 of 10 trials, two masters of db (new)``."""
+    """Name the lasting harms of a fault: ``down in 4 of 10 trials, two masters of db (new)``.
+
+    A harm of all trials stands for the fault, unless an occasional one may be what is new.
+    """
     outcome = fatal.outcome
     describers = {"outage": _describe_outage, "split brain": _describe_split_brain}
 
+    harms = select_lasting_trials(outcome)
+    certain = {harm: each for harm, each in harms.items() if each.trials == outcome.trials}
+    if certain and not fatal.is_new:
+        harms = certain
+
     phrases = []
-    for harm, lasting in select_lasting_trials(outcome).items():
+    for harm, lasting in harms.items():
         phrases.append(describers[harm](lasting) + count_trials(len(lasting.trials), outcome))
     return mark_new(", ".join(phrases), fatal)
 
@@ -99,8 +106,9 @@ def _describe_outage(lasting: FaultOutcome) -> str:
 
 def _describe_split_brain(lasting: FaultOutcome) -> str:
     text = "two masters"
-    if stores := _list_split_stores(lasting):
-        text += f" of {join_words(stores)}"
+    stores = _list_split_stores(lasting)
+    if len(stores) == 1:
+        text += f" of {stores[0]}"
 
     # A master that is dead or hung is a second one only when it runs again.
     fault = lasting.mode.fault
@@ -111,7 +119,7 @@ def _describe_split_brain(lasting: FaultOutcome) -> str:
 def _list_split_stores(lasting: FaultOutcome) -> list[str]:
     """Return the stores with a long split brain, if the design has several stores."""
     stores = []
-    for store in sorted(lasting.two_masters_of):
+    for store in lasting.two_masters_of:
         if any(trial.two_masters_s_of.get(store, 0.0) >= LONG_S for trial in lasting.trials):
             stores.append(store)
     return stores
@@ -130,15 +138,17 @@ def _describe_losses(losses: Sequence[FatalFault | Failover], survival: Survival
 
 def _describe_condition(case: FatalFault | Failover) -> str:
     placement = case.placement
-    if placement.is_temporary:
-        return f"{placement.condition} ({UNTIL_MOVED})"
-    return placement.condition
+    is_new_master = case.fault.is_loss and set(placement.moves.values()) == {case.fault.host}
+    condition = " as master" if is_new_master else placement.condition
+    return f"{condition} ({UNTIL_MOVED})" if placement.is_temporary else condition
 
 
 def _describe_fatal_fault(fatal: FatalFault, design: DesignSpec) -> str:
     fault = fatal.fault
     if fault.kind == "cut":
-        text = f"link {fault.target} is cut"
+        is_ambiguous = any("-" in name for name in fault.names)
+        link = f"link {' to '.join(fault.names)}" if is_ambiguous else fault.target
+        text = f"{link} is cut"
     elif fault.sort == "host" and fault.kind in ("hang", "isolate"):
         text = f"host {build_clause(fault, design).text}"
     else:

@@ -161,7 +161,9 @@ def _weigh_other_faults(finding: Finding) -> dict[str, float]:
 
 def _is_included(share: AnnualShare, main: AnnualShare) -> bool:
     """Return whether the description of the main fault covers some other incidents too."""
-    is_same_fault = share.group.causes == main.group.causes
+    has_own_name = any(map(is_named_by_user, share.group.causes))
+    is_lookalike = bool(main.kind) and share.kind == main.kind and not has_own_name
+    is_same_fault = is_lookalike or share.group.causes == main.group.causes
     has_same_extent = main.group.extent in (None, share.group.extent)
     if is_same_fault and has_same_extent and set(share.targets) <= set(main.targets):
         return True
@@ -210,20 +212,13 @@ def _list_harms(finding: Finding) -> list[str]:
     if finding.annual is None:
         return [finding.effect]
 
+    # The verdict has already named each loss that leaves two masters.
     loss = finding.fatal_loss
-    if loss is None:
+    if loss is None or loss.harm == "split brain":
         return []
 
-    effect = loss.effect
-    event = "is lost"
-    if loss.harm == "split brain":
-        duration = fault_row(loss.outcome).two_masters._replace(seconds=0.0)
-        effect = f"two masters run {duration.text}"
-        if "restarted-master" in loss.reason.kinds:
-            event = "is lost and returns"
-
     target = f"{loss.fault.sort} {loss.fault.target}"
-    return [f"if {target} {event}, {_describe_premise(loss.placement)}{effect}"]
+    return [f"if {target} is lost, {_describe_premise(loss.placement)}{loss.effect}"]
 
 
 def _describe_share(finding: Finding) -> str:

@@ -207,11 +207,9 @@ def _list_details(column: YearColumn, metric: Metric) -> list[str]:
     if metric == SPLIT_BRAIN and column.shows_written:
         written_s = column.written_s or 0.0
         if not written_s:
-            details.append("but clients never write to both masters")
+            details.append("clients never write to both masters")
         elif written_s < column.split_s / 2:
-            details.append(
-                f"but clients write to both masters for only {format_seconds(written_s)}"
-            )
+            details.append(f"clients write to both masters for only {format_seconds(written_s)}")
     return details
 
 

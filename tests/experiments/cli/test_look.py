@@ -152,11 +152,13 @@ def test_the_first_screen_says_each_thing_once(
     command = ["shop.yaml", "--profile", "two-regions", "--no-fixes", "--workers", "1"]
     assert main(command) == 0
     out = capsys.readouterr().out
-    assert count_text_lines(out) <= 33
+    assert count_text_lines(out) <= 35
     screen = " ".join(out.split())
     assert main([*command, "--all"]) == 0
     details = " ".join(capsys.readouterr().out.split())
-    for text in ("of site west while b is master", "[majority-at-one-site]", "uncertain rates"):
+    assert "site west is lost while b is master: down" in screen
+    assert "of site west while b is master" in details
+    for text in ("[majority-at-one-site]", "uncertain rates"):
         assert text in screen and text in details
     for text in (
         "Typical failover",

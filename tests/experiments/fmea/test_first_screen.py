@@ -17,9 +17,11 @@ from sengu.experiments.fmea.evaluator import FixEvaluator
 from sengu.experiments.fmea.finding_builder import build_finding
 from sengu.experiments.fmea.findings import SHOWN
 from sengu.experiments.fmea.harm_groups import HarmGroup
+from sengu.experiments.fmea.placements import Placement
 from sengu.experiments.fmea.ranking import rank_findings
 from sengu.experiments.fmea.source_table import list_share_rows
 from sengu.experiments.fmea.verdict import design_verdict
+from sengu.experiments.fmea.verdict_lines import list_loss_lines
 from sengu.experiments.fmea.weaknesses import list_weaknesses
 from sengu.experiments.fmea.worst_loss import find_worst_loss
 from sengu.experiments.simulation.timeline.timeline import record_timeline
@@ -80,6 +82,30 @@ def show(findings):
     return " ".join(" ".join(format_problems(findings, TICKETS.spec)).split())
 
 
+def test_a_cause_says_that_its_trial_has_moved_a_master():
+    """The promotion of the design's own master would seem to be an error."""
+    finding = rate("isolate cache-a", "split brain", 900)
+    assert "as master" not in show([finding])
+
+    moved = finding._replace(placement=Placement("orders", "db-b"))
+    assert "Why with db-b as master, Sentinel promotes" in show([moved])
+
+
+@pytest.mark.parametrize(("target", "is_listed"), [("b", False), ("c", True)])
+def test_a_problem_does_not_repeat_a_target_of_its_fault(target, is_listed):
+    """The screen would say "host a or b hangs, or host b hangs"."""
+
+    def share_of(cause, *hosts):
+        group = HarmGroup(IncidentSource(cause, hosts[0], 1.0), "outage", True, 50, (), hosts)
+        return AnnualShare(group, {"outage": 100}, event=f"{' or '.join(hosts)} hangs", kind="hang")
+
+    finding = rate("hang cache-a", "outage", 100)
+    finding = finding._replace(
+        annual=share_of("pause", "a", "b"), repeats=(share_of("live-migration", target),)
+    )
+    assert (f") or {target} hangs" in show([finding])) is is_listed
+
+
 def test_a_fatal_loss_says_its_outcome_beside_its_share():
     """The loss of a site that nobody survives would read as 1 % of some harm."""
     weaknesses = list_weaknesses(TICKETS.spec, HOST_CRASHES, survey(TICKETS, "down az-a"))
@@ -95,9 +121,9 @@ def test_a_fatal_loss_joins_the_finding_that_has_its_cause():
     loss = find_worst_loss(TICKETS.spec, HOST_CRASHES, weaknesses, []).finding
     ranked = rank_findings(weaknesses, [rate("kill mysql@db-a", "split brain", 900)], loss)
     assert [finding.harm for finding in ranked].count("split brain") == 1
-    assert "if host db-a is lost and returns, two masters run until an operator acts" in show(
-        ranked
-    )
+    verdict = design_verdict(TICKETS.spec, [loss.outcome], weaknesses)
+    lines = list_loss_lines(verdict.survival, verdict.survival.losses)
+    assert lines == ["host db-a dies: two masters of orders after repair"]
     assert ranked[0].details[-1][0] == "Not survived"
 
 

@@ -108,6 +108,7 @@ def test_a_loss_after_a_failover_has_its_condition():
         ([outage(1800, "after repair", unserved=UnservedUsers(0.5))], "partly down"),
         ([outage(620, "by a person", first_outage_s=20)], "down after repair"),
         ([SPLIT], "two masters after repair"),
+        ([DOWN, outage(1800, "after repair", one_master="by a person")], "down"),
         ([DOWN, SPLIT], "down in 1 of 2 trials, two masters after repair in 1 of 2 trials"),
     ],
 )
@@ -138,9 +139,7 @@ def test_a_loss_can_be_slow_only_after_a_failover():
     """The loss of the new master would pass as quick."""
     (slow,) = outcomes_of(TWO, {"down b": [outage(960)]})
     verdict = design_verdict(TWO.spec, [], [], slow_losses=[Failover(slow, MOVED)])
-    assert read(verdict)["Recovers slowly"] == [
-        "host b dies while b is master: down 16 min (a timeout)"
-    ]
+    assert read(verdict)["Recovers slowly"] == ["host b dies as master: down 16 min (a timeout)"]
 
 
 def test_frequent_and_new_faults_are_named():
@@ -153,7 +152,7 @@ def test_frequent_and_new_faults_are_named():
     verdict = judge(TWO, trials, profile=profile)
     frequent = [
         "redis on a crashes (once in 3 years): down in 1 of 2 trials",
-        "link east-west is cut (once in 4 years): two masters",
+        "east-west is cut (once in 4 years): two masters",
     ]
     assert read(verdict)[FATAL] == [*frequent, "and 1 more (--all)"]
 
