@@ -101,7 +101,7 @@ def plot_timeline(
         grow: enlarge the figure if the lanes need it.
         shorten: omit long intervals without events if they would dwarf the outages.
         named: the lanes to prefer, such as those of the programs that caused the harm.
-        source: a sentence for the end of the footnote.
+        source: a sentence for the start of the footnote.
 
     Raises NotDrawable if there are no intervals, or if a mark is on a lane that has no intervals.
     """
@@ -156,7 +156,7 @@ def _add_footnote(
         notes.append(f"{pluralise(hidden_lanes, 'more row')} not shown.")
     if has_marks:
         notes.append("Log events are labelled where there is room.")
-    set_footnote(ax, " ".join([*notes, source]).strip())
+    set_footnote(ax, " ".join([source, *notes]).strip())
 
 
 def _build_lane(

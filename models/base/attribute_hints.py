@@ -5,6 +5,8 @@ from __future__ import annotations
 from collections.abc import Callable, Mapping
 from typing import Any, TypeVar
 
+from sengu.models.base.tracebacks import shorten
+
 C = TypeVar("C", bound=type)
 
 
@@ -17,7 +19,10 @@ def hint_attributes(plural: str, hints: Mapping[str, str]) -> Callable[[C], C]:
             # A property has raised AttributeError; do not hide its cause.
             return object.__getattribute__(self, name)
         message = f"{plural} have no '{name}'{by_name.get(name, '')}"
-        raise AttributeError(message, name=name, obj=self)
+        error = AttributeError(message, name=name, obj=self)
+        if name in by_name:
+            shorten(error)
+        raise error
 
     def decorate(cls: C) -> C:
         setattr(cls, "__getattr__", refuse)  # noqa: B010

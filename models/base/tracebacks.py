@@ -30,6 +30,11 @@ def render_briefly(error: BaseException) -> list[str]:
     return [*calls, f"{type(error).__name__}: {error}", *getattr(error, "__notes__", ())]
 
 
+def shorten(error: BaseException) -> None:
+    """Make Jupyter show a built-in error without sengu's frames."""
+    vars(error)["_render_traceback_"] = partial(render_briefly, error)
+
+
 @contextmanager
 def shorten_refusals() -> Iterator[None]:
     """Shorten the traceback of a built-in error that a check raised. A bug keeps its frames."""
@@ -39,7 +44,7 @@ def shorten_refusals() -> Iterator[None]:
         *_, (frame, _) = traceback.walk_tb(error.__traceback__)
         statement = traceback.extract_tb(error.__traceback__)[-1].line or ""
         if _get_module(frame).startswith(_CHECKING_PACKAGES) and statement.startswith("raise "):
-            vars(error)["_render_traceback_"] = partial(render_briefly, error)
+            shorten(error)
         raise
 
 

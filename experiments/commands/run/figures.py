@@ -473,6 +473,8 @@ def _draw_pareto(study: StoredStudy, target: PlotTarget) -> Axes:
             dominated.add(summary.point)
 
     title, subtitle = _title_comparison(study, (DOWNTIME, metric))
+    sample = _describe_sample(study)
+    notes = [*define_metrics(_select_finished(study), [metric]), sample.size]
     return plot_pareto(
         _name_points(study),
         hosts,
@@ -480,7 +482,7 @@ def _draw_pareto(study: StoredStudy, target: PlotTarget) -> Axes:
         dominated,
         title=title,
         metric=metric,
-        sample=_describe_sample(study)._replace(condition=subtitle),
+        sample=sample._replace(condition=subtitle, size=" ".join(notes)),
     )
 
 
