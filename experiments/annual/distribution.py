@@ -178,6 +178,7 @@ class DrawnYears(HarmDistribution):
         self._rough = rough
         self.causes = [model.sources[origin].cause for origin in model.origins]
         self._tallies: dict[tuple[float, int, bytes], _Tally] = {}
+        self._quantiles: dict[float, Interval] = {}
         if any(source.has_memory for source in model.sources):
             # Only exponential arrivals meet each state in proportion to its occupancy.
             tilt = self.lives.shares / np.maximum(model.occupancy, 1e-12)[:, None]
@@ -199,6 +200,7 @@ class DrawnYears(HarmDistribution):
         years.model = model
         years.harms = model.harms
         years.lives = self.lives
+        years._quantiles = {}
         return years
 
     def risk(self, longer_than_s: float = LONG_SPLIT_BRAIN_S) -> Interval:
@@ -279,6 +281,11 @@ class DrawnYears(HarmDistribution):
 
         It contains the amounts that may be exceeded with a probability of ``1 - p``.
         """
+        if p not in self._quantiles:
+            self._quantiles[p] = self._estimate_quantile(p)
+        return self._quantiles[p]
+
+    def _estimate_quantile(self, p: float) -> Interval:
         years = _Periods(self, downtime_of(self.harms), per_year=1)
 
         def bound_exceedance(amount: float) -> Interval:

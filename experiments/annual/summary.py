@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from functools import partial
 from typing import Final
 
 import numpy as np
@@ -25,6 +26,7 @@ from sengu.experiments.results.metrics import (
     WRITES_LOST,
     Metric,
 )
+from sengu.experiments.results.named_values import LazyValues
 from sengu.experiments.results.statistics.interval import INCIDENT, Interval
 from sengu.experiments.results.summary import DesignSummary
 
@@ -64,13 +66,19 @@ def summarise_year(
         ranged = year.rate_range_of(metric.harm)
         if ranged is not None:
             numbers[f"{metric.number}_with_unknown_rates"] = ranged.scaled(1 / metric.scale)
-    for p in PERCENTILES:
-        numbers[f"unserved_minutes_p{100 * p:.0f}"] = year.distribution.quantile(p).scaled(1 / 60)
-    numbers |= uptime_numbers(numbers[DOWNTIME.number])
-    numbers[SPLIT_BRAIN_RISK.number] = year.risk(long_split_brain_s)
+
+    # The interval of a percentile is costly, and a sweep prints none.
+    percentiles = {
+        f"unserved_minutes_p{100 * p:.0f}": partial(_estimate_percentile, year.distribution, p)
+        for p in PERCENTILES
+    }
+
+    derived = uptime_numbers(numbers[DOWNTIME.number])
+    derived[SPLIT_BRAIN_RISK.number] = year.risk(long_split_brain_s)
     detection = _estimate_detection_time(year.distribution)
     if detection is not None:
-        numbers[DETECTION_TIME.number] = detection
+        derived[DETECTION_TIME.number] = detection
+
     return AnnualSummary(
         design=design,
         profile=profile,
@@ -79,7 +87,7 @@ def summarise_year(
         years=0.0,
         period="year",
         outages=0,
-        numbers=numbers,
+        numbers=LazyValues[str, Interval]({**numbers, **percentiles, **derived}),
         harm_by_cause={metric.number: _split_by_cause(year, metric) for metric in _DATA_METRICS},
         stores=summarise_stores(year, long_split_brain_s),
         unserved_minutes_by_cause=_split_by_cause(year, DOWNTIME),
@@ -103,6 +111,11 @@ def summarise_stores(
             numbers[SPLIT_BRAIN_RISK.number] = risk
         stores[store] = StoreHarm(numbers, {})
     return stores
+
+
+def _estimate_percentile(years: DrawnYears, p: float) -> Interval:
+    """Return a percentile of the annual downtime, in minutes."""
+    return years.quantile(p).scaled(1 / 60)
 
 
 def _split_by_cause(year: YearlyTotal, metric: Metric) -> dict[str, Interval]:

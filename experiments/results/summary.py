@@ -29,7 +29,7 @@ from sengu.experiments.results.metrics import (
     SPLIT_UNSERVED,
     WRITES_LOST,
 )
-from sengu.experiments.results.named_values import NamedValues
+from sengu.experiments.results.named_values import LazyValues, NamedValues
 from sengu.experiments.results.parquet import iter_points
 from sengu.experiments.results.sample import NEEDED, Sample, read_sample
 from sengu.experiments.results.schema import AFTERMATH
@@ -97,7 +97,7 @@ class DesignSummary:
     years: float
     period: str
     outages: int
-    numbers: dict[str, Interval] = field(default_factory=dict)
+    numbers: dict[str, Interval] | LazyValues[str, Interval] = field(default_factory=dict)
     downtime_minutes_by_cause: dict[str, Interval] = field(default_factory=dict)
     seconds_by_class: dict[str, Interval] = field(default_factory=dict)
     too_few: str = ""
@@ -113,7 +113,8 @@ class DesignSummary:
     harm_by_origin: dict[str, dict[str, Interval]] = field(default_factory=dict)
 
     def __post_init__(self) -> None:
-        object.__setattr__(self, "numbers", NamedValues(self.numbers))
+        if not isinstance(self.numbers, LazyValues):
+            object.__setattr__(self, "numbers", NamedValues(self.numbers))
 
     @property
     def point(self) -> Point:

@@ -114,6 +114,6 @@ class StudyOverview(Overview):
         summaries = add_sweep_metrics(self._stored, self._stored.simulate_years().summaries)
         printed_numbers = {row.point: row.numbers for row in self._list_rows()}
         return [
-            replace(summary, numbers=printed_numbers[summary.point] | summary.numbers)
+            replace(summary, numbers={**printed_numbers[summary.point], **summary.numbers})
             for summary in summaries
         ]

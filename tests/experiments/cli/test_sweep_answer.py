@@ -13,6 +13,7 @@ import pytest
 
 import sengu
 from sengu.experiments.annual import estimator
+from sengu.experiments.annual.distribution import DrawnYears
 from sengu.experiments.api import studies
 from sengu.experiments.api.display import render_text
 from sengu.experiments.api.progress import Progress
@@ -245,3 +246,21 @@ def test_the_profile_is_guessed(capsys: pytest.CaptureFixture[str]) -> None:
     assert capsys.readouterr().out.count("Profile guessed for ") == 1
     with pytest.raises(ValueError, match="write vary="):
         sengu.sweep(ALONE, {"hosts.a.boot": ["1min", "2min"]})
+
+
+def test_a_percentile_is_computed_once_and_only_if_read(monkeypatch: pytest.MonkeyPatch) -> None:
+    """If this fails, a sweep waits for figures that it does not print."""
+    computed = []
+    estimate = DrawnYears._estimate_quantile
+
+    def record(years: DrawnYears, p: float) -> Interval:
+        computed.append(p)
+        return estimate(years, p)
+
+    monkeypatch.setattr(DrawnYears, "_estimate_quantile", record)
+    sweep = sengu.sweep(ALONE, POWER, {"hosts.a.boot": ["1min", "20min"]}, workers=1)
+    assert "least weighted harm" in str(sweep)
+    assert not computed
+
+    assert sweep.frame["downtime_min_p95"].equals(sweep.compare().by_design["downtime_min_p95"])
+    assert sorted(computed) == [0.5, 0.5, 0.95, 0.95]

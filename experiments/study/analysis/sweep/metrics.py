@@ -146,21 +146,20 @@ def add_sweep_metrics(
 
     extended = []
     for summary in summaries:
-        numbers = dict(summary.numbers)
-        for key, value in added.get(summary.point, {}).items():
-            numbers.setdefault(key, value)
-        extended.append(replace(summary, numbers=numbers))
+        measured = added.get(summary.point, {})
+        missing = {key: value for key, value in measured.items() if key not in summary.numbers}
+        extended.append(replace(summary, numbers=summary.numbers | missing))
     return extended
 
 
 def add_store_metrics(summary: DesignSummary) -> DesignSummary:
     """Return the summary with the metrics of each data store among its own."""
-    numbers = dict(summary.numbers)
+    numbers = {}
     for store, harm in summary.stores.items():
         for metric in STORE_METRICS:
             if metric.number in harm.numbers:
                 numbers[metric.of_store(store).number] = harm.numbers[metric.number]
-    return replace(summary, numbers=numbers)
+    return replace(summary, numbers=summary.numbers | numbers)
 
 
 def add_write_outage(summary: DesignSummary, outages: FailoverOutages | None) -> DesignSummary:
