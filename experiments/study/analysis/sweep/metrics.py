@@ -24,7 +24,6 @@ from sengu.experiments.results.metrics import (
 from sengu.experiments.simulation.trials.waits import FAILURE_DURATION_S
 from sengu.experiments.study.analysis.loads import read_balances
 from sengu.experiments.study.analysis.stages import detection_times
-from sengu.experiments.study.analysis.sweep.labels import label_names
 
 if TYPE_CHECKING:
     from sengu.experiments.results.statistics.interval import Interval
@@ -232,8 +231,7 @@ def describe_slow_trials(sweep: SweptPoints) -> list[str]:
     """Return a warning if the median outage per failover hides much longer ones."""
     if sweep.outages is None:
         return []
-    labels = label_names(point.design for point in sweep.summaries)
-    warning = sweep.outages.describe_slow_trials(labels)
+    warning = sweep.outages.describe_slow_trials([point.design for point in sweep.summaries])
     return [warning] if warning else []
 
 
