@@ -1,17 +1,12 @@
 """The search for changes that improve a design.
 
-1. Draw a small sample of the incidents of the design's annual estimate.
-2. Rank the candidate changes on it, and take the cheapest of the best.
-3. Check that *step* against all single faults, for its costs. Repeat from 2 on the changed design.
-   After a step that removes nearly all harm, start again from 1, at most once.
-4. Add a step for each error of `sengu check` that a free and harmless change removes.
-5. Confirm all steps with one annual estimate. Only its figures are printed. If a harm rises, try
-   one more step, on a sample of that year.
-6. Search separately for the fix of each finding that no step reduces.
-7. Examine the final design for what can still go wrong.
-
-plan.py              runs all of this; search.py: 2 to 4
-incident_sample.py   the sample, and its replay in a changed design
+advice.py            the whole advice: the steps, separate fixes, and what remains
+plan.py              the search for steps, in passes; start here
+search.py            adds the winners of races; pruning.py: drops the steps that no longer pay
+required_steps.py    adds the steps against errors and slow failovers
+confirmation.py      the annual estimate that judges a pass; only its figures are printed
+joined_fixes.py      the steps of a design whose harm no sample can rank
+incident_sample.py   a sample of a year's incidents, and its replay in a changed design
 ranking.py           successive halving
 steps.py             one step, with its costs and its example; vetoes.py: a winner that is rejected
 changed_design.py    simulates a change on top of earlier ones

@@ -7,25 +7,13 @@ from typing import TYPE_CHECKING
 
 from sengu.experiments.api.progress import show_phase
 from sengu.experiments.fixes.remedies import verify_causes
-from sengu.experiments.fmea.analysis import Analysis, analyse, find_weaknesses
-from sengu.experiments.fmea.evaluator import BASELINE
-from sengu.experiments.fmea.failure_modes import possible_faults
+from sengu.experiments.fmea.analysis import Analysis, analyse
 from sengu.experiments.fmea.findings import SHOWN, Finding
-from sengu.experiments.fmea.survey import sort_worst_first
 
 if TYPE_CHECKING:
     from sengu.experiments.annual.estimate import YearlyTotal
     from sengu.experiments.fmea.evaluator import FixEvaluator
     from sengu.experiments.fmea.survey import FaultOutcome
-
-
-def survey_findings(evaluator: FixEvaluator, year: YearlyTotal) -> list[Finding]:
-    """Simulate the single faults of a design, and return its findings with their causes."""
-    with show_phase("single faults"):
-        faults = possible_faults(evaluator.design.spec, evaluator.lasts_ns, evaluator.profile)
-        outcomes = sort_worst_first(evaluator.replay(BASELINE, faults).values())
-        weaknesses = find_weaknesses(evaluator, outcomes)
-    return find_causes(evaluator, outcomes, weaknesses, year).findings
 
 
 def find_causes(

@@ -5,7 +5,8 @@ from __future__ import annotations
 from collections import defaultdict
 from collections.abc import Sequence
 
-from sengu.experiments.fixes.plan import Plan, estimate_effect
+from sengu.experiments.fixes.confirmation import estimate_effect
+from sengu.experiments.fixes.plan import Plan
 from sengu.experiments.fmea.evaluator import FixEvaluator
 from sengu.experiments.fmea.findings import Finding
 

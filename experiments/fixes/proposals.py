@@ -37,7 +37,7 @@ class Proposal(NamedTuple):
         findings: the numbers of the findings that it reduces.
         completed_by: see `PlanStep`.
         harm: the name of the harm that falls most in the example of a step.
-        fixed_rules: see `PlanStep`.
+        aims: what a required step does, such as "fixes majority-at-one-site".
     """
 
     label: str
@@ -47,7 +47,7 @@ class Proposal(NamedTuple):
     findings: tuple[int, ...] = ()
     completed_by: int = 0
     harm: str = ""
-    fixed_rules: tuple[str, ...] = ()
+    aims: tuple[str, ...] = ()
 
     @property
     def name(self) -> str:
@@ -61,8 +61,7 @@ class Proposal(NamedTuple):
         if self.findings:
             noun = "finding" if len(self.findings) == 1 else "findings"
             purposes.append(f"{noun} {_join_numbers(self.findings)}")
-        if self.fixed_rules:
-            purposes.append(f"fixes {join_words(self.fixed_rules)}")
+        purposes += self.aims
 
         text = self.remedy.change.text
         return f"{text} ({'; '.join(purposes)})." if purposes else f"{text}."
@@ -142,10 +141,17 @@ def describe_steps(plan: Plan) -> list[Proposal]:
             findings=tuple(findings),
             completed_by=step.completed_by,
             harm=harm,
-            fixed_rules=step.fixed_rules,
+            aims=tuple(_describe_aims(step)),
         )
         proposals.append(proposal)
     return proposals
+
+
+def _describe_aims(step: PlanStep) -> Iterator[str]:
+    if step.fixed_rules:
+        yield f"fixes {join_words(step.fixed_rules)}"
+    if step.shortens_failover:
+        yield "shortens the failover"
 
 
 def _describe_step(step: PlanStep, earlier: Sequence[PlanStep]) -> Iterator[str]:
@@ -183,8 +189,9 @@ def describe_separate_fixes(plan: Plan) -> list[Proposal]:
         )
 
     proposals = list(by_settings.values())
-    flaw = plan.further_flaw
-    if flaw and flaw.remedy:
+    for flaw in plan.further_flaws:
+        if flaw.remedy is None:
+            continue
         proposal = Proposal(
             label=ascii_uppercase[len(proposals)],
             remedy=flaw.remedy,

@@ -54,8 +54,9 @@ class PlanStep(NamedTuple):
         settings: the overrides of the original design, including the earlier steps.
         example: None if neither a finding nor a single fault shows the gain.
         completed_by: the number of a later step that removes its most serious cost; or 0.
-        annual_cost: for a step against a harm that the others raise, what rises in turn; a clause.
+        annual_cost: for a step that an annual estimate has judged alone, what rises; a clause.
         fixed_rules: for a step against errors of `sengu check`, the names of their rules.
+        shortens_failover: it is a step against a slow failover.
     """
 
     remedy: Remedy
@@ -64,6 +65,31 @@ class PlanStep(NamedTuple):
     completed_by: int = 0
     annual_cost: str = ""
     fixed_rules: tuple[str, ...] = ()
+    shortens_failover: bool = False
+
+    @property
+    def is_required(self) -> bool:
+        """Whether it needs no annual gain; see ``required_steps.py``."""
+        return bool(self.fixed_rules) or self.shortens_failover
+
+    @property
+    def purchases(self) -> int:
+        """The hosts that it adds. Heuristic: a site counts as a host."""
+        return self.remedy.added_hosts + self.remedy.added_sites
+
+
+PlanSteps = tuple[PlanStep, ...]
+
+
+def get_settings(steps: Sequence[PlanStep]) -> Settings:
+    """Return the overrides of the design with all of some steps."""
+    return steps[-1].settings if steps else ()
+
+
+def list_new_steps(steps: PlanSteps, earlier: PlanSteps) -> list[PlanStep]:
+    """Return the steps whose changes an earlier plan lacks."""
+    known = {step.remedy.change for step in earlier}
+    return [step for step in steps if step.remedy.change not in known]
 
 
 def check_step(

@@ -5,10 +5,12 @@ from __future__ import annotations
 from collections.abc import Iterable, Sequence
 from typing import NamedTuple
 
+from sengu.experiments.fixes.remedies import list_new_losses
 from sengu.experiments.fixes.steps import PlanStep
-from sengu.experiments.fmea.annual_effect import Objection
-from sengu.experiments.fmea.evaluator import Settings
+from sengu.experiments.fmea.annual_effect import HOST_GAIN_S, Objection
+from sengu.experiments.fmea.evaluator import FixEvaluator, Scenario, Settings
 from sengu.experiments.fmea.regressions import Regression
+from sengu.experiments.simulation.trials.quiet_minute import splits_without_faults
 from sengu.models.base.system import ProposedChange
 
 
@@ -20,14 +22,30 @@ class Veto(NamedTuple):
     Attributes:
         base: the overrides of the steps on top of which it was tried.
         cost: the worst of the faults that it makes unacceptably worse.
-        gain_s: the weighted harm a year that it would remove, in the sample.
     """
 
     change: ProposedChange
     base: Settings = ()
     cost: Regression | None = None
     objection: Objection = ""
-    gain_s: float = 0.0
+
+
+def find_veto(evaluator: FixEvaluator, step: PlanStep, gain_s: float) -> Veto | None:
+    """Return why the costs of a step are unacceptable for its gain, if they are.
+
+    No step may add a serious split brain or loss of writes. A step with a small gain may add
+    no serious cost at all. The costs of rare faults do not count.
+    """
+    remedy = step.remedy
+    has_small_gain = gain_s < HOST_GAIN_S
+    costs = remedy.regressions if has_small_gain else list_new_losses(remedy)
+    worst = next((cost for cost in costs if cost.is_serious and not cost.is_rare), None)
+    if remedy.objection or worst:
+        return Veto(remedy.change, cost=worst, objection=remedy.objection)
+
+    if splits_without_faults(evaluator.require(Scenario(step.settings))):
+        return Veto(remedy.change)
+    return None
 
 
 def select_vetoes(vetoes: Iterable[Veto], steps: Sequence[PlanStep]) -> tuple[Veto, ...]:

@@ -24,9 +24,10 @@ from sengu.experiments.api.progress import (
     show_annual_progress,
     show_progress,
 )
+from sengu.experiments.fixes.advice import attach_fixes, fix_fatal_faults, plan_changes
 from sengu.experiments.fixes.causes import find_causes
 from sengu.experiments.fixes.export import export_fixes, export_steps
-from sengu.experiments.fixes.plan import Plan, attach_fixes, plan_changes
+from sengu.experiments.fixes.plan import Plan
 from sengu.experiments.fixes.proposals import format_command
 from sengu.experiments.fixes.report import format_changes
 from sengu.experiments.fmea.analysis import Analysis, analyse, estimate_baseline, find_weaknesses
@@ -385,8 +386,13 @@ class Faults(Rows):
 
     def _change_parts(self, *, everything: bool) -> Iterable[Table | str]:
         """Return the recommended changes as text, with the command that simulates them."""
-        command_line = format_command(self._plan, self.design, self._called)
-        return format_changes(self._plan, command_line, everything=everything)
+        plan = self._plan
+        if everything and plan.findings:
+            with self._evaluator.use_workers(self._options.workers):
+                plan = fix_fatal_faults(self._evaluator, plan, self._analysis.findings)
+
+        command_line = format_command(plan, self.design, self._called)
+        return format_changes(plan, command_line, everything=everything)
 
     @cached_property
     def _evaluator(self) -> FixEvaluator:

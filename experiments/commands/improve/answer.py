@@ -34,7 +34,8 @@ from sengu.experiments.commands.improve.wording import (
     describe_year,
     improvement_table,
 )
-from sengu.experiments.fixes.plan import Plan, plan_changes
+from sengu.experiments.fixes.advice import plan_changes
+from sengu.experiments.fixes.plan import Plan
 from sengu.experiments.fixes.proposals import (
     format_command,
 )

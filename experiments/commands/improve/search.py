@@ -11,7 +11,8 @@ from typing import NamedTuple
 
 from sengu.experiments.commands.improve.variant import Variant
 from sengu.experiments.fixes.candidates import proposed_changes
-from sengu.experiments.fixes.plan import Plan, estimate_effect
+from sengu.experiments.fixes.confirmation import estimate_effect
+from sengu.experiments.fixes.plan import Plan
 from sengu.experiments.fixes.redundancy import preserve_redundancy
 from sengu.experiments.fmea.evaluator import FixEvaluator
 from sengu.experiments.fmea.remedy import Remedy

@@ -21,7 +21,7 @@ from sengu.experiments.fmea.regressions import list_costs
 from sengu.experiments.fmea.verdict_fields import list_survival_fields
 from sengu.experiments.spec.blocking_errors import format_condition
 from sengu.experiments.spec.fault_names import name_profile_fault
-from sengu.experiments.spec.phrases import join_words, lowercase_first, pluralise
+from sengu.experiments.spec.phrases import lowercase_first, pluralise
 from sengu.models.base.instructions import summarise_risks
 
 if TYPE_CHECKING:
@@ -86,8 +86,7 @@ def _describe_purpose(proposal: Proposal) -> str:
     purposes = []
     if proposal.findings:
         purposes.append(_name_problems(proposal.findings))
-    if proposal.fixed_rules:
-        purposes.append(f"fixes {join_words(proposal.fixed_rules)}")
+    purposes += proposal.aims
     if proposal.harm and not purposes:
         purposes.append(f"reduces {proposal.harm}")
     return "; ".join(purposes)

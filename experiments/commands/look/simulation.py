@@ -30,8 +30,9 @@ from sengu.experiments.commands.look.violations import (
     format_headlines,
     select_warnings,
 )
+from sengu.experiments.fixes.advice import fix_fatal_faults, plan_changes
 from sengu.experiments.fixes.causes import find_causes
-from sengu.experiments.fixes.plan import Plan, plan_changes
+from sengu.experiments.fixes.plan import Plan
 from sengu.experiments.fixes.proposals import choose_file, format_command
 from sengu.experiments.fixes.report import format_changes
 from sengu.experiments.fmea.analysis import analyse, find_weaknesses
@@ -265,6 +266,8 @@ class FirstLook:
             print_status("the answer above is complete; Ctrl-C stops the search for changes")
             plan = plan_changes(evaluator, findings, year, drafts.append, with_others=everything)
             drafts.append(plan)
+            if everything:
+                drafts.append(fix_fatal_faults(evaluator, plan, findings))
         finally:
             latest = drafts[-1]
             command = format_command(latest, self._design, self._arguments)

@@ -16,8 +16,10 @@ from sengu.experiments.commands.faults.answer import TRIALS, single_faults
 from sengu.experiments.commands.faults.search.preview import Preview, preview
 from sengu.experiments.commands.run.answer import Results
 from sengu.experiments.figures.drawings.scene import Scene, pick_key_scenes, record_scenes
+from sengu.experiments.fixes.advice import fix_worst_flaw, plan_changes
 from sengu.experiments.fixes.causes import find_causes
-from sengu.experiments.fixes.plan import Plan, estimate_effect, fix_worst_flaw, plan_changes
+from sengu.experiments.fixes.confirmation import estimate_effect
+from sengu.experiments.fixes.plan import Plan
 from sengu.experiments.fixes.proposals import (
     describe_separate_fixes,
     describe_steps,

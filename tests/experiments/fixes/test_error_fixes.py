@@ -8,11 +8,14 @@ from sengu.experiments.api.designs import Design, parse_design
 from sengu.experiments.api.display import render_text
 from sengu.experiments.commands.faults.answer import analyse_design
 from sengu.experiments.commands.look.brief_changes import format_advice
-from sengu.experiments.fixes import search
+from sengu.experiments.fixes import required_steps, vetoes
+from sengu.experiments.fixes.advice import plan_changes
+from sengu.experiments.fixes.confirmation import is_worth_making
 from sengu.experiments.fixes.error_line import describe_errors
 from sengu.experiments.fixes.errors import count_errors, list_error_fixes, list_remaining_errors
-from sengu.experiments.fixes.plan import Plan, _is_worth_making, _list_attempts, plan_changes
-from sengu.experiments.fixes.search import MAX_STEPS, StepSearch
+from sengu.experiments.fixes.plan import Plan, _shorten
+from sengu.experiments.fixes.required_steps import add_required_steps
+from sengu.experiments.fixes.search import SearchHistory, StepSearch
 from sengu.experiments.fixes.steps import PlanStep
 from sengu.experiments.fmea.annual_effect import AnnualEffect
 from sengu.experiments.fmea.evaluator import FixEvaluator
@@ -33,6 +36,8 @@ TWO_ERRORS = parse_design(
 
 class FixedSample:
     """Stands in for the sample of incidents: only some overrides add downtime."""
+
+    settings = ()
 
     def __init__(self, added_s=None):
         self._added_s = added_s or {}
@@ -57,9 +62,12 @@ def make_search(monkeypatch):
             objection = "moved" if {*refused} & {*change.settings} else ""
             return step_with(*evaluator.add(change.settings), objection=objection)
 
-        monkeypatch.setattr(search, "check_step", check_step)
-        monkeypatch.setattr(search, "splits_without_faults", lambda design: False)
-        return StepSearch(FixEvaluator(TWO_ERRORS, map), FixedSample(added_s), [])
+        monkeypatch.setattr(required_steps, "check_step", check_step)
+        monkeypatch.setattr(vetoes, "splits_without_faults", lambda design: False)
+        monkeypatch.setattr(required_steps, "_list_slow_failovers", lambda *_: [])
+        return StepSearch(
+            FixEvaluator(TWO_ERRORS, map), FixedSample(added_s), [], SearchHistory(600)
+        )
 
     return make
 
@@ -71,9 +79,9 @@ def describe(design, *settings, with_titles=False):
 
 def test_each_error_gets_a_step_without_a_gain(make_search):
     """A user would follow all steps, and keep an error that one edit cures."""
-    ranked = (step_with("redis.kv.appendonly=yes"),) * MAX_STEPS
-    steps = make_search().fix_errors(ranked)
-    rules = {rule for step in steps[MAX_STEPS:] for rule in step.fixed_rules}
+    ranked = (step_with("redis.kv.appendonly=yes"),)
+    steps = add_required_steps(make_search(), ranked)
+    rules = {rule for step in steps[1:] for rule in step.fixed_rules}
     assert rules == {"too-few-sentinels-left", "majority-at-one-site"}
 
     final = Design.of(TWO_ERRORS, steps[-1].settings).spec
@@ -92,13 +100,13 @@ def test_each_error_gets_a_step_without_a_gain(make_search):
 )
 def test_the_fix_of_an_error_does_no_harm(make_search, options, is_taken):
     """A design would pass `check`, and be worse than before."""
-    steps = make_search(**options).fix_errors(())
+    steps = add_required_steps(make_search(**options), ())
     assert ("sentinel.kv.quorum=2" in steps[-1].settings) == is_taken
 
 
 def test_the_fix_of_an_error_undoes_no_step(make_search):
     """The last step would take back the first."""
-    steps = make_search().fix_errors((step_with("sentinel.kv.quorum=3"),))
+    steps = add_required_steps(make_search(), (step_with("sentinel.kv.quorum=3"),))
     assert "sentinel.kv.quorum=3" in steps[-1].settings
     assert describe(TWO_ERRORS, *steps[-1].settings).endswith("to 2”, which would undo a step.")
 
@@ -114,7 +122,7 @@ def test_no_fix_trades_one_error_for_another():
 def test_one_estimate_confirms_the_steps_with_the_fixes(make_search):
     """Each fix would cost an annual estimate, or a bad one would cost the ranked steps."""
     ranked = (step_with("redis.kv.appendonly=yes"),)
-    first, second = _list_attempts(ranked, make_search(), least=1)
+    first, second = _shorten(make_search(), ranked, start=())
     assert len(first) == 3
     assert second == ranked
 
@@ -124,9 +132,9 @@ def test_only_the_fix_of_an_error_needs_no_gain():
     step = step_with("a=1")
     fix = step._replace(fixed_rules=("a-rule",))
     before = year_with(down_s=600)
-    assert _is_worth_making([fix], AnnualEffect(before, before))
-    assert not _is_worth_making([step, fix], AnnualEffect(before, before))
-    assert not _is_worth_making([fix], AnnualEffect(before, year_with(down_s=900)))
+    assert is_worth_making([fix], AnnualEffect(before, before), 600)
+    assert not is_worth_making([step, fix], AnnualEffect(before, before), 600)
+    assert not is_worth_making([fix], AnnualEffect(before, year_with(down_s=900)), 600)
 
 
 def test_remaining_errors_take_one_line():

@@ -7,10 +7,10 @@ import pytest
 import sengu
 from sengu.experiments.api.designs import Design, parse_design
 from sengu.experiments.commands.faults.answer import analyse_design
+from sengu.experiments.fixes.advice import plan_changes
 from sengu.experiments.fixes.candidates import proposed_changes
 from sengu.experiments.fixes.errors import count_errors
-from sengu.experiments.fixes.plan import _join_fixes, plan_changes
-from sengu.experiments.fixes.remedies import add_fixes
+from sengu.experiments.fixes.joined_fixes import list_joined_fixes
 from sengu.experiments.fixes.tiebreakers import find_witness_move
 from sengu.experiments.fmea.evaluator import FixEvaluator
 from sengu.models.base.changes import is_voter
@@ -157,7 +157,7 @@ def test_the_witness_moves_before_its_replica():
     findings = faults._analysis.findings
     ranked = plan_changes(evaluator, findings, faults._year, with_others=False).steps
     splits = [finding for finding in findings if finding.harm == "split brain"]
-    joined = _join_fixes(evaluator, [*add_fixes(splits[:1], evaluator)])
+    joined = next(list_joined_fixes(evaluator, (), splits[:1]))
 
     for steps in (ranked, joined):
         texts = [step.remedy.change.text for step in steps]

@@ -7,18 +7,14 @@ import pytest
 import sengu
 from sengu.experiments.api.designs import Design, parse_design
 from sengu.experiments.commands.faults.answer import analyse_design
+from sengu.experiments.fixes.advice import plan_changes
 from sengu.experiments.fixes.candidates import proposed_changes
-from sengu.experiments.fixes.plan import Plan, _choose_branch, plan_changes
-from sengu.experiments.fixes.steps import PlanStep
 from sengu.experiments.fixes.tiebreakers import give_votes, omit_monitors, plan_third_site
-from sengu.experiments.fmea.annual_effect import AnnualEffect, weigh_year
+from sengu.experiments.fmea.annual_effect import weigh_year
 from sengu.experiments.fmea.evaluator import FixEvaluator, Scenario
-from sengu.experiments.fmea.remedy import Remedy
 from sengu.experiments.fmea.violations import count_violations
 from sengu.experiments.study.annual_study import estimate_year
-from sengu.models.base.system import ProposedChange
 from tests.support.paths import ROOT
-from tests.support.single_faults import year_with
 
 DESIGNS = Path(__file__).parent / "designs"
 FENCING = (
@@ -107,19 +103,6 @@ def test_a_monitor_stays_if_its_move_only_adds_a_split_brain():
     assert "majority-at-one-site" not in count_violations(final)
     assert final.mysqlfailover["guard"].host == "job2"
     assert plan.effect.after.risk().estimate < 0.05
-
-
-def test_a_dearer_and_worse_branch_is_not_kept():
-    """A user would buy a site for more harm than without it."""
-
-    def plan_with(sites, down_s):
-        step = PlanStep(Remedy(ProposedChange("", ()), "", added_sites=sites), (), None)
-        return Plan((step,), AnnualEffect(year_with(down_s=9000), year_with(down_s=down_s)))
-
-    free = plan_with(0, 720)
-    assert _choose_branch(plan_with(1, 2500), free, limit_s=300) is free
-    assert _choose_branch(free, plan_with(1, 600), limit_s=300) is free
-    assert _choose_branch(plan_with(1, 600), free, limit_s=300) is not free
 
 
 @pytest.mark.slow

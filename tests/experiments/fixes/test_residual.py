@@ -8,10 +8,11 @@ import sengu
 from sengu.experiments.api.designs import Design, parse_design
 from sengu.experiments.api.display import render_text
 from sengu.experiments.commands.faults.answer import analyse_design
+from sengu.experiments.fixes.advice import fix_worst_flaw
 from sengu.experiments.fixes.candidates import proposed_changes
 from sengu.experiments.fixes.changed_design import ChangedEvaluator
 from sengu.experiments.fixes.costs import CLEAN_TRIALS, mark_dependencies, replay_cost
-from sengu.experiments.fixes.plan import Plan, fix_worst_flaw
+from sengu.experiments.fixes.plan import Plan
 from sengu.experiments.fixes.proposals import describe_separate_fixes
 from sengu.experiments.fixes.report import format_changes
 from sengu.experiments.fixes.residual import find_residual

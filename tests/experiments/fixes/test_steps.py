@@ -5,19 +5,19 @@ import pytest
 import sengu
 from sengu.experiments.api.designs import Design, parse_design
 from sengu.experiments.commands.faults.answer import analyse_design
-from sengu.experiments.fixes.candidates import proposed_changes, undoes
-from sengu.experiments.fixes.changed_design import ChangedEvaluator
-from sengu.experiments.fixes.costs import mark_dependencies
-from sengu.experiments.fixes.incident_sample import IncidentSample
-from sengu.experiments.fixes.plan import (
-    Plan,
-    _confirm,
+from sengu.experiments.fixes.advice import (
     _confirm_fix,
     _drop_contradiction,
     _match_findings,
     attach_fixes,
     plan_changes,
 )
+from sengu.experiments.fixes.candidates import proposed_changes, undoes
+from sengu.experiments.fixes.changed_design import ChangedEvaluator
+from sengu.experiments.fixes.confirmation import confirm_first
+from sengu.experiments.fixes.costs import mark_dependencies
+from sengu.experiments.fixes.incident_sample import IncidentSample
+from sengu.experiments.fixes.plan import Plan, _shorten
 from sengu.experiments.fixes.proposals import (
     describe_separate_fixes,
     describe_steps,
@@ -25,6 +25,7 @@ from sengu.experiments.fixes.proposals import (
 )
 from sengu.experiments.fixes.ranking import Finalist, choose
 from sengu.experiments.fixes.remedies import evaluate
+from sengu.experiments.fixes.search import SearchHistory, StepSearch
 from sengu.experiments.fixes.steps import PlanStep, check_step
 from sengu.experiments.fmea.annual_effect import AnnualEffect, weigh_year
 from sengu.experiments.fmea.evaluator import BASELINE, FixEvaluator
@@ -127,7 +128,9 @@ def test_a_harmful_last_step_is_dropped(faults):
     """A change that only looked good in the sample would be recommended."""
     good = "applications.web.readiness-check={fail-open: yes}"
     steps = make_steps(faults._evaluator, good, "applications.web.stores.shop.write-rate=9000/s")
-    assert _confirm(faults._evaluator, steps).settings == (good,)
+    sample = IncidentSample(faults._evaluator, faults._year)
+    search = StepSearch(faults._evaluator, sample, [], SearchHistory(weigh_year(faults._year)))
+    assert confirm_first(search, (), _shorten(search, steps, ())) == steps[:1]
 
 
 def test_a_step_that_needs_the_next_says_so():

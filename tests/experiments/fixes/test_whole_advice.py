@@ -10,13 +10,14 @@ import sengu
 from sengu.experiments.annual.sampling import Injection
 from sengu.experiments.api.designs import Design
 from sengu.experiments.commands.faults.answer import analyse_design
+from sengu.experiments.fixes.advice import plan_changes
 from sengu.experiments.fixes.candidates import omit_applied, proposed_changes
 from sengu.experiments.fixes.changed_design import ChangedEvaluator
+from sengu.experiments.fixes.confirmation import estimate_effect
 from sengu.experiments.fixes.incident_sample import Case
-from sengu.experiments.fixes.plan import Plan, estimate_effect, plan_changes
+from sengu.experiments.fixes.plan import Plan
 from sengu.experiments.fixes.ranking import Race
 from sengu.experiments.fixes.report import format_changes
-from sengu.experiments.fixes.search import StepSearch
 from sengu.experiments.fixes.steps import PlanStep
 from sengu.experiments.fixes.vetoes import Veto, select_vetoes
 from sengu.experiments.fmea.evaluator import FixEvaluator
@@ -46,36 +47,9 @@ def make_sample(downtimes_s):
     return SimpleNamespace(settings=(), cases=cases, measure=measure)
 
 
-@pytest.mark.parametrize(
-    ("left_s", "may_restart", "expected"), [(10, True, True), (30, True, False), (10, False, False)]
-)
-def test_only_a_dominant_step_exhausts_the_sample(left_s, may_restart, expected):
-    """Every design would pay for a second search, or one would search without end."""
-    sample = make_sample({"crash a": (1000, left_s)})
-    search = StepSearch(FixEvaluator(SHOP, map), sample, [], may_restart=may_restart)
-    assert search.is_exhausted((make_step(PERSIST),)) == expected
-
-
-@pytest.mark.parametrize(("original_s", "expected"), [(3000, False), (30_000, True)])
-def test_a_later_step_exhausts_the_sample_only_after_a_huge_harm(original_s, expected):
-    """An ordinary plan would search twice, or two stores that lose all data only once."""
-    sample = make_sample({"crash a": (original_s, 1000, 10)})
-    search = StepSearch(FixEvaluator(SHOP, map), sample, [], may_restart=True)
-    steps = make_step(PERSIST), make_step(combine(PERSIST, GUARD))
-    assert search.is_exhausted(steps) == expected
-
-
-def test_a_second_search_undoes_no_step_of_the_first():
-    """The second search would reset the option that the first has set."""
-    first = ChangedEvaluator(FixEvaluator(SHOP, map), PERSIST.settings)
-    second = ChangedEvaluator(first, MOVE.settings)
-    assert second.is_undone_by(ProposedChange("Reset", ("redis.shop.appendonly=no",)))
-    assert not second.is_undone_by(GUARD)
-
-
 @pytest.mark.slow
 def test_a_loss_of_all_data_hides_no_other_harm():
-    """The steps of a second search would have the settings, or the year, of another design."""
+    """The steps of a later pass would have the settings, or the year, of another design."""
     rates = {
         "crash": {"fault": "kill", "on": "stores", "mtbf": "3y"},
         "cut": {"fault": "cut", "on": "site-paths", "mtbf": "5y", "mttr": "1h"},
@@ -103,7 +77,7 @@ def test_outages_of_the_only_site_do_not_raise_the_threshold(site_of_a, change, 
     """A setting would have to save a tenth of outages that no setting can shorten."""
     design = Design.of(SHOP, [f"hosts.a.site={site_of_a}"])
     sample = make_sample({"outage west": (900, 900), "pause a": (100, 30)})
-    race = Race(sample, ChangedEvaluator(FixEvaluator(design, map), ()), set())
+    race = Race(sample, ChangedEvaluator(FixEvaluator(design, map), ()), set(), host_price_s=60)
     assert race.measure_gain_s(change) == gain_s
 
 
@@ -127,17 +101,6 @@ def test_a_shared_action_is_listed_once():
     changes = proposed_changes(Design.of(DESIGNS / "no-persistence.yaml").spec)
     fence = next(change for change in changes if change.needs_power_control)
     assert combine(fence.actions[0], fence).text == fence.text
-
-
-@pytest.mark.parametrize(
-    ("base", "gain_s", "expected"),
-    [(PERSIST.settings, 400, True), (PERSIST.settings, 200, False), ((), 400, False)],
-)
-def test_a_large_last_veto_blocks_the_search(base, gain_s, expected):
-    """A small step would end the advice, although a safeguard makes the main fix safe."""
-    search = StepSearch(FixEvaluator(SHOP, map), make_sample({"crash a": (1000, 900)}), [])
-    search.vetoes.append(Veto(GUARD, base, gain_s=gain_s))
-    assert search.is_blocked((make_step(PERSIST),)) == expected
 
 
 def test_only_vetoes_on_the_way_to_the_plan_are_named():

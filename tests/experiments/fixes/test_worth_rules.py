@@ -4,9 +4,9 @@ from __future__ import annotations
 
 import pytest
 
-from sengu.experiments.fixes.plan import _is_worth_making
+from sengu.experiments.fixes.confirmation import is_worth_making
 from sengu.experiments.fixes.steps import PlanStep
-from sengu.experiments.fmea.annual_effect import AnnualEffect
+from sengu.experiments.fmea.annual_effect import AnnualEffect, weigh_year
 from sengu.experiments.fmea.remedy import Remedy
 from sengu.models.base.system import ProposedChange
 from tests.support.single_faults import year_with
@@ -58,7 +58,7 @@ ERROR_FIX = make_step(hosts=1, fixed_rules=("a-rule",))
 )
 def test_steps_are_worth_making_if_their_gain_pays_for_them(steps, effect, expected):
     """A plan would buy a host for nothing, or drop a change that clearly helps."""
-    assert _is_worth_making(steps, effect) is expected
+    assert is_worth_making(steps, effect, weigh_year(effect.before)) is expected
 
 
 @pytest.mark.parametrize(

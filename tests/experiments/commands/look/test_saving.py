@@ -11,7 +11,8 @@ import sengu
 from sengu.experiments.api.edited_file import save_design
 from sengu.experiments.cli import main
 from sengu.experiments.commands.look import simulation
-from sengu.experiments.fixes.plan import Plan, plan_changes
+from sengu.experiments.fixes.advice import plan_changes
+from sengu.experiments.fixes.plan import Plan
 from sengu.experiments.fixes.proposals import choose_file
 from sengu.experiments.fmea.evaluator import Scenario
 from tests.support.few_trials import one_trial_each

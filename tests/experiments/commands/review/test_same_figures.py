@@ -40,7 +40,7 @@ def test_every_output_prints_the_same_annual_figures(
 ) -> None:
     """If this fails, one design has a different annual downtime in each output."""
     monkeypatch.setattr(remedies, "find_remedy", lambda *arguments: None)
-    monkeypatch.setattr(search, "MAX_STEPS", 0)
+    monkeypatch.setattr(search, "MAX_CHECKS", 0)
     design, profile = tmp_path / "shop.yaml", tmp_path / "crashes.yaml"
     design.write_text(DESIGN)
     profile.write_text(PROFILE)

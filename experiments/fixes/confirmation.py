@@ -1,0 +1,52 @@
+"""The annual estimate that confirms a pass of the search, or rejects it."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Sequence
+
+from sengu.experiments.api.progress import show_phase
+from sengu.experiments.fixes.ranking import MIN_GAIN_S
+from sengu.experiments.fixes.search import StepSearch
+from sengu.experiments.fixes.steps import PlanStep, PlanSteps, get_settings, list_new_steps
+from sengu.experiments.fmea.annual_effect import AnnualEffect, price_hosts_s
+from sengu.experiments.fmea.evaluator import FixEvaluator, Settings
+
+
+def estimate_effect(evaluator: FixEvaluator, settings: Settings) -> AnnualEffect:
+    """Return the annual estimates without and with some overrides, and show the progress."""
+    with show_phase("annual estimate of the changes") as set_share:
+        return evaluator.confirm(settings, set_share)
+
+
+def confirm_first(search: StepSearch, start: PlanSteps, attempts: Iterable[PlanSteps]) -> PlanSteps:
+    """Return the first attempt whose year improves on that of ``start``; empty if none does."""
+    for steps in attempts:
+        settings = get_settings(steps)
+        if not steps or settings == get_settings(start):
+            continue
+
+        year = estimate_effect(search.evaluator, settings).after
+        effect = AnnualEffect(before=search.sample.year, after=year)
+        if not is_worth_making(list_new_steps(steps, start), effect, search.history.original_s):
+            continue
+
+        # If the pass has only added one step, the two years show that step's own cost.
+        if start and steps[:-1] == start:
+            return (*start, steps[-1]._replace(annual_cost=effect.cost))
+        return steps
+    return ()
+
+
+def is_worth_making(steps: Sequence[PlanStep], effect: AnnualEffect, original_s: float) -> bool:
+    """Return whether the annual effect of a pass justifies its new steps and their hosts.
+
+    ``original_s`` is the weighted harm of the unchanged design, which sets the price of a host.
+    """
+    ranked_steps = [step for step in steps if not step.is_required]
+    if not ranked_steps:
+        # Required steps and drops need no gain, as long as no harm rises.
+        return not effect.losses
+
+    purchases = sum(step.purchases for step in ranked_steps)
+    required_s = max(MIN_GAIN_S, price_hosts_s(purchases, original_s))
+    return bool(effect.gains) and effect.net_gain_s >= required_s

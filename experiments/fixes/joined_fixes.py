@@ -1,0 +1,70 @@
+"""The fixes of single findings as steps, for a harm that no sample of incidents can rank.
+
+An estimate from whole years has no incidents. And a first automatic failover may pay only together
+with its safeguards, which the search for one finding's fix adds.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+
+from sengu.experiments.api.progress import show_phase
+from sengu.experiments.fixes.changed_design import ChangedEvaluator
+from sengu.experiments.fixes.remedies import add_fixes
+from sengu.experiments.fixes.search import search_finding
+from sengu.experiments.fixes.steps import PlanSteps, check_step, get_settings
+from sengu.experiments.fixes.tiebreakers import find_witness_move
+from sengu.experiments.fmea.evaluator import FixEvaluator, Scenario
+from sengu.experiments.fmea.findings import SHOWN, Finding
+from sengu.models.base.system import ProposedChange
+
+
+def list_joined_fixes(
+    evaluator: FixEvaluator, start: PlanSteps, findings: Sequence[Finding]
+) -> Iterator[PlanSteps]:
+    """Yield ``start`` with the fixes of its design's first findings, the preferred variant first.
+
+    Each step builds on those before it, so a first fix that does annual harm spoils the others.
+    They therefore follow once more without it.
+    """
+    current = ChangedEvaluator(evaluator, get_settings(start)) if start else evaluator
+    with show_phase("changes"):
+        searched = add_fixes(findings[:SHOWN], current)
+        fixed = [finding for finding in searched if finding.annual and finding.remedy]
+
+    for chosen in (fixed, fixed[1:]):
+        for moves_witness in (True, False):
+            steps = start
+            for finding in chosen:
+                assert finding.remedy is not None
+                steps = _add_fix(evaluator, steps, finding, finding.remedy.change, moves_witness)
+            yield steps
+
+
+def _add_fix(
+    evaluator: FixEvaluator,
+    steps: PlanSteps,
+    finding: Finding,
+    change: ProposedChange,
+    moves_witness: bool,
+) -> PlanSteps:
+    """Add a fix to some steps. Before it buys a host at a third site, a witness may move."""
+    settings = get_settings(steps)
+    changed = ChangedEvaluator(evaluator, settings)
+    is_new = changed.add(change.settings) != settings
+    if not is_new or changed.is_undone_by(change) or not changed.build(Scenario(change.settings)):
+        return steps
+
+    witness_move = find_witness_move(changed, change) if moves_witness else None
+    if witness_move:
+        steps = (*steps, check_step(changed, witness_move, [finding]))
+        changed = ChangedEvaluator(evaluator, steps[-1].settings)
+
+    # The fix was found without that site, whose hosts it can now use.
+    has_new_site = len(changed.design.spec.sites) > len(evaluator.design.spec.sites)
+    if has_new_site and change.adds_site and change.new_hosts:
+        fixes = search_finding(finding, changed)
+        compatible = [fix for fix in fixes if not changed.is_undone_by(fix)]
+        new_steps = [check_step(changed, fix, [finding]) for fix in compatible]
+        return (*steps, *new_steps)
+    return (*steps, check_step(changed, change, [finding]))

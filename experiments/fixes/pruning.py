@@ -1,0 +1,149 @@
+"""The backward half of the search: drop a step that the later steps have made useless."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from functools import reduce
+from itertools import pairwise
+
+from sengu.experiments.fixes.candidates import measure_change, proposed_changes
+from sengu.experiments.fixes.changed_design import ChangedEvaluator
+from sengu.experiments.fixes.ranking import MIN_GAIN_S
+from sengu.experiments.fixes.required_steps import is_needed
+from sengu.experiments.fixes.search import StepSearch
+from sengu.experiments.fixes.steps import PlanStep, PlanSteps, check_step, get_settings
+from sengu.experiments.fixes.vetoes import find_veto
+from sengu.experiments.fmea.evaluator import FixEvaluator, Scenario, Settings
+from sengu.experiments.fmea.placements import INITIAL
+from sengu.experiments.fmea.remedy import Remedy
+from sengu.experiments.study.analysis.materiality import ANNUAL_SHARE
+from sengu.models.assembly.design.design import DesignSpec
+from sengu.models.base.changes import combine
+from sengu.models.base.system import ProposedChange
+
+
+def drop_step(search: StepSearch, steps: PlanSteps) -> PlanSteps | None:
+    """Return the steps without the first that no longer pays; None if all do."""
+    settings = get_settings(steps)
+    for index, step in enumerate(steps):
+        if step.remedy.change.settings in search.history.dropped:
+            continue  # It has returned, so something needs it.
+
+        remainder = _omit_step(search.evaluator, steps, index)
+        if remainder is None:
+            continue
+
+        later_changes, without = remainder
+        if _can_drop(search, step, settings, without):
+            search.history.dropped.add(step.remedy.change.settings)
+            return _check_again(search, steps[:index], steps[index + 1 :], later_changes)
+    return None
+
+
+def _can_drop(search: StepSearch, step: PlanStep, settings: Settings, without: Settings) -> bool:
+    """Return whether a step gains too little, and the design ``without`` it has no new weakness."""
+    if not all(sample.cases for sample in search.history.samples):
+        return False  # It may remove a harm that no sample has.
+
+    # Staying takes less than entering, so that sampling error does not drop a step at once.
+    left_s = float(search.sample.measure(settings, search.sample.settings).sum())
+    price_s = step.purchases * search.history.host_price_s
+    worth_s = _measure_worth_s(search, settings, without)
+    if worth_s >= max(MIN_GAIN_S, ANNUAL_SHARE * left_s, price_s):
+        return False
+
+    evaluator = search.evaluator
+    if is_needed(evaluator, settings, without):
+        return False
+
+    # The drop is checked like a step that leads from one design to the other.
+    placements = [INITIAL, step.example.before.placement] if step.example else [INITIAL]
+    for placement in dict.fromkeys(placements):
+        costs = evaluator.list_worse_faults(without, settings, placement)
+        remedy = Remedy(step.remedy.change, result="", regressions=tuple(costs))
+        if find_veto(evaluator, PlanStep(remedy, without, example=None), gain_s=-worth_s):
+            return False
+    return True
+
+
+def _measure_worth_s(search: StepSearch, settings: Settings, without: Settings) -> float:
+    """Return the annual gain of a step if it came last.
+
+    The harm that it removes is only in the samples from before it, and the harm that it adds only
+    in later ones. So its benefit is the largest in any sample, and its cost that in the newest.
+    """
+    benefit_s = cost_s = 0.0
+    for sample in search.history.samples:
+        with_step_s = sample.measure(settings, sample.settings)
+        gains_s = (sample.measure(without, settings) - with_step_s).sum(axis=1)
+        benefit_s = max(benefit_s, float(gains_s.clip(min=0).sum()))
+        cost_s = -float(gains_s.clip(max=0).sum())
+    return benefit_s - cost_s
+
+
+def _omit_step(
+    evaluator: FixEvaluator, steps: PlanSteps, index: int
+) -> tuple[list[ProposedChange], Settings] | None:
+    """Return the changes after an omitted step, and all overrides; None if one depends on it."""
+    changes = []
+    settings = get_settings(steps[:index])
+    for previous, step in pairwise(steps[index:]):
+        changed = ChangedEvaluator(evaluator, settings)
+        old_design = evaluator.require(Scenario(previous.settings))
+        change = choose_hosts_again(step.remedy.change, old_design, changed.design.spec)
+        if changed.build(Scenario(change.settings)) is None:
+            return None
+
+        changes.append(change)
+        settings = changed.add(change.settings)
+
+    if set(settings) >= set(steps[index].remedy.change.settings):
+        return None
+    return changes, settings
+
+
+def choose_hosts_again(
+    change: ProposedChange, old_design: DesignSpec, new_design: DesignSpec
+) -> ProposedChange:
+    """Return a change as another design proposes it, where a better host may be free."""
+    old_actions = _list_actions(old_design)
+    new_actions = _list_actions(new_design)
+    replacements = [action for key, action in new_actions.items() if key not in old_actions]
+
+    actions = []
+    for action in change.actions:
+        choices = []
+        if action.settings in old_actions and action.settings not in new_actions:
+            choices = [other for other in replacements if _can_replace(other, action)]
+        actions.append(min(choices, key=measure_change, default=action))
+
+    if tuple(actions) == change.actions:
+        return change
+    return reduce(combine, actions)
+
+
+def _list_actions(design: DesignSpec) -> dict[Settings, ProposedChange]:
+    changes = proposed_changes(design)
+    return {action.settings: action for change in changes for action in change.actions}
+
+
+def _can_replace(new: ProposedChange, old: ProposedChange) -> bool:
+    """Return whether two actions set the same options, and the new one buys no more."""
+    if new.adds_site > old.adds_site or len(new.new_hosts) > len(old.new_hosts):
+        return False
+    return bool(_list_options(old)) and _list_options(new) == _list_options(old)
+
+
+def _list_options(action: ProposedChange) -> set[str]:
+    return {override.path for override in action.overrides if override.keys[0] != "hosts"}
+
+
+def _check_again(
+    search: StepSearch, steps: PlanSteps, later_steps: PlanSteps, changes: Sequence[ProposedChange]
+) -> PlanSteps:
+    """Append the later steps with their new ``changes``; their costs and examples may differ."""
+    for old, change in zip(later_steps, changes, strict=True):
+        step = check_step(search.apply(steps), change, search.findings)
+        step = step._replace(fixed_rules=old.fixed_rules, shortens_failover=old.shortens_failover)
+        steps = (*steps, step)
+    return steps

@@ -1,0 +1,157 @@
+"""Steps that need no annual gain: against an error of `sengu check`, or a slow failover.
+
+Such a step buys no host or site, raises no harm in the sample, and passes the single faults.
+"""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Iterator
+from itertools import islice
+from statistics import median_high
+from typing import Final
+
+from sengu.experiments.annual.harm import NEGLIGIBLE
+from sengu.experiments.fixes.candidates import add_joint_changes, candidate_fixes, select_involved
+from sengu.experiments.fixes.changed_design import ChangedEvaluator
+from sengu.experiments.fixes.errors import CheckError, adds_error, count_errors, list_error_fixes
+from sengu.experiments.fixes.ranking import NEARLY
+from sengu.experiments.fixes.search import MAX_CHECKS, StepSearch
+from sengu.experiments.fixes.steps import PlanStep, PlanSteps, check_step
+from sengu.experiments.fixes.vetoes import find_veto
+from sengu.experiments.fmea.clauses import hosts_of_masters
+from sengu.experiments.fmea.evaluator import FixEvaluator, Scenario, Settings
+from sengu.experiments.fmea.failovers import Failover, list_failovers
+from sengu.experiments.fmea.fault import lose_host
+from sengu.experiments.results.metrics import DOWNTIME
+from sengu.experiments.study.analysis.materiality import ANNUAL_SHARE, WEIGHTS_S, Margin
+from sengu.models.base.system import ProposedChange
+
+MAX_FAILOVER_S: Final = 60.0
+"""Heuristic: a longer median failover gets a step, if a setting halves it."""
+
+
+def add_required_steps(search: StepSearch, steps: PlanSteps) -> PlanSteps:
+    """Add a step for each error and each slow failover that a harmless change removes."""
+    failures = Counter[CheckError]()
+    while step := _find_error_step(search, steps, failures):
+        steps = (*steps, step)
+
+    while step := _find_failover_step(search, steps):
+        steps = (*steps, step)
+    return steps
+
+
+def is_needed(evaluator: FixEvaluator, settings: Settings, without: Settings) -> bool:
+    """Return whether a design has one more error, or a far slower failover, ``without`` a step."""
+    errors = count_errors(evaluator.require(Scenario(settings)))
+    if count_errors(evaluator.require(Scenario(without))) - errors:
+        return True
+
+    slow_failovers = _list_slow_failovers(evaluator, without)
+    return any(_is_halved(evaluator, failover, settings) for failover in slow_failovers)
+
+
+def _find_error_step(
+    search: StepSearch, steps: PlanSteps, failures: Counter[CheckError]
+) -> PlanStep | None:
+    evaluator = search.apply(steps)
+    for fix in list_error_fixes(evaluator):
+        is_given_up = all(failures[error] >= MAX_CHECKS for error in fix.errors)
+        if is_given_up or not fix.is_free or evaluator.is_undone_by(fix.change):
+            continue
+
+        step = _check_harmless(search, evaluator, fix.change)
+        if step:
+            rules = dict.fromkeys(error.rule for error in fix.errors)
+            return step._replace(fixed_rules=tuple(rules))
+        failures.update(fix.errors)
+    return None
+
+
+def _find_failover_step(search: StepSearch, steps: PlanSteps) -> PlanStep | None:
+    evaluator = search.apply(steps)
+    for failover in _list_slow_failovers(evaluator, ()):
+        for change in islice(_list_shortening(evaluator, failover), MAX_CHECKS):
+            step = _check_harmless(search, evaluator, change)
+            if step:
+                return step._replace(shortens_failover=True)
+    return None
+
+
+def _list_slow_failovers(evaluator: FixEvaluator, settings: Settings) -> list[Failover]:
+    scenario = Scenario(settings)
+    design = evaluator.require(scenario)
+    deaths = {lose_host(host) for host in hosts_of_masters(design)}
+    modes = [mode for fault, mode in evaluator.faults(scenario).items() if fault in deaths]
+
+    failovers = list_failovers(design, evaluator.replay(scenario, modes).values())
+    return [failover for failover in failovers if failover.typical.seconds > MAX_FAILOVER_S]
+
+
+def _list_shortening(evaluator: ChangedEvaluator, failover: Failover) -> Iterator[ProposedChange]:
+    """Yield the settings that halve a failover, the most effective in its median trial first."""
+    outcome = failover.outcome
+    outages_s = [trial.before_repair_s for trial in outcome.trials]
+    median_s = median_high(outages_s)
+    seed = outcome.seeds[outages_s.index(median_s)]
+    seeds = range(seed, seed + 1)
+
+    changes = _list_settings(evaluator, failover.fault.target)
+    evaluator.prefetch([Scenario(change.settings) for change in changes], outcome.mode, seeds)
+
+    shorter_s = {}
+    for change in changes:
+        after = evaluator.replay_one(Scenario(change.settings), outcome.mode, seeds)
+        if after and after.trials[0].before_repair_s < NEARLY * median_s:
+            shorter_s[change] = after.trials[0].before_repair_s
+
+    for change in sorted(shorter_s, key=lambda change: shorter_s[change]):
+        if _is_halved(evaluator, failover, change.settings) and not adds_error(evaluator, change):
+            yield change
+
+
+def _list_settings(evaluator: ChangedEvaluator, host: str) -> list[ProposedChange]:
+    """Return the changes of mere settings that may concern the data stores on a host."""
+    design = evaluator.design.spec
+    programs = [program for program in design.programs() if program.host == host]
+    stores = {program.group for program in programs if program.system.stores_data}
+    involved = select_involved(design, candidate_fixes(design, [DOWNTIME.harm]), stores)
+
+    changes = []
+    for change in add_joint_changes(involved):
+        has_price = change.changes_topology or change.needs_power_control or change.price
+        if not has_price and change.against == DOWNTIME.harm and not evaluator.is_undone_by(change):
+            changes.append(change)
+    return changes
+
+
+def _is_halved(evaluator: FixEvaluator, failover: Failover, settings: Settings) -> bool:
+    after = evaluator.replay_one(Scenario(settings), failover.outcome.mode)
+    if after is None:
+        return False
+
+    typical = Failover(after).typical
+    return typical.is_brief and typical.seconds <= failover.typical.seconds / 2
+
+
+def _check_harmless(
+    search: StepSearch, evaluator: ChangedEvaluator, change: ProposedChange
+) -> PlanStep | None:
+    """Return a change as a step, unless it raises a harm or has an unacceptable cost."""
+    sample = search.sample
+    before_s = sample.measure(evaluator.settings, sample.settings).sum(axis=0)
+    after_s = sample.measure(evaluator.add(change.settings), evaluator.settings).sum(axis=0)
+    for harm, old_s, new_s in zip(WEIGHTS_S, before_s, after_s, strict=True):
+        if _rises_materially(harm, old_s, new_s):
+            return None
+
+    step = check_step(evaluator, change, search.findings)
+    gain_s = float(before_s.sum() - after_s.sum())
+    return None if find_veto(search.evaluator, step, gain_s) else step
+
+
+def _rises_materially(harm: str, before_s: float, after_s: float) -> bool:
+    """Return whether a weighted annual harm rises by enough to matter."""
+    margin = Margin(ANNUAL_SHARE, WEIGHTS_S[harm] * NEGLIGIBLE[harm])
+    return after_s > before_s and margin.is_exceeded(after_s - before_s, after_s)
