@@ -79,8 +79,11 @@ def list_error_fixes(evaluator: FixEvaluator) -> list[ErrorFix]:
     if not errors:
         return []
 
+    changes = [*proposed_changes(design, only_for_errors=True), *candidate_fixes(design, ())]
+    evaluator.preload([Scenario(change.settings) for change in changes])
+
     fixes = []
-    for change in (*proposed_changes(design, only_for_errors=True), *candidate_fixes(design, ())):
+    for change in changes:
         changed = evaluator.build(Scenario(change.settings))
         if changed is not None and count_errors(changed) < errors:
             removed = errors - count_errors(changed)
