@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import dataclasses
 from collections.abc import Callable, Iterable
+from contextlib import suppress
 from functools import cache
 from importlib import import_module
 from ipaddress import IPv4Interface
@@ -23,6 +24,7 @@ _CONTAINERS: Final[dict[str, Callable[[list[Any]], object]]] = {
     "list": list,
     "dict": dict,
     "frozenset": frozenset,
+    "range": lambda items: range(*items),
     # `sengu check` imports this module, and must not wait for NumPy.
     "ndarray": lambda items: _build_array(*items),
     "float64": lambda items: import_module("numpy").float64(*items),
@@ -57,6 +59,8 @@ def _list_items(value: Any) -> Iterable[object]:
     # An array of another layout would be summed in another order after decoding.
     if is_numpy and value.dtype.name in _ARRAY_TYPES and value.flags.c_contiguous:
         return value.dtype.name, value.shape, value.tobytes().hex()
+    if kind is range:
+        return value.start, value.stop, value.step
     if kind is IPv4Interface:
         return [str(value)]
     raise Uncacheable(kind.__name__)
@@ -82,12 +86,16 @@ def list_fields(kind: type) -> tuple[str, ...] | None:
 
 
 class Decoder:
-    """The inverse of `encode`. It builds only the records that occur in a type annotation."""
+    """The inverse of `encode`. It builds only the records that occur in some type annotations.
 
-    def __init__(self, annotation: object) -> None:
+    It follows the fields of a record, unless they name a type that only a type checker imports.
+    """
+
+    def __init__(self, *annotations: object) -> None:
         self._builders = dict(_CONTAINERS)
         self._records: set[type] = set()
-        self._add_records(annotation)
+        for annotation in annotations:
+            self._add_records(annotation)
 
     def decode(self, data: Any) -> Any:
         """Return a value; raises LookupError, TypeError or ValueError for other data."""
@@ -110,5 +118,6 @@ class Decoder:
         assert annotation.__name__ not in self._builders, "two records have the same name"
         self._builders[annotation.__name__] = build
         self._records.add(annotation)
-        for field_annotation in get_type_hints(annotation).values():
-            self._add_records(field_annotation)
+        with suppress(NameError):
+            for field_annotation in get_type_hints(annotation).values():
+                self._add_records(field_annotation)

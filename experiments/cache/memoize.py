@@ -37,14 +37,15 @@ class CallCounter:
 
 
 def cached(
-    make_key: Callable[..., object], *, is_cheap: bool = False
+    make_key: Callable[..., object], *, is_cheap: bool = False, records: tuple[type, ...] = ()
 ) -> Callable[[Callable[P, R]], Callable[P, R]]:
     """Cache a function. Its return annotation lists the records that may be read from the disk.
 
     ``make_key`` takes the same arguments, and returns **everything** that the result depends on,
     apart from sengu's own files. It raises Uncacheable to bypass the cache. An exception of the
     function is never cached. A function that ``is_cheap`` takes less time than opening the cache,
-    so it uses the cache only after another function has.
+    so it uses the cache only after another function has. ``records`` are those of the result
+    that a `Decoder` cannot find from the annotation.
     """
 
     def decorate(function: Callable[P, R]) -> Callable[P, R]:
@@ -61,7 +62,7 @@ def cached(
             key = hash_call(*args, **kwargs) if session else None
             if session and key and (stored := session.get(key)):
                 with suppress(LookupError, TypeError, ValueError):
-                    decoded = _build_decoder(function).decode(json.loads(stored))
+                    decoded = _build_decoder(function, records).decode(json.loads(stored))
                     _Calls.hits += 1
                     return cast("R", decoded)
 
@@ -88,5 +89,5 @@ def is_cached(function: Callable[P, object], *args: P.args, **kwargs: P.kwargs) 
 
 
 @cache
-def _build_decoder(function: Callable[..., object]) -> Decoder:
-    return Decoder(get_type_hints(function)["return"])
+def _build_decoder(function: Callable[..., object], records: tuple[type, ...]) -> Decoder:
+    return Decoder(get_type_hints(function)["return"], *records)

@@ -2,6 +2,7 @@
 
 advice.py            the whole advice: the steps, separate fixes, and what remains
 plan.py              the search for steps, in passes; start here
+cached_plan.py       its result with its credits and residual risk, kept in the cache
 search.py            adds the winners of races; pruning.py: drops the steps that no longer pay
 required_steps.py    adds the steps against errors and slow failovers
 confirmation.py      the annual estimate that judges a pass; only its figures are printed

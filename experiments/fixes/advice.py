@@ -8,16 +8,13 @@ from itertools import islice
 
 from sengu.experiments.annual.estimate import YearlyTotal
 from sengu.experiments.api.progress import show_phase
+from sengu.experiments.fixes.cached_plan import recall_plan
 from sengu.experiments.fixes.candidates import undoes
 from sengu.experiments.fixes.changed_design import ChangedEvaluator
 from sengu.experiments.fixes.confirmation import estimate_effect
-from sengu.experiments.fixes.costs import mark_dependencies
 from sengu.experiments.fixes.credit import credit_steps
-from sengu.experiments.fixes.errors import list_remaining_errors
-from sengu.experiments.fixes.incident_sample import IncidentSample
-from sengu.experiments.fixes.plan import Plan, search_plan
+from sengu.experiments.fixes.plan import Plan
 from sengu.experiments.fixes.remedies import add_fixes, evaluate
-from sengu.experiments.fixes.residual import find_residual
 from sengu.experiments.fixes.screening import reduces, replay_worst
 from sengu.experiments.fixes.steps import check_step
 from sengu.experiments.fmea.evaluator import FixEvaluator
@@ -39,29 +36,16 @@ def plan_changes(
 
     Separate fixes are searched for ``with_others``, or if there is no step.
     """
-    plan = Plan()
-    sample = None
-    if year:
-        with show_phase("sample of incidents"):
-            sample = IncidentSample(evaluator, year)
-        plan = search_plan(evaluator, findings, sample, on_plan)
-        on_plan(plan)
-
-    plan = _match_findings(evaluator, plan, findings[:SHOWN], sample)
+    plan = recall_plan(evaluator, findings, year, on_plan) if year else Plan()
+    plan = replace(plan, findings=findings[:SHOWN])
     if with_others or not plan.steps:
-        # A finding's own fix may turn out to be among the steps.
-        with_fixes = _fix_others(evaluator, plan).findings
-        plan = _match_findings(evaluator, plan, with_fixes, sample)
+        plan = _credit_included_fixes(evaluator, _fix_others(evaluator, plan))
 
     confirmed_findings = []
     for finding in plan.findings:
         consistent = _drop_contradiction(finding, plan)
         confirmed_findings.append(_confirm_fix(evaluator, consistent))
-    plan = replace(plan, findings=confirmed_findings)
-
-    if year and not plan.steps:
-        return replace(plan, errors=list_remaining_errors(evaluator, ()))
-    return _add_residual(evaluator, plan, findings)
+    return replace(plan, findings=confirmed_findings)
 
 
 def fix_worst_flaw(evaluator: FixEvaluator, plan: Plan, findings: Sequence[Finding]) -> Plan:
@@ -140,35 +124,17 @@ def _evaluate_steps(finding: Finding, change: ProposedChange, evaluator: FixEval
     return step.remedy._replace(result="an average year has less of this harm")
 
 
-def _add_residual(evaluator: FixEvaluator, plan: Plan, findings: Sequence[Finding]) -> Plan:
-    if not plan.steps:
-        return plan
-    with show_phase("remaining faults"):
-        steps = tuple(mark_dependencies(evaluator, plan.steps))
-        residual = find_residual(evaluator, steps, plan.effect, findings)
-    return replace(plan, steps=steps, residual=residual)
-
-
-def _match_findings(
-    evaluator: FixEvaluator,
-    plan: Plan,
-    findings: Sequence[Finding],
-    sample: IncidentSample | None = None,
-) -> Plan:
-    """Add some findings to a plan. Those that its steps reduce need no fix of their own."""
+def _credit_included_fixes(evaluator: FixEvaluator, plan: Plan) -> Plan:
+    """Credit the steps with each finding without a rate whose own fix is among them."""
     stages = [step.settings for step in plan.steps]
-    matched = list(findings)
-    credits = {}
-    for index, finding in enumerate(findings):
-        has_evidence = finding.reason or (finding.annual and plan.effect)
-        if not stages or not has_evidence:
-            continue
-
-        credit = credit_steps(finding, evaluator, stages, plan.effect, sample)
-        credits[index + 1] = credit
-        if credit.is_reduced:
-            matched[index] = finding._replace(remedy=None, rejected=None)
-    return replace(plan, findings=matched, credits=credits)
+    findings = list(plan.findings)
+    credits = dict(plan.credits)
+    for number, finding in enumerate(plan.findings, 1):
+        if stages and finding.remedy and not finding.annual:
+            credits[number] = credit_steps(finding, evaluator, stages, effect=None, sample=None)
+            if credits[number].is_reduced:
+                findings[number - 1] = finding._replace(remedy=None, rejected=None)
+    return replace(plan, findings=findings, credits=credits)
 
 
 def _fix_others(evaluator: FixEvaluator, plan: Plan) -> Plan:

@@ -1,5 +1,7 @@
 """The recommended steps work together, and their annual figures are true."""
 
+from dataclasses import replace
+
 import pytest
 
 import sengu
@@ -8,10 +10,10 @@ from sengu.experiments.commands.faults.answer import analyse_design
 from sengu.experiments.fixes.advice import (
     _confirm_fix,
     _drop_contradiction,
-    _match_findings,
     attach_fixes,
     plan_changes,
 )
+from sengu.experiments.fixes.cached_plan import credit_findings
 from sengu.experiments.fixes.candidates import proposed_changes, undoes
 from sengu.experiments.fixes.changed_design import ChangedEvaluator
 from sengu.experiments.fixes.confirmation import confirm_first
@@ -62,6 +64,11 @@ def analyse(workers=1):
 def faults():
     """A design whose partitions need one change against split brain, and one against downtime."""
     return analyse()
+
+
+def match_findings(evaluator, plan, findings, sample=None):
+    credits = credit_findings(evaluator, plan, findings, sample)
+    return replace(plan, findings=findings, credits=credits)
 
 
 def make_steps(evaluator, *settings):
@@ -165,15 +172,15 @@ def test_a_step_is_not_credited_with_a_harm_that_remains(faults):
     """A step that only moves a weakness would end the search for a real fix."""
     plan, evaluator = faults._plan, faults._evaluator
     unchanged = Plan(plan.steps, plan.effect._replace(after=plan.effect.before))
-    assert _match_findings(evaluator, plan, plan.findings[:1]).reduced_by
-    assert not _match_findings(evaluator, unchanged, plan.findings[:1]).reduced_by
+    assert match_findings(evaluator, plan, plan.findings[:1]).reduced_by
+    assert not match_findings(evaluator, unchanged, plan.findings[:1]).reduced_by
 
 
 def test_a_finding_without_an_example_gets_its_credit(faults):
     """A harm that only the year's incidents show would seem untouched by the steps that end it."""
     plan, evaluator = faults._plan, faults._evaluator
     finding = plan.findings[0]._replace(reason=Cause())
-    matched = _match_findings(evaluator, plan, [finding], IncidentSample(evaluator, faults._year))
+    matched = match_findings(evaluator, plan, [finding], IncidentSample(evaluator, faults._year))
     assert matched.credits == {1: plan.credits[1]}
     (fixed,) = attach_fixes(evaluator, matched)
     assert fixed.remedy.result == "an average year has less of this harm"
@@ -189,7 +196,7 @@ def test_a_brief_split_brain_of_another_store_earns_no_credit():
     redis = "redis.cache.min-replicas-to-write=1", "redis.cache.replicas=[web02, consul02]"
     plan = Plan((PlanStep(Remedy(SETTING, ""), redis, None),))
     assert {*outcome.two_masters_of} == {"cache", "db"}
-    assert not _match_findings(evaluator, plan, [finding]).reduced_by
+    assert not match_findings(evaluator, plan, [finding]).reduced_by
 
 
 def test_a_separate_fix_names_the_harm_that_it_raises(faults):

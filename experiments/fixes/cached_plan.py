@@ -1,0 +1,152 @@
+"""The steps with their credits and residual risk, cached so that all commands share one search."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Sequence
+from dataclasses import replace
+from typing import Final, cast
+
+from sengu.experiments.annual.estimate import YearlyTotal
+from sengu.experiments.annual.harm import MEASURED
+from sengu.experiments.api.cache_keys import describe_arguments
+from sengu.experiments.api.progress import show_phase
+from sengu.experiments.cache.memoize import cached
+from sengu.experiments.fixes.changed_design import ChangedEvaluator
+from sengu.experiments.fixes.confirmation import estimate_effect
+from sengu.experiments.fixes.costs import mark_dependencies
+from sengu.experiments.fixes.credit import Credit, credit_steps
+from sengu.experiments.fixes.errors import (
+    CheckError,
+    ErrorFix,
+    RemainingError,
+    list_remaining_errors,
+)
+from sengu.experiments.fixes.incident_sample import IncidentSample
+from sengu.experiments.fixes.plan import Plan, search_plan
+from sengu.experiments.fixes.residual import RemainingCost, Residual, find_residual
+from sengu.experiments.fixes.rises import AnnualRise
+from sengu.experiments.fixes.steps import PlanStep, get_settings
+from sengu.experiments.fixes.unlisted import UnlistedTargets
+from sengu.experiments.fixes.vetoes import Veto
+from sengu.experiments.fmea.consequences import Consequences
+from sengu.experiments.fmea.evaluator import FixEvaluator, Scenario
+from sengu.experiments.fmea.failovers import Failover
+from sengu.experiments.fmea.failure_modes import FailureMode
+from sengu.experiments.fmea.fault import Fault
+from sengu.experiments.fmea.findings import SHOWN, Finding
+from sengu.experiments.fmea.placements import Placement
+from sengu.experiments.fmea.regressions import Regression
+from sengu.experiments.fmea.survival import FatalFault, Survival
+from sengu.models.assembly.design.design import DesignSpec
+from sengu.models.base.instructions import Step
+
+_RECORDS: Final = (
+    PlanStep,
+    Credit,
+    Veto,
+    Residual,
+    RemainingCost,
+    RemainingError,
+    ErrorFix,
+    CheckError,
+    AnnualRise,
+    UnlistedTargets,
+    Survival,
+    FatalFault,
+    Failover,
+    Regression,
+    Placement,
+    FailureMode,
+    Fault,
+    Consequences,
+)
+"""The records in a plan that its annotations name only for the type checker."""
+
+
+def recall_plan(
+    evaluator: FixEvaluator,
+    findings: Sequence[Finding],
+    year: YearlyTotal,
+    on_plan: Callable[[Plan], object],
+) -> Plan:
+    """Return the plan without its findings. It is searched for only if the cache lacks it."""
+    plan = _make_plan(evaluator.fork(), findings, year, on_plan)
+    if plan.residual is None:
+        return plan
+
+    steps: list[PlanStep] = []
+    for step in plan.steps:
+        changed = ChangedEvaluator(evaluator, get_settings(steps))
+        steps.append(_replace_lines(step, changed.list_steps(step.remedy.change)))
+
+    residual = _replace_design(plan.residual, evaluator.require(Scenario(plan.settings)))
+    effect = estimate_effect(evaluator, plan.settings)
+    plan = replace(plan, steps=tuple(steps), effect=effect, residual=residual)
+    on_plan(replace(plan, residual=None))
+    return plan
+
+
+def _make_key(
+    evaluator: FixEvaluator, findings: Sequence[Finding], year: YearlyTotal, on_plan: object
+) -> object:
+    """Describe the evaluator's public attributes, and what identifies the findings and the year."""
+    options = {name: value for name, value in vars(evaluator).items() if not name.startswith("_")}
+    options["profile"] = evaluator.profile
+    return (
+        describe_arguments(options, ignored=("map_over", "rates")),
+        [(each.harm, each.outcome, each.placement, each.per_year) for each in findings],
+        [(each.reason, each.blamed) for each in findings[:SHOWN]],
+        [float(year.mean_of(harm)) for harm in MEASURED],
+    )
+
+
+@cached(_make_key, records=_RECORDS)
+def _make_plan(
+    evaluator: FixEvaluator,
+    findings: Sequence[Finding],
+    year: YearlyTotal,
+    on_plan: Callable[[Plan], object],
+) -> Plan:
+    """Search for steps, and examine them.
+
+    The result omits what `recall_plan` restores: the changed design, its annual estimates, and the
+    lines for the real programs, which may quote configuration files.
+    """
+    with show_phase("sample of incidents"):
+        sample = IncidentSample(evaluator, year)
+    plan = search_plan(evaluator, findings, sample, on_plan)
+    if not plan.steps:
+        on_plan(plan)
+        return replace(plan, errors=list_remaining_errors(evaluator, ()))
+
+    with show_phase("remaining faults"):
+        credits = credit_findings(evaluator, plan, findings[:SHOWN], sample)
+        steps = tuple(mark_dependencies(evaluator, plan.steps))
+        residual = find_residual(evaluator, steps, plan.effect, findings)
+
+    bare_steps = tuple(_replace_lines(step, ()) for step in steps)
+    bare_residual = _replace_design(residual, cast("DesignSpec", None))
+    return Plan(bare_steps, credits=credits, residual=bare_residual, vetoes=plan.vetoes)
+
+
+def credit_findings(
+    evaluator: FixEvaluator,
+    plan: Plan,
+    findings: Sequence[Finding],
+    sample: IncidentSample | None = None,
+) -> dict[int, Credit]:
+    """Return what a plan's steps do to each finding that has evidence, by its number from 1."""
+    stages = [step.settings for step in plan.steps]
+    credits = {}
+    for number, finding in enumerate(findings, 1):
+        if finding.reason or (finding.annual and plan.effect):
+            credits[number] = credit_steps(finding, evaluator, stages, plan.effect, sample)
+    return credits
+
+
+def _replace_lines(step: PlanStep, lines: tuple[Step, ...]) -> PlanStep:
+    return step._replace(remedy=step.remedy._replace(steps=lines))
+
+
+def _replace_design(residual: Residual, design: DesignSpec) -> Residual:
+    return residual._replace(survival=residual.survival._replace(design=design))
