@@ -25,7 +25,7 @@ from sengu.experiments.fixes.residual import Residual
 from sengu.experiments.fixes.search import SearchHistory, StepSearch
 from sengu.experiments.fixes.steps import PlanSteps, get_settings, list_new_steps
 from sengu.experiments.fixes.vetoes import Veto, select_vetoes
-from sengu.experiments.fmea.analysis import analyse
+from sengu.experiments.fmea.analysis import explain_year
 from sengu.experiments.fmea.annual_effect import AnnualEffect, weigh_year
 from sengu.experiments.fmea.evaluator import FixEvaluator, Settings
 from sengu.experiments.fmea.findings import Finding
@@ -123,7 +123,7 @@ def _start_pass(evaluator: FixEvaluator, settings: Settings, history: SearchHist
     """Take the findings and a sample from the year of the design with some overrides."""
     year = estimate_effect(evaluator, settings).after
     with show_phase("sample of incidents"):
-        findings = analyse(ChangedEvaluator(evaluator, settings), [], [], year).findings
+        findings = explain_year(ChangedEvaluator(evaluator, settings), year)
         sample = IncidentSample(evaluator, year, settings)
     return StepSearch(evaluator, sample, findings, history)
 

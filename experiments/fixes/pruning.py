@@ -6,8 +6,10 @@ from collections.abc import Sequence
 from functools import reduce
 from itertools import pairwise
 
+from sengu.experiments.annual.harm import Floats
 from sengu.experiments.fixes.candidates import measure_change, proposed_changes
 from sengu.experiments.fixes.changed_design import ChangedEvaluator
+from sengu.experiments.fixes.incident_sample import IncidentSample
 from sengu.experiments.fixes.ranking import MIN_GAIN_S
 from sengu.experiments.fixes.required_steps import is_needed
 from sengu.experiments.fixes.search import StepSearch
@@ -48,8 +50,20 @@ def _can_drop(search: StepSearch, step: PlanStep, settings: Settings, without: S
     # Staying takes less than entering, so that sampling error does not drop a step at once.
     left_s = float(search.sample.measure(settings, search.sample.settings).sum())
     price_s = step.purchases * search.history.host_price_s
-    worth_s = _measure_worth_s(search, settings, without)
-    if worth_s >= max(MIN_GAIN_S, ANNUAL_SHARE * left_s, price_s):
+    required_s = max(MIN_GAIN_S, ANNUAL_SHARE * left_s, price_s)
+
+    # The harm that a step removes is only in the samples from before it, and the harm that it adds
+    # only in later ones. So its benefit is the largest in any sample, and its cost the newest.
+    benefit_s = cost_s = 0.0
+    for sample in search.history.samples:
+        gains_s = _measure_gains_s(sample, settings, without)
+        benefit_s = max(benefit_s, float(gains_s.clip(min=0).sum()))
+        cost_s = -float(gains_s.clip(max=0).sum())
+        if benefit_s - left_s >= required_s:
+            return False  # No cost can exceed the harm that is left.
+
+    worth_s = benefit_s - cost_s
+    if worth_s >= required_s:
         return False
 
     evaluator = search.evaluator
@@ -66,19 +80,11 @@ def _can_drop(search: StepSearch, step: PlanStep, settings: Settings, without: S
     return True
 
 
-def _measure_worth_s(search: StepSearch, settings: Settings, without: Settings) -> float:
-    """Return the annual gain of a step if it came last.
-
-    The harm that it removes is only in the samples from before it, and the harm that it adds only
-    in later ones. So its benefit is the largest in any sample, and its cost that in the newest.
-    """
-    benefit_s = cost_s = 0.0
-    for sample in search.history.samples:
-        with_step_s = sample.measure(settings, sample.settings)
-        gains_s = (sample.measure(without, settings) - with_step_s).sum(axis=1)
-        benefit_s = max(benefit_s, float(gains_s.clip(min=0).sum()))
-        cost_s = -float(gains_s.clip(max=0).sum())
-    return benefit_s - cost_s
+def _measure_gains_s(sample: IncidentSample, settings: Settings, without: Settings) -> Floats:
+    """Return the annual gain of a step in each case of a sample, as if that step came last."""
+    with_step_s = sample.measure(settings, sample.settings)
+    gains_s: Floats = (sample.measure(without, settings) - with_step_s).sum(axis=1)
+    return gains_s
 
 
 def _omit_step(
