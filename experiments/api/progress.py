@@ -160,7 +160,7 @@ def emit(*parts: Part) -> None:
 
 def announce(line: str) -> None:
     """Print an important line: on stdout for the command line, on stderr for JSON or Python."""
-    if is_command_line() and _LISTENER.get():
+    if is_printing():
         emit(line)
     else:
         print_to_stderr(f"sengu: {line}")
@@ -175,6 +175,11 @@ def print_status(message: str) -> None:
 def is_command_line() -> bool:
     """Return whether the caller is the command line rather than a Python program."""
     return _LISTENER.get() is not _ignore_part
+
+
+def is_printing() -> bool:
+    """Return whether emitted parts go to the command line's output."""
+    return is_command_line() and _LISTENER.get() is not None
 
 
 def print_status_once(message: str) -> None:

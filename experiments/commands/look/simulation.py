@@ -8,14 +8,23 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Final, NamedTuple
 
 from sengu.experiments.api.arguments import read_workers, report_write_errors
+from sengu.experiments.api.cache_keys import describe_arguments
 from sengu.experiments.api.design_input import choose_profile
-from sengu.experiments.api.display import Verbatim, format_notes
+from sengu.experiments.api.display import Verbatim, format_notes, width
 from sengu.experiments.api.edited_file import save_design
 from sengu.experiments.api.evidence import describe_unmeasured
 from sengu.experiments.api.fields import Field, format_fields
 from sengu.experiments.api.latent_faults import describe_latent_faults
-from sengu.experiments.api.progress import emit, print_status, show_annual_progress
+from sengu.experiments.api.progress import (
+    collect_output,
+    emit,
+    is_printing,
+    print_status,
+    show_annual_progress,
+)
 from sengu.experiments.api.year_table import read_year, year_table
+from sengu.experiments.cache.codec import Uncacheable
+from sengu.experiments.cache.memoize import cached
 from sengu.experiments.commands.check.documents import split_assumptions
 from sengu.experiments.commands.faults.answer import Faults, analyse_design
 from sengu.experiments.commands.look.brief_changes import format_advice
@@ -25,6 +34,7 @@ from sengu.experiments.commands.look.brief_verdict import (
     format_verdict,
 )
 from sengu.experiments.commands.look.brief_year import format_year
+from sengu.experiments.commands.look.screen import Screen, record
 from sengu.experiments.commands.look.violations import (
     format_blocking_errors,
     format_headlines,
@@ -55,6 +65,7 @@ from sengu.experiments.study.analysis.materiality import ANNUAL_SHARE
 from sengu.experiments.study.annual_study import estimate_year
 from sengu.experiments.study.size_limit import refuse_large_design
 from sengu.experiments.study.worker_map import worker_map
+from sengu.models.base.files.findings import Finding as Violation
 from sengu.models.base.local_shell import join
 from sengu.models.script.code import available_files, format_script_args
 
@@ -65,9 +76,11 @@ if TYPE_CHECKING:
     from sengu.experiments.api.argument_types import ProfileLike
     from sengu.experiments.api.designs import Design
     from sengu.experiments.fmea.verdict import DesignVerdict
-    from sengu.models.base.files.findings import Finding as Violation
 
 CAPACITY: Final = "Not simulated: whether the remaining hosts can carry the load."
+
+_IGNORED: Final = ("_workers", "_command", "is_saved", "violations")
+"""The values that cannot change a `Screen`. The violations follow from the design's text."""
 
 
 class _Assessment(NamedTuple):
@@ -134,11 +147,36 @@ class FirstLook:
         errors = find_design_errors(self._design.spec, self._design.deployment)
         emit(*format_blocking_errors(errors))
 
+        with collect_output() as printed:
+            screen = self._simulate(
+                violations=violations, everything=everything, no_fixes=no_fixes, is_saved=bool(save)
+            )
+        if not printed:  # The cache had it.
+            emit(*screen.restore(is_saved=bool(save)))
+
+        saving = self._save(screen, save) if save else self._suggest_saving(screen)
+        review = join(["sengu", "review", *self._arguments, "--profile", self._profile.word])
+        more = Field("More", screen.more)
+        emit("", *format_fields([saving, Field("Report", [Verbatim(review)]), more]))
+
+    def _make_key(self, **arguments: object) -> object:
+        """Describe all attributes and arguments, except the `_IGNORED` ones."""
+        if arguments["everything"] or self._design.deployment is not None:
+            raise Uncacheable("the text depends on other files")
+        if not is_printing():
+            raise Uncacheable("no text is recorded")
+        return describe_arguments(vars(self) | arguments, ignored=_IGNORED), width()
+
+    @cached(_make_key)
+    def _simulate(
+        self, *, violations: Sequence[Violation], everything: bool, no_fixes: bool, is_saved: bool
+    ) -> Screen:
+        """Simulate and print everything but the closing lines."""
         profile = self._profile.spec
         faults = analyse_design(
             self._design, workers=self._workers, called=self._arguments, profile=profile
         )
-        with worker_map(self._workers) as map_over:
+        with collect_output() as printed, worker_map(self._workers) as map_over:
             evaluator = FixEvaluator(self._design, map_over, faults.outcomes, profile=profile)
             assessment = self._assess(evaluator, faults, violations, everything)
             verdict, findings, year = assessment
@@ -158,10 +196,11 @@ class FirstLook:
             if everything or not verdict.worst_flaw:
                 search_command = self._print_chain(everything)
             emit(*describe_unmeasured(self._design.spec))
+            answer = record(printed)
 
             plan = Plan()
             if not no_fixes:
-                plan = self._print_changes(evaluator, assessment, everything, is_saved=bool(save))
+                plan = self._print_changes(evaluator, assessment, everything, is_saved=is_saved)
 
         more: list[str]
         if everything:
@@ -170,28 +209,33 @@ class FirstLook:
             unprinted = [violation for violation in violations if violation not in warnings]
             more = [self._describe_omitted(findings[SHOWN:], unprinted)]
 
-        saving = self._save(plan, save) if save else self._suggest_saving(plan)
-        review = join(["sengu", "review", *self._arguments, "--profile", self._profile.word])
-        emit("", *format_fields([saving, Field("Report", [Verbatim(review)]), Field("More", more)]))
+        return Screen(
+            answer=answer,
+            advice=record(format_advice(plan, verdict)),
+            saved_advice=record(format_advice(plan, verdict, full_warnings=True)),
+            more=tuple(more),
+            settings=plan.settings,
+            has_warning=any(step.remedy.warning for step in plan.steps),
+        )
 
-    def _save(self, plan: Plan, path: Path) -> Field:
+    def _save(self, screen: Screen, path: Path) -> Field:
         """Write the design with all steps, if there are any, and say so."""
-        if not plan.steps:
+        if not screen.settings:
             return Field(
                 "Saved", [f"nothing: there is no step to apply, so {path} was not written"]
             )
 
         with report_write_errors("save", path):
-            is_replaced = save_design(self._design, plan.settings, path)
+            is_replaced = save_design(self._design, screen.settings, path)
 
         lines = [f"{path} (replaced the existing file)" if is_replaced else str(path)]
-        if any(step.remedy.warning for step in plan.steps):
+        if screen.has_warning:
             lines.append("read the warnings above before you change the real system")
         return Field("Saved", lines)
 
-    def _suggest_saving(self, plan: Plan) -> Field:
+    def _suggest_saving(self, screen: Screen) -> Field:
         command = join([*self._command, "--save", choose_file("improved", self._sources)])
-        return Field("Save", [Verbatim(command)] if plan.steps else [])
+        return Field("Save", [Verbatim(command)] if screen.settings else [])
 
     def _describe_omitted(
         self, findings: Sequence[Finding], violations: Sequence[Violation]
