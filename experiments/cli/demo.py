@@ -46,7 +46,7 @@ redis:
     min-replicas-to-write: 1
     min-replicas-max-lag: 2s
     appendonly: yes
-sentinel: {shop: {processes: [a, b, c]}}
+sentinel: {shop: {processes: [a, b, c], down-after-milliseconds: 5s}}
 applications:
   web: {instances: [a, b], stores: [shop], readiness-check: {fail-open: yes}}
 """
@@ -75,6 +75,7 @@ _STEPS: Final = (
     "Give web a load balancer with a readiness check that writes to Redis",
     "Add a replica on c; set min-replicas-to-write 1 and min-replicas-max-lag 2",
     "Set appendonly to yes",
+    "Set down-after-milliseconds to 5000",
 )
 _COST: Final = "no writes while no replica is in sync; more downtime from disk stalls"
 

@@ -89,7 +89,7 @@ def test_the_fix_is_the_advice_of_sengu_file(capsys: pytest.CaptureFixture[str])
     advised = parse_design(Path("new.yaml").read_text(encoding="utf-8"))
     assert advised.spec == parse_design(demo.FIXED_DESIGN).spec
 
-    assert re.findall(r"(?m)^(\d)  ", printed) == ["1", "2", "3", "4"]
+    assert re.findall(r"(?m)^(\d)  ", printed) == ["1", "2", "3", "4", "5"]
     needs = "Needs 1 more site a load balancer in front of web, which sengu assumes"
     cost = r"Cost [\d.]+ s more downtime a year from disk stalls \(included below\)"
     assert re.search(f"{needs} {cost} An average year", advice)
