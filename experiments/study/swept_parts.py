@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING, Final
 if TYPE_CHECKING:
     from sengu.models.assembly.design.design import DesignSpec
 
-_FREELY_NAMED: Final = ("hosts", "keepalived", "address", "scripts")
+_FREELY_NAMED: Final = ("hosts", "haproxy", "keepalived", "address", "scripts")
 """The blocks whose entries may have the name of a store by coincidence."""
 
 
@@ -37,7 +37,13 @@ def _list_settings(design: DesignSpec, store: str) -> list[object]:
         if path[0] not in _FREELY_NAMED and getattr(block, "of", name) == store:
             settings.append(block)
 
-    proxies = [name for name, proxy in design.haproxy.items() if proxy.of == store]
+    proxies = []
+    for name, proxy in design.haproxy.items():
+        sections = {key: section for key, section in proxy.listen.items() if section.of == store}
+        if sections:
+            proxies.append(name)
+            settings.append(proxy.model_copy(update={"listen": sections}))
+
     for address in design.keepalived.values():
         if any(script.of in (store, *proxies) for script in address.track_script.values()):
             settings.append(address)

@@ -61,3 +61,16 @@ def test_the_risk_of_the_swept_store_stands_beside_the_total(stores):
         assert risks == ["split-brain risk", "split-brain risk in cache"]
         assert drawn == [DOWNTIME, own]
         assert describe_total_risk(record, drawn) == ["Risk in all stores: 90 %."]
+
+
+def test_a_proxy_belongs_to_the_stores_of_its_sections():
+    """A sweep of a design with HAProxy would fail, or blame a check on the other store."""
+    design = sengu.parse_design("""
+        hosts: [a, b, c]
+        redis: {one: [a, b], two: [b, c]}
+        haproxy: {lb: {hosts: [c], listen: {one: {of: one}, two: {of: two}}}}
+        applications: {web: [c]}
+    """)
+    for option, stores in [("listen.two.inter", ["two"]), ("timeout-connect", ["one", "two"])]:
+        changed = design.set(f"haproxy.lb.{option}", "9s")
+        assert find_swept_stores([design.spec, changed.spec]) == stores
