@@ -116,7 +116,7 @@ def _list_settings(evaluator: ChangedEvaluator, host: str) -> list[ProposedChang
     design = evaluator.design.spec
     programs = [program for program in design.programs() if program.host == host]
     stores = {program.group for program in programs if program.system.stores_data}
-    involved = select_involved(design, candidate_fixes(design, [DOWNTIME.harm]), stores)
+    involved = select_involved(design, candidate_fixes(design, ()), stores)
 
     changes = []
     for change in add_joint_changes(involved):

@@ -144,7 +144,7 @@ def measure_failover_outages(study: Study, workers: int) -> FailoverOutages | No
 
     first_by_point = [find_first_hosts(design) for design in designs.values()]
     first_hosts = set.union(*first_by_point)
-    moving_hosts = first_hosts - set.intersection(*first_by_point)
+    moving_hosts = first_hosts - first_hosts.intersection(*first_by_point)
 
     outages = FailoverOutages("", {})
     with worker_map(workers) as map_over:

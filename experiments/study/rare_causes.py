@@ -42,7 +42,7 @@ def add_uncertainty_ranges(summary: DesignSummary, unknown: RateUncertainty) -> 
     interval = _downtime_range(summary, DOWNTIME.number, unknown)
     by_years = add_rate_uncertainty(mean, parts, replace(unknown, rates={}))
     cause = most_uncertain_cause(parts, unknown) if _width(by_years) < _width(interval) / 2 else ""
-    numbers = summary.numbers | {
+    numbers = dict(summary.numbers) | {
         f"{name}_with_unknown_rates": _downtime_range(summary, name, unknown)
         for name in (CLASS_DOWN.number, DOWNTIME.number)
     }

@@ -125,8 +125,9 @@ def _check_survival(text: str, path: Path, plan: Plan) -> Iterator[tuple[str, st
     # The other lines name the exceptions; these trials have no master moved.
     assert plan.residual is not None
     survival = plan.residual.survival
-    named = [*survival.losses, *survival.slow_losses]
-    hosts, sites = survival.list_targets(loss.fault for loss in named if not loss.placement.moves)
+    named = [loss.fault for loss in survival.losses if not loss.placement.moves]
+    named += [loss.fault for loss in survival.slow_losses if not loss.placement.moves]
+    hosts, sites = survival.list_targets(named)
     targets -= {*hosts, *sites}
 
     for target in sorted(targets):
