@@ -59,8 +59,8 @@ def test_one_search_serves_all_later_commands(tmp_path, monkeypatch, capsys):
     narrow = run(LOOK)
     assert narrow != first
     assert narrow.split() == first.split()
-    assert "down-after-milliseconds to 5000" in run(f"faults {LOOK}")
-    run(f"review {LOOK}")
+    run(f"review {LOOK} --out page.html")
+    assert "down-after-milliseconds to 5000" in Path("page.html").read_text(encoding="utf-8")
 
 
 def test_every_argument_is_in_a_key_unless_it_is_ignored():
