@@ -54,7 +54,7 @@ class GivenFinding(NamedTuple):
         return WEIGHTS_S[ANNUAL_HARMS[self.harm]] * self.amounts.get(self.harm, 0)
 
 
-def limit(fault, amount=None, harm="outage", *, causes="", lost=0, **fields):
+def limit(fault, amount=None, harm="outage", *, causes="", lost=0, split_s=0, **fields):
     """Return a finding that is no flaw. Each letter of ``causes`` is one, and the root is first."""
     causes = causes or fault
     annual = None
@@ -62,7 +62,7 @@ def limit(fault, amount=None, harm="outage", *, causes="", lost=0, **fields):
         annual = SimpleNamespace(group=SimpleNamespace(harm=harm), totals={harm: amount})
 
     return GivenFinding(
-        outcome=SimpleNamespace(mode=fault, writes_lost=lost),
+        outcome=SimpleNamespace(mode=fault, writes_lost=lost, split_brain_s=split_s),
         reason=SimpleNamespace(mechanisms=set(causes)),
         root_cause=causes[0],
         harm=harm,
@@ -178,3 +178,10 @@ def test_causes_and_stores_must_match(other, is_explained, is_example):
     known = flaw("a", causes="ab", stores={"db"})
     assert explains(known, other) == is_explained
     assert is_example_for(known, other) == is_example
+
+
+@pytest.mark.parametrize(("split_s", "count"), [(0, 0), (60, 1)])
+def test_few_lost_writes_are_listed_beside_a_split_brain(split_s, count):
+    """A reader would expect fencing to save the writes that replication had not delivered."""
+    finding = limit("a", 30, "lost writes", split_s=split_s)
+    assert len(rank_findings([], [finding], None)) == count

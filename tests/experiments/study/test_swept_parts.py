@@ -66,8 +66,8 @@ def test_the_risk_of_the_swept_store_stands_beside_the_total(stores):
 def test_a_proxy_belongs_to_the_stores_of_its_sections():
     """A sweep of a design with HAProxy would fail, or blame a check on the other store."""
     design = sengu.parse_design("""
-        hosts: [a, b, c]
-        redis: {one: [a, b], two: [b, c]}
+        hosts: [a, b, c, d]
+        redis: {one: [a, b], two: [c, d]}
         haproxy: {lb: {hosts: [c], listen: {one: {of: one}, two: {of: two}}}}
         applications: {web: [c]}
     """)

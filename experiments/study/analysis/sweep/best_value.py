@@ -19,7 +19,7 @@ if TYPE_CHECKING:
 
 def can_rank(sweep: SweptPoints, points: Sequence[DesignSummary]) -> bool:
     """Return whether the sample is large enough for `compare` to rank these points."""
-    if sweep.estimates.totals:
+    if sweep.estimates.totals and not sweep.estimates.has_few_years:
         return True  # Only whole years can be too few.
 
     advice = recommend(sweep.estimates, [point.point for point in points])
