@@ -1,0 +1,28 @@
+"""Print the advice for one design as JSON: ``advise.py DESIGN PROFILE SEED [OVERRIDE ...]``.
+
+It runs as a script, with the sengu on ``PYTHONPATH``: 0.14.0 or later.
+"""
+
+from __future__ import annotations
+
+import json
+import sys
+from collections.abc import Sequence
+
+import sengu
+from sengu.experiments.api.designs import Design
+from sengu.experiments.commands.faults.answer import analyse_design, plan_changes
+
+
+def advise(path: str, profile: str, seed: int, overrides: Sequence[str]) -> list[str]:
+    """Do the work of ``sengu FILE`` with one worker, and return the overrides of its steps."""
+    design = Design.of(path, overrides)
+    faults = analyse_design(design, seed=seed, workers=1, profile=sengu.profile(profile).spec)
+    findings = faults._analysis.findings
+    plan = plan_changes(faults._evaluator, findings, faults._year, with_others=False)
+    return list(plan.settings)
+
+
+if __name__ == "__main__":
+    design_path, profile_name, first_seed, *settings = sys.argv[1:]
+    print(json.dumps(advise(design_path, profile_name, int(first_seed), settings)))
