@@ -6,6 +6,7 @@ arguments.py       argument parsing and validation
 annual_table.py    an annual estimate as text; year_table.py: the table of an average year
 answer.py          base classes of results; annual_results.py: of those with annual figures
 edited_file.py     a user's design file with some edits, for ``show --short`` and ``--save``
+cache_keys.py      the cache keys of whole answers
 fields.py          labelled fields for a terminal
 outputs.py         output files and directories, and the overwrite guard
 display.py         tables for a terminal, and as HTML for Jupyter
