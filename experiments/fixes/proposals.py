@@ -66,10 +66,11 @@ class Proposal(NamedTuple):
         text = self.remedy.change.text
         return f"{text} ({'; '.join(purposes)})." if purposes else f"{text}."
 
-    def list_remarks(self, *, everything: bool = False) -> Iterator[str]:
+    def list_remarks(self, *, everything: bool = False, with_results: bool = True) -> Iterator[str]:
         """Yield its results, what it needs, its main costs, perhaps its note, and its warnings."""
         remedy = self.remedy
-        yield from self.results
+        if with_results:
+            yield from self.results
 
         needs = list_needs([remedy])
         if needs:
