@@ -269,4 +269,4 @@ def _print_next_steps(out: Path) -> None:
             "More", [Verbatim(f"sengu {arguments}"), Verbatim(f"sengu incidents {quote(str(out))}")]
         ),
     ]
-    emit("", *format_fields(fields))
+    emit(*format_fields(fields))
