@@ -8,10 +8,14 @@ from __future__ import annotations
 import json
 import sys
 from collections.abc import Sequence
+from pkgutil import resolve_name
 
 import sengu
 from sengu.experiments.api.designs import Design
-from sengu.experiments.commands.faults.answer import analyse_design, plan_changes
+from sengu.experiments.commands.faults.answer import analyse_design
+
+# Its own module differs between versions, but this one has always imported it.
+plan_changes = resolve_name("sengu.experiments.commands.faults.answer:plan_changes")
 
 
 def advise(path: str, profile: str, seed: int, overrides: Sequence[str]) -> list[str]:
