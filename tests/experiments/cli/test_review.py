@@ -94,7 +94,7 @@ def test_the_page_is_short_and_the_appendix_is_collapsed(text: str) -> None:
     assert {"metrics", "comparison", "incidents", "rates"} <= {attrs["id"] for attrs in folded}
     assert not any("open" in attrs for attrs in folded)
     assert len(extract_main_text(text).split()) < 1000
-    assert text.count("One fault that lasts 30 min") == 2
+    assert text.count("One fault that lasts 30\N{NO-BREAK SPACE}min") == 2
 
 
 def test_tags_are_balanced_and_ids_are_unique(text: str) -> None:
