@@ -242,9 +242,10 @@ class ModelEstimates(AnnualEstimates):
             if counted.needed:  # There are too few years to trust the interval.
                 continue
 
-            if counted.high < (modelled.low or 0.0):
+            margin = 1 / metric.scale  # One second, or one write.
+            if counted.high < (modelled.low or 0.0) - margin:
                 hint = "So few years can miss rare faults"
-            elif counted.low > (modelled.high or 0.0) + 1 / metric.scale:
+            elif counted.low > (modelled.high or 0.0) + margin:
                 hint = "Check it with --years"
             else:
                 continue
