@@ -56,7 +56,7 @@ def measure_waits_s(
 
 
 class HostLoss(NamedTuple):
-    """How long users were down after a host failed, and how long one store could not be written."""
+    """The outage of users after a host failed, and the write outage of one store."""
 
     outage_s: float
     write_outage_s: float

@@ -34,7 +34,7 @@ class Gap(NamedTuple):
 
     @property
     def change(self) -> float:
-        """How much more the leader has, in the unit of the metric."""
+        """The leader's value minus the rival's, in the unit of the metric."""
         return self.after.estimate - self.before.estimate
 
     @property
@@ -44,7 +44,7 @@ class Gap(NamedTuple):
 
 
 class Lead(NamedTuple):
-    """How the leader differs from the runner-up. A disadvantage may be against a third design.
+    """The leader's differences from the runner-up. A disadvantage may be against a third design.
 
     Attributes:
         better: the clear advantages.

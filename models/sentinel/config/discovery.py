@@ -28,7 +28,7 @@ if TYPE_CHECKING:
 
 @dataclass(frozen=True, eq=False)
 class View:
-    """What one Sentinel's file says about one master."""
+    """The entries for one master in one Sentinel's file."""
 
     config: Config
     monitor: Directive

@@ -1,4 +1,4 @@
-"""What a notebook shows: errors, hints, and numbers and timelines that agree with the frames."""
+"""Notebook output: errors, hints, and numbers and timelines that agree with the frames."""
 
 import pickle
 
