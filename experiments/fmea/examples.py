@@ -168,6 +168,20 @@ def _shows_harm(outcome: FaultOutcome, group: HarmGroup, row: IncidentRow) -> bo
     return loses_all_data or needs_operator or amount >= least_amount
 
 
+def is_lost_after_trial(outcome: FaultOutcome, group: HarmGroup) -> bool:
+    """Return whether a group's writes are lost in a split brain that outlasts a trial.
+
+    The old master may get its first client weeks later. The trial's own loss is then far too small
+    to be the cause.
+    """
+    if group.harm != "lost writes" or not group.is_severe or outcome.erased:
+        return False
+
+    typical_loss = group.measure(group.find_typical(group.rows))
+    is_lasting = fault_row(outcome).two_masters.ends == PERSON
+    return is_lasting and outcome.writes_lost < typical_loss / SIMILAR
+
+
 def _simplify(
     attempt: _Attempt, outcome: FaultOutcome, group: HarmGroup, evaluator: FixEvaluator
 ) -> FaultOutcome:

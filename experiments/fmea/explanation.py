@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 
 from sengu.experiments.api.annual_table import formatter_for
 from sengu.experiments.fmea.clauses import describe_any
+from sengu.experiments.fmea.examples import Example, is_lost_after_trial
 from sengu.experiments.fmea.fault import Fault
 from sengu.experiments.fmea.finding_builder import describe_harm
 from sengu.experiments.fmea.harm_groups import ANNUAL_HARMS
@@ -22,7 +23,6 @@ if TYPE_CHECKING:
     from sengu.experiments.annual.sources import IncidentSource
     from sengu.experiments.fmea.annual_share import AnnualShare
     from sengu.experiments.fmea.evaluator import FixEvaluator
-    from sengu.experiments.fmea.examples import Example
     from sengu.experiments.fmea.findings import Finding
     from sengu.experiments.simulation.trials.causes import HarmKind
     from sengu.models.assembly.design.design import DesignSpec
@@ -76,7 +76,8 @@ def _build_from_trial(annual: AnnualShare, example: Example, evaluator: FixEvalu
     mode = outcome.mode
 
     harm = annual.group.harm
-    if harm == "lost writes" and is_lost_by_split_brain(outcome):
+    is_split_loss = is_lost_by_split_brain(outcome) or is_lost_after_trial(outcome, annual.group)
+    if harm == "lost writes" and is_split_loss:
         harm = "split brain"  # It includes the writes that it loses.
 
     has_own_duration = mode.lasts_ns not in (0, evaluator.lasts_ns)
