@@ -13,7 +13,6 @@ from sengu.experiments.api.display import render_html_table
 from sengu.experiments.spec.configs.drafts.sites import infer_sites_from_directories
 from sengu.experiments.spec.configs.file_set import read_files
 from sengu.experiments.spec.configs.reports import as_text, finding_to_row, format_counts
-from sengu.experiments.spec.yaml_document import decode
 from sengu.models.application.config.reader import APPLICATION_FILES, connections
 from sengu.models.assembly.configs.config import Config
 from sengu.models.assembly.configs.deployment import Deployment
@@ -122,6 +121,8 @@ def _explain_skipped(file: str) -> ForeignFileError:
         return ForeignFileError(file, 0, 0, "the file is empty")
 
     if is_yaml(file):
+        from sengu.experiments.spec.yaml_document import decode  # It loads slowly.
+
         try:
             read_documents(decode(data, file), file)
         except SpecError as error:

@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import Final
 
+from sengu.experiments.spec.configs.drafts.writing import SOURCES_HEADING
 from sengu.experiments.spec.rewriting.source import Source, Span, is_same
 
-SOURCES_HEADING: Final = "# From your files; each comment gives the source."
 _CHANGED: Final = "# changed;"
 
 

@@ -14,7 +14,6 @@ from collections.abc import Iterator, Mapping
 from typing import Any, Final
 
 from sengu.experiments.spec.configs.drafts.sites import assign_sites
-from sengu.experiments.spec.rewriting.source_comments import SOURCES_HEADING
 from sengu.experiments.spec.scalars import parse_plain_scalar
 from sengu.models.assembly.configs.draft import Draft
 from sengu.models.assembly.configs.summary import Summary
@@ -30,6 +29,8 @@ _MAX_INLINE: Final = 60
 
 _PLAIN: Final = re.compile(r"[&*]?[A-Za-z0-9][\w./%@ -]*")
 """Text that needs no quotes unless it is a number. & and * are YAML's anchor and alias."""
+
+SOURCES_HEADING: Final = "# From your files; each comment gives the source."
 
 _HEADER: Final = """\
 # Made from {names}. Save it as my-design.yaml, then run:
