@@ -285,7 +285,7 @@ def _mark_endless(
         if all(record.outlasts_trials(point, metric) for point in points):
             place = ax.get_xaxis_transform()
             text = f"> {FAILOVER_LIMIT}"
-            ax.text(x, 1, text, transform=place, ha="center", va="top", weight="bold")
+            ax.text(x, 1, text, transform=place, ha="center", va="top", weight="bold", gid="limit")
 
 
 def _draw_interval(ax: Axes, x: float, value: Interval, style: Mapping[str, Any]) -> None:

@@ -58,7 +58,7 @@ class LabelPlacer:
         self._ax = ax
         self._em_px = em_px(ax)
         self._curves = [line for line in ax.lines if line.get_gid() == "curve"]
-        self._taken: list[Bbox] = []
+        self._taken = [text.get_window_extent() for text in ax.texts if text.get_gid() == "limit"]
         self._values: list[tuple[str, np.ndarray]] = []
 
         intervals = [line for line in ax.lines if line.get_gid() == "interval"]
