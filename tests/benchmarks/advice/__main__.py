@@ -3,6 +3,7 @@
 ``cases.json`` has each design and profile, with what is known: the advice of 0.14.0 (``previous``),
 a design that was improved without sengu (``reference``; model-written), and the ``best`` so far.
 All are estimated with the present models, on a seed that no search has used.
+Each timed search starts with an empty cache.
 """
 
 from __future__ import annotations
@@ -11,6 +12,8 @@ import json
 import sys
 from argparse import ArgumentParser, Namespace
 from collections.abc import Sequence
+from functools import cache
+from itertools import islice
 from pathlib import Path
 from tempfile import TemporaryDirectory
 from typing import Any, Final, NamedTuple
@@ -19,6 +22,10 @@ import sengu
 from sengu.experiments.api.designs import Design
 from sengu.experiments.api.prices import list_paid_hosts
 from sengu.experiments.fmea.annual_effect import weigh_year
+from sengu.experiments.fmea.evaluator import FixEvaluator, Scenario
+from sengu.experiments.fmea.placements import INITIAL, reached_placements
+from sengu.experiments.fmea.survival import judge_losses
+from sengu.experiments.fmea.weaknesses import MAX_PLACEMENTS
 from sengu.experiments.spec.catalogue import read_path
 from sengu.experiments.study.annual_study import estimate_year
 from sengu.models.base.changes import merge_settings
@@ -28,27 +35,29 @@ from tests.support.paths import ROOT
 CASES: Final = Path(__file__).with_name("cases.json")
 PREVIOUS: Final = "7369c3ea5"
 ESTIMATE_SEED: Final = 1000
+LOSS_SEEDS: Final = range(ESTIMATE_SEED, ESTIMATE_SEED + 4)
 
 Case = dict[str, Any]
 
 
 class Result(NamedTuple):
-    """A design file with overrides, its weighted harm a year, and its purchases."""
+    """A design file with overrides: its weighted harm a year, purchases and fatal losses."""
 
     design: str
-    settings: list[str]
+    settings: tuple[str, ...]
     harm_s: float
     added_hosts: int
     added_sites: int
+    fatal_losses: list[str]
 
 
 def advise(
-    case: Case, source: Path, seed: int = 0, base: Sequence[str] = ()
+    case: Case, source: Path, cache_directory: Path, seed: int = 0, base: Sequence[str] = ()
 ) -> tuple[list[str], float]:
     """Return ``base`` with the overrides that one version advises on top, and its CPU seconds."""
     script = str(Path(__file__).with_name("advise.py"))
     command = [sys.executable, script, case["design"], case["profile"], str(seed), *base]
-    usage = measure(command, ROOT, source)
+    usage = measure(command, ROOT, source, cache_directory)
     if usage.code:
         raise SystemExit(f"this command failed: {command}")
 
@@ -56,28 +65,60 @@ def advise(
     return list(settings), usage.cpu_s
 
 
-def estimate(case: Case, path: str, settings: list[str]) -> Result:
-    """Estimate a variant of a case's design."""
-    original = Design.of(case["design"]).spec
-    design = Design.of(path, settings).spec
-    year = estimate_year(design, sengu.profile(case["profile"]).spec, ESTIMATE_SEED)
+def list_fatal_losses(design: Design) -> list[str]:
+    """Return the hosts and sites whose loss is fatal, wherever failovers leave the masters."""
+    evaluator = FixEvaluator(design, map)
+    tables = {}
+
+    placements = [INITIAL]
+    for placement in islice(placements, 1 + MAX_PLACEMENTS):
+        scenario = Scenario((), placement)
+        losses = [mode for fault, mode in evaluator.faults(scenario).items() if fault.is_loss]
+        outcomes = list(evaluator.replay(scenario, losses, LOSS_SEEDS).values())
+        tables[placement] = outcomes
+        placements += [new for new in reached_placements(outcomes) if new not in placements]
+
+    return [loss.fault.target for loss in judge_losses(design.spec, tables).losses]
+
+
+@cache
+def estimate(original_path: str, profile: str, path: str, settings: tuple[str, ...]) -> Result:
+    """Estimate a variant of a design."""
+    original = Design.of(original_path).spec
+    design = Design.of(path, settings)
+    year = estimate_year(design.spec, sengu.profile(profile).spec, ESTIMATE_SEED)
     return Result(
         design=path,
         settings=settings,
         harm_s=round(weigh_year(year), 1),
-        added_hosts=len(list_paid_hosts(design)) - len(list_paid_hosts(original)),
-        added_sites=len(design.sites) - len(original.sites),
+        added_hosts=len(list_paid_hosts(design.spec)) - len(list_paid_hosts(original)),
+        added_sites=len(design.spec.sites) - len(original.sites),
+        fatal_losses=list_fatal_losses(design),
     )
+
+
+def run_searches(
+    case: Case, previous_source: Path, options: Namespace
+) -> dict[str, tuple[list[str], float]]:
+    """Return the overrides and the CPU seconds of each search that the options ask for."""
+    with TemporaryDirectory() as directory:
+        caches = Path(directory)
+        runs = {}
+        for seed in range(options.seeds):
+            runs[f"seed {seed}"] = advise(case, ROOT, caches / str(seed), seed)
+
+        if options.again:
+            first_settings, _ = runs["seed 0"]
+            runs["second run"] = advise(case, ROOT, caches / "0", base=first_settings)
+        if options.time_previous or "previous" not in case:
+            runs["0.14.0"] = advise(case, previous_source, caches / "previous")
+    return runs
 
 
 def run_case(case: Case, previous_source: Path, options: Namespace) -> None:
     """Print a line for each variant of a design, and update what the case knows."""
-    runs = {f"seed {seed}": advise(case, ROOT, seed) for seed in range(options.seeds)}
-    if options.again:
-        first_settings, _ = runs["seed 0"]
-        runs["second run"] = advise(case, ROOT, base=first_settings)
-    if options.time_previous or "previous" not in case:
-        runs["0.14.0"] = advise(case, previous_source)
+    runs = run_searches(case, previous_source, options)
+    if "0.14.0" in runs:
         case["previous"], _ = runs["0.14.0"]
 
     variants = {label: (case["design"], settings) for label, (settings, _) in runs.items()}
@@ -87,15 +128,22 @@ def run_case(case: Case, previous_source: Path, options: Namespace) -> None:
     if "best" in case:
         variants["recorded"] = (case["best"]["design"], case["best"]["settings"])
 
-    results = {label: estimate(case, *variant) for label, variant in variants.items()}
+    results = {
+        label: estimate(case["design"], case["profile"], path, tuple(settings))
+        for label, (path, settings) in variants.items()
+    }
     best = min(results.values(), key=lambda result: result.harm_s)
     case["best"] = best._asdict()
 
     for label, result in results.items():
-        harm = f"{result.harm_s:8.0f} s {result.harm_s / best.harm_s:6.2f} of the best"
+        ratio = result.harm_s / best.harm_s if best.harm_s else 1.0
+        harm = f"{result.harm_s:8.0f} s {ratio:6.2f} of the best"
         purchases = f"{result.added_hosts:+} hosts, {result.added_sites:+} sites"
-        cpu = f"{runs[label][1]:.0f} CPU s" if label in runs else ""
-        print(f"  {label:10} {harm}   {purchases}   {cpu}", flush=True)
+        cpu = f"{runs[label][1]:4.0f} CPU s" if label in runs else ""
+        fatal = ", ".join(result.fatal_losses) or "none"
+        print(f"  {label:10} {harm}   {purchases}   {cpu:10}   fatal: {fatal}", flush=True)
+        if options.settings:
+            print("".join(f"{'':15}{setting}\n" for setting in result.settings), end="")
 
 
 def main() -> None:
@@ -105,6 +153,7 @@ def main() -> None:
     parser.add_argument("--seeds", type=int, default=1, help="the number of seeds to search with")
     parser.add_argument("--again", action="store_true", help="search again on the advised design")
     parser.add_argument("--time-previous", action="store_true", help="also time 0.14.0")
+    parser.add_argument("--settings", action="store_true", help="print each variant's overrides")
     parser.add_argument("--record", action="store_true", help="update cases.json")
     options = parser.parse_args()
 
