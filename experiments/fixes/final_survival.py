@@ -70,6 +70,11 @@ def find_final_survival(
     flaws = [*remaining, *(weakness for weakness in weaknesses if weakness.is_flaw)]
 
     failovers = measure_failovers(evaluator, scenario, outcomes[INITIAL])
+
+    # A loss that is only rarely fatal must not vanish because the table's few trials miss that.
+    fatal_before = {loss.fault for loss in opening.losses}
+    outcomes[INITIAL] += [each.outcome for each in failovers if each.fault in fatal_before]
+
     survival = judge_losses(design, outcomes, failovers)
     survival = judge_other_faults(survival, outcomes, flaws, FaultRates(design, evaluator.profile))
     return _mark_new_faults(evaluator, survival, opening)

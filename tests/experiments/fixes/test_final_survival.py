@@ -1,11 +1,14 @@
 """The closing verdict names the fatal faults of the opening one that remain."""
 
 import re
+from dataclasses import replace
 
 from sengu.experiments.api.designs import parse_design
+from sengu.experiments.fixes import final_survival
 from sengu.experiments.fixes.residual import find_residual
 from sengu.experiments.fixes.steps import PlanStep
 from sengu.experiments.fmea.evaluator import FixEvaluator
+from sengu.experiments.fmea.failovers import Failover, measure_failovers
 from sengu.experiments.fmea.remedy import Remedy
 from sengu.models.base.system import ProposedChange
 from tests.support.single_faults import HOST_CRASHES, survey
@@ -82,3 +85,26 @@ def test_a_fault_that_a_step_makes_fatal_is_new():
     hang = {"fault": "hang mysql@a", "masters": {}}
     assert hang in residual.to_json()["fatal_faults"]
     assert hang not in residual.to_json()["new_faults"]
+
+
+def test_a_loss_stays_fatal_if_only_a_further_trial_shows_it(monkeypatch):
+    """The closing verdict would say "survives" of a host whose loss can still last."""
+    design = parse_design("""
+    hosts: [a, b, c, w1, w2]
+    redis: {kv: [a, b]}
+    sentinel: {kv: {processes: [a, b, c], quorum: 3}}
+    applications: {web: [w1, w2]}
+    """)
+    (fatal,) = survey(design, "down a")
+
+    def add_fatal_trial(*arguments):
+        (failover,) = measure_failovers(*arguments)
+        trials = (*failover.outcome.trials, fatal.trials[0])
+        return [Failover(replace(failover.outcome, trials=trials))]
+
+    evaluator = evaluator_of(design)
+    assert not residual_after(evaluator, "sentinel.kv.quorum=2").survival.losses
+
+    monkeypatch.setattr(final_survival, "measure_failovers", add_fatal_trial)
+    (loss,) = residual_after(evaluator, "sentinel.kv.quorum=2").survival.losses
+    assert loss.fault.target == "a" and not loss.is_new
