@@ -4,11 +4,12 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
 
+from sengu.experiments.annual.estimate import YearlyTotal
 from sengu.experiments.api.progress import show_phase
 from sengu.experiments.fixes.ranking import MIN_GAIN_S
 from sengu.experiments.fixes.search import StepSearch
 from sengu.experiments.fixes.steps import PlanStep, PlanSteps, get_settings, list_new_steps
-from sengu.experiments.fmea.annual_effect import AnnualEffect, price_hosts_s
+from sengu.experiments.fmea.annual_effect import AnnualEffect, price_hosts_s, weigh_year
 from sengu.experiments.fmea.evaluator import FixEvaluator, Settings
 
 
@@ -27,7 +28,10 @@ def confirm_first(search: StepSearch, start: PlanSteps, attempts: Iterable[PlanS
 
         year = estimate_effect(search.evaluator, settings).after
         effect = AnnualEffect(before=search.sample.year, after=year)
-        if not is_worth_making(list_new_steps(steps, start), effect, search.history.original_s):
+        new_steps = list_new_steps(steps, start)
+        if not is_worth_making(new_steps, effect, search.history.original_s):
+            continue
+        if not _pays_for_site(search, new_steps, steps, year):
             continue
 
         # If the pass has only added one step, the two years show that step's own cost.
@@ -35,6 +39,25 @@ def confirm_first(search: StepSearch, start: PlanSteps, attempts: Iterable[PlanS
             return (*start, steps[-1]._replace(annual_cost=effect.cost))
         return steps
     return ()
+
+
+def _pays_for_site(
+    search: StepSearch, new_steps: Sequence[PlanStep], steps: PlanSteps, year: YearlyTotal
+) -> bool:
+    """Return whether a new site, if any, gains more than its price and the harm of its own faults.
+
+    The sample lacks those faults, and the gain of the whole pass would hide them.
+    """
+    site_step = next((step for step in new_steps if step.remedy.added_sites), None)
+    if site_step is None or not search.sample.cases:
+        return True
+
+    known = {fault.name for fault in search.sample.year.faults}
+    new_faults = year.restrict_to(fault for fault in year.faults if fault.name not in known)
+
+    earlier_steps = steps[: steps.index(site_step)]
+    gain_s = search.measure_left_s(earlier_steps) - search.measure_left_s(steps)
+    return gain_s - weigh_year(new_faults) >= search.history.host_price_s
 
 
 def is_worth_making(steps: Sequence[PlanStep], effect: AnnualEffect, original_s: float) -> bool:

@@ -143,6 +143,7 @@ def test_the_advice_is_no_worse_than_a_known_design(path, rates):
     profile = sengu.profile(rates).spec
     choices = advise(path, profile).settings, KNOWN_GOOD[path.stem]
     advised, known = (Design.of(path, settings).spec for settings in choices)
+    assert advised.sites == known.sites
     assert advised == known or weigh_year(estimate_year(advised, profile)) < 1.15 * weigh_year(
         estimate_year(known, profile)
     )
