@@ -46,6 +46,8 @@ mysqlfailover:
     slaves: [db02]
     exec-before: [power-off-old-master, deregister-master-db.sh]
     fencing: {power-control: out-of-band}
+    tcp-retries2: 5
+    tcp-syn-retries: 2
 consul:
   version: 0.5.2
   servers: [admin01, consul01, consul02]

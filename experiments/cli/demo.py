@@ -77,7 +77,7 @@ _STEPS: Final = (
     "Set appendonly to yes",
     "Set down-after-milliseconds to 5000",
 )
-_COST: Final = "no writes while no replica is in sync; more downtime from disk stalls"
+_COST: Final = "no writes while no replica is in sync; a 5 s pause starts a failover"
 
 _Years = Annotated[
     int,

@@ -91,8 +91,8 @@ def test_the_fix_is_the_advice_of_sengu_file(capsys: pytest.CaptureFixture[str])
 
     assert re.findall(r"(?m)^(\d)  ", printed) == ["1", "2", "3", "4", "5"]
     needs = "Needs 1 more site a load balancer in front of web, which sengu assumes"
-    cost = r"Cost [\d.]+ s more downtime a year from disk stalls \(included below\)"
-    assert re.search(f"{needs} {cost} An average year", advice)
+    assert f"{needs} An average year" in advice  # The demo omits no line of costs.
+    assert "a command that blocks the master for 5s starts a failover" in advice
 
 
 @pytest.mark.parametrize(("design", "refuses"), [(demo.DESIGN, False), (demo.FIXED_DESIGN, True)])
