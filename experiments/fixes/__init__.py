@@ -3,7 +3,7 @@
 advice.py            the whole advice: the steps, separate fixes, and what remains
 plan.py              the search for steps, in passes; start here
 cached_plan.py       its result with its credits and residual risk, kept in the cache
-search.py            adds the winners of races; pruning.py: drops the steps that no longer pay
+search.py            adds the winners of races; pruning.py: drops steps, or gives them better hosts
 required_steps.py    adds the steps against errors and slow failovers
 confirmation.py      the annual estimate that judges a pass; only its figures are printed
 joined_fixes.py      the steps of a design whose harm no sample can rank

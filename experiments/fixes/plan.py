@@ -18,7 +18,7 @@ from sengu.experiments.fixes.credit import Credit
 from sengu.experiments.fixes.errors import RemainingError
 from sengu.experiments.fixes.incident_sample import IncidentSample
 from sengu.experiments.fixes.joined_fixes import list_joined_fixes
-from sengu.experiments.fixes.pruning import drop_step
+from sengu.experiments.fixes.pruning import drop_step, reassign_host
 from sengu.experiments.fixes.ranking import MIN_GAIN_S
 from sengu.experiments.fixes.required_steps import add_required_steps
 from sengu.experiments.fixes.residual import Residual
@@ -129,18 +129,20 @@ def _start_pass(evaluator: FixEvaluator, settings: Settings, history: SearchHist
 
 
 def _improve(search: StepSearch, steps: PlanSteps, *, with_sites: bool) -> PlanSteps:
-    """Add steps while one qualifies, and drop those that no longer pay, until neither happens."""
+    """Add steps while one qualifies, and revise those that they overtake, until neither happens."""
     while True:
         steps = search.add_steps(steps, with_sites=with_sites)
 
         with show_phase("check of the steps") as set_share:
             steps = add_required_steps(search, steps)
             set_share(1 / 2)
-            fewer_steps = drop_step(search, steps)
+            revised = drop_step(search, steps)
+            if revised is None:
+                revised = reassign_host(search, steps)
 
-        if fewer_steps is None:
+        if revised is None:
             return steps
-        steps = fewer_steps
+        steps = revised
 
 
 def _list_attempts(search: StepSearch, start: PlanSteps) -> Iterator[PlanSteps]:

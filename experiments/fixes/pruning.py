@@ -1,4 +1,4 @@
-"""The backward half of the search: drop a step that the later steps have made useless."""
+"""The backward half of the search: revise a step that the later steps have overtaken."""
 
 from __future__ import annotations
 
@@ -39,6 +39,44 @@ def drop_step(search: StepSearch, steps: PlanSteps) -> PlanSteps | None:
         if _can_drop(search, step, settings, without):
             search.history.dropped.add(step.remedy.change.settings)
             return _check_again(search, steps[:index], steps[index + 1 :], later_changes)
+    return None
+
+
+def reassign_host(search: StepSearch, steps: PlanSteps) -> PlanSteps | None:
+    """Return the steps with one moved to a host that a later step buys; None if none gains."""
+    evaluator = search.evaluator
+    bought_at = max((index for index, step in enumerate(steps) if step.purchases), default=0)
+    until_purchase = steps[: bought_at + 1]
+    after_purchase = steps[bought_at + 1 :]
+
+    for index, step in enumerate(steps[:bought_at]):
+        remainder = _omit_step(evaluator, until_purchase, index)
+        if remainder is None:
+            continue
+
+        passed_changes, without = remainder
+        old_design = evaluator.require(Scenario(get_settings(steps[:index])))
+        new_design = evaluator.require(Scenario(without))
+        change = choose_hosts_again(step.remedy.change, old_design, new_design)
+        if change == step.remedy.change:
+            continue
+
+        settings = without
+        last_changes = [change, *(later.remedy.change for later in after_purchase)]
+        for last_change in last_changes:
+            settings = ChangedEvaluator(evaluator, settings).add(last_change.settings)
+        if evaluator.build(Scenario(settings)) is None:
+            continue
+
+        left_s = float(search.sample.measure(settings, search.sample.settings).sum())
+        if search.measure_left_s(steps) - left_s < MIN_GAIN_S:
+            continue
+
+        order = (*until_purchase[index + 1 :], step, *after_purchase)
+        revised = _check_again(search, steps[:index], order, [*passed_changes, *last_changes])
+        gain_s = search.measure_left_s(revised[:bought_at]) - left_s
+        if not find_veto(evaluator, revised[bought_at], gain_s):
+            return revised
     return None
 
 
